@@ -24,13 +24,14 @@ import type {
 } from '../messages.ts';
 import { highestQuorumValue, quorumMatchIndex } from '../quorum.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
-import type { LogEntry, LogEntryId, MembershipConfiguration } from '../stored-state.ts';
+import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import { LeaderFollowerTable } from './follower-table.ts';
 import { LeaderReadConfirmer } from './leader-reads.ts';
 import { LeaderLease } from './lease.ts';
 import { MembershipChanger } from './membership-changer.ts';
-import { PeerReplicationTracker } from './progress.ts';
+import type { PeerReplicationTracker } from './progress.ts';
 import { RaftRoleHandler } from './role-handler.ts';
-import { canSendEntries, isFollowerFarBehindCommit, nextAppendBatch } from './send-window.ts';
+import { canSendEntries, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
 import { LeadershipTransfer } from './transfer.ts';
 
 export class RaftLeaderRoleHandler extends RaftRoleHandler {
@@ -39,14 +40,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   readonly #reads: LeaderReadConfirmer;
   readonly #lease: LeaderLease;
   readonly #transfer: LeadershipTransfer;
-  #progress = new Map<NodeId, PeerReplicationTracker>();
-  /** The member configuration for which `#progress` was last updated. */
-  #followed: MembershipConfiguration | null = null;
-  /**
-   * Removed members to which this leader still sends messages, with the time at which it stops. It stops earlier once they know
-   * that their removal is committed.
-   */
-  readonly #leaving = new Map<NodeId, Millis>();
+  readonly #followers: LeaderFollowerTable;
   readonly #changer: MembershipChanger;
   #heartbeatAt: Millis;
   #quorumCheckAt: Millis;
@@ -63,7 +57,8 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     this.#state = state;
     this.#lease = new LeaderLease(state.leaseMs, state.electionMs);
     this.#transfer = new LeadershipTransfer(state, () => this.#lease.giveUp());
-    this.#reads = new LeaderReadConfirmer(state, this.#lease, () => this.#progress);
+    this.#followers = new LeaderFollowerTable(state, () => this.#lease.onVotersChanged());
+    this.#reads = new LeaderReadConfirmer(state, this.#lease, () => this.#followers.byId);
     this.#changer = this.#createChanger();
     this.#heartbeatAt = asMillis(state.now + state.heartbeatMs);
     this.#quorumCheckAt = asMillis(state.now + state.electionMs);
@@ -73,7 +68,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   /** Begins to lead: appends an empty entry. Only an entry of its own term tells a leader what is committed (Raft §5.4.2, §8). */
   start(): void {
     const { log, id } = this.#state;
-    this.#followMembership();
+    this.#followers.followMembership();
     this.#state.acknowledgeLeader(id);
     this.#append({ kind: 'noop', data: '', time: log.lastTime });
   }
@@ -81,7 +76,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   get deadline(): Millis {
     const { durability } = this.#state;
     const own = Math.min(durability.stalledFrom, durability.hopelessFrom, this.#reads.deadline, this.#transfer.deadline);
-    const hasPeers = this.#progress.size > 0;
+    const hasPeers = this.#followers.byId.size > 0;
     const commitWordAt = this.#commitWordAt > this.#state.now ? this.#commitWordAt : NO_DEADLINE_MS;
     return asMillis(
       hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, commitWordAt, this.#reads.pollDeadline) : own,
@@ -89,7 +84,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   }
 
   override get peers(): readonly PeerReplicationStatus[] {
-    return [...this.#progress.values()].map((progress) => progress.status(this.#state.now));
+    return [...this.#followers.byId.values()].map((progress) => progress.status(this.#state.now));
   }
 
   override get transferTo(): NodeId | null {
@@ -120,7 +115,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     if (!this.#state.membership.current.learners.includes(from)) return;
     // The learner's disk is empty, so entries acknowledged with its former disk must not make it a voter. It has to acknowledge
     // them again.
-    this.#progress.get(from)?.becomeProbe();
+    this.#followers.get(from)?.becomeProbe();
     this.#reads.add({ learner: from });
   }
 
@@ -149,7 +144,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   }
 
   handOver(target: NodeId): void {
-    this.#transfer.start(target, this.#progress.get(target));
+    this.#transfer.start(target, this.#followers.get(target));
   }
 
   tick(): void {
@@ -183,49 +178,31 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   }
 
   override onPeerClosed(peer: NodeId): void {
-    this.#progress.get(peer)?.disconnected();
+    this.#followers.get(peer)?.disconnected();
   }
 
   override onInstallSnapshotReply({ from, last, next }: InstallSnapshotReply): void {
-    const progress = this.#progress.get(from);
+    const progress = this.#followers.get(from);
     if (progress === undefined) return;
     progress.heardAt = this.#state.now;
     progress.pieceAnswered(last, next, this.#state.now, this.#state.electionMs);
   }
 
   override onSnapshotUnreadable(peer: NodeId, last: LogEntryId): void {
-    const progress = this.#progress.get(peer);
+    const progress = this.#followers.get(peer);
     if (progress?.snapshot?.last.index === last.index) progress.becomeProbe();
   }
 
-  /**
-   * Limits the compaction of the leader's log: keeps entries that a responding follower still needs, and those after a snapshot
-   * that is being sent. Otherwise the follower would need one snapshot after another.
-   */
   override release(upTo: LogIndex): LogIndex {
-    const { limits, log } = this.#state;
-    let last = upTo;
-    for (const progress of this.#progress.values()) {
-      const has = progress.snapshot?.last.index ?? progress.matchIndex;
-      const isLeft = has >= log.offset.index && log.lastIndex - has <= limits.heldEntries;
-      if (has < last && isLeft && this.#answers(progress) && log.bytesAfter(has, upTo) <= limits.heldBytes) last = has;
-    }
-    return last;
+    return this.#followers.compactionLimit(upTo);
   }
 
   override get hasStragglers(): boolean {
-    for (const progress of this.#progress.values()) {
-      if (isFollowerFarBehindCommit(this.#state, progress.matchIndex) && this.#answers(progress)) return true;
-    }
-    return false;
-  }
-
-  #answers({ heardAt }: PeerReplicationTracker): boolean {
-    return this.#state.now - heardAt <= 2 * this.#state.electionMs;
+    return this.#followers.hasStragglers;
   }
 
   override onAppendReply(reply: AppendReply): void {
-    const progress = this.#progress.get(reply.from);
+    const progress = this.#followers.get(reply.from);
     if (progress === undefined) return;
     const { log, now } = this.#state;
     progress.heardAt = now;
@@ -249,14 +226,14 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     this.#hasLeft = this.#changer.advance();
     // When this leader has been removed, a last heartbeat tells the others that the change is committed.
     if (this.#hasLeft) this.#heartbeatDue = true;
-    this.#followMembership();
+    this.#followers.followMembership();
     this.#reads.startRound(this.#heartbeatDue);
     const { commitIndex, now } = this.#state;
     const isTimeForCommitWord = now >= this.#commitWordAt;
     let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
-    for (const progress of this.#progress.values()) {
+    for (const progress of this.#followers.byId.values()) {
       let sent = false;
-      this.#sendSnapshot(progress);
+      sendSnapshotPieces(this.#state, progress);
       while (canSendEntries(this.#state, progress)) {
         // Followers usually need the same log entries, so one copy serves all.
         if (shared === null || shared.from !== progress.nextIndex) shared = nextAppendBatch(this.#state, progress);
@@ -296,7 +273,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     const state = this.#state;
     const { commitIndex, durability, log, membership } = state;
     const reached = quorumMatchIndex(membership.current, (id) =>
-      id === state.id ? durability.durableIndex : (this.#progress.get(id)?.matchIndex ?? asLogIndex(0)),
+      id === state.id ? durability.durableIndex : (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),
     );
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
     // The next append request usually tells followers the new commit index soon enough. A message of its own would cost as much,
@@ -311,7 +288,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   #hearsQuorum(): boolean {
     const { electionMs, id, membership, now } = this.#state;
     const heardAt = highestQuorumValue(membership.current, (peer) =>
-      peer === id ? now : (this.#progress.get(peer)?.heardAt ?? 0),
+      peer === id ? now : (this.#followers.get(peer)?.heardAt ?? 0),
     );
     this.#quorumCheckAt = asMillis(heardAt + electionMs);
     return now < this.#quorumCheckAt;
@@ -330,59 +307,10 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     progress.sent(entries.length, bytes, commit, readRound);
   }
 
-  /**
-   * Sends the next pieces of a snapshot to a peer whose missing entries are compacted, if the peer was heard within the last
-   * election timeout.
-   */
-  #sendSnapshot(progress: PeerReplicationTracker): void {
-    const { electionMs, limits, log, now, outbox, snapshot: newest, term } = this.#state;
-    if (now - progress.heardAt > electionMs) return;
-    if (progress.state !== 'snapshot' && progress.nextIndex <= log.offset.index && newest !== null) {
-      progress.becomeSnapshot(newest, now);
-      outbox.tell({ type: 'snapshot', index: newest.last.index, state: 'sending', peer: progress.id });
-    }
-    const { snapshot } = progress;
-    if (snapshot === null) return;
-    for (;;) {
-      const piece = progress.nextPiece(now, limits.snapshotPieceBytes, limits.inflightPieces, electionMs);
-      if (piece === null) return;
-      const { last, sizeBytes, hash } = snapshot;
-      outbox.sendPiece({ to: progress.id, term, snapshot: { last, sizeBytes, hash }, ...piece });
-    }
-  }
-
-  /**
-   * Updates the leader's list of peers: every other member of the newest configuration, and those that have just been removed.
-   */
-  #followMembership(): void {
-    const { electionMs, id, log, membership, now } = this.#state;
-    const { current, members } = membership;
-    if (current === this.#followed && this.#leaving.size === 0) return;
-    if (current !== this.#followed) {
-      this.#lease.onVotersChanged();
-      for (const former of this.#progress.keys()) {
-        if (!members.includes(former) && !this.#leaving.has(former)) this.#leaving.set(former, asMillis(now + 2 * electionMs));
-      }
-    }
-    this.#followed = current;
-    for (const [former, until] of this.#leaving) {
-      const hasHeard = this.#progress.get(former)?.lacksCommitOf(membership.since) === false;
-      if (hasHeard || now >= until || members.includes(former)) this.#leaving.delete(former);
-    }
-    const known = this.#progress;
-    const followed = [...members.filter((member) => member !== id), ...this.#leaving.keys()];
-    this.#progress = new Map(
-      followed.map((member) => [
-        member,
-        known.get(member) ?? new PeerReplicationTracker(member, logIndexAfter(log.lastIndex), now),
-      ]),
-    );
-  }
-
   #createChanger(): MembershipChanger {
     const transfer = this.#transfer;
     return new MembershipChanger(this.#state, {
-      progressOf: (peer) => this.#progress.get(peer),
+      progressOf: (peer) => this.#followers.get(peer),
       append: (data) => this.#append({ kind: 'config', data, time: this.#state.log.lastTime }),
       handOver: (to) => this.handOver(to),
       startRound: () => {

@@ -1,4 +1,4 @@
-/** Flow control between leader and follower: log entries per message, and unacknowledged entries. */
+/** Flow control between leader and follower: log entries per message, unacknowledged entries, and pieces of snapshots. */
 import type { LogIndex } from '../../base/brand.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntry } from '../stored-state.ts';
@@ -38,4 +38,25 @@ function windowBytes(state: RaftState, progress: PeerReplicationTracker): number
   const { firstCatchUpBytes, inflightBytes, inflightCatchUpBytes } = state.limits;
   if (!isFollowerFarBehindCommit(state, progress.nextIndex)) return inflightBytes;
   return Math.min(inflightCatchUpBytes, Math.max(firstCatchUpBytes, progress.acknowledgedBytes));
+}
+
+/**
+ * Sends the next pieces of a snapshot to a peer whose missing entries are compacted, if the peer was heard within the last
+ * election timeout.
+ */
+export function sendSnapshotPieces(state: RaftState, progress: PeerReplicationTracker): void {
+  const { electionMs, limits, log, now, outbox, snapshot: newest, term } = state;
+  if (now - progress.heardAt > electionMs) return;
+  if (progress.state !== 'snapshot' && progress.nextIndex <= log.offset.index && newest !== null) {
+    progress.becomeSnapshot(newest, now);
+    outbox.tell({ type: 'snapshot', index: newest.last.index, state: 'sending', peer: progress.id });
+  }
+  const { snapshot } = progress;
+  if (snapshot === null) return;
+  for (;;) {
+    const piece = progress.nextPiece(now, limits.snapshotPieceBytes, limits.inflightPieces, electionMs);
+    if (piece === null) return;
+    const { last, sizeBytes, hash } = snapshot;
+    outbox.sendPiece({ to: progress.id, term, snapshot: { last, sizeBytes, hash }, ...piece });
+  }
 }

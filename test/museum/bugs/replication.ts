@@ -198,8 +198,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       },
       {
         file: 'raft/roles/leader.ts',
-        find: 'this.#followMembership();\n    this.#reads.startRound(',
-        replace: 'this.#followMembership();\n    if (this.#state.isAlone) this.#advanceCommit();\n    this.#reads.startRound(',
+        find: 'this.#followers.followMembership();\n    this.#reads.startRound(',
+        replace:
+          'this.#followers.followMembership();\n    if (this.#state.isAlone) this.#advanceCommit();\n    this.#reads.startRound(',
       },
     ],
     caught: {
@@ -229,9 +230,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'raft/roles/leader.ts',
-        find: '(this.#progress.get(id)?.matchIndex ?? asLogIndex(0)),\n    );\n    if (reached',
+        find: '(this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),\n    );\n    if (reached',
         replace:
-          '(this.#progress.get(id)?.heardAt === state.now ? (this.#progress.get(id)?.matchIndex ?? asLogIndex(0)) : asLogIndex(0)),\n    );\n    if (reached',
+          '(this.#followers.get(id)?.heardAt === state.now ? (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)) : asLogIndex(0)),\n    );\n    if (reached',
       },
     ],
     caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/, seed: 3 },
@@ -345,7 +346,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         file: 'raft/roles/leader.ts',
         find: 'while (canSendEntries(this.#state, progress)) {',
         replace:
-          'const isBusy = (each: PeerReplicationTracker): boolean => each !== progress && each.status(now).inflight > 0;\n      while (![...this.#progress.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
+          'const isBusy = (each: PeerReplicationTracker): boolean => each !== progress && each.status(now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
       },
     ],
     caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/, seed: 3 },

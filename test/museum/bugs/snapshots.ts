@@ -256,7 +256,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'seen in the code when a follower with an empty disk came back to a million keys',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'raft/roles/follower-table.ts',
         find: 'const has = progress.snapshot?.last.index ?? progress.matchIndex;',
         replace: 'const has = progress.snapshot?.last.index ?? upTo;',
       },
