@@ -13,8 +13,11 @@ function branded<Branded>(schema: z.ZodType): z.ZodType<Branded, Branded> {
   return schema as z.ZodType<Branded, Branded>;
 }
 
-/** Schema for integers from 0 that a double represents exactly (RFC 8259 §6). */
-export const nonNegativeIntSchema = z.int().min(0);
+/** Schema for integers from 0 that a double represents exactly (RFC 8259 §6). A negative zero becomes 0. */
+export const nonNegativeIntSchema = z
+  .int()
+  .min(0)
+  .overwrite((value) => (value === 0 ? 0 : value));
 export const positiveIntSchema = z.int().min(1);
 /** Schema for a measured value: a finite number, possibly with a fraction. */
 export const finiteNumberSchema = z.number();
@@ -40,7 +43,7 @@ function textProblem(text: string, limitBytes: number): Problem | null {
  * Creates a schema for well-formed Unicode text of at most `limitBytes` in UTF-8. Text that is too long gives another
  * error kind than malformed text.
  */
-function boundedText(limitBytes: number) {
+export function createBoundedTextSchema(limitBytes: number): z.ZodString {
   return z.string().check((context) => {
     const problem = textProblem(context.value, limitBytes);
     if (problem === null) return;
@@ -48,13 +51,13 @@ function boundedText(limitBytes: number) {
   });
 }
 
-export const kvKeySchema = boundedText(LIMITS.keyBytes)
+export const kvKeySchema = createBoundedTextSchema(LIMITS.keyBytes)
   .min(1, 'is empty')
   .describe(`Well-formed Unicode, 1 to ${LIMITS.keyBytes} bytes of UTF-8.`);
 /** Schema for a bound of a key range: like a key, but may be empty, which sorts before all keys. */
-export const keyRangeBoundSchema = boundedText(LIMITS.keyBytes).describe(
+export const keyRangeBoundSchema = createBoundedTextSchema(LIMITS.keyBytes).describe(
   `Well-formed Unicode, up to ${LIMITS.keyBytes} bytes of UTF-8; keys are ordered by their UTF-8 bytes.`,
 );
-export const kvValueSchema = boundedText(LIMITS.valueBytes).describe(
+export const kvValueSchema = createBoundedTextSchema(LIMITS.valueBytes).describe(
   `Well-formed Unicode, up to ${LIMITS.valueBytes} bytes of UTF-8.`,
 );

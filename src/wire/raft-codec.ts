@@ -1,71 +1,36 @@
 /**
- * Converts Raft messages to JSON-RPC notifications, with the names of the Raft paper, and back. Decoding validates
- * everything, so the Raft core can use a decoded message without further checks.
+ * Converts Raft messages to JSON-RPC notifications, with the names of the Raft paper, and back. The schemas in raft-methods.ts
+ * check each field; decoding adds the rules between fields. The Raft core can use a decoded message without further checks.
  */
-
 import { assertUnreachable } from '../base/assert.ts';
-import { asMillis, type NodeId, type Term, type WallClockTime } from '../base/brand.ts';
-import { LIMITS } from '../base/limits.ts';
-import type { AppendRequest, InstallSnapshot, RaftMessage } from '../raft/messages.ts';
+import { asLogIndex, asMillis, asTerm, asWallClockTime, type NodeId } from '../base/brand.ts';
+import { RpcError } from '../base/errors.ts';
+import { validateMembershipConfiguration } from '../raft/log/membership.ts';
+import type { AppendRequest, InstallSnapshot, MemberHello, RaftMessage } from '../raft/messages.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
-import { decodeRaftHelloProgramFields, encodeHelloProgramFields } from './hello-program.ts';
-import {
-  BASE64_PATTERN,
-  MAX_SNAPSHOT_PIECE_BASE64_UNITS,
-  MalformedRaftMessageError,
-  RaftParamReader,
-  SHA_256_PATTERN,
-} from './raft-param-reader.ts';
+import { parseRpcParams } from './check.ts';
+import type { RpcMethodParams } from './methods.ts';
+import { RAFT_METHOD_SPECS } from './raft-methods.ts';
 
-export type RaftMethodName =
-  | 'raft.hello'
-  | 'raft.requestVote'
-  | 'raft.requestVoteReply'
-  | 'raft.appendEntries'
-  | 'raft.appendEntriesReply'
-  | 'raft.stateHash'
-  | 'raft.leasePromise'
-  | 'raft.readIndex'
-  | 'raft.readIndexReply'
-  | 'raft.timeoutNow'
-  | 'raft.installSnapshot'
-  | 'raft.installSnapshotReply';
+export type RaftMethodName = keyof typeof RAFT_METHOD_SPECS;
 
-export const RAFT_METHOD_NAMES: readonly RaftMethodName[] = [
-  'raft.hello',
-  'raft.requestVote',
-  'raft.requestVoteReply',
-  'raft.appendEntries',
-  'raft.appendEntriesReply',
-  'raft.stateHash',
-  'raft.leasePromise',
-  'raft.readIndex',
-  'raft.readIndexReply',
-  'raft.timeoutNow',
-  'raft.installSnapshot',
-  'raft.installSnapshotReply',
-];
+export function isRaftMethodName(method: string): method is RaftMethodName {
+  return Object.hasOwn(RAFT_METHOD_SPECS, method);
+}
 
 /**
  * A Raft log entry as a short array, as peers send it. Its index is left out, since it follows from the entry's position in the
  * message.
  */
-export type EncodedLogEntry =
-  | readonly [term: Term, time: WallClockTime]
-  | readonly [term: Term, time: WallClockTime, data: string]
-  | readonly [term: Term, time: WallClockTime, data: string, kind: 'config'];
+export type EncodedLogEntry = RpcMethodParams<'raft.appendEntries'>['entries'][number];
 
 type Params = Readonly<Record<string, unknown>>;
 
 export function encodeRaftMessage(message: RaftMessage): { readonly method: RaftMethodName; readonly params: Params } {
   const { from, to, term } = message;
   switch (message.type) {
-    case 'hello': {
-      const { incarnation, round, answers, asks, electionMs, disk, lastIndex, lastTerm, leads } = message;
-      const answered = { answers: answers?.incarnation ?? null, answeredRound: answers?.round ?? 0 };
-      const params = { from, to, term, incarnation, round, ...answered, asks, electionMs, disk, lastIndex, lastTerm, leads };
-      return { method: 'raft.hello', params: { ...params, ...encodeHelloProgramFields(message) } };
-    }
+    case 'hello':
+      return { method: 'raft.hello', params: encodeHello(message) };
     case 'vote-request': {
       const { last, preVote, transfer } = message;
       const params = { from, to, term, lastLogIndex: last.index, lastLogTerm: last.term, preVote, transfer };
@@ -108,6 +73,16 @@ export function encodeRaftMessage(message: RaftMessage): { readonly method: Raft
   }
 }
 
+function encodeHello({ type: _, answers, members, ...fields }: MemberHello): Params {
+  return {
+    ...fields,
+    answers: answers?.incarnation ?? null,
+    answeredRound: answers?.round ?? 0,
+    members: members?.configuration ?? null,
+    membersSince: members?.since ?? 0,
+  };
+}
+
 function encodePiece({ from, to, term, snapshot, offset, data }: InstallSnapshot): Params {
   const { last, sizeBytes, hash } = snapshot;
   return { from, to, term, lastIncludedIndex: last.index, lastIncludedTerm: last.term, sizeBytes, hash, offset, data };
@@ -143,134 +118,90 @@ export type RaftMessageDecodeResult =
  */
 export function decodeRaftMessage(method: string, params: unknown, from: NodeId, to: NodeId): RaftMessageDecodeResult {
   try {
-    return { ok: true, message: decode(method, new RaftParamReader(params, from, to)) };
+    demand(isRaftMethodName(method), 'is no message between peers');
+    const message = decode(method, params);
+    demand(message.from === from, '`from` is not the node of this connection');
+    demand(message.to === to, '`to` is not this node');
+    return { ok: true, message };
   } catch (error) {
-    if (error instanceof MalformedRaftMessageError) return { ok: false, problem: `${method.slice(0, 32)}: ${error.message}` };
+    if (error instanceof RpcError) return { ok: false, problem: `${method.slice(0, 32)}: ${error.message}` };
     throw error;
   }
 }
 
-function decode(method: string, reader: RaftParamReader): RaftMessage {
-  switch (method) {
-    case 'raft.hello':
-      return decodeHello(reader);
-    case 'raft.requestVote':
-      return decodeVoteRequest(reader);
-    case 'raft.requestVoteReply':
-      return reader.whole(6, {
-        ...reader.route('vote-reply'),
-        preVote: reader.flag('preVote'),
-        granted: reader.flag('voteGranted'),
-        refusal: reader.refusal('refusal'),
-      });
-    case 'raft.appendEntries':
-      return decodeAppend(reader);
-    case 'raft.appendEntriesReply':
-      return reader.whole(7, {
-        ...reader.route('append-reply'),
-        matched: reader.value('matchIndex') === null ? null : reader.index('matchIndex'),
-        hint: { index: reader.index('hintIndex'), term: reader.term('hintTerm') },
-        readRound: reader.number('readRound'),
-      });
-    case 'raft.stateHash':
-      return reader.whole(6, {
-        ...reader.route('state-hash'),
-        index: reader.index('index'),
-        hash: reader.number('hash'),
-        asks: reader.flag('asks'),
-      });
-    case 'raft.leasePromise':
-      return reader.whole(5, {
-        ...reader.route('lease-promise'),
-        readRound: reader.number('readRound'),
-        boundMs: asMillis(reader.number('boundMs')),
-      });
-    case 'raft.readIndex':
-      return reader.whole(4, { ...reader.route('read-index-request'), read: reader.number('read') });
-    case 'raft.readIndexReply':
-      return reader.whole(5, {
-        ...reader.route('read-index-reply'),
-        read: reader.number('read'),
-        index: reader.value('index') === null ? null : reader.index('index'),
-      });
-    case 'raft.timeoutNow':
-      return reader.whole(3, reader.route('timeout-now'));
-    case 'raft.installSnapshot':
-      return decodeInstallSnapshot(reader);
-    case 'raft.installSnapshotReply':
-      return reader.whole(6, {
-        ...reader.route('install-snapshot-reply'),
-        last: reader.included(),
-        next: reader.number('nextOffset'),
-      });
-    default:
-      throw new MalformedRaftMessageError('is no message between peers');
-  }
+function demand(isValid: boolean, detail: string): asserts isValid {
+  if (!isValid) throw new RpcError('INVALID_PARAMS', { detail });
 }
+
+function decode<M extends RaftMethodName>(method: M, params: unknown): RaftMessage {
+  return DECODERS[method](parseRpcParams(method, params));
+}
+
+const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) => RaftMessage } = {
+  'raft.hello': decodeHello,
+  'raft.requestVote': ({ lastLogIndex, lastLogTerm, ...fields }) => {
+    demand(lastLogTerm <= fields.term, 'the log is ahead of the term');
+    return { type: 'vote-request', last: { index: lastLogIndex, term: lastLogTerm }, ...fields };
+  },
+  'raft.requestVoteReply': ({ voteGranted, ...fields }) => ({ type: 'vote-reply', granted: voteGranted, ...fields }),
+  'raft.appendEntries': decodeAppend,
+  'raft.appendEntriesReply': ({ from, to, term, matchIndex, hintIndex, hintTerm, readRound }) => {
+    const hint = { index: hintIndex, term: hintTerm };
+    return { type: 'append-reply', from, to, term, matched: matchIndex, hint, readRound };
+  },
+  'raft.stateHash': (fields) => ({ type: 'state-hash', ...fields }),
+  'raft.leasePromise': (fields) => ({ type: 'lease-promise', ...fields, boundMs: asMillis(fields.boundMs) }),
+  'raft.readIndex': (fields) => ({ type: 'read-index-request', ...fields }),
+  'raft.readIndexReply': (fields) => ({ type: 'read-index-reply', ...fields }),
+  'raft.timeoutNow': (fields) => ({ type: 'timeout-now', ...fields }),
+  'raft.installSnapshot': ({ lastIncludedIndex, lastIncludedTerm, sizeBytes, hash, ...fields }) => {
+    demand(lastIncludedTerm <= fields.term, 'the snapshot is ahead of the term');
+    demand(fields.offset < sizeBytes, 'a piece begins beyond the snapshot');
+    const last = { index: lastIncludedIndex, term: lastIncludedTerm };
+    return { type: 'install-snapshot', snapshot: { last, sizeBytes, hash }, ...fields };
+  },
+  'raft.installSnapshotReply': ({ lastIncludedIndex, lastIncludedTerm, nextOffset, ...fields }) => {
+    const last = { index: lastIncludedIndex, term: lastIncludedTerm };
+    return { type: 'install-snapshot-reply', last, next: nextOffset, ...fields };
+  },
+};
 
 /** Decodes a Raft hello message. Unknown fields are ignored, since a peer with a later release may send more. */
-function decodeHello(reader: RaftParamReader): RaftMessage {
-  const answeredRound = reader.number('answeredRound');
-  const additions = decodeRaftHelloProgramFields((name) => reader.value(name));
-  if (additions === null) throw new MalformedRaftMessageError('tells nothing that can be understood of its sender');
+function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
+  const { from, to, term, incarnation, round, asks, disk, lastIndex, lastTerm, leads, features, version, isFirstStart } = params;
+  const { answers, answeredRound, members, membersSince } = params;
+  const configuration = members && validateMembershipConfiguration(members);
+  demand(members === null || configuration !== null, '`members` is no valid configuration');
+  demand((members === null) === (membersSince === 0), '`members` and `membersSince` contradict each other');
   return {
-    ...reader.route('hello'),
-    incarnation: reader.number('incarnation'),
-    round: reader.number('round'),
-    answers: reader.value('answers') === null ? null : { incarnation: reader.number('answers'), round: answeredRound },
-    asks: reader.flag('asks'),
-    electionMs: asMillis(reader.number('electionMs')),
-    disk: reader.disk('disk'),
-    lastIndex: reader.index('lastIndex'),
-    lastTerm: reader.term('lastTerm'),
-    leads: reader.flag('leads'),
-    ...additions,
+    type: 'hello',
+    ...{ from, to, term, incarnation, round, asks, disk, lastIndex, lastTerm, leads, features, version, isFirstStart },
+    answers: answers === null ? null : { incarnation: answers, round: answeredRound },
+    electionMs: asMillis(params.electionMs),
+    members: configuration && { since: membersSince, configuration },
   };
 }
 
-function decodeVoteRequest(reader: RaftParamReader): RaftMessage {
-  const last = { index: reader.index('lastLogIndex'), term: reader.term('lastLogTerm') };
-  const message = {
-    ...reader.route('vote-request'),
-    last,
-    preVote: reader.flag('preVote'),
-    transfer: reader.flag('transfer'),
-  };
-  if (last.term > message.term) throw new MalformedRaftMessageError('the log is ahead of the term');
-  return reader.whole(7, message);
-}
-
-function decodeInstallSnapshot(reader: RaftParamReader): RaftMessage {
-  const sizeBytes = reader.number('sizeBytes');
-  const offset = reader.number('offset');
-  const message = {
-    ...reader.route('install-snapshot'),
-    snapshot: { last: reader.included(), sizeBytes, hash: reader.matching('hash', SHA_256_PATTERN) },
-    offset,
-    data: reader.matching('data', BASE64_PATTERN),
-  };
-  if (message.snapshot.last.term > message.term) throw new MalformedRaftMessageError('the snapshot is ahead of the term');
-  if (message.data.length % 4 !== 0) throw new MalformedRaftMessageError('a piece is not whole base64 (RFC 4648 §4)');
-  if (message.data.length > MAX_SNAPSHOT_PIECE_BASE64_UNITS) throw new MalformedRaftMessageError('a piece is over its size');
-  if (sizeBytes > LIMITS.snapshotBytes) throw new MalformedRaftMessageError('the snapshot is over its size');
-  if (offset >= sizeBytes) throw new MalformedRaftMessageError('a piece begins beyond the snapshot');
-  return reader.whole(9, message);
-}
-
-function decodeAppend(reader: RaftParamReader): RaftMessage {
-  const previous = { index: reader.index('prevLogIndex'), term: reader.term('prevLogTerm') };
-  const message = {
-    ...reader.route('append-request'),
-    previous,
-    entries: reader.entries('entries', previous.index),
-    commit: reader.index('leaderCommit'),
-    readRound: reader.number('readRound'),
-  };
-  let newest = previous.term;
-  for (const entry of message.entries) {
-    if (entry.term < newest) throw new MalformedRaftMessageError('terms go back within the entries');
+function decodeAppend(params: RpcMethodParams<'raft.appendEntries'>): AppendRequest {
+  const { from, to, term, prevLogIndex, prevLogTerm, leaderCommit, readRound } = params;
+  demand(Number.isSafeInteger(prevLogIndex + params.entries.length), 'the last index must be a safe integer');
+  const entries = params.entries.map((entry, i) => decodeLogEntry(entry, prevLogIndex + 1 + i));
+  let newest = prevLogTerm;
+  for (const entry of entries) {
+    demand(entry.term >= newest, 'terms go back within the entries');
     newest = entry.term;
   }
-  if (newest > message.term) throw new MalformedRaftMessageError('an entry is ahead of the term');
-  return reader.whole(8, message);
+  demand(newest <= term, 'an entry is ahead of the term');
+  const previous = { index: prevLogIndex, term: prevLogTerm };
+  return { type: 'append-request', from, to, term, previous, entries, commit: leaderCommit, readRound };
+}
+
+function decodeLogEntry([term, time, data, kind]: EncodedLogEntry, index: number): LogEntry {
+  return {
+    index: asLogIndex(index),
+    term: asTerm(term),
+    time: asWallClockTime(time),
+    kind: kind ?? (data === undefined ? 'noop' : 'command'),
+    data: data ?? '',
+  };
 }

@@ -10,11 +10,9 @@ import {
   decodeRaftMessage,
   encodeLogEntry,
   encodeRaftMessage,
-  RAFT_METHOD_NAMES,
+  isRaftMethodName,
   type RaftMessageDecodeResult,
 } from './raft-codec.ts';
-
-const KNOWN_METHODS: ReadonlySet<string> = new Set(RAFT_METHOD_NAMES);
 
 /** The Raft messages of a received frame in order, or a description of why the frame is invalid. */
 export type RaftFrameDecodeResult =
@@ -38,7 +36,7 @@ export function decodeRaftMessagesFromJsonRpc(text: string, peer: NodeId, self: 
   const messages: RaftMessage[] = [];
   for (const call of frame.calls) {
     // Unknown notifications from a peer are ignored: it may run a later release that sends new kinds of Raft messages.
-    if (call.id === undefined && !KNOWN_METHODS.has(call.method)) continue;
+    if (call.id === undefined && !isRaftMethodName(call.method)) continue;
     const decoded = decodeNotification(call, peer, self);
     if (!decoded.ok) return decoded;
     messages.push(decoded.message);

@@ -1,24 +1,37 @@
-/**
- * Describes the Raft messages between peers, with the names of the Raft paper (figure 2). All are notifications. These
- * schemas are only documentation: raft-codec.ts validates the messages, faster and more strictly.
- */
+/** Schemas of the Raft messages between peers, with the names of the Raft paper (figure 2). All are notifications. */
 import { z } from 'zod';
 import { LIMITS } from '../base/limits.ts';
 import { lazyValue } from '../base/once.ts';
 import { RAFT_DISK_DATA_STATES, VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
 import { defineRpcMethodWithLazySchemas } from './built-late.ts';
-import { logIndexSchema, nodeIdSchema, nonNegativeIntSchema, positiveIntSchema, raftTermSchema } from './fields.ts';
+import {
+  createBoundedTextSchema,
+  logIndexSchema,
+  nodeIdSchema,
+  nonNegativeIntSchema,
+  positiveIntSchema,
+  raftTermSchema,
+} from './fields.ts';
 
 const routed = { from: nodeIdSchema, to: nodeIdSchema, term: raftTermSchema };
 
 const included = { lastIncludedIndex: logIndexSchema, lastIncludedTerm: raftTermSchema };
 
+/** A release number, such as `0.1.0` or `0.2.0-rc.1`. */
+const RELEASE_PATTERN = /^\d+\.\d+\.\d+[!-~]{0,32}$/;
+
+/** Maximum length of a snapshot piece as base64, which encodes 3 bytes as 4 characters. A longer one is refused. */
+const MAX_PIECE_BASE64_LENGTH = 4 * Math.ceil(LIMITS.snapshotPieceBytes / 3);
+
+/** The data of a log entry must be well-formed Unicode: a lone surrogate would change when it is written to disk as UTF-8. */
+const entryData = createBoundedTextSchema(LIMITS.recordBytes);
+
 const entryTuple = lazyValue(() =>
   z
     .union([
-      z.tuple([positiveIntSchema, z.number()]),
-      z.tuple([positiveIntSchema, z.number(), z.string()]),
-      z.tuple([positiveIntSchema, z.number(), z.string(), z.literal('config')]),
+      z.tuple([positiveIntSchema, nonNegativeIntSchema]),
+      z.tuple([positiveIntSchema, nonNegativeIntSchema, entryData]),
+      z.tuple([positiveIntSchema, nonNegativeIntSchema, entryData, z.literal('config')]),
     ])
     .describe('[term, time] for a no-op, [term, time, data] for a command, [term, time, data, "config"] for a configuration.'),
 );
@@ -44,7 +57,7 @@ export const RAFT_METHOD_SPECS = {
         lastTerm: raftTermSchema,
         leads: z.boolean().describe('The sender leads `term`.'),
         features: z.array(z.string()).describe('What the sender understands beyond release 0.1.0.'),
-        version: z.string().describe('Release of the sender.'),
+        version: z.string().regex(RELEASE_PATTERN).describe('Release of the sender.'),
         members: z
           .looseObject({ voters: z.array(nodeIdSchema), outgoing: z.array(nodeIdSchema), learners: z.array(nodeIdSchema) })
           .nullable()
@@ -147,13 +160,13 @@ export const RAFT_METHOD_SPECS = {
       z.strictObject({
         ...routed,
         ...included,
-        sizeBytes: positiveIntSchema.describe('Of the whole snapshot.'),
+        sizeBytes: positiveIntSchema.max(LIMITS.snapshotBytes).describe('Of the whole snapshot.'),
         hash: z
           .string()
           .regex(/^[0-9a-f]{64}$/)
           .describe('SHA-256 over the snapshot without its footer: two with the same are the same.'),
         offset: nonNegativeIntSchema.describe('Where this piece begins, in bytes.'),
-        data: z.base64().describe(`Up to ${LIMITS.snapshotPieceBytes} bytes.`),
+        data: z.base64().min(1).max(MAX_PIECE_BASE64_LENGTH).describe(`Up to ${LIMITS.snapshotPieceBytes} bytes.`),
       }),
     summary: 'One piece of a snapshot, for a follower that needs entries which the leader has compacted (Raft §7).',
   }),

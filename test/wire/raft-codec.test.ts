@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { PEER_FRAME_LIMITS, parseRpcFrame } from '../../src/wire/guard.ts';
 import { RPC_METHODS } from '../../src/wire/methods.ts';
-import { decodeRaftMessage, encodeRaftMessage, RAFT_METHOD_NAMES } from '../../src/wire/raft-codec.ts';
+import { decodeRaftMessage, encodeRaftMessage } from '../../src/wire/raft-codec.ts';
+import { RAFT_METHOD_SPECS } from '../../src/wire/raft-methods.ts';
 import { FROM, messages, TO } from '../support/arbitrary-messages.ts';
 
 describe('a message between peers', () => {
@@ -89,7 +90,7 @@ describe('a message between peers', () => {
 
   it('never throws on anything at all', () => {
     fc.assert(
-      fc.property(fc.constantFrom(...RAFT_METHOD_NAMES, 'constructor'), fc.anything(), (method, params) => {
+      fc.property(fc.constantFrom(...Object.keys(RAFT_METHOD_SPECS), 'constructor'), fc.anything(), (method, params) => {
         expect(decodeRaftMessage(method, params, FROM, TO).ok).toBe(false);
       }),
     );

@@ -28,9 +28,9 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#39: JavaScript',
     edits: [
       {
-        file: 'wire/raft-param-reader.ts',
-        find: 'if (!Number.isSafeInteger(value) || (value as number) < 0)',
-        replace: "if (typeof value !== 'number' || Number.isNaN(value) || (value as number) < 0)",
+        file: 'wire/fields.ts',
+        find: 'nonNegativeIntSchema = z\n  .int()',
+        replace: 'nonNegativeIntSchema = z\n  .number().refine(Number.isInteger)',
       },
     ],
     caught: { by: 'test', file: 'wire/raft-codec.test.ts', name: 'a message between peers > never passes with a member spoilt' },
