@@ -1,17 +1,22 @@
 import type { Reporter, TestModule } from 'vitest/node';
 
-/** Ends a run with the plain line that continuous integration reads: `N passed, N failed`. */
+/** Ends a run with the plain lines that continuous integration reads: `FAILED …` for each failure, then `N passed, N failed`. */
 export default class PlainLineReporter implements Reporter {
-  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
+  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly { readonly message: string }[]): void {
     let passed = 0;
-    let failed = unhandledErrors.length;
+    const failures = unhandledErrors.map(({ message }) => `outside of a test: ${message}`);
     for (const module of modules) {
-      failed += module.errors().length;
+      const file = module.relativeModuleId;
+      // An error in a hook belongs to its suite, whose tests then count as skipped.
+      for (const suite of [module, ...module.children.allSuites()])
+        failures.push(...suite.errors().map(({ message }) => `${file}: ${message}`));
       for (const test of module.children.allTests()) {
-        if (test.result().state === 'passed') passed += 1;
-        if (test.result().state === 'failed') failed += 1;
+        const { errors, state } = test.result();
+        if (state === 'passed') passed += 1;
+        if (state === 'failed') failures.push(`${file} > ${test.fullName}: ${errors[0]?.message}`);
       }
     }
-    process.stdout.write(`\n${passed} passed, ${failed} failed\n`);
+    const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
+    process.stdout.write(`\n${lines.join('')}${passed} passed, ${failures.length} failed\n`);
   }
 }
