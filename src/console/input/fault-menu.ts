@@ -26,7 +26,7 @@ export function buildFaultMenu(state: ConsoleState): readonly FaultMenuItem[] {
     ...(can('link-faults') ? linkItems(state, nodes, first) : []),
     ...(nodes.length === 1 ? steering(state, first) : []),
     ...(can('defragmentation') ? databaseItems(state, nodes) : []),
-    ...(nodes.length === 1 && can('member-changes') ? memberItems(first) : []),
+    ...(nodes.length === 1 && can('member-changes') ? memberItems(state, first) : []),
   ];
 }
 
@@ -101,13 +101,22 @@ const databaseItems = (state: ConsoleState, nodes: readonly NodeId[]): readonly 
 ];
 
 /**
- * Menu items that add or remove a node. They open the command line instead of acting at once: a removed node cannot
+ * Menu items that list or change the members. They open the command line instead of acting at once: a removed node cannot
  * rejoin under its name.
  */
-const memberItems = (node: NodeId): readonly FaultMenuItem[] => [
-  written('+', 'add node', 'member add'),
-  written('-', 'remove', `member remove ${node}`),
-];
+function memberItems({ capabilities, picture }: ConsoleState, node: NodeId): readonly FaultMenuItem[] {
+  const leader = picture.nodes.find(({ id }) => id === picture.leader);
+  const isLearner = leader?.status?.configuration.learners.includes(node) === true;
+  // A node on this machine moves to a free port. For any other node the user types the address.
+  const addressPrompt = capabilities.has('process-faults') ? '' : '=';
+  return [
+    written('=', 'members', 'member ls'),
+    written('+', 'add node', 'member add'),
+    written('-', 'remove', `member remove ${node}`),
+    ...(isLearner ? [written('^', 'promote', `member promote ${node}`)] : []),
+    written('>', 'move', `member update ${node}${addressPrompt}`),
+  ];
+}
 
 function item(state: ConsoleState, key: string, label: string, line: string, action: ClusterAction): FaultMenuItem {
   const { level, text } = predictActionConsequence(state.picture, action);
