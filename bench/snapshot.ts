@@ -12,8 +12,8 @@ import { encodeKvCommand } from '../src/kv/command-text.ts';
 import { KvStateMachine } from '../src/kv/machine.ts';
 import { createSnapshotChunkSource } from '../src/kv/snapshot.ts';
 import type { StoredSnapshot } from '../src/raft/stored-state.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/log-store.ts';
 import { nodeFsDisk } from '../src/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';
 
 const KEYS = Number(argumentsOf(import.meta.filename, {}).positionals[0] ?? 100_000);

@@ -15,8 +15,8 @@ import { KvStateMachine } from '../src/kv/machine.ts';
 import { createSnapshotChunkSource } from '../src/kv/snapshot.ts';
 import type { LogEntry } from '../src/raft/stored-state.ts';
 import type { StorageOpenProgress } from '../src/storage/directory-context.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/log-store.ts';
 import { nodeFsDisk } from '../src/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';
 import { keyAt, valueAt } from './million/load.ts';
 

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import type { LogEntry } from '../src/raft/stored-state.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/log-store.ts';
 import { nodeFsDisk } from '../src/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';
 
 const [seconds = '2', PARENT = process.cwd()] = argumentsOf(import.meta.filename, {}).positionals;

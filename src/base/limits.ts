@@ -88,7 +88,7 @@ export const LIMITS = {
    * entries. This is long enough for the next batch of a busy leader, and short enough that followers are never visibly stale. 0:
    * it is sent at once.
    */
-  commitWordMs: 5,
+  commitNotifyDelayMs: 5,
   /**
    * To confirm a read, the leader first asks just enough followers for a majority. If they do not respond within this
    * many milliseconds, it asks all followers.

@@ -6,7 +6,7 @@
  */
 import { type HistoryConsistencyViolation, latestRecordedEffectMicros, type RecordedOperation } from './history.ts';
 import { compareByCodePoints, selectKeysInRecordedRange } from './key-span.ts';
-import { describeRecordedOperation, formatCheckedStoreState } from './operation-words.ts';
+import { describeRecordedOperation, formatCheckedStoreState } from './operation-description.ts';
 import { HighestRevisionByTime, UnclaimedRevisions, UnknownOutcomeWritesByKey } from './revision-gaps.ts';
 import {
   findLeaseKeysInOperationHistory,

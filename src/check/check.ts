@@ -7,7 +7,7 @@ import { checkRevisionConsistency, type RevisionConsistencyReport } from './by-r
 import { type KeyGroupOperationHistory, splitOperationHistoryByKeys } from './groups.ts';
 import type { HistoryConsistencyViolation, RecordedOperation } from './history.ts';
 import { LinearizationSearch, type PartialLinearization } from './linearizable.ts';
-import { describeRecordedOperation, formatCheckedStoreState } from './operation-words.ts';
+import { describeRecordedOperation, formatCheckedStoreState } from './operation-description.ts';
 import { findObviousConsistencyViolations } from './quick-checks.ts';
 import { isLinearizableByRevision } from './suggested-order.ts';
 

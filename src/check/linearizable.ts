@@ -15,8 +15,8 @@ import type { KeyGroupOperationHistory } from './groups.ts';
 import { latestRecordedEffectMicros, type RecordedOperation } from './history.ts';
 import { createSequentialKvModel } from './kv-model.ts';
 import { IMPOSSIBLE_MODEL_TRANSITION, type SequentialKvModel } from './model.ts';
-import { UnlinearizedOperationsByValue } from './outlook.ts';
 import { LinearizedOperationSet } from './placed-set.ts';
+import { UnlinearizedOperationsByValue } from './unlinearized-operations.ts';
 
 /** Status of a linearizability search. `open`: it is not finished. `full`: it reached its memory limit. */
 export type LinearizationSearchStatus = 'open' | 'linearizable' | 'not-linearizable' | 'full';

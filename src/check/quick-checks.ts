@@ -5,7 +5,7 @@
  */
 import { type HistoryConsistencyViolation, latestRecordedEffectMicros, type RecordedOperation } from './history.ts';
 import { compareByCodePoints, isKeyInRecordedRange } from './key-span.ts';
-import { describeRecordedOperation, formatCheckedStoreValue } from './operation-words.ts';
+import { describeRecordedOperation, formatCheckedStoreValue } from './operation-description.ts';
 import {
   findLeaseKeysInOperationHistory,
   keysTouchedByOperation,

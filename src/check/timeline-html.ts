@@ -1,7 +1,7 @@
 /** Draws a linearizability violation as a standalone HTML page: no scripts, no external resources, all text escaped. */
 import { escapeForTerminal } from '../base/safe.ts';
 import type { LinearizabilityReport } from './check.ts';
-import { describeOperationWithoutProcess, describeRecordedOperation, formatCheckedStoreState } from './operation-words.ts';
+import { describeOperationWithoutProcess, describeRecordedOperation, formatCheckedStoreState } from './operation-description.ts';
 import {
   labelOperationTimelineBars,
   layoutOperationTimeline,

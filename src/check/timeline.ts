@@ -5,7 +5,7 @@
 import stringWidth from 'string-width';
 import { escapeForTerminal } from '../base/safe.ts';
 import type { LinearizabilityReport } from './check.ts';
-import { describeOperationWithoutProcess, formatCheckedStoreState } from './operation-words.ts';
+import { describeOperationWithoutProcess, formatCheckedStoreState } from './operation-description.ts';
 import {
   labelOperationTimelineBars,
   layoutOperationTimeline,

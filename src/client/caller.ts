@@ -8,8 +8,8 @@ import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
 import type { LeaderFinder } from './leader-finder.ts';
+import { RoundRobinEndpointPicker } from './round-robin.ts';
 import { authErrorKindOf } from './survey.ts';
-import { RoundRobinEndpointPicker } from './turns.ts';
 
 export interface ClientCall {
   readonly method: string;

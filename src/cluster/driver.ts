@@ -6,7 +6,7 @@ import type { LogIndex, NodeId, Term } from '../base/brand.ts';
 import type { LinearizabilityReport } from '../check/check.ts';
 import type { KvClient, Written } from '../client/kv-client.ts';
 import type { ClusterFaultKind, FaultAction } from '../fault/cluster-faults.ts';
-import type { ClusterInvariantDescription } from '../raft/invariants/promises.ts';
+import type { ClusterInvariantDescription } from '../raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import type { LogRow, MemberStatus } from '../replica/status.ts';
 

@@ -31,7 +31,7 @@ import { findNodeProcess } from './processes/processes.ts';
 import { ClusterMonitor } from './watch/cluster-watch.ts';
 import { LiveClusterChecks } from './watch/live-checks.ts';
 import { ClusterMemberListTracker } from './watch/member-follower.ts';
-import { type ClusterNameAndNodes, ClusterStatusStore, isReachableByPeer } from './watch/picture-keeper.ts';
+import { type ClusterNameAndNodes, ClusterStatusStore, isReachableByPeer } from './watch/status-store.ts';
 
 /** What a cluster driver needs to control a cluster whose folder is on this machine. */
 export interface LocalClusterDriverDependencies {

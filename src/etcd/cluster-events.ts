@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../base/brand.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { RaftEventFormatter } from '../cluster/watch/event-words.ts';
+import { RaftEventFormatter } from '../cluster/watch/event-formatter.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import type { MemberStatus } from '../replica/status.ts';
 

@@ -1,7 +1,7 @@
 /** Polls the members of an etcd cluster, keeps the cluster status up to date, and reports changes as events. */
 import type { NodeId } from '../base/brand.ts';
 import type { ClusterEvent, ClusterStatus, NodeProcessState, ObservedNode } from '../cluster/driver.ts';
-import { ClusterStatusStore } from '../cluster/watch/picture-keeper.ts';
+import { ClusterStatusStore } from '../cluster/watch/status-store.ts';
 import { EtcdClusterEventDetector } from './cluster-events.ts';
 import type { EtcdGatewayCaller } from './gateway-caller.ts';
 import { EtcdCallError } from './gateway-errors.ts';

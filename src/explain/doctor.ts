@@ -5,7 +5,7 @@ import type { MemberStatus } from '../replica/status.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction } from '../text/wording.ts';
 import { computeConnectivity, listVoters, majorityNodeCount, maxVotersReachableByLeader } from './connectivity.ts';
 import { type EtcdDatabaseProblem, findEtcdDatabaseProblems } from './database-troubles.ts';
-import { type ExplanationContext, formatFaultList, isRaftEventOfType } from './story.ts';
+import { type ExplanationContext, formatFaultList, isRaftEventOfType } from './explanation-context.ts';
 
 export type ClusterProblemId =
   | 'quorum'

@@ -19,7 +19,7 @@ export function doesClusterReportLogEntries({ nodes }: ClusterStatus): boolean {
   return !nodes.some(({ status }) => status !== null && status.lastIndex > 0 && status.tail.first === 0);
 }
 
-export interface NodeLogPositions {
+export interface NodeLogIndexesAndRevision {
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
@@ -30,7 +30,7 @@ export interface NodeLogPositions {
  * Returns a node's log positions for display; null before its first status. Statuses have different ages, so a
  * follower's positions may exceed its leader's; they are then limited to those of the leader.
  */
-export function clampLogPositionsToLeader(node: ObservedNode, picture: ClusterStatus): NodeLogPositions | null {
+export function clampLogPositionsToLeader(node: ObservedNode, picture: ClusterStatus): NodeLogIndexesAndRevision | null {
   const { status } = node;
   const leader = findLeaderNode(picture);
   if (status === null || leader?.status == null || leader.id === node.id) return status;

@@ -11,7 +11,7 @@ import {
   formatEventTime,
   formatTimeBetween,
   isRaftEventOfType,
-} from './story.ts';
+} from './explanation-context.ts';
 
 /** Explains each reason for which a node refuses its vote, with references to Raft. */
 export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, string>> = {

@@ -2,6 +2,7 @@
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { joinWithConjunction } from '../text/wording.ts';
 import { listVoters, majorityNodeCount } from './connectivity.ts';
+import type { ExplanationContext } from './explanation-context.ts';
 import {
   findLeaderNode,
   findNodesWithLogEntry,
@@ -9,7 +10,6 @@ import {
   logMatrixCellAt,
   newestVisibleLogIndex,
 } from './log-cells.ts';
-import type { ExplanationContext } from './story.ts';
 import { explainReplicationLag } from './why-silent.ts';
 
 export function explainLogEntry(story: ExplanationContext, index: number): readonly string[] {

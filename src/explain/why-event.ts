@@ -1,7 +1,7 @@
 /** Explains what caused an event, from the events recorded before it. Pure. */
 import type { ClusterEvent } from '../cluster/driver.ts';
+import { type ExplanationContext, formatTimeBetween, isRaftEventOfType } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
-import { type ExplanationContext, formatTimeBetween, isRaftEventOfType } from './story.ts';
 import { explainElectionWin, VOTE_REFUSAL_EXPLANATIONS } from './why-election.ts';
 import { explainBlockedLink } from './why-silent.ts';
 

@@ -8,8 +8,14 @@ import {
   maxVotersReachableByLeader,
   mutuallyReachableNodes,
 } from './connectivity.ts';
+import {
+  activeFaultsOnNode,
+  type ExplanationContext,
+  findNewestRaftEvent,
+  formatEventTime,
+  formatFaultList,
+} from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
-import { activeFaultsOnNode, type ExplanationContext, findNewestRaftEvent, formatEventTime, formatFaultList } from './story.ts';
 import { explainElectionWin, explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainRefusedConnections, explainStoppedNode } from './why-silent.ts';
 

@@ -6,7 +6,6 @@ import type { MemberStatus } from '../replica/status.ts';
 import { formatElectionReasonForScreen } from '../text/released-wording.ts';
 import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../text/wording.ts';
 import { listVoters, majorityNodeCount } from './connectivity.ts';
-import { findLeaderNode, findLogDivergence, knownDurableIndex } from './log-cells.ts';
 import {
   activeFaultsOnNode,
   type ExplanationContext,
@@ -14,7 +13,8 @@ import {
   findObservedNode,
   formatFaultList,
   isRaftEventOfType,
-} from './story.ts';
+} from './explanation-context.ts';
+import { findLeaderNode, findLogDivergence, knownDurableIndex } from './log-cells.ts';
 import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainLeadership } from './why-leader.ts';
 import { explainBlockedLink, explainRefusedConnections, explainReplicationLag, explainStoppedNode } from './why-silent.ts';

@@ -1,7 +1,7 @@
 /** Explains why a request was refused, and whether it may have been executed nevertheless. Pure. */
 import type { ErrorKind } from '../base/errors.ts';
 import { computeConnectivity, listVoters, majorityNodeCount, maxVotersReachableByLeader } from './connectivity.ts';
-import { type ExplanationContext, formatEventTime } from './story.ts';
+import { type ExplanationContext, formatEventTime } from './explanation-context.ts';
 import { explainLeadership } from './why-leader.ts';
 
 const REASONS: Partial<Record<ErrorKind, string>> = {

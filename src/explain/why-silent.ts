@@ -2,7 +2,13 @@
 import type { NodeId } from '../base/brand.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';
-import { activeFaultsOnNode, type ExplanationContext, findObservedNode, formatEventTime, formatFaultList } from './story.ts';
+import {
+  activeFaultsOnNode,
+  type ExplanationContext,
+  findObservedNode,
+  formatEventTime,
+  formatFaultList,
+} from './explanation-context.ts';
 
 /** Duration of an fsync in milliseconds above which a node's lag is explained by its slow disk. */
 const SLOW_SYNC_MS = 100;

@@ -35,12 +35,12 @@ import { type KvRevisionView, PinnedRevisionView } from './revision-view.ts';
 import { type ClientSessionLimits, ClientSessionTable } from './sessions.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
+  combineKvHashSumWithRevision,
   hashClientSession,
   hashKeyValue,
   hashLease,
   hashSessionReply,
   hashTransactionsAppliedMarker,
-  hashWholeKvState,
 } from './state-parts.ts';
 import { type EvaluatedTransaction, evaluateTransaction } from './transaction.ts';
 import { VersionedKeyStore } from './versions.ts';
@@ -232,7 +232,7 @@ export class KvStateMachine {
    * reading it is cheap.
    */
   hash(): number {
-    return hashWholeKvState(this.#sum, this.#revision);
+    return combineKvHashSumWithRevision(this.#sum, this.#revision);
   }
 
   /** The hash of the store's state, recomputed from all data, to verify `hash`. For tests and restored stores. */
@@ -246,7 +246,7 @@ export class KvStateMachine {
     }
     for (const { id, ttlMs } of this.leases.values()) sum.add(hashLease(id, ttlMs));
     if (this.#userCompactedBelow !== null) sum.add(hashTransactionsAppliedMarker(this.#userCompactedBelow));
-    return hashWholeKvState(sum, this.#revision);
+    return combineKvHashSumWithRevision(sum, this.#revision);
   }
 
   #checkKnown(at: Revision): void {

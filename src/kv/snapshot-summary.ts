@@ -3,12 +3,12 @@ import { compareKeys } from './key-order.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
+  combineKvHashSumWithRevision,
   hashClientSession,
   hashKeyWithPackedValue,
   hashLease,
   hashSessionReply,
   hashTransactionsAppliedMarker,
-  hashWholeKvState,
 } from './state-parts.ts';
 
 export interface SnapshotContentSummary {
@@ -75,7 +75,7 @@ export class SnapshotContentSummarizer {
       keys: this.#keys,
       sessions: this.#sessions,
       leases: this.#leases,
-      stateHash: hashWholeKvState(this.#sum, this.#revision),
+      stateHash: combineKvHashSumWithRevision(this.#sum, this.#revision),
       keysHash: formatKeysHash(this.#keySum),
     };
   }

@@ -9,7 +9,7 @@ import type { Lease } from './leases.ts';
 import { createEmptyStateMachineParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
 import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './sessions.ts';
 import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
-import { hashTransactionsAppliedMarker, hashWholeKvState } from './state-parts.ts';
+import { combineKvHashSumWithRevision, hashTransactionsAppliedMarker } from './state-parts.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 
 /** Counts and hash in a snapshot's footer, with which the restored state must agree. */
@@ -65,7 +65,7 @@ class PinnedCut implements SnapshotChunkSource {
     this.#sessions = this.#sessionCut.records();
     this.#leases = [...leases.all.values()];
     this.#userCompactedBelow = userCompactedBelow;
-    this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: hashWholeKvState(sum, at) };
+    this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: combineKvHashSumWithRevision(sum, at) };
     this.#writer.state(at);
   }
 

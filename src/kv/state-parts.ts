@@ -181,7 +181,7 @@ function addResult(result: TransactionOperationResult): void {
  * Computes the hash of the store's whole state from the sum of the hashes of all parts, and the revision, which also changes with
  * each deletion.
  */
-export function hashWholeKvState(parts: StateHashSum, revision: number): number {
+export function combineKvHashSumWithRevision(parts: StateHashSum, revision: number): number {
   begin(KIND.revision);
   hash.number(revision);
   hash.number(parts.value());

@@ -14,7 +14,7 @@ import { compareKeys, smallestKeyAfter } from './key-order.ts';
 import type { OffHeapMemoryPage } from './memory/blocks.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
 import { PackedValueStore } from './memory/packed-values.ts';
-import { KeyPositionCache } from './place-cache.ts';
+import { KeyPositionCache } from './position-cache.ts';
 import type { KeyRankIndex } from './prefix-usage.ts';
 import { type ReadonlySkipList, SkipList } from './skip-list.ts';
 import type { SnapshotKeyRecord } from './snapshot-records.ts';

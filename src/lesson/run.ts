@@ -1,6 +1,5 @@
 /** Runs a lesson on a cluster. It shows one page after another, each when the learner or the cluster is ready. */
 import type { ScenarioEnvironment } from '../scenario/world.ts';
-import { LessonPageHistory } from './book.ts';
 import {
   type Lesson,
   type LessonActionStep,
@@ -13,12 +12,13 @@ import {
   type LessonWaitStep,
   resolveLessonPredictionChoices,
 } from './lesson.ts';
+import { LessonPageHistory } from './page-history.ts';
+import { LessonPartRunner } from './part-runner.ts';
 import { isLessonStarted, type LessonPredictionVerdict, type LessonProgressState } from './progress.ts';
 import { EMPTY_LESSON_PAGE, type LessonPage, type LessonPageScenarioStatement, type LessonUserInput } from './shown.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from './text.ts';
 import { judgeLessonPrediction } from './verdict.ts';
 import { LESSON_INTERFACE_TEXTS } from './wording.ts';
-import { LessonPartRunner } from './workshop.ts';
 
 export interface LessonRunOptions {
   readonly lesson: Lesson;

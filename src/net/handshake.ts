@@ -10,7 +10,7 @@ import {
   describeMemberListConflict,
   describeUnknownMember,
   MEMBER_LIST_HTTP_HEADER,
-} from './peers/told-members.ts';
+} from './peers/member-list-header.ts';
 
 /** An access token that a caller presents to a node. Its name says what it is for: "backup", "billing". */
 export interface AccessToken {

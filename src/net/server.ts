@@ -19,7 +19,7 @@ import {
   PEER_HANDSHAKE_HEADERS,
 } from './handshake.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
-import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/told-members.ts';
+import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { rememberConnectionFeatures, SERVER_FEATURE_HEADER_LINES } from './rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';

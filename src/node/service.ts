@@ -148,7 +148,7 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
       };
       this.#parts.replica.propose(data, this.#deadline(deadlineMs), done, {
         growsStore: growsStore(command),
-        isExtended: isTransactionLeaseOrCompactCommand(command),
+        needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
       });
     });
   }

@@ -21,7 +21,6 @@ import type {
   ReadIndexTicket,
 } from './messages.ts';
 import type { RaftCoreOptions } from './options.ts';
-import { isWellFormedRaftMessage } from './plausible.ts';
 import { RaftReadyAssembler } from './ready.ts';
 import { type ElectionStage, RaftCandidateRoleHandler } from './roles/candidate.ts';
 import { RaftFollowerRoleHandler } from './roles/follower.ts';
@@ -30,6 +29,7 @@ import type { RaftRoleHandler } from './roles/role-handler.ts';
 import { answerVoteRequest } from './roles/voting.ts';
 import { RaftState } from './state.ts';
 import type { LogEntry, MembershipConfiguration, SnapshotMetadata, StoredSnapshot } from './stored-state.ts';
+import { isWellFormedRaftMessage } from './well-formed.ts';
 
 export class RaftCore {
   readonly #state: RaftState;

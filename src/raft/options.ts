@@ -5,7 +5,7 @@ import type { LogEntrySequence } from './log/packed-row.ts';
 import type { HardState, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
 
 type LimitName =
-  | 'commitWordMs'
+  | 'commitNotifyDelayMs'
   | 'readPatienceMs'
   | 'leaderGoneMaxMs'
   | 'appendBytes'

@@ -54,7 +54,7 @@ export class RaftOutputBuffer {
     this.#contents.failedReads.push(...tickets);
   }
 
-  neverHappened(id: LogEntryId): void {
+  proposalDropped(id: LogEntryId): void {
     this.#contents.truncated.push(id);
   }
 

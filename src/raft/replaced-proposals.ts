@@ -8,14 +8,14 @@ import type { LogEntryId } from './stored-state.ts';
 
 export class ReplacedProposalTracker {
   readonly #log: RaftLog;
-  readonly #onNeverHappened: (id: LogEntryId) => void;
+  readonly #onProposalDropped: (id: LogEntryId) => void;
   /** Terms in which this node was leader and whose log entries may still be undecided. */
   readonly #termsLed = new Set<Term>();
   #open: LogEntryId[] = [];
 
-  constructor(log: RaftLog, onNeverHappened: (id: LogEntryId) => void) {
+  constructor(log: RaftLog, onProposalDropped: (id: LogEntryId) => void) {
     this.#log = log;
-    this.#onNeverHappened = onNeverHappened;
+    this.#onProposalDropped = onProposalDropped;
   }
 
   /** Notes that this node became the leader of `term`. */
@@ -43,7 +43,7 @@ export class ReplacedProposalTracker {
     const open: LogEntryId[] = [];
     for (const id of this.#open) {
       if (id.index > commitIndex) open.push(id);
-      else if (!this.#log.agreesWith(id)) this.#onNeverHappened(id);
+      else if (!this.#log.agreesWith(id)) this.#onProposalDropped(id);
     }
     this.#open = open;
   }

@@ -83,7 +83,7 @@ export class RaftState {
     this.limits = { ...LIMITS, ...options.limits };
     this.#snapshot = options.snapshot ?? null;
     this.log = new RaftLog(entries, options.offset, this.#snapshot?.time);
-    this.#replaced = new ReplacedProposalTracker(this.log, (id) => this.outbox.neverHappened(id));
+    this.#replaced = new ReplacedProposalTracker(this.log, (id) => this.outbox.proposalDropped(id));
     const begin: Pick<SnapshotMetadata, 'configuration' | 'configuredAt' | 'last'> = this.#snapshot ?? {
       configuration: options.configuration,
       last: BEFORE_FIRST_LOG_ENTRY,

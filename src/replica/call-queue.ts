@@ -41,7 +41,7 @@ export class ProposalAndReadQueue {
   }
 
   /** Fails all queued client calls with `error`. The outcome is definite: none of them was proposed. */
-  turnAway(error: ErrorKind): void {
+  failPendingCalls(error: ErrorKind): void {
     for (const { done } of this.proposals.splice(0)) done({ ok: false, error });
     for (const { done } of this.reads.splice(0)) done({ ok: false, error });
   }
@@ -72,7 +72,7 @@ export class ProposalAndReadQueue {
     const { done, needs } = call;
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);
     if (needs === null || member === null) return true;
-    if (member.isOlder || now >= needs.patientUntil)
+    if (member.isOlder || now >= needs.waitUntil)
       done({ ok: false, error: 'UPGRADE_NEEDED', detail: explainMemberBlockingFeatures(member) });
     else this.proposals.push(call);
     return false;

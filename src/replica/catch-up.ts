@@ -1,4 +1,4 @@
-/** Measures how far a member lags behind the end of the log. */
+/** Measures how far a member's applied index lags behind the highest commit index that it knows. */
 import type { LogIndex } from '../base/brand.ts';
 import { LIMITS } from '../base/limits.ts';
 

@@ -12,7 +12,7 @@ export type MembershipChangeOutcome =
   | { readonly ok: true; readonly configuration: MembershipConfiguration; readonly at: LogEntryId }
   | { readonly ok: false; readonly error: ErrorKind; readonly refusal: MembershipRefusal | null };
 
-export interface PendingMembershipChange {
+export interface QueuedMembershipChangeRequest {
   readonly change: MembershipChange;
   /** True allows a membership change after which the cluster may be unable to commit writes. */
   readonly isForced: boolean;
@@ -20,7 +20,7 @@ export interface PendingMembershipChange {
   readonly done: (outcome: MembershipChangeOutcome) => void;
 }
 
-interface ProposedChange extends PendingMembershipChange {
+interface ProposedChange extends QueuedMembershipChangeRequest {
   readonly at: LogEntryId;
   /**
    * The joint configuration of this membership change once it is committed; any leader then completes the change. Null before.
@@ -43,7 +43,7 @@ export class ReplicaMembershipChanger {
   /** The newest cluster configuration that was reported to `onMembers`, so that each is reported once. */
   #toldConfiguration: MembershipConfiguration | null = null;
   #addresses: ReadonlyMap<NodeId, string>;
-  #queued: PendingMembershipChange[] = [];
+  #queued: QueuedMembershipChangeRequest[] = [];
   #proposed: ProposedChange[] = [];
 
   constructor(core: RaftCore, ports: ReplicaMembershipDependencies) {
@@ -58,7 +58,7 @@ export class ReplicaMembershipChanger {
   }
 
   /** Queues a membership change. `done` is called exactly once, when the change is complete or has failed. */
-  change(call: PendingMembershipChange): void {
+  change(call: QueuedMembershipChangeRequest): void {
     const error = this.#ports.refusal();
     if (error !== null) {
       call.done(refusal(error));
@@ -114,12 +114,12 @@ export class ReplicaMembershipChanger {
     this.#settle(({ at, committed }) => committed && { ok: true, configuration: { ...committed, outgoing: [] }, at });
   }
 
-  turnAway(error: ErrorKind): void {
+  failPendingCalls(error: ErrorKind): void {
     for (const { done } of this.#queued.splice(0)) done(refusal(error));
     this.#settle(() => refusal('UNKNOWN_OUTCOME'));
   }
 
-  #propose(call: PendingMembershipChange, now: Millis): void {
+  #propose(call: QueuedMembershipChangeRequest, now: Millis): void {
     const result = this.#core.changeMembers(now, call.change, call.isForced);
     if (result.ok) this.#proposed.push({ ...call, at: result.at, committed: null });
     else if (result.reason === 'not-leader') call.done(refusal('NOT_LEADER'));

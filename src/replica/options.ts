@@ -86,5 +86,5 @@ export interface ProposalAdmissionTraits {
    */
   readonly growsStore?: boolean;
   /** Whether release c33900a does not support the command (`isTransactionLeaseOrCompactCommand`). Default: false. */
-  readonly isExtended?: boolean;
+  readonly needsTransactionFeature?: boolean;
 }

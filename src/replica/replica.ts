@@ -35,7 +35,7 @@ const EXPIRY_INTERVAL_MS = asMillis(100);
  * Milliseconds for which a command that older releases do not support waits for members that have not reported their features.
  * They may still be starting. Then the command is refused.
  */
-const UPGRADE_PATIENCE_MS = 3_000;
+const FEATURE_REPORT_TIMEOUT_MS = 3_000;
 
 export class KvReplica {
   readonly #options: Omit<ReplicaOptions, 'recovered'>;
@@ -86,7 +86,7 @@ export class KvReplica {
     });
     this.states = new StateHashExchange(options, this, this.#core, () => {
       accept({ type: 'state-diverged' });
-      this.#turnAway('NOT_LEADER');
+      this.#failPendingCalls('NOT_LEADER');
     });
     this.states.begin(recovered.snapshot?.snapshot.time ?? null);
     const status = (): RaftStatus => this.coreStatus();
@@ -211,15 +211,15 @@ export class KvReplica {
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    { growsStore = true, isExtended = false }: ProposalAdmissionTraits = {},
+    { growsStore = true, needsTransactionFeature = false }: ProposalAdmissionTraits = {},
   ): void {
     const refused = this.#refused(this.#calls.isFull('proposals')) ?? this.#withoutRoom(growsStore);
     if (refused !== null) {
       done({ ok: false, error: refused });
       return;
     }
-    const patientUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + UPGRADE_PATIENCE_MS));
-    const needs = isExtended ? { feature: TRANSACTIONS_RAFT_FEATURE, patientUntil } : null;
+    const waitUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + FEATURE_REPORT_TIMEOUT_MS));
+    const needs = needsTransactionFeature ? { feature: TRANSACTIONS_RAFT_FEATURE, waitUntil } : null;
     this.#calls.proposals.push({ data, deadline, done, needs });
     this.#turns.schedule();
   }
@@ -283,16 +283,16 @@ export class KvReplica {
     this.#snapshotter.stop();
     this.#persister.stop();
     this.states.stop();
-    this.#turnAway('SHUTTING_DOWN');
+    this.#failPendingCalls('SHUTTING_DOWN');
   }
 
   /**
    * Fails all waiting client calls. Writes that were not proposed yet fail with a definite error, the others with
    * UNKNOWN_OUTCOME.
    */
-  #turnAway(error: ErrorKind): void {
-    this.#calls.turnAway(error);
-    this.members.turnAway(error);
+  #failPendingCalls(error: ErrorKind): void {
+    this.#calls.failPendingCalls(error);
+    this.members.failPendingCalls(error);
     this.#waiting.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: error });
   }
 
@@ -356,7 +356,7 @@ export class KvReplica {
       done(ok);
       this.#turns.schedule();
     };
-    this.propose(command, deadline, answered, { growsStore: false, isExtended: true });
+    this.propose(command, deadline, answered, { growsStore: false, needsTransactionFeature: true });
   }
 
   #armExpiry(): void {

@@ -28,9 +28,9 @@ export interface QueuedProposal {
   readonly deadline: Millis;
   /**
    * Feature that all members must support for this command; null if every release supports it. Members that have
-   * reported nothing may still be starting, so the call waits for them until `patientUntil`.
+   * reported nothing may still be starting, so the call waits for them until `waitUntil`.
    */
-  readonly needs: { readonly feature: string; readonly patientUntil: Millis } | null;
+  readonly needs: { readonly feature: string; readonly waitUntil: Millis } | null;
   readonly done: (outcome: ProposalOutcome) => void;
 }
 

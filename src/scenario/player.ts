@@ -7,13 +7,13 @@ import type { CommandContext, CommandResult } from '../commands/command.ts';
 import type { SessionRequestId } from '../kv/commands.ts';
 import { runShellLine } from '../shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
-import type { ScenarioCommand, ScenarioScriptStatement } from './deed.ts';
 import { createDriverWithReplacedMethods } from './driver-with.ts';
 import { isScenarioConditionMet } from './judge.ts';
 import { ScenarioNodeKvClient } from './node-kv.ts';
 import { faultIdFromCommandResult, findScenarioCommandExecutionError, formatScenarioCommandResult } from './outcome.ts';
 import { describeScenarioNodeRoles, describeStoredKeysOfScenarioNodes, formatScenarioRaftLogs } from './show.ts';
 import type { ScenarioContext } from './stage.ts';
+import type { ScenarioCommand, ScenarioScriptStatement } from './statement.ts';
 import type { ScenarioEnvironment } from './world.ts';
 
 /** Output of a scenario statement. `problem` tells why it failed; null if it did not. */

@@ -1,6 +1,7 @@
 /** Parses a scenario file: paragraphs of statements, each followed by a line `----` and the expected output. */
-import { parseScenarioStatement, type ScenarioScriptStatement } from './deed.ts';
+
 import { ScenarioScriptError } from './script-error.ts';
+import { parseScenarioStatement, type ScenarioScriptStatement } from './statement.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
 export interface ScenarioLine {

@@ -244,7 +244,9 @@ function serve(node: SimNode, request: ScenarioNodeRequest, deadlineMs: number, 
     const { command } = request;
     const answered = (outcome: ProposalOutcome): void =>
       outcome.ok ? answer({ type: 'write', reply: outcome.reply }) : fail(outcome.error);
-    replica.propose(encodeKvCommand(command), deadline, answered, { isExtended: isTransactionLeaseOrCompactCommand(command) });
+    replica.propose(encodeKvCommand(command), deadline, answered, {
+      needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
+    });
   } else if (request.stale) {
     answer(found(replica, request));
   } else {

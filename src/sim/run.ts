@@ -16,8 +16,8 @@ import {
   type SimOperationResult,
 } from './clients/history.ts';
 import { SimClientWorkload, type SimOperationOutcomeCounts } from './clients/workload.ts';
-import { injectUnhealedSimFault } from './faults/ailment.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
+import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
 import { SimFaultInjector } from './faults/injector.ts';
 import { generateSimFaultSchedule } from './faults/nemesis.ts';
 import { SimCluster } from './machine/cluster.ts';

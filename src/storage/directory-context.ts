@@ -1,7 +1,7 @@
 import type { ClientSessionLimits } from '../kv/sessions.ts';
 import type { Disk } from './disk.ts';
+import type { DiskFullRetry, RetryDelayScheduler } from './disk-full-retry.ts';
 import type { DiskSpaceReserve } from './reserve.ts';
-import type { DiskFullRetry, RetryDelayScheduler } from './room.ts';
 import type { StorageOwner } from './wal/segment.ts';
 import type { LogSegmentSizeLimits } from './wal/segment-writer.ts';
 

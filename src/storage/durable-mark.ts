@@ -14,7 +14,7 @@
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from './bytes.ts';
 import type { DiskFile } from './disk.ts';
-import type { RetryDelayScheduler } from './room.ts';
+import type { RetryDelayScheduler } from './disk-full-retry.ts';
 import { seededCrc32 } from './wal/record.ts';
 import type { StorageOwner } from './wal/segment.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { Disk, DiskFile } from './disk.ts';
-import { isDiskFullError } from './room.ts';
+import { isDiskFullError } from './disk-full-retry.ts';
 import { runInSequence } from './sequence.ts';
 
 export const DISK_RESERVE_FILE_NAME = 'reserve';

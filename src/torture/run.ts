@@ -10,8 +10,12 @@ import {
   readKeysWithPrefixFromNode,
 } from './convergence.ts';
 import { resolvePlannedTortureFault } from './fault-actions.ts';
+import {
+  type AllowedTortureKeyValues,
+  computeAllowedFinalTortureValues,
+  describeUnexpectedTortureValues,
+} from './final-values.ts';
 import { TortureHistoryChecker, type TortureHistoryCheckResult } from './judge.ts';
-import { type AllowedTortureKeyValues, computeAllowedFinalTortureValues, describeUnexpectedTortureValues } from './last-look.ts';
 import { MAX_TORTURE_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
 import { TortureOperationRateMeter } from './meter.ts';

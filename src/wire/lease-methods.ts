@@ -3,9 +3,9 @@ import { z } from 'zod';
 import type { ErrorKind } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import { lazyValue } from '../base/once.ts';
-import { defineRpcMethodWithLazySchemas } from './built-late.ts';
 import { commonRpcParamSchemas, WRITE_CALL_ERROR_KINDS, writeParamsSchema } from './call-fields.ts';
 import { millisecondsSchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
 
 const leaseId = positiveIntSchema.describe('The id of a lease.');
 const leaseRow = {

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import type { ErrorKind } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import { lazyValue } from '../base/once.ts';
-import { defineRpcMethodWithLazySchemas } from './built-late.ts';
 import {
   commonRpcParamSchemas,
   keyRangeParamSchemas,
@@ -35,6 +34,7 @@ import {
   watchParamsSchema,
   watchResultSchema,
 } from './history-schema.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
 import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
 import { memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { LIMITS } from '../base/limits.ts';
 import { lazyValue } from '../base/once.ts';
 import { RAFT_DISK_DATA_STATES, VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
-import { defineRpcMethodWithLazySchemas } from './built-late.ts';
 import {
   createBoundedTextSchema,
   logIndexSchema,
@@ -12,6 +11,7 @@ import {
   positiveIntSchema,
   raftTermSchema,
 } from './fields.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
 
 const routed = { from: nodeIdSchema, to: nodeIdSchema, term: raftTermSchema };
 

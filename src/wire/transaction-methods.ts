@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { LIMITS } from '../base/limits.ts';
 import { lazyValue } from '../base/once.ts';
-import { defineRpcMethodWithLazySchemas } from './built-late.ts';
 import {
   keyRangeParamSchemas,
   kvValueParamSchemas,
@@ -13,6 +12,7 @@ import {
 } from './call-fields.ts';
 import { kvKeySchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
 import { keyValueSchema } from './history-schema.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
 
 const comparedKey = {
   key: kvKeySchema,

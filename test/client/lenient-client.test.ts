@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { RaftEventFormatter } from '../../src/cluster/watch/event-words.ts';
+import { RaftEventFormatter } from '../../src/cluster/watch/event-formatter.ts';
 import type { RaftEvent } from '../../src/raft/messages.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/wire/check.ts';
 import { fakeCluster } from '../cluster/fake-nodes.ts';

@@ -2,8 +2,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../src/base/brand.ts';
 import type { ActiveFault, ObservedNode } from '../../src/cluster/driver.ts';
-import { RaftEventFormatter } from '../../src/cluster/watch/event-words.ts';
-import { ClusterStatusStore } from '../../src/cluster/watch/picture-keeper.ts';
+import { RaftEventFormatter } from '../../src/cluster/watch/event-formatter.ts';
+import { ClusterStatusStore } from '../../src/cluster/watch/status-store.ts';
 import type { RaftEvent } from '../../src/raft/messages.ts';
 import type { MemberStatus } from '../../src/replica/status.ts';
 

@@ -9,7 +9,7 @@ import { RecordedClusterDriver } from '../../src/cluster/recording/past-driver.t
 import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
 import { loadClusterRecording } from '../../src/cluster/recording/recording-file.ts';
 import { EMPTY_METRICS_HISTORY } from '../../src/console/state/metrics.ts';
-import { ClusterRecordingNavigator, type RecordedClusterMoment } from '../../src/console/state/traveller.ts';
+import { ClusterRecordingNavigator, type RecordedClusterMoment } from '../../src/console/state/recording-navigator.ts';
 import { EMPTY_FAULT_EXPERIMENT_HISTORY } from '../../src/console/state/trials.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import { consoleState, press, send } from '../support/console-state.ts';

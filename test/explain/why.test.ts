@@ -4,7 +4,7 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../src/base/br
 import type { ClusterEvent, ClusterStatus } from '../../src/cluster/driver.ts';
 import { answerWhyQuestion } from '../../src/commands/cluster/why-question.ts';
 import { clusterStatusJson, formatClusterStatus } from '../../src/commands/status-report.ts';
-import type { ExplanationContext } from '../../src/explain/story.ts';
+import type { ExplanationContext } from '../../src/explain/explanation-context.ts';
 import { explainClusterEventCause } from '../../src/explain/why-event.ts';
 import type { RaftEvent } from '../../src/raft/messages.ts';
 import { FAKE_NOW, fakeEvent, fakeFault, fakeLog, fakePeer, fakePicture, withNode } from '../support/fake-picture.ts';

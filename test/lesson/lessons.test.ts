@@ -14,7 +14,7 @@ import { LESSONS } from '../../src/lesson/lessons.ts';
 import type { LessonPage } from '../../src/lesson/shown.ts';
 import type { BilingualText } from '../../src/lesson/text.ts';
 import { parseScenarioCondition } from '../../src/scenario/condition.ts';
-import { parseScenarioStatement } from '../../src/scenario/deed.ts';
+import { parseScenarioStatement } from '../../src/scenario/statement.ts';
 import { SimulatedScenarioEnvironment } from '../../src/scenario/virtual-world.ts';
 import { choosing, learn } from '../support/learner.ts';
 import { searchCases } from '../support/search-size.ts';

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import type { Lesson, LessonPart, LessonStep } from '../../src/lesson/lesson.ts';
+import { LESSON_KEY_PREFIX, restoreClusterAfterLesson } from '../../src/lesson/part-runner.ts';
 import { INITIAL_LESSON_PROGRESS, type LessonProgressState, parseLessonProgress } from '../../src/lesson/progress.ts';
 import { LessonRun } from '../../src/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../src/lesson/shown.ts';
 import { bilingual, detectUserLanguage } from '../../src/lesson/text.ts';
 import { LESSON_INTERFACE_TEXTS } from '../../src/lesson/wording.ts';
-import { LESSON_KEY_PREFIX, restoreClusterAfterLesson } from '../../src/lesson/workshop.ts';
 import { SimulatedScenarioEnvironment } from '../../src/scenario/virtual-world.ts';
 import { choosing, learn } from '../support/learner.ts';
 

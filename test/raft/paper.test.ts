@@ -34,7 +34,7 @@ class One {
   readonly committed: number[] = [];
   readonly failedReads: number[] = [];
   readonly grantedReads: number[] = [];
-  readonly neverHappened: LogEntryId[] = [];
+  readonly proposalDropped: LogEntryId[] = [];
   /** Not yet reported durable. */
   readonly unsynced: RaftReady[] = [];
   quickDisk = true;
@@ -75,7 +75,7 @@ class One {
       this.committed.push(...ready.committed.map(({ index }) => index));
       this.failedReads.push(...ready.failedReads);
       this.grantedReads.push(...ready.grantedReads.map(({ ticket }) => ticket));
-      this.neverHappened.push(...ready.truncated);
+      this.proposalDropped.push(...ready.truncated);
       this.unsynced.push(ready);
     }
     return this.quickDisk && this.unsynced.length > 0 ? this.persist() : this;
@@ -418,7 +418,7 @@ describe('log replication (Raft §5.3)', () => {
   });
 
   it('followers hear of a commitment with the next entries, or soon if there are none', () => {
-    const one = new One(3, { limits: { commitWordMs: 5 } }).lead().acknowledge('n3', 1);
+    const one = new One(3, { limits: { commitNotifyDelayMs: 5 } }).lead().acknowledge('n3', 1);
     one.propose('a');
     one.takeSent('append-request');
     one.acknowledge('n2', 2);
@@ -438,7 +438,7 @@ describe('log replication (Raft §5.3)', () => {
   });
 
   it('followers hear of a commitment at once where no wait is wanted', () => {
-    const one = new One(3, { limits: { commitWordMs: 0 } }).lead().acknowledge('n3', 1);
+    const one = new One(3, { limits: { commitNotifyDelayMs: 0 } }).lead().acknowledge('n3', 1);
     one.propose('a');
     one.takeSent('append-request');
     one.acknowledge('n2', 2);
@@ -630,11 +630,11 @@ describe('proposals that left their leader’s log (Raft figure 8)', () => {
 
   it('are reported only when another entry is committed in their place', () => {
     const one = replaced();
-    expect(one.neverHappened).toEqual([]);
+    expect(one.proposalDropped).toEqual([]);
     one.append('n3', 2, [2, 2], [], 1);
-    expect(one.neverHappened).toEqual([position(1, 1)]);
+    expect(one.proposalDropped).toEqual([position(1, 1)]);
     one.append('n3', 2, [2, 2], [], 2);
-    expect(one.neverHappened).toEqual([position(1, 1), position(2, 1)]);
+    expect(one.proposalDropped).toEqual([position(1, 1), position(2, 1)]);
   });
 
   it('may come back, and are then not reported', () => {
@@ -643,7 +643,7 @@ describe('proposals that left their leader’s log (Raft figure 8)', () => {
     const [x] = mine.core.entries(asLogIndex(2), 1);
     if (x === undefined) throw new Error('x was proposed');
     mine.append('n3', 2, [1, 1], [entry(2, 2)]).append('n2', 3, [1, 1], [x, entry(3, 3)], 3);
-    expect([mine.neverHappened, mine.status.commitIndex]).toEqual([[], 3]);
+    expect([mine.proposalDropped, mine.status.commitIndex]).toEqual([[], 3]);
   });
 });
 

@@ -14,7 +14,7 @@ function cluster(seed = 1): ReplicaWorld {
 }
 
 function propose(world: ReplicaWorld, command: TransactionLeaseOrCompactCommand, at = world.elect()) {
-  return world.propose(at, encodeKvCommand(command), 5_000, { isExtended: true });
+  return world.propose(at, encodeKvCommand(command), 5_000, { needsTransactionFeature: true });
 }
 
 function apply(world: ReplicaWorld, command: TransactionLeaseOrCompactCommand): KvCommandReply | null {

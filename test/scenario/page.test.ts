@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { SCENARIO_CONDITION_HELP } from '../../src/scenario/condition.ts';
-import { SCENARIO_VERBS } from '../../src/scenario/deed.ts';
+import { SCENARIO_VERBS } from '../../src/scenario/statement.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const PAGE = join(ROOT, 'docs/scenarios.md');

@@ -8,8 +8,8 @@ import type { RaftPersistBatch } from '../../src/raft/messages.ts';
 import type { LogEntry } from '../../src/raft/stored-state.ts';
 import type { ErrorFirstCallback, RaftLogStore } from '../../src/replica/ports.ts';
 import type { DiskFile } from '../../src/storage/disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/log-store.ts';
 import { nodeFsDisk } from '../../src/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/open-log-store.ts';
 
 const CLUSTER = '0123456789abcdef0123456789abcdef';
 

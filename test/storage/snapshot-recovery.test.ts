@@ -7,7 +7,7 @@ import { KvStateMachine } from '../../src/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../src/kv/snapshot.ts';
 import type { LogEntry, StoredSnapshot } from '../../src/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../src/sim/machine/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/log-store.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/open-log-store.ts';
 import { CLUSTER, NODE, SMALL } from '../support/log-world.ts';
 
 const entry = (index: number, inTerm: number): LogEntry => ({

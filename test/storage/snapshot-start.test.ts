@@ -5,7 +5,7 @@ import { KvStateMachine } from '../../src/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../src/kv/snapshot.ts';
 import type { LogEntry } from '../../src/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../src/sim/machine/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/log-store.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/open-log-store.ts';
 import { snapshotFileName } from '../../src/storage/snapshots/snapshot-format.ts';
 import { CLUSTER, DIR, NODE, SMALL } from '../support/log-world.ts';
 

@@ -122,7 +122,7 @@ export class CoreCluster {
   readonly quickDisks: boolean;
   readonly granted = new Map<string, LogIndex>();
   readonly failed = new Set<string>();
-  readonly neverHappened: LogEntryId[] = [];
+  readonly proposalDropped: LogEntryId[] = [];
   readonly #random: RandomSource;
   readonly #limits: Partial<RaftCoreLimits>;
   readonly #hellos: boolean;
@@ -148,7 +148,7 @@ export class CoreCluster {
     };
     this.#random = createSeededRandom(seed);
     // Told at once, so that a story needs no pauses; the storms vary it.
-    this.#limits = { commitWordMs: 0, ...limits };
+    this.#limits = { commitNotifyDelayMs: 0, ...limits };
     this.#leaseMs = leaseMs ?? null;
     this.#electionMsOf = rest.electionMsOf ?? (() => ELECTION_MS);
     this.quickDisks = quickDisks;
@@ -352,7 +352,7 @@ export class CoreCluster {
       assert(this.#reads.delete(name), 'a read is answered once', () => name);
       this.failed.add(name);
     }
-    this.neverHappened.push(...ready.truncated);
+    this.proposalDropped.push(...ready.truncated);
     for (const event of ready.events) this.onEvent(node.id, event);
   }
 
@@ -370,7 +370,7 @@ export class CoreCluster {
       const durable = deciding.filter((each) => this.nodes.get(each)?.disk.hasHeld({ index, term: at }));
       assert(durable.length > deciding.length / 2, 'what is committed is on the disks of a majority', () => ({ id, index, at }));
     }
-    for (const never of this.neverHappened) {
+    for (const never of this.proposalDropped) {
       assert(!this.checker.isCommitted(never), 'what was reported as never happened is never committed', () => never);
     }
   }

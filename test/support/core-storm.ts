@@ -55,7 +55,7 @@ export class CoreStorm {
       appendEntries: this.#random.integer(1, 4),
       inflightAppends: this.#random.integer(1, 5),
       uncommittedEntries: 20,
-      commitWordMs: this.#random.integer(0, 2) * 5,
+      commitNotifyDelayMs: this.#random.integer(0, 2) * 5,
     };
     this.cluster = new CoreCluster({
       ids,

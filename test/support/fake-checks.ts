@@ -3,7 +3,7 @@ import type {
   InvariantCheckResult,
   LiveLinearizabilityCheckResult,
 } from '../../src/cluster/driver.ts';
-import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/raft/invariants/promises.ts';
+import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/raft/invariants/invariant-list.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
 /** Everything was compared and holds; `broken` names what does not. */

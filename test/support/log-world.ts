@@ -5,7 +5,7 @@ import type { RaftPersistBatch } from '../../src/raft/messages.ts';
 import type { HardState, LogEntry } from '../../src/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../src/replica/ports.ts';
 import type { CrashableMemoryDisk } from '../../src/sim/machine/memory-disk.ts';
-import { openRaftLogStore, type RaftLogStoreOptions } from '../../src/storage/log-store.ts';
+import { openRaftLogStore, type RaftLogStoreOptions } from '../../src/storage/open-log-store.ts';
 
 export const CLUSTER = '0123456789abcdef0123456789abcdef';
 export const NODE = asNodeId('n1');

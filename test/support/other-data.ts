@@ -5,8 +5,8 @@ import type { ClusterConfig } from '../../src/cluster/files/file-schemas.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../src/kv/command-text.ts';
 import { KvStateMachine } from '../../src/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../src/kv/snapshot.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/log-store.ts';
 import { nodeFsDisk } from '../../src/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/open-log-store.ts';
 
 /** The puts of `key` in its log write `value` instead. Everything else is as it was, revisions included. */
 export async function writeOtherData(dir: string, file: ClusterConfig, id: string, key: string, value: string): Promise<void> {

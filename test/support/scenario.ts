@@ -246,7 +246,7 @@ class Scenario {
       committed: () => [committedText(cluster)],
       wire: () => (cluster.wire.length === 0 ? ['nothing in flight'] : cluster.wire.map(messageText)),
       reads: () => this.#reads.map((name, place) => `read ${place + 1}: ${this.#readText(name)}`),
-      lost: () => (cluster.neverHappened.length === 0 ? ['nothing is certain'] : cluster.neverHappened.map(lostText)),
+      lost: () => (cluster.proposalDropped.length === 0 ? ['nothing is certain'] : cluster.proposalDropped.map(lostText)),
     };
     const lines = shown[what];
     if (lines === undefined) throw new Error(`cannot show ${what}`);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../src/base/brand.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { findConvergenceObstacle, findStateHashMismatches } from '../../src/torture/convergence.ts';
-import { computeAllowedFinalTortureValues, describeUnexpectedTortureValues } from '../../src/torture/last-look.ts';
+import { computeAllowedFinalTortureValues, describeUnexpectedTortureValues } from '../../src/torture/final-values.ts';
 import { TortureOperationRateMeter } from '../../src/torture/meter.ts';
 import type { TortureEpochReport } from '../../src/torture/progress.ts';
 import { createTortureReport, tortureReportRows } from '../../src/torture/report.ts';

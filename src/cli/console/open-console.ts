@@ -7,7 +7,7 @@ import { importConsoleModule } from '../../console/terminal/load-console.ts';
 import type { ConsoleOptions } from '../../console/terminal/options.ts';
 import { createDriverWithReplacedMethods } from '../../scenario/driver-with.ts';
 import type { CliCommandInvocation } from '../io.ts';
-import { ConsoleLessonController } from '../learn/lesson-desk.ts';
+import { ConsoleLessonController } from '../learn/lesson-controller.ts';
 import { readUserSettings, shellCommandHistoryPath } from '../settings-file.ts';
 import { printClusterEventsUntilSignal } from './event-stream.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';

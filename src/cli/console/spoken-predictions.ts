@@ -1,6 +1,6 @@
 /** For screen readers: announces the forecast of each injected fault, and its outcome as soon as it is known. */
 import type { ClusterEvent, ClusterStatus } from '../../cluster/driver.ts';
-import { evaluateFaultExperiment, formatFaultExperimentOutcome } from '../../console/state/outcome.ts';
+import { evaluateFaultExperiment, formatFaultPredictionResult } from '../../console/state/outcome.ts';
 import { EMPTY_FAULT_EXPERIMENT_HISTORY, updateFaultExperiments } from '../../console/state/trials.ts';
 import {
   canFaultExperimentOutcomeChange,
@@ -65,7 +65,7 @@ export function createFaultPredictionAnnouncer(
   const look = (): void => {
     for (const { trial, outcome, verdict } of findUnreportedFaultExperimentOutcomes(trials, events, wall())) {
       trials = markFaultExperimentReported(trials, trial, verdict);
-      say(`${formatFaultExperimentOutcome(trial, outcome)}.`);
+      say(`${formatFaultPredictionResult(trial, outcome)}.`);
     }
     closePeriods();
     if (timer !== null || !trials.list.some((trial) => trial.told === null && canFaultExperimentOutcomeChange(trial, wall())))

@@ -5,7 +5,7 @@ import { createDriverWithReplacedMethods } from '../../scenario/driver-with.ts';
 import type { LiveScenarioEnvironment } from '../../scenario/live-world.ts';
 import { runFullScreenConsole } from '../console/open-console.ts';
 import type { CliCommandInvocation } from '../io.ts';
-import { ConsoleLessonController } from './lesson-desk.ts';
+import { ConsoleLessonController } from './lesson-controller.ts';
 
 /** Runs a lesson in the console. Resolves with the exit code when the user leaves the console. */
 export async function runLessonInConsole(

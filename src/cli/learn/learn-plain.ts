@@ -4,11 +4,11 @@
  */
 import { createInterface, type Interface } from 'node:readline';
 import type { Lesson } from '../../lesson/lesson.ts';
+import { restoreClusterAfterLesson } from '../../lesson/part-runner.ts';
 import { INITIAL_LESSON_PROGRESS } from '../../lesson/progress.ts';
 import { LessonRun } from '../../lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../lesson/shown.ts';
 import type { LessonLanguage } from '../../lesson/text.ts';
-import { restoreClusterAfterLesson } from '../../lesson/workshop.ts';
 import type { ScenarioEnvironment } from '../../scenario/world.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';

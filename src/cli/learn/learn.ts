@@ -11,7 +11,7 @@ import { hasInteractiveTerminal } from '../console/open-console.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
-import { resolveLessonLanguage } from './lesson-desk.ts';
+import { resolveLessonLanguage } from './lesson-controller.ts';
 import { formatLessonList, lessonListJson, suggestNextLesson } from './lesson-list.ts';
 import { LessonProgressStore } from './lesson-progress.ts';
 

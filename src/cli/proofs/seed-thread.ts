@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../../base/assert.ts';
 import type { SimOptionOverrides } from '../../sim/options.ts';
-import { simulateSingleSeed } from './seed-lanes.ts';
+import { simulateSingleSeed } from './simulation-workers.ts';
 
 const overrides: SimOptionOverrides = workerData;
 const port = parentPort;

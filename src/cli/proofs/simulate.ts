@@ -11,7 +11,6 @@ import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 import { ProgressBar } from '../progress.ts';
-import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './seed-lanes.ts';
 import {
   formatSimulationFailure,
   formatSimulationOptions,
@@ -21,6 +20,7 @@ import {
   simulationResultsJson,
   sumSimulationResults,
 } from './simulate-report.ts';
+import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './simulation-workers.ts';
 
 /**
  * Exit code of `simulate` when no invariant was violated, but recovery was too slow or too many histories were left unchecked.

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Writable } from 'node:stream';
 import { clusterFilePaths } from '../files/directory.ts';
 import { spawnDetachedCli } from '../processes/program.ts';
-import { CLEANUP_GUARD_KEEP_NODES_MESSAGE, CLEANUP_GUARD_RELEASE_MESSAGE } from './guard-words.ts';
+import { CLEANUP_GUARD_KEEP_NODES_MESSAGE, CLEANUP_GUARD_RELEASE_MESSAGE } from './guard-messages.ts';
 
 /** Controls the guard process that heals a console's faults, and stops its nodes, if the console ends without doing so. */
 export interface ClusterCleanupGuard {

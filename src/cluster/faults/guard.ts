@@ -5,7 +5,7 @@
  * The process only waits; other modules are loaded when there is something to clean up.
  */
 import { watch } from 'node:fs';
-import { CLEANUP_GUARD_KEEP_NODES_MESSAGE, CLEANUP_GUARD_RELEASE_MESSAGE } from './guard-words.ts';
+import { CLEANUP_GUARD_KEEP_NODES_MESSAGE, CLEANUP_GUARD_RELEASE_MESSAGE } from './guard-messages.ts';
 
 export interface ClusterCleanupGuardOptions {
   /** Folder of the cluster in which this guard process heals faults and stops nodes. */

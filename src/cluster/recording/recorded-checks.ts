@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { lazyValue } from '../../base/once.ts';
 import { renderOperationTimelineText } from '../../check/timeline.ts';
-import { CLUSTER_INVARIANTS } from '../../raft/invariants/promises.ts';
+import { CLUSTER_INVARIANTS } from '../../raft/invariants/invariant-list.ts';
 import { nonNegativeIntSchema } from '../../wire/fields.ts';
 import type { ClusterSafetyCheckResults, InvariantCheckResult } from '../driver.ts';
 

@@ -6,8 +6,8 @@ import { createSnapshotChunkSource } from '../../kv/snapshot.ts';
 import { acquireDataDirLock } from '../../node/data/data-lock.ts';
 import type { LogEntryId, SnapshotMetadata, StoredSnapshot } from '../../raft/stored-state.ts';
 import type { ErrorFirstResultCallback, RaftLogStore } from '../../replica/ports.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../storage/log-store.ts';
 import { nodeFsDisk } from '../../storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../../storage/open-log-store.ts';
 
 /**
  * Minimum increase of the store's revision when a new cluster starts from the data of another one, so that no old revision number

@@ -8,12 +8,12 @@ import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
 import { convertLedgerEntryToActiveFault, readActiveFaultLedger } from '../faults/ledger.ts';
 import { findCrashReasonLine, readLastLogFileLines } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
-import { RaftEventFormatter } from './event-words.ts';
+import { RaftEventFormatter } from './event-formatter.ts';
 import { ClusterFolderWatcher } from './folder-watch.ts';
 import type { LiveClusterChecks } from './live-checks.ts';
 import type { ClusterMemberListTracker } from './member-follower.ts';
 import { ClientNodeEventSubscription } from './node-watch.ts';
-import { type ClusterStatusStore, isReachableByPeer } from './picture-keeper.ts';
+import { type ClusterStatusStore, isReachableByPeer } from './status-store.ts';
 
 /**
  * Interval in milliseconds at which node processes and faults are read, if the system has no file notifications or a fault

@@ -6,9 +6,13 @@
  * - responses to this program's own writes
  */
 import { type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
+import {
+  CLUSTER_INVARIANTS,
+  type ClusterInvariantId,
+  type ClusterInvariantViolation,
+} from '../../raft/invariants/invariant-list.ts';
 import { ClusterInvariantChecker } from '../../raft/invariants/invariants.ts';
 import type { KnownLogRange, LogEntryForInvariantCheck } from '../../raft/invariants/observed-member.ts';
-import { CLUSTER_INVARIANTS, type ClusterInvariantId, type ClusterInvariantViolation } from '../../raft/invariants/promises.ts';
 import type { RaftEvent } from '../../raft/messages.ts';
 import type { LogEntryId } from '../../raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../replica/status.ts';

@@ -5,7 +5,7 @@ import { listMemberIds } from '../../raft/quorum.ts';
 import type { MemberStatus } from '../../replica/status.ts';
 import { readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
-import type { ClusterStatusStore } from './picture-keeper.ts';
+import type { ClusterStatusStore } from './status-store.ts';
 
 export interface ClusterMemberListTrackerDependencies {
   readonly clients: readonly ClusterClient[];

@@ -3,7 +3,7 @@
  * full check runs on batches. Memory is bounded: under high load some operations are left out and counted.
  */
 import type { RecordedOperation } from '../../check/history.ts';
-import { describeRecordedOperation } from '../../check/operation-words.ts';
+import { describeRecordedOperation } from '../../check/operation-description.ts';
 import { OperationRecorder, type RecordedOperationRequest, type RecordedOperationResponse } from '../../check/recorder.ts';
 import type { WindowedLinearizabilityVerdict } from '../../check/windows.ts';
 import { StateHasher } from '../../kv/state-hash.ts';

@@ -1,7 +1,7 @@
 /** Parses the question given to the `why` command, and selects the explanation that answers it. */
 import { UsageError } from '../../base/usage-error.ts';
+import type { ExplanationContext } from '../../explain/explanation-context.ts';
 import { findLessonFaqEntries, type LessonFaqEntry } from '../../explain/lesson-topics.ts';
-import type { ExplanationContext } from '../../explain/story.ts';
 import { explainLogEntry } from '../../explain/why-entry.ts';
 import { explainLeadership } from '../../explain/why-leader.ts';
 import { explainNodeState } from '../../explain/why-node.ts';

@@ -3,7 +3,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent } from '../../cluster/driver.ts';
-import { formatTimeBetween } from '../../explain/story.ts';
+import { formatTimeBetween } from '../../explain/explanation-context.ts';
 import { joinWithConjunction } from '../../text/wording.ts';
 
 /** Consecutive pre-votes of one node, and the nodes that refused them. */

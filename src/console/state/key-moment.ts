@@ -9,8 +9,8 @@ import { isFailedCommandResult } from '../../commands/failure.ts';
 import { isMutatingCommand } from '../../shell/run-line.ts';
 import { formatClockTime } from '../../text/wording.ts';
 import type { RecordedNodeRevisions } from './loaded-key.ts';
+import type { RecordedClusterMoment } from './recording-navigator.ts';
 import type { ConsoleState } from './state.ts';
-import type { RecordedClusterMoment } from './traveller.ts';
 
 /**
  * Returns the revisions that the nodes had at the displayed past moment; null in the present, in an opened recording, or if no

@@ -2,7 +2,7 @@
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { computeConnectivity } from '../../explain/connectivity.ts';
 import { findNewestLinkFault } from '../../explain/link-rule.ts';
-import { memoizeRenderingByStateFields } from './remembering.ts';
+import { memoizeRenderingByStateFields } from './memoize.ts';
 
 /** State of the network link from one node to another. `lost`: the nodes are not connected, although no fault explains it. */
 export type NodeLinkState = 'self' | 'ok' | 'impaired' | 'cut' | 'down' | 'lost' | 'unknown';

@@ -17,8 +17,8 @@ import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
 import type { TortureRunState } from '../../torture/progress.ts';
 import type { ConsoleLeaseOverviewState } from '../leases/load-leases.ts';
 import type { LoadedKeyDetail, RecordedNodeRevisions } from './loaded-key.ts';
+import type { RecordedClusterMoment, RecordingNavigationStep } from './recording-navigator.ts';
 import type { NoticeSeverity, TerminalSize } from './screen.ts';
-import type { RecordedClusterMoment, RecordingNavigationStep } from './traveller.ts';
 
 /** Times of a message to the console, in milliseconds: `now` is monotonic, `wall` counts since 1970. */
 interface Stamped {

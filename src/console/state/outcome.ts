@@ -1,8 +1,8 @@
 /** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. Pure. */
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent } from '../../cluster/driver.ts';
+import { formatTimeBetween, isRaftEventOfType } from '../../explain/explanation-context.ts';
 import { formatFaultForecast } from '../../explain/forecast.ts';
-import { formatTimeBetween, isRaftEventOfType } from '../../explain/story.ts';
 import { type CommitIndexSample, FAULT_OBSERVATION_MS, type FaultExperiment } from './trials.ts';
 
 /**
@@ -176,7 +176,7 @@ function longestGap(grown: readonly number[], since: number): number {
 }
 
 /** Formats for the event list whether a fault had the predicted effects. */
-export function formatFaultExperimentOutcome(
+export function formatFaultPredictionResult(
   { fault }: FaultExperiment,
   { verdict, predicted, observed, wrong }: FaultExperimentOutcome,
 ): string {

@@ -25,9 +25,9 @@ import type { ConsoleEventListState } from './event-list.ts';
 import type { ConsoleStoredKeyDetailState } from './loaded-key.ts';
 import type { ConsoleEffect } from './messages.ts';
 import { type ClusterMetricsHistory, EMPTY_METRICS_HISTORY } from './metrics.ts';
+import type { RecordedClusterMoment } from './recording-navigator.ts';
 import { suppressRoundTripJitter } from './round-trips.ts';
 import type { ConsoleViewId, FilterableConsoleList, NoticeSeverity, TerminalSize } from './screen.ts';
-import type { RecordedClusterMoment } from './traveller.ts';
 import { EMPTY_FAULT_EXPERIMENT_HISTORY, type FaultExperimentHistory } from './trials.ts';
 
 /** A command that the user is typing in the console, with its completion candidates. */

@@ -15,10 +15,10 @@ import {
   SYSTEM_CLOCK_AND_TIMERS,
   startConsoleDataFeed,
 } from '../state/feed.ts';
+import { ClusterRecordingNavigator } from '../state/recording-navigator.ts';
 import type { TerminalSize } from '../state/screen.ts';
 import { createConsoleState, readConsoleStateFromDriver } from '../state/state.ts';
 import { ConsoleStateStore, type RenderedConsoleScreen } from '../state/store.ts';
-import { ClusterRecordingNavigator } from '../state/traveller.ts';
 import { ConsoleEffectRunner } from '../update/effects.ts';
 import { renderConsoleFrame } from '../views/frame.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';

@@ -1,7 +1,7 @@
 /** Finds the text that the key `y` copies to the clipboard: the value, event, entry, command or address under the cursor. */
 
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
-import { findLogEntryLoadedByConsole } from '../state/entry-words.ts';
+import { findLogEntryLoadedByConsole } from '../state/entry-description.ts';
 import { eventAtCursor, filterVisibleEvents } from '../state/event-list.ts';
 import { findConsoleStoredKeyDetail } from '../state/key-detail.ts';
 import { filterConsoleFaults } from '../state/list-filter.ts';

@@ -16,15 +16,15 @@ import type { LogRow } from '../../replica/status.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../shell/completion.ts';
 import type { ShellCommandHistory } from '../../shell/line-history.ts';
 import { isMutatingCommand, parseShellLineToCommand } from '../../shell/run-line.ts';
+import { prefixTextWithImplicitTargetNodes } from '../input/implicit-targets.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
-import { prefixTextWithImplicitTargetNodes } from '../input/unnamed.ts';
 import { loadLeaseOverview } from '../leases/load-leases.ts';
 import { createReadClientAtPastMoment, markConsoleOutputAsPastMoment } from '../state/key-moment.ts';
 import type { ConsoleEffect, ConsoleKeyPageRequest, ConsoleKeyPageResult, ConsoleUpdateMessage } from '../state/messages.ts';
+import type { ClusterRecordingNavigator, RecordingNavigationStep } from '../state/recording-navigator.ts';
 import type { ConsoleState } from '../state/state.ts';
-import type { ClusterRecordingNavigator, RecordingNavigationStep } from '../state/traveller.ts';
 import { loadKeyDetail } from './load-key.ts';
-import { CommandOutputBatcher } from './telling.ts';
+import { CommandOutputBatcher } from './output-batcher.ts';
 import { consoleReadOnlyReason } from './update-moment.ts';
 
 /** What the console's effects need to run: the cluster driver, and functions of the console. */

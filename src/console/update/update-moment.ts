@@ -6,9 +6,9 @@ import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { addEventsToConsoleEventList, removeDuplicateFaultEvents } from '../state/event-list.ts';
 import type { ConsoleUpdateMessage, ConsoleUpdateResult } from '../state/messages.ts';
 import { addMetricsSample } from '../state/metrics.ts';
+import type { RecordingNavigationStep } from '../state/recording-navigator.ts';
 import { suppressRoundTripJitter } from '../state/round-trips.ts';
 import type { ConsoleState } from '../state/state.ts';
-import type { RecordingNavigationStep } from '../state/traveller.ts';
 import { updateFaultExperiments } from '../state/trials.ts';
 import { showFlashMessage } from './flash.ts';
 

@@ -2,7 +2,7 @@
 import type { ClusterEvent } from '../../cluster/driver.ts';
 import { addEventsToConsoleEventList } from '../state/event-list.ts';
 import type { ConsoleEffect, ConsoleUpdateResult } from '../state/messages.ts';
-import { evaluateFaultExperiment, type FaultExperimentOutcome, formatFaultExperimentOutcome } from '../state/outcome.ts';
+import { evaluateFaultExperiment, type FaultExperimentOutcome, formatFaultPredictionResult } from '../state/outcome.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { FAULT_OBSERVATION_MS, type FaultExperiment, type FaultExperimentHistory } from '../state/trials.ts';
 
@@ -44,7 +44,7 @@ export function reportFaultExperimentOutcomes(step: ConsoleUpdateResult<ConsoleS
       node: null,
       kind: 'note',
       severity: verdict === 'kept' ? 'info' : 'warn',
-      text: formatFaultExperimentOutcome(trial, outcome),
+      text: formatFaultPredictionResult(trial, outcome),
       fault: trial.fault.id,
     };
     next = withNote(next, event);

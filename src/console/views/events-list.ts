@@ -13,7 +13,7 @@ import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { filterVisibleEvents } from '../state/event-list.ts';
 import { collapsePreVoteEvents } from '../state/event-runs.ts';
-import { memoizeRenderingByStateFields } from '../state/remembering.ts';
+import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { renderPanelTitle } from './parts.ts';
 

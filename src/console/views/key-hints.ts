@@ -4,7 +4,7 @@ import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
 import { formatKeyboardKeyLabel, type KeyBinding, keyBindingsForView, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { keyBindingsForLessonPage } from '../input/lesson-keys.ts';
-import { memoizeRenderingByStateFields } from '../state/remembering.ts';
+import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { NOTICE_STYLES } from './chrome.ts';
 

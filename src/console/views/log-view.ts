@@ -11,7 +11,7 @@ import { type ConsoleViewArea, computeLogMatrixLayout, visibleRaftLogWindow } fr
 import { createTextSpan, fitRowsToHeight, highlightSelectedRow, measureRowWidth, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
-import { describeLogEntryContent, describeLogEntryStatus, findLogEntryLoadedByConsole } from '../state/entry-words.ts';
+import { describeLogEntryContent, describeLogEntryStatus, findLogEntryLoadedByConsole } from '../state/entry-description.ts';
 import { filterConsoleNodes } from '../state/list-filter.ts';
 import { type LogIndexWindow, selectLoadedRaftLogEntries } from '../state/log-window.ts';
 import type { ConsoleState } from '../state/state.ts';

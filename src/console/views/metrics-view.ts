@@ -1,6 +1,6 @@
 /** Plots the cluster's metrics over time, with the faults and elections on the time axis. */
 import type { ClusterEvent } from '../../cluster/driver.ts';
-import { isRaftEventOfType } from '../../explain/story.ts';
+import { isRaftEventOfType } from '../../explain/explanation-context.ts';
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../text/braille.ts';
 import { formatByteSize, formatDurationMs } from '../../text/short-numbers.ts';
 import { formatClockTime, formatWithCommas } from '../../text/wording.ts';

@@ -12,7 +12,7 @@ import { statusResponseLateAfterMs } from '../state/clock.ts';
 import type { ConsoleState } from '../state/state.ts';
 import {
   createTableCell,
-  formatNodeRole,
+  formatNodeStateOrRole,
   nodeRoleGlyph,
   nodeRoleStyle,
   renderLabelValuePairs,
@@ -31,7 +31,7 @@ export function renderNodeDetails(
     ['at', sanitizeUntrustedText(node.url, width)],
   ]);
   const head: TerminalRow = [
-    createTextSpan(` ${nodeRoleGlyph(node, look)} ${formatNodeRole(node)}`, nodeRoleStyle(node)),
+    createTextSpan(` ${nodeRoleGlyph(node, look)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
     ...lastAnswer(state, node),
   ];
   const { status } = node;

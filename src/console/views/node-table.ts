@@ -25,7 +25,7 @@ import type { ConsoleState } from '../state/state.ts';
 import {
   type ConsoleTableColumn,
   createTableCell,
-  formatNodeRole,
+  formatNodeStateOrRole,
   nodeRoleGlyph,
   nodeRoleStyle,
   renderFilterRemark,
@@ -84,7 +84,9 @@ function columnsOf(
   if (!doesClusterReportLogEntries(state.picture)) return fill(progressColumns(state, look, links, hasLinkPanel), nodes);
   const specs = [
     { ...left('  NODE', 100, (node) => nameCell(node, state, look)), shrinkTo: 12 },
-    left('ROLE', 90, (node) => createTableCell(`${nodeRoleGlyph(node, look)} ${formatNodeRole(node)}`, nodeRoleStyle(node))),
+    left('ROLE', 90, (node) =>
+      createTableCell(`${nodeRoleGlyph(node, look)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
+    ),
     right('TERM', 80, (node) => number(node, node.status?.term)),
     right('COMMIT', 75, (node) => number(node, clampLogPositionsToLeader(node, state.picture)?.commitIndex)),
     right('APPLY', 40, (node) => number(node, clampLogPositionsToLeader(node, state.picture)?.appliedIndex)),
@@ -115,7 +117,9 @@ function progressColumns(
     leader?.status?.peers.find((each) => each.id === id);
   return [
     { ...left('  NODE', 100, (node) => nameCell(node, state, look)), shrinkTo: 8 },
-    left('ROLE', 90, (node) => createTableCell(`${nodeRoleGlyph(node, look)} ${formatNodeRole(node)}`, nodeRoleStyle(node))),
+    left('ROLE', 90, (node) =>
+      createTableCell(`${nodeRoleGlyph(node, look)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
+    ),
     right('TERM', 80, (node) => number(node, node.status?.term)),
     right('COMMIT', 78, (node) => number(node, node.status?.commitIndex)),
     right('APPLIED', 60, (node) => number(node, node.status?.appliedIndex)),

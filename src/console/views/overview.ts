@@ -14,7 +14,7 @@ import {
 } from '../drawing/layout.ts';
 import { fitRowsToHeight, joinPanelsSideBySide, measureRowWidth, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
-import { memoizeRenderingByStateFields } from '../state/remembering.ts';
+import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { renderEtcdDatabasesPanel } from './databases/database-panel.ts';
 import { renderEtcdDatabaseProblemsPanel } from './databases/troubles-panel.ts';

@@ -85,7 +85,7 @@ function aligned(cell: TerminalRow, width: number, align: 'left' | 'right', look
 export const createTableCell = (text: string, style: TerminalTextStyle = 'plain'): TerminalRow => [createTextSpan(text, style)];
 
 /** Returns the state of a node in one word: its Raft role if it is running normally. */
-export function formatNodeRole({ silence, state, status }: ObservedNode): string {
+export function formatNodeStateOrRole({ silence, state, status }: ObservedNode): string {
   // For a cluster whose processes are not visible, a silent node is shown as `no answer`: it may be paused or unreachable.
   if (state !== 'up') return state === 'paused' && silence !== undefined ? 'no answer' : state;
   if (status === null) return 'starting';

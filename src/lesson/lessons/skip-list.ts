@@ -1,19 +1,19 @@
 import { setImmediate as otherWork } from 'node:timers/promises';
 import type { LessonDrawing } from '../figure.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
+import { LESSON_KEY_PREFIX } from '../part-runner.ts';
 import type { LessonAnimationContext } from '../play.ts';
 import { LessonSkipListDrawing } from '../search/search.ts';
 import {
   createLessonTableRow,
-  LESSON_SEARCH_STRUCTURE_KINDS,
   LESSON_SEARCH_STRUCTURE_NAMES,
   type LessonSearchStructureKind,
+  SEARCH_LESSON_DATA_STRUCTURES,
 } from '../search/tables.ts';
 import { countLessonSearchComparisons } from '../structures/comparisons.ts';
 import { generateLessonDataStructureSampleKeys } from '../structures/measure.ts';
 import { lowerBoundIndex } from '../structures/structure.ts';
 import { bilingual } from '../text.ts';
-import { LESSON_KEY_PREFIX } from '../workshop.ts';
 import { DATA_STRUCTURES_LESSON_PART } from './structures-table.ts';
 
 const WORDS: readonly string[] = ['ant', 'bee', 'cat', 'cow', 'dog', 'eel', 'fox', 'gnu', 'hen', 'owl', 'pig', 'yak'];
@@ -159,7 +159,7 @@ const ASKED = 500;
 
 async function* counted({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const heads = SIZES.map((size) => size.toLocaleString('en'));
-  const cells = new Map<LessonSearchStructureKind, string[]>(LESSON_SEARCH_STRUCTURE_KINDS.map((kind) => [kind, []]));
+  const cells = new Map<LessonSearchStructureKind, string[]>(SEARCH_LESSON_DATA_STRUCTURES.map((kind) => [kind, []]));
   for (const size of SIZES) {
     await otherWork();
     signal.throwIfAborted();
@@ -174,11 +174,11 @@ async function* counted({ facts, signal }: LessonAnimationContext): AsyncGenerat
     };
     facts.note(`skip ${size}`, found.skipList);
     facts.note(`list ${size}`, found.linkedList);
-    for (const kind of LESSON_SEARCH_STRUCTURE_KINDS)
+    for (const kind of SEARCH_LESSON_DATA_STRUCTURES)
       cells.get(kind)?.push(shown[kind] < 100 ? shown[kind].toFixed(1) : whole(shown[kind]));
     const rows = (language: 'en' | 'zh'): LessonDrawing['rows'] => [
       createLessonTableRow(bilingual('comparisons', '比较次数')[language], heads, 'head'),
-      ...LESSON_SEARCH_STRUCTURE_KINDS.map((kind) =>
+      ...SEARCH_LESSON_DATA_STRUCTURES.map((kind) =>
         createLessonTableRow(
           LESSON_SEARCH_STRUCTURE_NAMES[kind][language],
           cells.get(kind) ?? [],

@@ -5,10 +5,10 @@ import type { LessonDrawing } from '../figure.ts';
 import type { LessonPart, LessonPredictionChoice } from '../lesson.ts';
 import type { LessonAnimationContext } from '../play.ts';
 import {
-  LESSON_SEARCH_STRUCTURE_KINDS,
   LESSON_SEARCH_STRUCTURE_NAMES,
   type LessonSearchStructureKind,
   renderDataStructureTimesTable,
+  SEARCH_LESSON_DATA_STRUCTURES,
 } from '../search/tables.ts';
 import {
   generateLessonDataStructureSampleKeys,
@@ -79,14 +79,14 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
   });
   // Measures every data structure once without using the result, because V8 first has to compile the code. Otherwise the first
   // structure would appear slower.
-  for (const kind of LESSON_SEARCH_STRUCTURE_KINDS)
+  for (const kind of SEARCH_LESSON_DATA_STRUCTURES)
     await taken(measureLessonStructureTimes(loaded(kind, warming), warming, BUDGET_MS / 2), signal);
-  for (const [i, kind] of LESSON_SEARCH_STRUCTURE_KINDS.entries()) {
+  for (const [i, kind] of SEARCH_LESSON_DATA_STRUCTURES.entries()) {
     const name = LESSON_SEARCH_STRUCTURE_NAMES[kind];
     yield figure(
       bilingual(
-        `Measuring ${i + 1} of ${LESSON_SEARCH_STRUCTURE_KINDS.length}: ${name.en}.`,
-        `正在测量第 ${i + 1} 个，共 ${LESSON_SEARCH_STRUCTURE_KINDS.length} 个：${name.zh}。`,
+        `Measuring ${i + 1} of ${SEARCH_LESSON_DATA_STRUCTURES.length}: ${name.en}.`,
+        `正在测量第 ${i + 1} 个，共 ${SEARCH_LESSON_DATA_STRUCTURES.length} 个：${name.zh}。`,
       ),
     );
     await otherWork();
@@ -115,7 +115,7 @@ function extreme(
   what: 'find' | 'insert',
   pick: 'least' | 'most',
 ): { readonly kind: LessonSearchStructureKind; readonly ns: number } | null {
-  const all = LESSON_SEARCH_STRUCTURE_KINDS.flatMap((kind) => {
+  const all = SEARCH_LESSON_DATA_STRUCTURES.flatMap((kind) => {
     const ns = facts.noted(`${what} ${kind}`);
     return ns === null ? [] : [{ kind, ns }];
   });

@@ -7,8 +7,8 @@ import { type BilingualText, bilingual } from '../text.ts';
 export type LessonTableLanguage = keyof BilingualText;
 
 /** The data structures that the lesson compares, in the order of the table's rows. */
-export const LESSON_SEARCH_STRUCTURE_KINDS = ['skip', 'tree', 'hash', 'array', 'list'] as const;
-export type LessonSearchStructureKind = (typeof LESSON_SEARCH_STRUCTURE_KINDS)[number];
+export const SEARCH_LESSON_DATA_STRUCTURES = ['skip', 'tree', 'hash', 'array', 'list'] as const;
+export type LessonSearchStructureKind = (typeof SEARCH_LESSON_DATA_STRUCTURES)[number];
 
 export const LESSON_SEARCH_STRUCTURE_NAMES: Readonly<Record<LessonSearchStructureKind, BilingualText>> = {
   skip: bilingual('skip list', '跳表'),
@@ -63,7 +63,7 @@ export function renderDataStructureTimesTable(
     (times) => times.rangeNs,
   ];
   const best = columns.map((of) => Math.min(...[...measured.values()].map((times) => of(times) ?? Number.POSITIVE_INFINITY)));
-  const rows = LESSON_SEARCH_STRUCTURE_KINDS.map((kind) => {
+  const rows = SEARCH_LESSON_DATA_STRUCTURES.map((kind) => {
     const times = measured.get(kind);
     const cells = columns.map((of, i): readonly [string, LessonDrawingSpanStyle] => {
       if (times === undefined) return ['...', 'dim'];

@@ -37,12 +37,12 @@ export class ReplicatedCallRunner {
     command: KvCommand,
     answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M>,
   ): Promise<RpcMethodResult<M>> {
-    const isExtended = isTransactionLeaseOrCompactCommand(command);
+    const needsTransactionFeature = isTransactionLeaseOrCompactCommand(command);
     const answered = this.#router.run(method, params, 'write', async (deadlineMs) => {
       const { reply, at } = await this.#service.propose(command, deadlineMs);
       return answer(reply, at);
     });
-    return (isExtended ? this.#blameOlderLeader(method, answered) : answered) as Promise<RpcMethodResult<M>>;
+    return (needsTransactionFeature ? this.#blameOlderLeader(method, answered) : answered) as Promise<RpcMethodResult<M>>;
   }
 
   /**

@@ -7,8 +7,8 @@ import type { RaftMessage } from '../../raft/messages.ts';
 import { dialWebSocket } from '../connect.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../handshake.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './member-list-header.ts';
 import { PeerSocket } from './peer-socket.ts';
-import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './told-members.ts';
 
 export interface PeerAddress {
   readonly id: NodeId;

@@ -7,8 +7,8 @@ import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from
 import { LogEntryTerms } from '../log/term-log.ts';
 import type { RaftMessage, RaftStatus } from '../messages.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import { type ClusterInvariantId, ClusterInvariantViolation } from './invariant-list.ts';
 import type { LogEntryForInvariantCheck, MemberStateForInvariantCheck } from './observed-member.ts';
-import { type ClusterInvariantId, ClusterInvariantViolation } from './promises.ts';
 import { ObservedVotesForInvariantCheck } from './vote-record.ts';
 
 interface Seen {

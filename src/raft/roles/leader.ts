@@ -48,7 +48,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   /** Whether this leader is removed from the cluster: the configuration without it is committed. */
   #hasLeft = false;
   /** Time at which followers are sent the commit index in a message of its own, unless an append request carries it earlier. */
-  #commitWordAt: Millis = asMillis(0);
+  #commitNotifyAt: Millis = asMillis(0);
   /** Size of the data in log entries that are not committed yet, in UTF-16 units. It is limited. */
   #uncommittedBytes: number;
 
@@ -77,9 +77,9 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     const { durability } = this.#state;
     const own = Math.min(durability.stalledFrom, durability.hopelessFrom, this.#reads.deadline, this.#transfer.deadline);
     const hasPeers = this.#followers.byId.size > 0;
-    const commitWordAt = this.#commitWordAt > this.#state.now ? this.#commitWordAt : NO_DEADLINE_MS;
+    const commitNotifyAt = this.#commitNotifyAt > this.#state.now ? this.#commitNotifyAt : NO_DEADLINE_MS;
     return asMillis(
-      hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, commitWordAt, this.#reads.pollDeadline) : own,
+      hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, commitNotifyAt, this.#reads.pollDeadline) : own,
     );
   }
 
@@ -229,7 +229,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     this.#followers.followMembership();
     this.#reads.startRound(this.#heartbeatDue);
     const { commitIndex, now } = this.#state;
-    const isTimeForCommitWord = now >= this.#commitWordAt;
+    const isCommitNotifyDue = now >= this.#commitNotifyAt;
     let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
     for (const progress of this.#followers.byId.values()) {
       let sent = false;
@@ -240,7 +240,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
         this.#sendAppend(progress, shared.entries, shared.bytes);
         sent = true;
       }
-      const owed = isTimeForCommitWord && progress.lacksCommit(commitIndex);
+      const owed = isCommitNotifyDue && progress.lacksCommit(commitIndex);
       if (!sent && (this.#heartbeatDue || owed || this.#reads.owesRound(progress))) this.#sendAppend(progress, [], 0);
     }
     this.#reads.sent();
@@ -278,7 +278,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
     // The next append request usually tells followers the new commit index soon enough. A message of its own would cost as much,
     // so it is delayed.
-    if (state.now >= this.#commitWordAt) this.#commitWordAt = asMillis(state.now + state.limits.commitWordMs);
+    if (state.now >= this.#commitNotifyAt) this.#commitNotifyAt = asMillis(state.now + state.limits.commitNotifyDelayMs);
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
       this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
     assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);

@@ -38,7 +38,7 @@ const NO_REFUSALS: ReadonlySet<NodeId> = new Set();
 interface MemberInquiry {
   readonly round: number;
   /** Time at which members that have not responded count as unreachable. */
-  readonly patientUntil: Millis;
+  readonly waitUntil: Millis;
 }
 
 export class MembershipChanger {
@@ -104,14 +104,14 @@ export class MembershipChanger {
   #inquire(next: MembershipConfiguration): MembershipRefusal | { readonly reason: 'not-yet' } | null {
     const { electionMs, now } = this.#state;
     // An earlier round of questions whose member change was not repeated in time is out of date.
-    if (this.#inquiry === null || now > this.#inquiry.patientUntil + electionMs) {
-      this.#inquiry = { round: this.#ports.startRound(), patientUntil: asMillis(now + electionMs) };
+    if (this.#inquiry === null || now > this.#inquiry.waitUntil + electionMs) {
+      this.#inquiry = { round: this.#ports.startRound(), waitUntil: asMillis(now + electionMs) };
     }
-    const { patientUntil, round } = this.#inquiry;
+    const { waitUntil, round } = this.#inquiry;
     const isPresent = (id: NodeId): boolean =>
       id === this.#state.id || ((this.#ports.progressOf(id)?.readRound ?? 0) >= round && this.#hasAllData(id));
     const refusal = this.#findMissingQuorum(next, isPresent);
-    if (refusal !== null && now < patientUntil) return { reason: 'not-yet' };
+    if (refusal !== null && now < waitUntil) return { reason: 'not-yet' };
     this.#inquiry = null;
     return refusal;
   }

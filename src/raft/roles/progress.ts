@@ -19,7 +19,7 @@ interface Sending {
   wanted: number;
   sent: number;
   /** Time at which unanswered pieces of the snapshot are sent again. */
-  patientUntil: Millis;
+  waitUntil: Millis;
 }
 
 interface Inflight {
@@ -197,7 +197,7 @@ export class PeerReplicationTracker {
   becomeSnapshot(snapshot: SnapshotContentId, now: Millis): void {
     this.becomeProbe(this.#nextIndex);
     this.#state = 'snapshot';
-    this.#sending = { snapshot, acknowledged: 0, wanted: 0, sent: 0, patientUntil: now };
+    this.#sending = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now };
   }
 
   /**
@@ -212,14 +212,14 @@ export class PeerReplicationTracker {
   ): { readonly offset: number; readonly count: number } | null {
     const sending = this.#sending;
     if (sending === null) return null;
-    if (sending.sent > sending.acknowledged && now >= sending.patientUntil) {
+    if (sending.sent > sending.acknowledged && now >= sending.waitUntil) {
       // A late answer may have acknowledged pieces of the snapshot that the peer has lost since.
       sending.acknowledged = Math.min(sending.acknowledged, sending.wanted);
       sending.sent = sending.acknowledged;
     }
     const { acknowledged, sent, snapshot } = sending;
     if (sent >= snapshot.sizeBytes || sent >= acknowledged + pieces * pieceBytes) return null;
-    if (sent === acknowledged) sending.patientUntil = asMillis(now + patienceMs);
+    if (sent === acknowledged) sending.waitUntil = asMillis(now + patienceMs);
     const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
     sending.sent += count;
     return { offset: sent, count };
@@ -236,7 +236,7 @@ export class PeerReplicationTracker {
     if (next > sending.acknowledged) {
       sending.acknowledged = next;
       sending.sent = Math.max(sending.sent, next);
-      sending.patientUntil = asMillis(now + patienceMs);
+      sending.waitUntil = asMillis(now + patienceMs);
     } else if (next < sending.acknowledged && next === 0) {
       sending.acknowledged = 0;
       sending.sent = 0;

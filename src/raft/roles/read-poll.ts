@@ -18,7 +18,7 @@ export class ReadQuorumSelector {
   readonly #patienceMs: number;
   /** Peers by the read rounds that they have confirmed, the quickest first. */
   #order: NodeId[] = [];
-  #patientUntil = NEVER;
+  #waitUntil = NEVER;
 
   /** `patienceMs`: milliseconds that the leader waits for the selected few before it asks all members; 0 asks all at once. */
   constructor(patienceMs: number) {
@@ -27,16 +27,16 @@ export class ReadQuorumSelector {
 
   /** Time at which all members are asked to confirm the read round, if the selected few have not done so. */
   get deadline(): Millis {
-    return this.#patientUntil;
+    return this.#waitUntil;
   }
 
   begun(now: Millis): void {
-    if (this.#patientUntil === NEVER) this.#patientUntil = asMillis(now + this.#patienceMs);
+    if (this.#waitUntil === NEVER) this.#waitUntil = asMillis(now + this.#patienceMs);
   }
 
   /** Notes that no read waits for confirmation, so the other members need not be asked. */
   settled(): void {
-    this.#patientUntil = NEVER;
+    this.#waitUntil = NEVER;
   }
 
   /** Notes that a peer has confirmed a read round. It moves before those that have not confirmed as much. */
@@ -63,7 +63,7 @@ export class ReadQuorumSelector {
   asks(peer: NodeId, self: NodeId, { voters, outgoing }: MembershipConfiguration, now: Millis): boolean {
     // In a joint configuration, or without a vote of its own, the leader asks all voters to confirm the read round: finding a
     // smallest sufficient set is not worth it.
-    if (now >= this.#patientUntil || outgoing.length > 0 || !voters.includes(self)) return true;
+    if (now >= this.#waitUntil || outgoing.length > 0 || !voters.includes(self)) return true;
     let others = 0;
     let place = -1;
     for (const id of this.#order) {

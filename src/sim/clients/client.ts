@@ -15,11 +15,11 @@ import {
 import type { LinearizableReadMode } from '../../raft/messages.ts';
 import type { KvReplica } from '../../replica/replica.ts';
 import type { ProposalOutcome } from '../../replica/waiting.ts';
+import type { SimInvariantMonitor } from '../invariant-monitor.ts';
 import type { MillisecondRange } from '../machine/disk.ts';
 import type { VirtualTimeQueue } from '../machine/event-queue.ts';
 import { type SimNode, simDeadlineFromNow } from '../machine/node.ts';
 import type { SimOptions } from '../options.ts';
-import type { SimInvariantMonitor } from '../referee.ts';
 import {
   type InjectedSimClientBugs,
   readFromSimReplica,
@@ -193,7 +193,9 @@ export class SimClient {
         if (outcome.ok) answer({ type: 'written', at: outcome.at, reply: outcome.reply });
         else fail(outcome.error);
       };
-      replica.propose(encodeKvCommand(command), deadline, answered, { isExtended: isTransactionLeaseOrCompactCommand(command) });
+      replica.propose(encodeKvCommand(command), deadline, answered, {
+        needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
+      });
     });
   }
 

@@ -7,8 +7,8 @@ import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 import { describeSimFault, injectSimFault, type ScheduledSimFault, type SimFaultKind } from './faults.ts';
 import type { SimFaultContext } from './kinds/descriptor.ts';
+import { SimLeaderChurnInjector } from './leader-churn.ts';
 import { SimMemberChangeInjector } from './member-change-injector.ts';
-import { SimLeaderChurnInjector } from './reigns.ts';
 
 export interface SimFaultInjectorDependencies {
   readonly cluster: SimCluster;

@@ -8,7 +8,7 @@ import type { RaftTransport } from '../../replica/ports.ts';
 import type { SnapshotPolicy } from '../../replica/snapshotter.ts';
 import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource, SimPeerHandshakes } from '../faults/differences.ts';
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
-import { SimInvariantMonitor } from '../referee.ts';
+import { SimInvariantMonitor } from '../invariant-monitor.ts';
 import type { MillisecondRange } from './disk.ts';
 import { VirtualTimeQueue } from './event-queue.ts';
 import { SimNetwork } from './network.ts';

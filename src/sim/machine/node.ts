@@ -11,7 +11,7 @@ import type { ReplicaOptions } from '../../replica/options.ts';
 import type { CancelFunction, RaftTransport, RecoveredNodeState, ReplicaClock } from '../../replica/ports.ts';
 import { KvReplica } from '../../replica/replica.ts';
 import type { SnapshotPolicy } from '../../replica/snapshotter.ts';
-import { type OpenedRaftLogStore, openRaftLogStore, type RaftLogStoreOptions } from '../../storage/log-store.ts';
+import { type OpenedRaftLogStore, openRaftLogStore, type RaftLogStoreOptions } from '../../storage/open-log-store.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import type { SimReplicaResourceLimits } from '../faults/small-limits.ts';
 import { SimClock } from './clock.ts';

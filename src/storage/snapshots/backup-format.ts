@@ -11,7 +11,7 @@ import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
 import { SnapshotChunkEncoder } from '../../kv/snapshot-records.ts';
 import { formatKeysHash, SnapshotContentSummarizer, type SnapshotContentSummary } from '../../kv/snapshot-summary.ts';
 import { StateHashSum } from '../../kv/state-hash.ts';
-import { hashKeyValue, hashLease, hashTransactionsAppliedMarker, hashWholeKvState } from '../../kv/state-parts.ts';
+import { combineKvHashSumWithRevision, hashKeyValue, hashLease, hashTransactionsAppliedMarker } from '../../kv/state-parts.ts';
 import {
   type EncodedSnapshotFrame,
   encodeSnapshotFooter,
@@ -71,7 +71,7 @@ export class BackupEncoder {
     const keysHash = formatKeysHash(this.#sum);
     if (this.#hasOtherKeys) this.#addLeases(leaseTtlsMs);
     const rest = this.#chunk.size === 0 ? Buffer.alloc(0) : this.#frame();
-    const counts = { keys: this.#keys, sessions: 0, hash: hashWholeKvState(this.#sum, this.#revision) };
+    const counts = { keys: this.#keys, sessions: 0, hash: combineKvHashSumWithRevision(this.#sum, this.#revision) };
     const footer = { last: NO_PLACE, time: this.#time, configuration: NO_MEMBERS, counts, hash: this.#hash.digest('hex') };
     return { bytes: Buffer.concat([rest, encodeSnapshotFooter(footer, this.#chain).bytes]), keysHash };
   }

@@ -17,7 +17,7 @@ export interface SnapshotSearchResult {
   /** File names of damaged snapshots, which are moved to quarantine. */
   readonly rotten: readonly string[];
   readonly damage: StorageError | null;
-  /** File names of incomplete snapshots, which are removed. */
+  /** Names of the incomplete snapshot files that were found. A starting node deletes them. */
   readonly unfinished: readonly string[];
 }
 

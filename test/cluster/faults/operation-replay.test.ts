@@ -11,7 +11,7 @@ import {
 import { type DiskOperationSink, OperationRecordingDisk } from '../../../src/node/faults/recorded-disk.ts';
 import type { RaftLogStore } from '../../../src/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../src/sim/machine/memory-disk.ts';
-import { openRaftLogStore } from '../../../src/storage/log-store.ts';
+import { openRaftLogStore } from '../../../src/storage/open-log-store.ts';
 import { CLUSTER, DIR, LogWorld, NODE, openOn, SMALL } from '../../support/log-world.ts';
 
 const records = (...operations: (DiskOperation | [DiskOperation, string])[]): readonly DiskOperationRecord[] =>

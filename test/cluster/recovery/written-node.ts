@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { encodeKvCommand } from '../../../src/kv/command-text.ts';
 import type { LogEntry } from '../../../src/raft/stored-state.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../src/storage/log-store.ts';
 import { nodeFsDisk } from '../../../src/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../../../src/storage/open-log-store.ts';
 
 export const CLUSTER_ID = '0123456789abcdef'.repeat(2);
 

@@ -3,7 +3,7 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base
 import type { ClusterClient } from '../../../src/client/client.ts';
 import type { ClusterEvent } from '../../../src/cluster/driver.ts';
 import { ClusterMonitor } from '../../../src/cluster/watch/cluster-watch.ts';
-import { ClusterStatusStore } from '../../../src/cluster/watch/picture-keeper.ts';
+import { ClusterStatusStore } from '../../../src/cluster/watch/status-store.ts';
 import type { MemberStatus, NodeEvent } from '../../../src/replica/status.ts';
 import { fakeStatus } from '../../support/fake-status.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { summarizeClusterHealth } from '../../../src/console/state/diagnosis.ts';
-import { formatNodeRole } from '../../../src/console/views/parts.ts';
+import { formatNodeStateOrRole } from '../../../src/console/views/parts.ts';
 import { fakeFault, fakeIds, fakeLog, fakePeer, fakePicture, withNode } from '../../support/fake-picture.ts';
 import { scenePicture } from '../../support/fake-scene.ts';
 
@@ -65,7 +65,7 @@ describe('the standing diagnosis', () => {
       short: 'n2 has other data than the majority: refill n2',
     });
     const [, row] = picture.nodes;
-    expect(row === undefined ? '' : formatNodeRole(row)).toBe('diverged');
+    expect(row === undefined ? '' : formatNodeStateOrRole(row)).toBe('diverged');
     const undecided = withNode(
       fakePicture(2),
       'n2',

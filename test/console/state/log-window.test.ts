@@ -4,7 +4,7 @@ import { asLogIndex } from '../../../src/base/brand.ts';
 import type { ObservedNode } from '../../../src/cluster/driver.ts';
 import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
-import { describeLogEntryStatus } from '../../../src/console/state/entry-words.ts';
+import { describeLogEntryStatus } from '../../../src/console/state/entry-description.ts';
 import { logWindowAroundIndex } from '../../../src/console/state/log-window.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
 import { findLogDivergence, type LogMatrixCell, logMatrixCellAt, newestVisibleLogIndex } from '../../../src/explain/log-cells.ts';

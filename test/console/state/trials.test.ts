@@ -5,7 +5,7 @@ import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/clus
 import { ClusterRecording } from '../../../src/cluster/recording/recording.ts';
 import { parseClusterRecording } from '../../../src/cluster/recording/recording-file.ts';
 import type { ConsoleUpdateMessage } from '../../../src/console/state/messages.ts';
-import { evaluateFaultExperiment, formatFaultExperimentOutcome } from '../../../src/console/state/outcome.ts';
+import { evaluateFaultExperiment, formatFaultPredictionResult } from '../../../src/console/state/outcome.ts';
 import {
   EMPTY_FAULT_EXPERIMENT_HISTORY,
   type FaultExperiment,
@@ -220,7 +220,7 @@ describe('a fault and what was predicted of it', () => {
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
     const events = read.events().map(({ event }) => event);
-    expect(formatFaultExperimentOutcome(trial, evaluateFaultExperiment(trial, events, FAKE_NOW + 400))).toBe(
+    expect(formatFaultPredictionResult(trial, evaluateFaultExperiment(trial, events, FAKE_NOW + 400))).toBe(
       'kill n1: result as predicted: n3 leads term 2 after 96 ms, no gap in commits',
     );
   });

@@ -6,7 +6,7 @@ import { createTextSpan } from '../../../src/console/drawing/rows.ts';
 import { renderRowAsAnsi, selectTerminalTheme } from '../../../src/console/drawing/theme.ts';
 import { buildFaultMenu } from '../../../src/console/input/fault-menu.ts';
 import { listConsoleHelpEntries } from '../../../src/console/input/help-entries.ts';
-import { prefixTextWithImplicitTargetNodes } from '../../../src/console/input/unnamed.ts';
+import { prefixTextWithImplicitTargetNodes } from '../../../src/console/input/implicit-targets.ts';
 import type { ConsoleEffect } from '../../../src/console/state/messages.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { predictActionConsequence } from '../../../src/explain/consequence.ts';

@@ -97,7 +97,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#35: zeebe#19290',
     edits: [
       {
-        file: 'storage/log-store.ts',
+        file: 'storage/open-log-store.ts',
         find: 'hardState: newest.hardState,',
         replace:
           'hardState: { ...newest.hardState, term: entries.length === 0 ? newest.hardState.term : lastScannedLogEntryId(scanned).term, votedFor: null },',

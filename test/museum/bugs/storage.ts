@@ -12,7 +12,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         find: 'file.writeDurably(bytes, this.#end, written)',
         replace: 'file.write(bytes, this.#end, written)',
       },
-      { file: 'storage/log-store.ts', find: 'file.sync(synced)', replace: 'synced(null)' },
+      { file: 'storage/open-log-store.ts', find: 'file.sync(synced)', replace: 'synced(null)' },
     ],
     caught: {
       by: 'simulation',

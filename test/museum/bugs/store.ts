@@ -149,7 +149,7 @@ export const STORE_BUGS: readonly Bug[] = [
       {
         file: 'raft/replaced-proposals.ts',
         find: 'this.#open.push({ index, term });',
-        replace: 'this.#onNeverHappened({ index, term });',
+        replace: 'this.#onProposalDropped({ index, term });',
       },
     ],
     caught: {

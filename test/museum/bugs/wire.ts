@@ -69,7 +69,7 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#34: logcabin#160',
     edits: [
       {
-        file: 'raft/plausible.ts',
+        file: 'raft/well-formed.ts',
         find: 'if (entry.index !== last.index + 1 || entry.term < last.term) return false;',
         replace: '',
       },

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../../src/raft/invariants/invariant-list.ts';
 import { ClusterInvariantChecker } from '../../../src/raft/invariants/invariants.ts';
 import type { MemberStateForInvariantCheck } from '../../../src/raft/invariants/observed-member.ts';
-import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../../src/raft/invariants/promises.ts';
 import type { RaftStatus } from '../../../src/raft/messages.ts';
 import type { LogEntry } from '../../../src/raft/stored-state.ts';
 

@@ -3,8 +3,8 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { LinkFault } from '../../../fault/plan.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import type { SimNode } from '../../machine/node.ts';
+import type { SimLeaderChurnInjector } from '../leader-churn.ts';
 import type { SimMemberChangeInjector } from '../member-change-injector.ts';
-import type { SimLeaderChurnInjector } from '../reigns.ts';
 import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
 
 /** The simulated cluster that a fault acts on, and the timers that end the fault. */

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
-import type { SimLeaderChurnOptions } from '../reigns.ts';
+import type { SimLeaderChurnOptions } from '../leader-churn.ts';
 import { defineSimFault, defineSimNodeFault } from './descriptor.ts';
 
 /** Simulated faults that are frequent in some seeds: there, a quarter of all faults is of one of these kinds. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { KeyPositionCache } from '../../src/kv/place-cache.ts';
+import { KeyPositionCache } from '../../src/kv/position-cache.ts';
 
 describe('the cache of places', () => {
   it('never names a place where another key stands, and knows most keys that were just added', () => {

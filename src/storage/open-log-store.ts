@@ -11,9 +11,9 @@ import {
 } from './directory.ts';
 import type { DataDirectoryOpenContext, StorageOpenProgress } from './directory-context.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
+import { DiskFullRetry, type RetryDelayScheduler } from './disk-full-retry.ts';
 import { encodeLastDurableBatchNumber, LAST_DURABLE_BATCH_FILE_NAME, LastDurableBatchNumberFile } from './durable-mark.ts';
 import { encodeHardStateCopy, HARD_STATE_FILE_NAMES, HardStateWriter } from './hard-state.ts';
-import { createLogDamageReport, mergeSalvagedLogBatch, repairDataDirectory } from './mend.ts';
 import {
   isNewDataDirectory,
   type LogDamagePolicy,
@@ -21,8 +21,8 @@ import {
   repairLogEnd,
   type StorageRecoveryPlan,
 } from './recovery.ts';
+import { createLogDamageReport, mergeSalvagedLogBatch, repairDataDirectory } from './repair.ts';
 import { DiskSpaceReserve } from './reserve.ts';
-import { DiskFullRetry, type RetryDelayScheduler } from './room.ts';
 import { createErrorFirstResultCallback, loadNamedItemsInParallel, runInParallel, runInSequence } from './sequence.ts';
 import { cleanUpSnapshotFiles, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { SnapshotFileStore } from './snapshots/snapshot-store.ts';

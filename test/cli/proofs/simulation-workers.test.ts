@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type SimulationWorker, simulateSeedRange, simulateSingleSeed } from '../../../src/cli/proofs/seed-lanes.ts';
+import { type SimulationWorker, simulateSeedRange, simulateSingleSeed } from '../../../src/cli/proofs/simulation-workers.ts';
 import type { SimResult } from '../../../src/sim/run.ts';
 
 const good = simulateSingleSeed(1, { seconds: 1, nodes: 1 });

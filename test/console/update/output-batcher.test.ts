@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { CommandOutputBatcher } from '../../../src/console/update/telling.ts';
+import { CommandOutputBatcher } from '../../../src/console/update/output-batcher.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -2,10 +2,10 @@
 import type { NodeId } from '../base/brand.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { newestVisibleLogIndex } from '../explain/log-cells.ts';
-import { parseScenarioStatement } from '../scenario/deed.ts';
 import { ScenarioNodeNames } from '../scenario/names.ts';
 import { ScenarioInterpreter, type ScenarioStatementResult } from '../scenario/player.ts';
 import { ScenarioContext } from '../scenario/stage.ts';
+import { parseScenarioStatement } from '../scenario/statement.ts';
 import type { ScenarioEnvironment } from '../scenario/world.ts';
 import { LessonObservations } from './facts.ts';
 import type { Lesson, LessonPart } from './lesson.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { memoizeRenderingByStateFields } from '../../../src/console/state/remembering.ts';
+import { memoizeRenderingByStateFields } from '../../../src/console/state/memoize.ts';
 import { consoleState } from '../../support/console-state.ts';
 
 it('draws again when a part that is named, or what else is given, is another', () => {

@@ -114,7 +114,7 @@ export class ConsoleLessonController implements LessonController {
       (reason: unknown) => (reason instanceof Error ? reason : new Error(String(reason))),
     );
     this.#tell(null);
-    const { restoreClusterAfterLesson } = await import('../../lesson/workshop.ts');
+    const { restoreClusterAfterLesson } = await import('../../lesson/part-runner.ts');
     await restoreClusterAfterLesson(world, lesson);
     if (!signal.aborted) this.#onOver(lesson, error);
   }

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import { decodeMemberListHttpHeader, encodeMemberListHttpHeader } from '../../../src/net/peers/member-list-header.ts';
 import { PeerTransport } from '../../../src/net/peers/peer-transport.ts';
-import { decodeMemberListHttpHeader, encodeMemberListHttpHeader } from '../../../src/net/peers/told-members.ts';
 import type { VoterList } from '../../../src/raft/member-list.ts';
 import { CLUSTER, FakeNode, TOKENS } from '../../support/fake-node.ts';
 
