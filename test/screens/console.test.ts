@@ -90,11 +90,12 @@ describe('the console on a cluster of its own', () => {
     const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
     await screen.press('8', has('SHELL'));
     await screen.press('put fruit fig\r', has('OK', 'rev 1'));
-    await screen.press(`pause ${others}\r`, has('writes stop', 'y/N'));
-    await answer(screen, 'y', screen.until(has('paused n')));
+    // Followers with hung disks answer heartbeats, so the leader still accepts the write however late it comes.
+    await screen.press(`disk ${others} --hang\r`, has('writes stop', 'y/N'));
+    await answer(screen, 'y', screen.until(has('fault 1')));
     // Ctrl-U: the answer may have been given once more, to the prompt.
     await screen.press('\x15put fruit pear --deadline 1500ms\r', has('(unknown)', 'retry sends it again'));
-    await screen.press('heal\r', has('healed pause'));
+    await screen.press('heal\r', has('healed disk'));
     await screen.press('retry\r', has('put "fruit" was applied once'));
     await screen.press('clear\r', (text) => !text.includes('healed'));
     await screen.press('history fruit\r', (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'));
