@@ -1,18 +1,22 @@
-import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { createHistogram } from 'node:perf_hooks';
 
 const WINDOW_MS = 10_000;
 const RESOLUTION_MS = 20;
 
-/** Measures the delay of the event loop in windows of ten seconds. */
+/**
+ * Measures the delay of the event loop in windows of ten seconds. Node's `monitorEventLoopDelay` does not fit: a reset makes it
+ * drop the interval that is under way, and with it a stall at the end of a window.
+ */
 export class EventLoopDelayMonitor {
-  readonly #histogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+  /** Nanoseconds between the samples of the current window. */
+  readonly #histogram = createHistogram();
   readonly #timer: NodeJS.Timeout;
+  #sampledAt = performance.now();
+  #windowStartedAt = this.#sampledAt;
   #last = { p99Ms: 0, maxMs: 0 };
 
-  constructor() {
-    this.#histogram.enable();
-    this.#timer = setInterval(() => this.#roll(), WINDOW_MS);
-    this.#timer.unref();
+  constructor(windowMs: number = WINDOW_MS) {
+    this.#timer = setInterval(() => this.#sample(windowMs), RESOLUTION_MS).unref();
   }
 
   /**
@@ -26,10 +30,14 @@ export class EventLoopDelayMonitor {
 
   stop(): void {
     clearInterval(this.#timer);
-    this.#histogram.disable();
   }
 
-  #roll(): void {
+  #sample(windowMs: number): void {
+    const now = performance.now();
+    this.#histogram.record(Math.max(1, Math.round((now - this.#sampledAt) * 1e6)));
+    this.#sampledAt = now;
+    if (now - this.#windowStartedAt < windowMs) return;
+    this.#windowStartedAt = now;
     this.#last = this.#read();
     this.#histogram.reset();
   }
