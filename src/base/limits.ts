@@ -178,10 +178,10 @@ export const LIMITS = {
   turnMs: 10,
   /**
    * Client calls that wait longer than this many milliseconds are refused with OVERLOADED. `refusalShare` limits the share of a
-   * node's time that refusals may take.
+   * node's time that refusals may take. With a larger share, goodput under a flood falls below its peak.
    */
   maxCallWaitMs: 100,
-  refusalShare: 0.1,
+  refusalShare: 1 / 3,
   connections: 512,
   unauthenticatedSockets: 64,
   headerBytes: 8_192,
