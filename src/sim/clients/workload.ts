@@ -36,8 +36,7 @@ export class SimClientWorkload {
   ) {
     const onOperation = (operation: SimHistoryOperation): void => {
       this.#operations.push(operation);
-      const { action, callMs, result } = operation;
-      if (action.type === 'put' && result.outcome === 'ok') this.#wroteFrom = Math.max(this.#wroteFrom, callMs);
+      if (isSuccessfulPut(operation)) this.#wroteFrom = Math.max(this.#wroteFrom, operation.callMs);
       parts.onOperation(operation);
     };
     let session = new SimWriteSession();
@@ -105,6 +104,13 @@ export class SimClientWorkload {
   stop(): void {
     for (const client of this.#clients) client.stop();
   }
+}
+
+/** Whether a simulated operation has put a key, by itself or as a step of a transaction. */
+function isSuccessfulPut({ action, result }: SimHistoryOperation): boolean {
+  if (result.outcome !== 'ok') return false;
+  if (action.type !== 'transaction' || result.type !== 'transaction') return action.type === 'put';
+  return (result.succeeded ? action.success : action.failure).some(({ type }) => type === 'put');
 }
 
 /** Draws the next operation of a simulated client. Each written value is unique, so a read identifies its write. */

@@ -65,7 +65,7 @@ export class SimFaultInjector {
       node.disk.failNext(null);
       node.disk.disarmCrash();
       node.disk.hang(false);
-      node.clock.setRate(1);
+      node.clock.heal();
       node.resume();
       node.start();
     }

@@ -3,6 +3,7 @@
  * that can be set.
  */
 import { asMillis, asWallClockTime, type Millis, type WallClockTime } from '../../base/brand.ts';
+import type { CancelFunction } from '../../replica/ports.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 
 /** Initial wall-clock time of a simulated machine, in milliseconds since 1970. */
@@ -15,6 +16,15 @@ interface ClockPeriod {
   readonly rate: number;
 }
 
+interface Timer {
+  /** When the timer is due by the simulated monotonic clock. */
+  readonly dueAt: number;
+  /** Number of changes of the simulated clock before the timer was set. */
+  readonly clockChanges: number;
+  readonly fire: () => void;
+  cancel: CancelFunction;
+}
+
 export class SimClock {
   readonly #queue: VirtualTimeQueue;
   #rate = 1;
@@ -23,6 +33,7 @@ export class SimClock {
   #since = 0;
   #wallOffsetMs = 0;
   readonly #earlier: ClockPeriod[] = [];
+  readonly #timers = new Set<Timer>();
 
   /** Creates the clocks of a simulated machine. `startMs`: what the monotonic clock shows when the simulation begins. */
   constructor(queue: VirtualTimeQueue, startMs: number) {
@@ -46,6 +57,31 @@ export class SimClock {
   /** Virtual time that passes while this simulated clock counts `localMs`. */
   virtual(localMs: number): number {
     return localMs / this.#rate;
+  }
+
+  /** Calls `run` after this simulated clock has counted `localMs` at its present rate. */
+  after(localMs: number, run: () => void): CancelFunction {
+    const fire = (): void => {
+      this.#timers.delete(timer);
+      run();
+    };
+    const cancel = this.#queue.after(this.virtual(localMs), fire);
+    const timer: Timer = { dueAt: this.now() + localMs, clockChanges: this.#earlier.length, fire, cancel };
+    this.#timers.add(timer);
+    return () => {
+      this.#timers.delete(timer);
+      timer.cancel();
+    };
+  }
+
+  /** Ends the faults of the simulated monotonic clock: it runs at the correct rate, and timers that are set fire on time. */
+  heal(): void {
+    if (this.#rate !== 1) this.setRate(1);
+    for (const timer of this.#timers) {
+      if (timer.clockChanges === this.#earlier.length) continue;
+      timer.cancel();
+      timer.cancel = this.#queue.after(timer.dueAt - this.now(), timer.fire);
+    }
   }
 
   /**

@@ -270,8 +270,7 @@ export class SimNode {
 
   #clockOf(life: number): ReplicaClock {
     const { queue, random, onTurn } = this.#parts;
-    const after = (delay: Millis, run: () => void): CancelFunction =>
-      queue.after(this.clock.virtual(delay), () => this.enter(life, run));
+    const after = (delay: Millis, run: () => void): CancelFunction => this.clock.after(delay, () => this.enter(life, run));
     return {
       now: () => this.clock.now(),
       wallTime: () => this.clock.wallTime(),
