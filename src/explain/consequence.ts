@@ -29,6 +29,8 @@ import { describeNodeStallEffect } from './node-consequence.ts';
 export interface ActionConsequence {
   readonly level: 0 | 1 | 2;
   readonly text: string;
+  /** The part of `text` that describes the harm, if the rest has figures that change with every write. */
+  readonly harm?: string;
 }
 
 /**

@@ -11,6 +11,7 @@ type DatabaseAction = Extract<ClusterAction, { readonly type: 'compact' | 'defra
 export interface EtcdDatabaseActionConsequence {
   readonly level: 0 | 1;
   readonly text: string;
+  readonly harm?: string;
 }
 
 /**
@@ -34,10 +35,8 @@ export function predictEtcdDatabaseAction(picture: ClusterStatus, action: Databa
 function ofCompaction({ nodes }: ClusterStatus, revision: number | null): EtcdDatabaseActionConsequence {
   const newest = Math.max(0, ...nodes.map(({ status }) => status?.revision ?? 0));
   const below = revision === null ? `${newest} (the newest)` : String(revision);
-  return {
-    level: 1,
-    text: `revisions before ${below} cannot be read any longer, and watches that are behind it end; all keys stay as they are`,
-  };
+  const harm = 'cannot be read any longer, and watches that are behind it end';
+  return { level: 1, text: `revisions before ${below} ${harm}; all keys stay as they are`, harm };
 }
 
 function ofDefragmentation(
@@ -60,7 +59,8 @@ function ofDefragmentation(
   const left = voters.filter((id) => running.has(id)).length - 1;
   const quorum = majorityNodeCount(voters.length);
   const stops = left < quorum ? `; meanwhile ${left} of ${voters.length} answer, so writes stop` : '';
-  return { level: stops === '' && nodes.length === 1 ? 0 : 1, text: `${each}${stops}; gives ${formatByteSize(freed)} back` };
+  const harm = `${each}${stops}`;
+  return { level: stops === '' && nodes.length === 1 ? 0 : 1, text: `${harm}; gives ${formatByteSize(freed)} back`, harm };
 }
 
 const secondsOf = ({ database }: ObservedNode): number => (database?.allocatedBytes ?? 0) / DEFRAGMENT_BYTES_PER_SECOND;

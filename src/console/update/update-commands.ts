@@ -95,7 +95,8 @@ export function runConfirmedConsoleEffect(
 ): ConsoleUpdateResult<ConsoleState> {
   if (yes.type === 'act') {
     const now = predictActionConsequence(state.picture, yes.action);
-    if (now.level > 0 && now.text !== detail)
+    const isAsAsked = now.harm === undefined ? now.text === detail : detail.includes(now.harm);
+    if (now.level > 0 && !isAsAsked)
       return { state: openConsoleActionConfirmation(state, { ...yes, consequence: now }), effects: [] };
   }
   return { state: { ...state, overlay: null }, effects: [yes] };
