@@ -2,14 +2,16 @@
 import { findLeaderNode } from '../../explain/log-cells.ts';
 import type { ConsoleState } from './state.ts';
 
-const WINDOW_MS = 2_000;
+/** Milliseconds over which the commit rate is averaged. For polled nodes it spans several polls, also slowed ones. */
+const WINDOW_MS = { subscribed: 2_000, polled: 10_000 };
 
 export function updateConsoleCommitRate(state: ConsoleState): ConsoleState {
   const commit = highestReportedCommitIndex(state);
   const { samples } = state.rate;
   const newest = samples.at(-1);
   if (newest !== undefined && newest.commit === commit && samples.length === 1) return state;
-  const kept = samples.filter((sample) => state.now - sample.at <= WINDOW_MS);
+  const windowMs = state.picture.polling === undefined ? WINDOW_MS.subscribed : WINDOW_MS.polled;
+  const kept = samples.filter((sample) => state.now - sample.at <= windowMs);
   const all = newest !== undefined && state.now - newest.at < 50 ? kept : [...kept, { at: state.now, commit }];
   const first = all[0];
   const last = all.at(-1);
