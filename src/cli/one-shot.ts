@@ -42,7 +42,8 @@ export async function runOneShotCommand(spec: CommandSpec, invocation: CliComman
       ...(canPromptUser(io) && { confirm: (lines, consequence) => asked(io, lines, consequence) }),
     };
     const prepared = prepareCommand(spec, args, context);
-    if (!(await askCliUserToConfirmAction(io, prepared.consequence, globals.yes, driver.picture().name))) {
+    const keyChange = canPromptUser(io) && !globals.yes ? await prepared.readConsequence?.() : null;
+    if (!(await askCliUserToConfirmAction(io, keyChange ?? prepared.consequence, globals.yes, driver.picture().name))) {
       io.err.write('nothing was done\n');
       return 1;
     }

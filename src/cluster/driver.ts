@@ -30,6 +30,8 @@ export type ClusterDriverCapability =
   | 'defragmentation'
   | 'alarms'
   | 'leases'
+  /** A typed change of keys, members, the leader or the databases shows its effect first and waits for a yes. */
+  | 'confirmed-changes'
   | 'stop-cluster'
   | 'detach';
 

@@ -178,6 +178,8 @@ export interface CommandSpec {
    * through `action`.
    */
   readonly changesStore?: (args: ParsedCommandArguments) => boolean;
+  /** Describes how the command would change the store; null if there is nothing to confirm. Never rejects. */
+  readonly preview?: (context: CommandContext, args: ParsedCommandArguments) => Promise<string | null>;
   /** Whether the command needs only an admin token to change the cluster. It then also works on remote clusters. */
   readonly needsOnlyToken?: boolean;
   /** Whether the command explains past events, and therefore needs a driver that watches the cluster. */

@@ -27,6 +27,7 @@ const REMOTE: readonly ClusterDriverCapability[] = [
   'defragmentation',
   'alarms',
   'leases',
+  'confirmed-changes',
 ];
 
 /** Interval in milliseconds at which the etcd driver reads the state of local processes and the active faults. */

@@ -223,7 +223,7 @@ function findExpiringCertificates({ wall }: DoctorContext, asked: readonly Asked
     const fix =
       database === undefined
         ? `replace its certFile and keyFile, then send SIGHUP to the process of ${id}`
-        : 'replace the files of its certificate and key: they are read at the next connection';
+        : 'replace its certificate and key files; no restart is needed';
     return [{ id: 'certificate', severity: days < 7 ? 'error' : 'warn', nodes: [id], text, fix }];
   });
 }

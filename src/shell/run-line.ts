@@ -32,6 +32,8 @@ export interface PreparedCommand {
    * cluster action.
    */
   readonly consequence: ActionConsequence | null;
+  /** Predicts the effect of a command on a key by reading the key. Present where the user must confirm such changes. */
+  readonly readConsequence?: () => Promise<ActionConsequence | null>;
   readonly run: () => Promise<CommandResult>;
 }
 
@@ -99,7 +101,22 @@ export function prepareCommand(spec: CommandSpec, args: ParsedCommandArguments, 
       return commandResultFromError(error, isMutatingCommand(spec, args));
     }
   };
-  return { spec, action, consequence, run };
+  const prepared = { spec, action, consequence, run };
+  const mustConfirm = context.driver.capabilities.has('confirmed-changes') && spec.group !== 'faults';
+  return mustConfirm ? requireConfirmation(prepared, args, context) : prepared;
+}
+
+/** Makes a command ask the user before it changes something, even if the change is harmless. */
+function requireConfirmation(command: PreparedCommand, args: ParsedCommandArguments, context: CommandContext): PreparedCommand {
+  const { consequence, spec } = command;
+  if (consequence?.level === 0) return { ...command, consequence: { ...consequence, level: 1 } };
+  const preview = spec?.preview;
+  if (preview === undefined) return command;
+  const readConsequence = async (): Promise<ActionConsequence | null> => {
+    const text = await preview(context, args);
+    return text === null ? null : { level: 1, text };
+  };
+  return { ...command, readConsequence };
 }
 
 function refused(spec: CommandSpec, reason: string): PreparedCommand {

@@ -54,9 +54,12 @@ describe('the preview', () => {
     const picture = pictureOfFullDatabase();
     expect(predictActionConsequence(picture, { type: 'compact', revision: null })).toMatchObject({
       level: 1,
-      text: /24700 \(the newest\)/,
+      text: expect.stringMatching(/24700 \(the newest\)/),
     });
-    expect(predictActionConsequence(picture, { type: 'disarm' })).toMatchObject({ level: 1, text: /n2 is still full/ });
+    expect(predictActionConsequence(picture, { type: 'disarm' })).toMatchObject({
+      level: 1,
+      text: expect.stringMatching(/n2 is still full/),
+    });
     const emptied = withNode(picture, 'n2', { database: databaseOfMiB(1, 1, 95) }, {});
     expect(predictActionConsequence(emptied, { type: 'disarm' }).level).toBe(0);
   });

@@ -10,6 +10,7 @@ describe.skipIf(!isEtcdInstalled)(`the driver of etcd${skippedWithoutEtcd}`, () 
       'member-changes',
       'compaction',
       'defragmentation',
+      'confirmed-changes',
       'alarms',
       'leases',
       'stop-cluster',

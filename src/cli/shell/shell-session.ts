@@ -233,11 +233,13 @@ export class InteractiveShell {
       };
       const prepared = parseShellLineToCommand(text, context);
       if (!prepared.ok) return this.#show(prepared.problem);
-      const { action, consequence, run } = prepared.line;
+      const { action, readConsequence, run } = prepared.line;
+      const consequence = readConsequence === undefined ? prepared.line.consequence : await readConsequence();
       if (consequence !== null && consequence.level > 0 && !(await this.#confirm(consequence))) {
         return this.#write('nothing was done\n');
       }
-      if (action !== null && isMembershipChangeAction(action)) this.#write(`${escapeForTerminal(consequence?.text ?? '')}\n`);
+      if (action !== null && isMembershipChangeAction(action) && consequence?.level === 0)
+        this.#write(`${escapeForTerminal(consequence.text)}\n`);
       const result = await run();
       this.#lastFailure = extractLastFailedConsoleCommand(text, result, Date.now()) ?? this.#lastFailure;
       this.#show(result);

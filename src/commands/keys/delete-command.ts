@@ -12,6 +12,7 @@ import { formatElapsedTime } from '../../text/duration.ts';
 import { formatWithCommas } from '../../text/wording.ts';
 import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
 import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag, getTextFlag } from '../flags.ts';
+import { previewKeyChange } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
 /**
@@ -43,6 +44,7 @@ export const DELETE_COMMAND: CommandSpec = {
   surfaces: ['argv', 'shell', 'key'],
   needs: null,
   changesStore: () => true,
+  preview: previewKeyChange,
   run: async (context, args) => {
     const key = args.values.get('key');
     const range = rangeFromFlags(args);

@@ -21,6 +21,7 @@ import {
   REVISION_FLAG,
 } from '../flags.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
+import { previewKeyChange } from './key-preview.ts';
 import { LEASE_COMMAND } from './lease-command.ts';
 import { ELECTION_CLAIM_COMMAND, LOCK_COMMAND, LOCKS_COMMAND } from './lock-commands.ts';
 import { buildKeyValueTable, KEYS_COMMAND, RANGE_COMMAND } from './range-commands.ts';
@@ -54,6 +55,7 @@ const put: CommandSpec = {
   surfaces: ['argv', 'shell', 'key'],
   needs: null,
   changesStore: () => true,
+  preview: previewKeyChange,
   run: async (context, args) => {
     const started = performance.now();
     const key = getRequiredArgument(args, 'key');

@@ -51,7 +51,7 @@ export type ConsoleUpdateMessage =
       readonly type: 'ask';
       readonly id: number;
       readonly line: string;
-      readonly action: ClusterAction;
+      readonly action: ClusterAction | null;
       readonly consequence: ActionConsequence;
       readonly where: ConsoleCommandOrigin;
     }
@@ -116,6 +116,8 @@ export type ConsoleKeyPageResult =
 export type ConsoleEffect =
   | {
       readonly type: 'run-line';
+      /** True if the user has seen the command's preview and confirmed it. */
+      readonly isConfirmed?: boolean;
       readonly id: number;
       readonly line: string;
       readonly where: ConsoleCommandOrigin;

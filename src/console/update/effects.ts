@@ -208,8 +208,9 @@ export class ConsoleEffectRunner {
     const finish = (result: CommandResult, change: string | null = null): void =>
       this.#world.dispatch({ type: 'finished', id, line, result, where, change });
     if (!prepared.ok) return later(() => finish(prepared.problem));
-    const { action, consequence, spec } = prepared.line;
-    if (action !== null && consequence !== null && consequence.level > 0) {
+    const { action, readConsequence, spec } = prepared.line;
+    const consequence = readConsequence === undefined || effect.isConfirmed ? prepared.line.consequence : await readConsequence();
+    if (consequence !== null && consequence.level > 0) {
       return later(() => this.#world.dispatch({ type: 'ask', id, line, action, consequence, where }));
     }
     const changes = spec !== null && isMutatingCommand(spec);

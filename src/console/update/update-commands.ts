@@ -63,7 +63,8 @@ function opened(state: ConsoleState, line: string): { readonly state: ConsoleSta
 interface Asked {
   readonly id: number;
   readonly line: string;
-  readonly action: ClusterAction;
+  /** The cluster action of the command; null for a command that changes a key. */
+  readonly action: ClusterAction | null;
   readonly consequence: ActionConsequence;
   readonly where: ConsoleCommandOrigin;
 }
@@ -82,7 +83,10 @@ export function openConsoleActionConfirmation(
       expected: consequence.level === 2 ? state.picture.name : null,
       typed: '',
       since: state.now,
-      yes: { type: 'act', id, line, action, where },
+      yes:
+        action === null
+          ? { type: 'run-line', id, line, where, marked: state.marked, cursor: state.nodeCursor, isConfirmed: true }
+          : { type: 'act', id, line, action, where },
     },
   };
 }
@@ -105,7 +109,7 @@ export function runConfirmedConsoleEffect(
 /** Cancels an action that the user was asked to confirm and did not. */
 export function declineConfirmation(state: ConsoleState, yes: ConsoleEffect): ConsoleState {
   const closed = { ...state, overlay: null };
-  if (yes.type !== 'act') return closed;
+  if (yes.type !== 'act' && yes.type !== 'run-line') return closed;
   const result = { lines: ['cancelled'], trailer: '', exit: 1 };
   return showFlashMessage(withResult(closed, yes.id, result), `Cancelled: ${yes.line}`, 'info');
 }

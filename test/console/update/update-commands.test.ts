@@ -17,10 +17,18 @@ function confirmAfterChange(action: ClusterAction, picture: ClusterStatus) {
 
 describe('a confirmed action', () => {
   // The bug: the question named a revision or a size. Under load these change, so each yes only brought the question back.
-  it.each([defragment, { type: 'compact', revision: null } as const])('runs although clients have written since: $type', (action) => {
-    const written = withNode(picturesOfDatabases(), 'n1', { database: databaseOfMiB(30, 60, 100) }, { revision: asRevision(99_000) });
-    expect(confirmAfterChange(action, written)).toMatchObject([{ type: 'act', action }]);
-  });
+  it.each([defragment, { type: 'compact', revision: null } as const])(
+    'runs although clients have written since: $type',
+    (action) => {
+      const written = withNode(
+        picturesOfDatabases(),
+        'n1',
+        { database: databaseOfMiB(30, 60, 100) },
+        { revision: asRevision(99_000) },
+      );
+      expect(confirmAfterChange(action, written)).toMatchObject([{ type: 'act', action }]);
+    },
+  );
 
   it('does not run when it would stop writes by now', () => {
     expect(confirmAfterChange(defragment, pictureOfFullDatabase())).toEqual([]);
