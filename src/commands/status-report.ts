@@ -47,6 +47,7 @@ function numbers({ state, status }: ObservedNode): Record<string, unknown> {
     commitIndex: status?.commitIndex ?? 0,
     appliedIndex: status?.appliedIndex ?? 0,
     keys: status?.keys ?? 0,
+    version: status?.version ?? null,
   };
 }
 
@@ -69,6 +70,18 @@ export function clusterStatusExitCode(picture: ClusterStatus): 0 | 4 {
   return leader !== null && up >= majorityNodeCount(voters.length) ? 0 : 4;
 }
 
+/** Describes the versions of the running nodes: for the first line if all have the same, otherwise as a line of its own. */
+function describeVersions({ nodes }: ClusterStatus): { readonly suffix: string; readonly lines: readonly string[] } {
+  const running = nodes.filter(({ state, status }) => state === 'up' && status !== null);
+  const byVersion = Map.groupBy(running, ({ status }) => status?.version);
+  const [first] = byVersion.keys();
+  if (byVersion.size <= 1) return { suffix: first === undefined ? '' : `  version ${first}`, lines: [] };
+  const groups = [...byVersion].map(
+    ([version = 'an older release', group]) => `${version} on ${group.map(({ id }) => id).join(', ')}`,
+  );
+  return { suffix: '', lines: [`versions: ${groups.join('; ')}`] };
+}
+
 export function formatClusterStatus(picture: ClusterStatus): readonly string[] {
   const up = picture.nodes.filter((node) => node.state === 'up').length;
   const leads = picture.leader === null ? 'no leader' : `${picture.leader} leads`;
@@ -89,12 +102,14 @@ export function formatClusterStatus(picture: ClusterStatus): readonly string[] {
   const differences = picture.nodes.flatMap(({ id, state, status }) =>
     state === 'up' && status?.divergence ? [describeStateDivergence(id, status.divergence)] : [],
   );
+  const versions = describeVersions(picture);
   return [
-    `${picture.name}  ${up}/${picture.nodes.length} up  T${picture.term}  ${leads}`,
+    `${picture.name}  ${up}/${picture.nodes.length} up  T${picture.term}  ${leads}${versions.suffix}`,
     ...alignTextColumns(
       [['NODE', 'ROLE', 'TERM', 'COMMIT', 'APPLIED', 'LAST', 'KEYS', 'PID', 'URL'], ...rows],
       [2, 3, 4, 5, 6, 7],
     ),
+    ...versions.lines,
     ...[...waits].map((reason) => `${reason}.`),
     ...formatNodeResourceWarnings(picture.nodes),
     ...faults,
