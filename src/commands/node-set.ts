@@ -2,6 +2,7 @@
  * Parses the names by which commands select nodes: `n2`, `2`, `n1,n3`, `leader`, `followers`, `random`, `selected`, `all`,
  * `minority`, `!leader`.
  */
+
 import type { NodeId } from '../base/brand.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
@@ -156,9 +157,10 @@ function leaderOf({ picture }: NodeSelectionContext): NodeId {
 }
 
 function minority({ picture }: NodeSelectionContext): readonly NodeId[] {
-  const count = Math.floor((picture.nodes.length - 1) / 2);
+  const voters = picture.nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
+  const count = Math.floor((voters.length - 1) / 2);
   if (count === 0) throw new UsageError('a cluster this small has no minority', { next: 'name a node' });
-  const others = picture.nodes.map((node) => node.id).filter((id) => id !== picture.leader);
+  const others = voters.filter((id) => id !== picture.leader);
   return others.slice(-count);
 }
 

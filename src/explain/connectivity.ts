@@ -29,7 +29,8 @@ export const majorityNodeCount = (count: number): number => Math.floor(count / 2
 /** Returns the nodes that can vote, according to the leader's configuration; without a leader, all nodes. */
 export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] {
   const ids = nodes.map(({ id }) => id);
-  const voters = nodes.find(({ id }) => id === leader)?.status?.configuration.voters ?? ids;
+  const voters = nodes.find(({ id }) => id === leader)?.status?.configuration.voters;
+  if (voters === undefined) return nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
   return ids.filter((id) => voters.includes(id));
 }
 
@@ -157,6 +158,12 @@ export function mutuallyReachableNodes(id: NodeId, { all, running, cuts }: Clust
   );
 }
 
+/** Number of votes that node `id` can collect: the voters that it can exchange messages with, itself included. 0 for a learner. */
+export function countReachableVotes(id: NodeId, links: ClusterConnectivity): number {
+  const { voters } = links;
+  return voters.includes(id) ? mutuallyReachableNodes(id, links).filter((other) => voters.includes(other)).length : 0;
+}
+
 const REACHES = new WeakMap<ClusterConnectivity, number>();
 
 /**
@@ -166,9 +173,7 @@ const REACHES = new WeakMap<ClusterConnectivity, number>();
 export function maxVotersReachableByLeader(state: ClusterConnectivity): number {
   const known = REACHES.get(state);
   if (known !== undefined) return known;
-  const votesFor = (id: NodeId): number =>
-    mutuallyReachableNodes(id, state).filter((other) => state.voters.includes(other)).length;
-  const reach = Math.max(0, ...state.voters.map(votesFor));
+  const reach = Math.max(0, ...state.voters.map((id) => countReachableVotes(id, state)));
   REACHES.set(state, reach);
   return reach;
 }

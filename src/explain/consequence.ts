@@ -7,6 +7,7 @@ import { formatDuration } from '../text/duration.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,
+  countReachableVotes,
   listVoters,
   majorityNodeCount,
   maxVotersReachableByLeader,
@@ -168,7 +169,7 @@ function ofPartition(picture: ClusterStatus, action: ClusterAction & { type: 'pa
   const after = predictConnectivityAfterAction(before, picture, action);
   const quorum = majorityNodeCount(listVoters(picture).length);
   if (new Set(action.groups.flat()).size < action.groups.flat().length) return ofOverlap(picture, action, before, after);
-  const working = action.groups.find((group) => group.some((id) => mutuallyReachableNodes(id, after).length >= quorum));
+  const working = action.groups.find((group) => group.some((id) => countReachableVotes(id, after) >= quorum));
   if (working === undefined) {
     const { text, stops } = compare(picture, before, after);
     return { level: stops ? 1 : 0, text: `no side has a quorum: ${stops ? 'writes stop' : text}${lasting(action.forMs)}` };
@@ -195,14 +196,14 @@ function ofOverlap(
 ): ActionConsequence {
   const { leader } = picture;
   const quorum = majorityNodeCount(listVoters(picture).length);
-  const able = after.all.filter((id) => mutuallyReachableNodes(id, after).length >= quorum);
+  const able = after.all.filter((id) => countReachableVotes(id, after) >= quorum);
   const lasts = lasting(action.forMs);
   if (able.length === 0) {
     const { text, stops } = compare(picture, before, after);
     return { level: stops ? 1 : 0, text: `no node reaches a majority: ${stops ? 'writes stop' : text}${lasts}` };
   }
   const who = able.length === after.all.length ? 'each node' : list(able);
-  const reach = `${who} ${able.length > 1 && able.length < after.all.length ? 'reach' : 'reaches'} a majority, ${quorum} of ${after.all.length}`;
+  const reach = `${who} ${able.length > 1 && able.length < after.all.length ? 'reach' : 'reaches'} a majority, ${quorum} of ${after.voters.length}`;
   if (leader === null) return { level: 0, text: `${reach}${lasts}` };
   if (!able.includes(leader))
     return {
@@ -233,9 +234,7 @@ function ofLink(picture: ClusterStatus, action: ClusterAction & { type: 'link' }
   const quorum = majorityNodeCount(listVoters(picture).length);
   const { leader } = picture;
   const losesLeader =
-    leader !== null &&
-    mutuallyReachableNodes(leader, before).length >= quorum &&
-    mutuallyReachableNodes(leader, after).length < quorum;
+    leader !== null && countReachableVotes(leader, before) >= quorum && countReachableVotes(leader, after) < quorum;
   const end = stops
     ? '; no quorum: writes stop'
     : losesLeader
@@ -292,6 +291,7 @@ function ofHealing(picture: ClusterStatus, action: ClusterAction & { type: 'heal
 
 function ofTransfer(picture: ClusterStatus, to: NodeId): ActionConsequence {
   if (picture.leader === null) return { level: 0, text: 'there is no leader now' };
+  if (!listVoters(picture).includes(to)) return { level: 0, text: `${to} is a learner: it cannot become leader` };
   if (picture.leader === to) return { level: 0, text: `${to} is already the leader` };
   if (!computeConnectivity(picture).running.has(to)) return { level: 0, text: `${to} is not running: it cannot become leader` };
   return { level: 0, text: `${to} becomes leader as soon as its log is up to date; writes wait until then` };
@@ -300,6 +300,7 @@ function ofTransfer(picture: ClusterStatus, to: NodeId): ActionConsequence {
 function ofCampaign(picture: ClusterStatus, node: NodeId): ActionConsequence {
   if (!computeConnectivity(picture).running.has(node))
     return { level: 0, text: `${node} is not running: it cannot start an election` };
+  if (!listVoters(picture).includes(node)) return { level: 0, text: `${node} is a learner: it cannot start an election` };
   if (picture.leader === node) return { level: 0, text: `${node} is already the leader` };
   if (picture.leader === null) return { level: 0, text: `${node} asks for pre-votes, then for votes` };
   return { level: 0, text: `${node} asks for pre-votes; nodes that follow ${picture.leader} refuse` };

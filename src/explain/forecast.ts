@@ -11,10 +11,10 @@ import { joinWithConjunction } from '../text/wording.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,
+  countReachableVotes,
   listVoters,
   majorityNodeCount,
   maxVotersReachableByLeader,
-  mutuallyReachableNodes,
   predictConnectivityAfterFault,
 } from './connectivity.ts';
 import { findLeaderNode } from './log-cells.ts';
@@ -72,7 +72,7 @@ export function forecastConnectivityChangeImpact(
   const { leader } = picture;
   const before = computeConnectivity(picture);
   const quorum = majorityNodeCount(listVoters(picture).length);
-  const works = (id: NodeId, links: ClusterConnectivity): boolean => mutuallyReachableNodes(id, links).length >= quorum;
+  const works = (id: NodeId, links: ClusterConnectivity): boolean => countReachableVotes(id, links) >= quorum;
   const lost = after.all.filter((id) => works(id, before) && !works(id, after));
   const said = { leader, lost, winners: [], withinMs: WITHIN_MS[notice] };
   if (maxVotersReachableByLeader(after) < quorum)

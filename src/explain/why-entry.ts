@@ -34,11 +34,12 @@ export function explainLogEntry(story: ExplanationContext, index: number): reado
   );
   const needed = majorityNodeCount(listVoters(picture).length);
   const where = `on ${joinWithConjunction(disks)}`;
-  const enough = disks.length >= needed;
+  const voterCopies = listVoters(picture).filter((id) => disks.includes(id)).length;
+  const enough = voterCopies >= needed;
   const committed = picture.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term);
   const copies = enough
     ? `and ${needed} of ${listVoters(picture).length} are enough`
-    : `${disks.length} of the ${needed} that are needed`;
+    : `${voterCopies} of the ${needed} that are needed`;
   const name = `Entry ${index} of term ${own.term}`;
   const verdict = committed
     ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(picture).length} are enough.`

@@ -3,6 +3,7 @@ import type { ObservedNode } from '../cluster/driver.ts';
 import { joinWithConjunction } from '../text/wording.ts';
 import {
   computeConnectivity,
+  countReachableVotes,
   listVoters,
   majorityNodeCount,
   maxVotersReachableByLeader,
@@ -28,14 +29,19 @@ function whyThis(story: ExplanationContext, leader: ObservedNode): readonly stri
   const { picture } = story;
   const election = explainElectionWin(story, leader.id, picture.term);
   const others = picture.nodes.filter(({ id }) => id !== leader.id);
-  const followers = others.filter(({ state, status }) => state === 'up' && status?.leader === leader.id).map(({ id }) => id);
+  const voters = listVoters(picture);
+  const followers = others
+    .filter(({ id, state, status }) => voters.includes(id) && state === 'up' && status?.leader === leader.id)
+    .map(({ id }) => id);
   const quorum = majorityNodeCount(listVoters(picture).length);
   const stays =
     others.length === 0
       ? 'It is the only node, so it needs no followers.'
-      : followers.length + 1 >= quorum
-        ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(picture).length} nodes, ${quorum} are needed.`
-        : `Only ${followers.length + 1} of ${listVoters(picture).length} nodes follow it and ${quorum} are needed: it will step down.`;
+      : voters.length === 1
+        ? 'It is the only voter, so it needs no followers.'
+        : followers.length + 1 >= quorum
+          ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(picture).length} nodes, ${quorum} are needed.`
+          : `Only ${followers.length + 1} of ${listVoters(picture).length} nodes follow it and ${quorum} are needed: it will step down.`;
   const stale = others
     .filter(({ state, status }) => state === 'up' && status?.role === 'leader')
     .map(
@@ -85,7 +91,8 @@ function missing(story: ExplanationContext): readonly string[] {
     const stopped = explainStoppedNode(story, node);
     if (stopped !== null) return [`${node.id} cannot take part: ${stopped}.`];
     const partners = mutuallyReachableNodes(node.id, links).filter((id) => id !== node.id);
-    if (partners.length >= majorityNodeCount(listVoters(picture).length) - 1) return [];
+    if (!links.voters.includes(node.id) || countReachableVotes(node.id, links) >= majorityNodeCount(links.voters.length))
+      return [];
     const cutting = activeFaultsOnNode(picture, node.id).filter(({ kind }) => kind !== 'kill' && kind !== 'pause');
     const why = cutting.length === 0 ? '' : `: ${formatFaultList(cutting)}`;
     return [`${node.id} reaches ${partners.length === 0 ? 'no other node' : `only ${joinWithConjunction(partners)}`}${why}.`];

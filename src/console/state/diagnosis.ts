@@ -4,11 +4,11 @@ import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,
+  countReachableVotes,
   faultsBlockingLink,
   listVoters,
   majorityNodeCount,
   maxVotersReachableByLeader,
-  mutuallyReachableNodes,
 } from '../../explain/connectivity.ts';
 import { findLeaderNode, findLogDivergence, knownDurableIndex } from '../../explain/log-cells.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../text/wording.ts';
@@ -35,7 +35,7 @@ export function summarizeClusterHealth(picture: ClusterStatus, healKey = 'H'): C
   if (reach < quorum) return stopped(picture, reach, quorum, healKey);
   const leader = findLeaderNode(picture);
   if (leader === null) return halted(picture, quorum) ?? leaderless(picture);
-  const own = mutuallyReachableNodes(leader.id, links).length;
+  const own = countReachableVotes(leader.id, links);
   if (own < quorum) {
     return {
       severity: 'warn',
@@ -83,7 +83,7 @@ function halted(picture: ClusterStatus, quorum: number): ClusterHealthSummary | 
   const waiting = picture.nodes.find(({ state, status }) => state === 'up' && status?.waitsFor !== undefined);
   if (waiting?.status?.waitsFor !== undefined) return { severity: 'error', text: `No leader: ${waiting.status.waitsFor}.` };
   const damaged = repairers(picture);
-  const whole = picture.nodes.length - damaged.length;
+  const whole = listVoters(picture).filter((id) => !damaged.includes(id)).length;
   if (whole >= quorum) return null;
   const logs = damaged.length === 1 ? 'its log' : 'their logs';
   const text = `Writes are stopped: ${joinWithConjunction(damaged)} lost part of ${logs}, and ${formatCountWithNoun(whole, 'undamaged log')} cannot elect a leader. Restore one from a backup.`;

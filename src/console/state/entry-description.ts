@@ -31,8 +31,9 @@ export function describeLogEntryStatus(state: ConsoleState, index: number): read
     writing.length === 0 ? '' : `; ${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} writing it`;
   if (own.state === 'committed')
     return [disks.length === 0 ? `Committed${unwritten}.` : `Committed: ${where}${unwritten}.`, ...doomed];
-  const enough = disks.length >= needed;
-  const count = enough ? `${needed} are enough` : `${disks.length} of ${needed} needed`;
+  const voterCopies = listVoters(picture).filter((id) => disks.includes(id)).length;
+  const enough = voterCopies >= needed;
+  const count = enough ? `${needed} are enough` : `${voterCopies} of ${needed} needed`;
   const copies = disks.length === 0 ? `not yet on any disk (${needed} needed)` : `${where}, ${count}`;
   const waits = explainPendingCommit(picture, leader, index, own.term, enough);
   return [`Not committed yet: ${copies}${unwritten}. ${waits}`, ...doomed];
