@@ -1,15 +1,17 @@
 /** Describes what `put` and `del` would do to a key, from its current value. */
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { truncateTextToWidth } from '../../text/cell-width.ts';
 import { quoteConsoleShellWord } from '../../text/quote.ts';
 import { formatStoredValue } from '../../text/stored-value.ts';
 import type { CommandContext, ParsedCommandArguments } from '../command.ts';
 import { callOptionsFromFlags } from '../flags.ts';
 
-/** Maximum width of a value in a preview, in terminal cells. A longer value is cut. */
-const VALUE_CELLS = 48;
+/** Maximum length of a value in a preview, in UTF-16 units. A longer value is cut. */
+const MAX_VALUE_UNITS = 64;
 
-const shorten = (value: string): string => truncateTextToWidth(formatStoredValue(value), VALUE_CELLS, '...');
+function shorten(value: string): string {
+  const text = formatStoredValue(value);
+  return text.length <= MAX_VALUE_UNITS ? text : `${text.slice(0, MAX_VALUE_UNITS).toWellFormed()}...`;
+}
 
 /** Returns the preview of a put, or of a delete if the arguments have no value. Null if no single existing or new key changes. */
 export async function previewKeyChange(context: CommandContext, args: ParsedCommandArguments): Promise<string | null> {
