@@ -340,3 +340,9 @@ describe('completion', () => {
       expect(visible).toContain(spec.group === 'faults' ? `fault ${namesOfCliCommand(spec)[0]}` : spec.name);
   });
 });
+
+it('leaves no signal handler behind when bench refuses its options', async () => {
+  const before = process.listenerCount('SIGHUP');
+  expect((await cli(['bench', '--connections', '0'])).exit).toBe(2);
+  expect(process.listenerCount('SIGHUP')).toBe(before);
+});

@@ -336,21 +336,6 @@ describe('the console', () => {
     expect(await bench.ended).toMatchObject({ exitCode: 2, reason: expect.stringContaining('needs a terminal') });
   });
 
-  it('ends in order on SIGTERM and SIGHUP', async () => {
-    for (const [signal, exitCode] of [
-      ['SIGTERM', 143],
-      ['SIGHUP', 129],
-    ] as const) {
-      const driver = sceneDriver();
-      const bench = new ConsoleBench(driver, 80, 24);
-      await bench.output.until(has('NODES 4/5'));
-      process.emit(signal, signal);
-      expect((await bench.ended).exitCode).toBe(exitCode);
-      await bench.output.until(() => !bench.output.alternate);
-      expect(driver.listeners).toBe(0);
-    }
-  });
-
   it('writes nothing while nothing changes, although statuses keep coming', async () => {
     const driver = new FakeDriver(fakePicture(3));
     const bench = new ConsoleBench(driver, 80, 24);

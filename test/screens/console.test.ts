@@ -122,6 +122,17 @@ describe('the console on a running cluster', () => {
     await home.start();
   });
 
+  it.each([
+    ['SIGTERM', 143],
+    ['SIGHUP', 129],
+  ] as const)('ends in order on %s', async (signal, exitCode) => {
+    const screen = open(['attach']);
+    await screen.until(has('NODES 3/3'));
+    process.kill(screen.pid, signal);
+    expect(await screen.exited).toBe(exitCode);
+    await screen.until(() => !screen.alternate);
+  });
+
   it('asks before writes would stop, and Enter means no', async () => {
     const screen = open(['attach', '--write']);
     await screen.until(has('NODES 3/3', 'All nodes follow'));

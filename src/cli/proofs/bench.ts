@@ -31,13 +31,13 @@ import { ProgressBar } from '../progress.ts';
 export async function runBenchmarkCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals, options } = invocation;
   const interrupt = installInterruptHandler();
-  const load = loadOptions(options, interrupt.signal);
-  const connections = number(options['connections'], '--connections', 1, 64) ?? 1;
-  const baselineFile = text(options['compare']);
-  const baseline = baselineFile === null ? null : readBenchmarkBaseline(baselineFile);
   const drivers: ClusterDriver[] = [];
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
+    const load = loadOptions(options, interrupt.signal);
+    const connections = number(options['connections'], '--connections', 1, 64) ?? 1;
+    const baselineFile = text(options['compare']);
+    const baseline = baselineFile === null ? null : readBenchmarkBaseline(baselineFile);
     const first = await io.open(globals, { watch: false });
     drivers.push(first);
     for (let i = 1; i < connections; i += 1) drivers.push(await io.open(globals, { watch: false }));
