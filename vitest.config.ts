@@ -1,8 +1,16 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
 
-const TIMED_TEST = 'test/process/year.test.ts';
+/** Long proofs on real processes. They run in full searches only. */
+const LONG_TESTS = [
+  'test/process/{copies,divergence,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
+  'test/process/{etcd-cluster,first-programs,lessons,one-url,operate,package,pipes,scenario}.test.ts',
+];
+/** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
+const TIMED_TESTS = 'test/process/{linearizable,recovery,torture,year}.test.ts';
 
-/** Tests of the source, and of the built program on real processes and terminals; `npm test` runs them all. */
+/** Tests of the source, and of the built program on real processes and terminals. */
 export default defineConfig({
   test: {
     reporters: ['default', './test/support/plain-line-reporter.ts'],
@@ -10,7 +18,8 @@ export default defineConfig({
       {
         test: {
           name: 'unit',
-          maxWorkers: '100%',
+          // More workers than processors, since some tests wait for timers.
+          maxWorkers: availableParallelism() + 1,
           setupFiles: ['./test/support/seeded-properties.ts'],
           // Bounds for what hangs, not for what is slow on a loaded machine.
           testTimeout: 60_000,
@@ -27,7 +36,7 @@ export default defineConfig({
         test: {
           name: 'process',
           include: ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
-          exclude: [TIMED_TEST],
+          exclude: RUNS_FULL_SEARCHES ? [TIMED_TESTS] : [TIMED_TESTS, ...LONG_TESTS],
           testTimeout: 90_000,
           hookTimeout: 60_000,
           isolate: false,
@@ -38,9 +47,10 @@ export default defineConfig({
       },
       {
         test: {
-          // Its bounds are for a cluster that has the machine to itself.
           name: 'timed',
-          include: [TIMED_TEST],
+          include: RUNS_FULL_SEARCHES ? [TIMED_TESTS] : [],
+          testTimeout: 90_000,
+          hookTimeout: 60_000,
           maxWorkers: 1,
           sequence: { groupOrder: 2 },
         },

@@ -64,6 +64,7 @@ const NODE_SHAPE = {
   repairing: expect.any(Boolean),
   divergence: null,
   fullDisk: null,
+  version: expect.stringMatching(/^\d+\.\d+\.\d+/),
   waitsFor: null,
 };
 
@@ -80,7 +81,9 @@ describe('a cluster on the command line', () => {
       nodes: [NODE_SHAPE, NODE_SHAPE, NODE_SHAPE],
       faults: [],
     });
-    expect((await run(['status', '--cluster', 'demo'])).out).toMatch(/^demo {2}3\/3 up {2}T\d+ {2}n\d leads\nNODE /);
+    expect((await run(['status', '--cluster', 'demo'])).out).toMatch(
+      /^demo {2}3\/3 up {2}T\d+ {2}n\d leads {2}version \d\S+\nNODE /,
+    );
     expect((await json('ls')).json).toMatchObject({ clusters: [{ name: 'demo', nodes: [{ id: 'n1', state: 'up' }, {}, {}] }] });
     expect(await run(['rm', '--cluster', 'demo', '--yes'])).toMatchObject({ exit: 1, err: expect.stringMatching(/still run/) });
     expect(await run(['put', 'k', 'v', '--cluster', 'demo'])).toMatchObject({ exit: 0 });

@@ -7,12 +7,11 @@ import { createInterface } from 'node:readline';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { openLocalCluster } from '../../src/cluster/open-driver.ts';
-import { searchSize } from '../support/search-size.ts';
 import { freshHome, leaderOf } from './in-home.ts';
 
 const home = freshHome();
 const ROOT = resolve(import.meta.dirname, '../..');
-const KILLS = searchSize(10, 3);
+const KILLS = 10;
 const NODES = ['n1', 'n2', 'n3'].map(asNodeId);
 
 /** Writes the programs of the page into a folder in which `raftkv-tui` is installed. */

@@ -10,7 +10,6 @@ import { LESSONS } from '../../src/lesson/lessons.ts';
 import { startScenarioCluster } from '../../src/scenario/live-cluster.ts';
 import { choosing, learn } from '../support/learner.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
-import { searchCases } from '../support/search-size.ts';
 
 const BIN = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 const run = promisify(execFile);
@@ -33,23 +32,20 @@ function env(): NodeJS.ProcessEnv {
 }
 
 describe('a lesson on real nodes', () => {
-  it.each(searchCases(['split-vote', 'minority-write'], ['minority-write']))(
-    '%s goes through, and every prediction meets an outcome',
-    async (name) => {
-      const lesson = LESSONS.find((each) => each.name === name);
-      if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
-      const world = await startScenarioCluster({ nodes: lesson.nodes, snapshotEntries: null }, new AbortController().signal);
-      try {
-        const { pages } = await learn(lesson, world, { react: choosing(1), repeats: 2 });
-        const outcomes = pages.filter(({ kind }) => kind === 'outcome');
-        expect(outcomes.length).toBeGreaterThan(1);
-        expect(outcomes.map(({ verdict }) => verdict)).not.toContain('none');
-        expect(pages.at(-1)?.kind).toBe('end');
-      } finally {
-        await world.close();
-      }
-    },
-  );
+  it.each(['split-vote', 'minority-write'])('%s goes through, and every prediction meets an outcome', async (name) => {
+    const lesson = LESSONS.find((each) => each.name === name);
+    if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
+    const world = await startScenarioCluster({ nodes: lesson.nodes, snapshotEntries: null }, new AbortController().signal);
+    try {
+      const { pages } = await learn(lesson, world, { react: choosing(1), repeats: 2 });
+      const outcomes = pages.filter(({ kind }) => kind === 'outcome');
+      expect(outcomes.length).toBeGreaterThan(1);
+      expect(outcomes.map(({ verdict }) => verdict)).not.toContain('none');
+      expect(pages.at(-1)?.kind).toBe('end');
+    } finally {
+      await world.close();
+    }
+  });
 
   it('is one JSON document, answered from a list, and is done then', async () => {
     const { stdout } = await run(

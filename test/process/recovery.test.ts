@@ -51,6 +51,9 @@ describe('a backup of a cluster that is written to', () => {
   it('is one moment, and restored it has the same hash', async () => {
     await home.start();
     const client = await home.client();
+    // The first writes open the session and meet cold nodes, so they do not count for the rate.
+    let warmUpWrites = 1_000;
+    const earlier = await writeAll(client, 64, 100, () => warmUpWrites-- <= 0);
     let isDone = false;
     const started = performance.now();
     const writing = writeAll(client, 64, 100, () => isDone);
@@ -66,7 +69,7 @@ describe('a backup of a cluster that is written to', () => {
     expect(await cli('backup', '--verify', file)).toMatchObject({ valid: true, hash: made['hash'] });
     const revision = Number(made['revision']);
     const expected = new Map<string, string>();
-    for (const [at, key, value] of changes.toSorted(([a], [b]) => a - b)) {
+    for (const [at, key, value] of [...earlier, ...changes].toSorted(([a], [b]) => a - b)) {
       if (at > revision) break;
       if (value === null) expected.delete(key);
       else expected.set(key, value);

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const PROGRAM = join(resolve(import.meta.dirname, '../..'), 'bin', 'raftkv-tui.js');
 
@@ -26,7 +27,7 @@ async function totals(...args: string[]): Promise<unknown> {
 }
 
 describe('simulate --jobs', () => {
-  it('comes to the same figures with any number of threads', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('comes to the same figures with any number of threads', async () => {
     const seeds = ['--seed', '31', '--seeds', '5', '--seconds', '1'];
     const alone = await totals(...seeds, '--jobs', '1');
     expect(alone).toMatchObject({ verdict: 'kept', seeds: 5 });

@@ -14,7 +14,6 @@ import { TortureResultWriter } from '../../src/torture/records.ts';
 import { createTortureReport } from '../../src/torture/report.ts';
 import { TortureRunner } from '../../src/torture/run.ts';
 import { startRotten } from '../support/rotten-node.ts';
-import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 
@@ -45,17 +44,7 @@ async function torture(args: readonly string[], onProgress: (line: string) => vo
 describe('torture', () => {
   it('breaks real nodes, judges what their clients saw, and leaves the proof behind', async () => {
     const kinds = 'kill-leader,hung-disk,power-loss-all,rot';
-    const { exit, out } = await torture([
-      '--seconds',
-      String(searchSize(16, 8)),
-      '--nodes',
-      '3',
-      '--seed',
-      '5',
-      '--faults',
-      kinds,
-      '--json',
-    ]);
+    const { exit, out } = await torture(['--seconds', '16', '--nodes', '3', '--seed', '5', '--faults', kinds, '--json']);
     const report = JSON.parse(out);
     expect(report, out).toMatchObject({ verdict: 'kept', exit: 0, nodes: 3, seed: 5, broken: [], failed: [], equalState: true });
     expect(exit).toBe(0);
@@ -87,7 +76,7 @@ describe('torture', () => {
     expect(await torture(['--faults', 'earthquake'])).toMatchObject({ exit: 2 });
   });
 
-  it.runIf(RUNS_FULL_SEARCHES)('convicts a client that was told of a write which never happened', async () => {
+  it('convicts a client that was told of a write which never happened', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     const records = await TortureResultWriter.open(folder);
     try {

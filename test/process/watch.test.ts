@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
 import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();
 
 describe('a watch on three real nodes', () => {
-  it('misses nothing and tells nothing twice while each node is killed and comes back', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('misses nothing and tells nothing twice while each node is killed and comes back', async () => {
     const { dir } = await home.start();
     const [writer, watcher, reader] = [await home.client(), await home.client(), await home.client()];
     const controller = new AbortController();

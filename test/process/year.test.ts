@@ -15,7 +15,6 @@ import { findStateHashMismatches } from '../../src/torture/convergence.ts';
 import { TortureLoad, tortureEpochKeys } from '../../src/torture/load.ts';
 import { TortureOperationRateMeter } from '../../src/torture/meter.ts';
 import { TortureHistoryRecordingClient } from '../../src/torture/recorded-kv.ts';
-import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 import { buildReleasedProgram, isReleaseInHistory } from './released-program.ts';
@@ -29,22 +28,18 @@ const LONGEST_GAP_MS = 2_000;
 /** How long the cluster serves between two events. */
 const QUIET_MS = 3_000;
 
-it.runIf(RUNS_FULL_SEARCHES)(
-  'keeps every write while members are added, removed and moved',
-  async () => {
-    const machines = await createThreeMachines(6);
-    for (const id of ['n1', 'n2', 'n3']) machines.start(id);
-    await machines.untilVoters('n1', 'n2', 'n3');
-    await underLoad(machines, async () => {
-      await add(machines, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
-      const left = await removeLeader(machines, ['n1', 'n2', 'n3', 'n4']);
-      await move(machines, left[0] ?? '', 'host5:7000', left);
-    });
-  },
-  120_000,
-);
+it('keeps every write while members are added, removed and moved', async () => {
+  const machines = await createThreeMachines(6);
+  for (const id of ['n1', 'n2', 'n3']) machines.start(id);
+  await machines.untilVoters('n1', 'n2', 'n3');
+  await underLoad(machines, async () => {
+    await add(machines, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
+    const left = await removeLeader(machines, ['n1', 'n2', 'n3', 'n4']);
+    await move(machines, left[0] ?? '', 'host5:7000', left);
+  });
+}, 120_000);
 
-it.skipIf(!RUNS_FULL_SEARCHES || !isReleaseInHistory())(
+it.skipIf(!isReleaseInHistory())(
   'keeps every write through a year that begins with release c33900a',
   async () => {
     const released = await buildReleasedProgram();

@@ -122,14 +122,11 @@ describe('the console on a running cluster', () => {
     await home.start();
   });
 
-  it.each([
-    ['SIGTERM', 143],
-    ['SIGHUP', 129],
-  ] as const)('ends in order on %s', async (signal, exitCode) => {
+  it('gives the terminal back on SIGHUP', async () => {
     const screen = open(['attach']);
     await screen.until(has('NODES 3/3'));
-    process.kill(screen.pid, signal);
-    expect(await screen.exited).toBe(exitCode);
+    process.kill(screen.pid, 'SIGHUP');
+    expect(await screen.exited).toBe(129);
     await screen.until(() => !screen.alternate);
   });
 

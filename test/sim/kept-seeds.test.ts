@@ -22,6 +22,8 @@ const FILES = readdirSync(FOLDER).filter((name) => name.endsWith('.json'));
 
 const read = (file: string): KeptSeed => JSON.parse(readFileSync(join(FOLDER, file), 'utf8'));
 
+const SHRUNK_FILES = FILES.filter((file) => read(file).schedule !== null);
+
 describe('a kept seed', () => {
   it.each(FILES)('%s says what it is', (file) => {
     const kept = read(file);
@@ -38,13 +40,13 @@ describe('a kept seed', () => {
     for (const { kind } of kept.schedule ?? []) expect(SIM_FAULT_KINDS).toContain(kind);
   });
 
-  it.each(FILES)(
+  it.each(searchCases(FILES, SHRUNK_FILES))(
     '%s violates no invariant, with its few faults and, in a full search, with all that the seed draws',
     (file) => {
       const { seed, overrides, schedule } = read(file);
       const options = generateSimOptions(seed, overrides);
-      const kept = schedule === null ? { options } : { options, schedule };
-      for (const setting of searchCases([kept, { options }], [kept])) {
+      const shrunk = schedule === null ? [] : [{ options, schedule }];
+      for (const setting of searchCases([...shrunk, { options }], shrunk)) {
         const { failure, figures } = simulateCluster(setting);
         expect(failure).toBeNull();
         expect(figures.historyChecked).toBe(true);
