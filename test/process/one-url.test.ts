@@ -5,12 +5,11 @@ import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import { clusterFilePaths, readAccessToken } from '../../src/cluster/files/directory.ts';
 import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
-import { searchSize } from '../support/search-size.ts';
 import { sharedHome, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 const home = sharedHome();
-const CHANGES = searchSize(10, 3);
+const CHANGES = 10;
 const environment = () => ({ RAFTKV_HOME: home.path, XDG_CONFIG_HOME: join(home.path, '.config') });
 
 async function status(

@@ -5,15 +5,12 @@ import { describe, expect, it } from 'vitest';
 import { startScenarioCluster } from '../../src/scenario/live-cluster.ts';
 import { runScenarioScript } from '../../src/scenario/run.ts';
 import { parseScenarioScript } from '../../src/scenario/script.ts';
-import { searchCases } from '../support/search-size.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../scenarios');
 const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'failing-sync', 'power-loss', 'snapshot-install'];
-/** Those of them whose faults no other test in this folder has. */
-const BRIEF = ['exactly-once', 'stale-read'];
 
 describe('a shipped story on real nodes', () => {
-  it.each(searchCases(NAMES, BRIEF))('%s', async (name) => {
+  it.each(NAMES)('%s', async (name) => {
     const script = parseScenarioScript(`scenarios/${name}.txt`, readFileSync(join(FOLDER, `${name}.txt`), 'utf8'));
     const signal = new AbortController().signal;
     const { failure } = await runScenarioScript(script, (shape) => startScenarioCluster(shape, signal));
