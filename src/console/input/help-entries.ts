@@ -3,6 +3,7 @@
  * dispatch.
  */
 
+import fuzzysort from 'fuzzysort';
 import { formatCommandUsage } from '../../commands/parse-arguments.ts';
 import { listAvailableCommands } from '../../commands/registry.ts';
 import { LESSON_FAQ_ENTRIES } from '../../explain/lesson-topics.ts';
@@ -79,41 +80,15 @@ function lessonEntries({ lesson, view }: ConsoleState): readonly ConsoleHelpEntr
   }));
 }
 
+/** Returns the entries that match the typed text, the best first. Matches in the name come before matches in the summary. */
 function ranked(entries: readonly ConsoleHelpEntry[], filter: string): readonly ConsoleHelpEntry[] {
-  const wanted = filter.toLowerCase().replaceAll(' ', '');
-  if (wanted === '') return entries;
-  const scored = entries.flatMap((entry) => {
-    const score = scoreOf(entry, wanted);
-    return score === null ? [] : [{ entry, score }];
+  if (filter.trim() === '') return entries;
+  const byName = fuzzysort.go(filter, entries, {
+    key: ({ left }) => left.replace(/^:/, ''),
+    threshold: 0,
+    limit: entries.length,
   });
-  return scored.sort((a, b) => a.score - b.score).map(({ entry }) => entry);
-}
-
-/**
- * Scores how well an entry of the help matches the typed search text; lower is better. A match in the name comes first, then its
- * letters in order in the name, then a match in the summary. Null: no match.
- */
-function scoreOf({ left, right }: ConsoleHelpEntry, wanted: string): number | null {
-  const name = left.toLowerCase().replace(/^:/, '');
-  const at = name.indexOf(wanted);
-  if (at >= 0) return at;
-  const spread = spreadOf(name, wanted);
-  if (spread !== null) return 100 + spread;
-  const told = right.toLowerCase().replaceAll(' ', '').indexOf(wanted);
-  return told < 0 ? null : 1_000 + told;
-}
-
-/**
- * Returns the distance between the first and the last character of `wanted` in `text`, where they must appear in this order; null
- * if they do not. A short distance is a better match.
- */
-function spreadOf(text: string, wanted: string): number | null {
-  let at = -1;
-  let first = -1;
-  for (const letter of wanted) {
-    at = text.indexOf(letter, at + 1);
-    if (at < 0) return null;
-    if (first < 0) first = at;
-  }
-  return at - first;
+  // A summary must contain the text itself, since most sentences have any few letters in order.
+  const bySummary = entries.filter(({ right }) => right.toLowerCase().includes(filter.trim().toLowerCase()));
+  return [...new Set([...byName.map(({ obj }) => obj), ...bySummary])];
 }
