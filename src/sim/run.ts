@@ -250,10 +250,13 @@ class Simulation {
    */
   #bearAilment(): void {
     const { ailment } = this.#setting.options;
-    const cure = ailment === null ? null : injectUnhealedSimFault(this.#cluster, ailment);
+    if (ailment === null) return;
+    // A requested removal may leave so few voters that none can fail.
+    this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS);
+    const cure = injectUnhealedSimFault(this.#cluster, ailment);
     if (cure === null) return;
     const { queue } = this.#cluster;
-    this.#trace.note('sim', `still ailing: ${ailment?.kind}`);
+    this.#trace.note('sim', `still ailing: ${ailment.kind}`);
     const sinceMs = queue.now;
     // Simulated clients may use transactions only if the cluster already does: the first transaction needs a confirmation from
     // every member, also from the faulty one.

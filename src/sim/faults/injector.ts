@@ -71,6 +71,10 @@ export class SimFaultInjector {
     }
   }
 
+  get hasPendingMemberChange(): boolean {
+    return this.#context.memberChanges.hasPendingRequest;
+  }
+
   /** Called when a simulated node has taken a new Raft role: some faults hit each new leader or candidate. */
   began(id: NodeId, role: RaftRole): void {
     this.#context.leaderChurn.began(id, role);

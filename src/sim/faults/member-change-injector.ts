@@ -5,6 +5,7 @@
 import { asMillis, type NodeId } from '../../base/brand.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
 import type { SimCluster } from '../machine/cluster.ts';
+import type { SimNode } from '../machine/node.ts';
 
 /**
  * Virtual milliseconds after which a member change in the simulated cluster is requested again, if there was no leader or another
@@ -17,11 +18,18 @@ const PATIENCE_MS = 2_000;
 export class SimMemberChangeInjector {
   readonly #cluster: SimCluster;
   readonly #note: (who: string, what: string) => void;
+  /** Requests that a simulated leader has not answered, with the process that received each. */
+  readonly #unanswered = new Set<{ readonly node: SimNode; readonly life: number }>();
   #isHealed = false;
 
   constructor(cluster: SimCluster, note: (who: string, what: string) => void) {
     this.#cluster = cluster;
     this.#note = note;
+  }
+
+  /** Whether a running simulated node may still carry out a member change that was requested. */
+  get hasPendingRequest(): boolean {
+    return [...this.#unanswered].some(({ node, life }) => node.life === life);
   }
 
   /** Stops requesting member changes in the simulated cluster; a running one is completed. */
@@ -68,12 +76,15 @@ export class SimMemberChangeInjector {
       again();
       return;
     }
+    const request = { node: leader, life: leader.life };
+    this.#unanswered.add(request);
     leader.enter(leader.life, () =>
       leader.replica?.members.change({
         change,
         isForced: false,
         deadline: asMillis(leader.clock.now() + PATIENCE_MS),
         done: (outcome) => {
+          this.#unanswered.delete(request);
           const word = outcome.ok ? 'done' : (outcome.refusal?.reason ?? outcome.error);
           this.#note('operator', `${change.type} ${change.id}: ${word}`);
           const isOpen = !outcome.ok && (outcome.refusal === null || outcome.refusal.reason === 'change-under-way');
