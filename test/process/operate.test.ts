@@ -21,7 +21,7 @@ it('sets up three machines, changes members and upgrades', async () => {
   await machines.run(init);
   for (const id of ['n1', 'n2', 'n3']) machines.start(id, node.replaceAll('n1', id));
   await machines.untilVoters('n1', 'n2', 'n3');
-  expect(await machines.run(status)).toMatch(/^prod {2}3\/3 up .* leads$/m);
+  expect(await machines.run(status)).toMatch(/^prod {2}3\/3 up .* leads {2}version \d\S+$/m);
   expect(await machines.run(put)).toBe('OK\n');
 
   const [add = '', remove = '', list = '', move = '', ...rest] = await commandsUnder('Add, remove and move nodes');
