@@ -3,10 +3,10 @@
  * Run: node_modules/.bin/node bench/apply.ts
  */
 import { asLogIndex, asRevision } from '../src/base/brand.ts';
-import { encodeKvCommand } from '../src/kv/command-text.ts';
-import { KvStateMachine } from '../src/kv/machine.ts';
-import { StateHashSum } from '../src/kv/state-hash.ts';
-import { hashClientSession, hashKeyValue, hashSessionReply } from '../src/kv/state-parts.ts';
+import { encodeKvCommand } from '../src/store/kv/command-text.ts';
+import { KvStateMachine } from '../src/store/kv/machine.ts';
+import { StateHashSum } from '../src/store/kv/state-hash.ts';
+import { hashClientSession, hashKeyValue, hashSessionReply } from '../src/store/kv/state-parts.ts';
 import { argumentsOf } from './arguments.ts';
 
 argumentsOf(import.meta.filename, {});

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../src/base/brand.ts';
 import type { ClusterClient } from '../src/client/client.ts';
-import { withClusterFaultController } from '../src/cluster/faults/fault-admin.ts';
-import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../src/cluster/processes/processes.ts';
-import type { MemberStatus } from '../src/replica/status.ts';
+import { withClusterFaultController } from '../src/ops/cluster/faults/fault-admin.ts';
+import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../src/ops/cluster/processes/processes.ts';
+import type { MemberStatus } from '../src/store/replica/status.ts';
 
 export type Loss = 'SIGKILL' | 'SIGSTOP' | 'cut';
 

@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { LIMITS } from '../src/base/limits.ts';
-import { encodeKvCommand } from '../src/kv/command-text.ts';
-import { KvStateMachine } from '../src/kv/machine.ts';
-import { createSnapshotChunkSource } from '../src/kv/snapshot.ts';
-import type { StoredSnapshot } from '../src/raft/stored-state.ts';
-import { nodeFsDisk } from '../src/storage/node-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/open-log-store.ts';
+import { encodeKvCommand } from '../src/store/kv/command-text.ts';
+import { KvStateMachine } from '../src/store/kv/machine.ts';
+import { createSnapshotChunkSource } from '../src/store/kv/snapshot.ts';
+import type { StoredSnapshot } from '../src/store/raft/stored-state.ts';
+import { nodeFsDisk } from '../src/store/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../src/store/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';
 
 const KEYS = Number(argumentsOf(import.meta.filename, {}).positionals[0] ?? 100_000);

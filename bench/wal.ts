@@ -6,9 +6,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
-import type { LogEntry } from '../src/raft/stored-state.ts';
-import { nodeFsDisk } from '../src/storage/node-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../src/storage/open-log-store.ts';
+import type { LogEntry } from '../src/store/raft/stored-state.ts';
+import { nodeFsDisk } from '../src/store/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../src/store/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';
 
 const [seconds = '2', PARENT = process.cwd()] = argumentsOf(import.meta.filename, {}).positionals;

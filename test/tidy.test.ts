@@ -8,31 +8,38 @@ const SRC = resolve(import.meta.dirname, '../src');
 /** From the ground up. A file imports from its own folder and from rows below its own, never sideways. */
 const ROWS: readonly (readonly string[])[] = [
   ['base'],
-  ['text'],
-  ['raft', 'kv'],
-  ['replica'],
-  ['fault'],
-  ['storage', 'wire', 'check'],
-  ['net', 'sim'],
-  ['node', 'client'],
-  ['cluster'],
-  ['explain', 'etcd'],
-  ['commands'],
-  ['shell', 'bench'],
-  ['torture', 'scenario'],
-  ['lesson'],
+  ['base/text'],
+  ['store/raft', 'store/kv'],
+  ['store/replica'],
+  ['store/fault'],
+  ['store/storage', 'store/wire'],
+  ['store/net'],
+  ['store/node'],
+  ['client', 'check'],
+  ['ops/cluster'],
+  ['ops/explain', 'ops/etcd'],
+  ['ops/commands'],
+  ['ops/shell'],
+  ['lab/sim', 'lab/bench'],
+  ['lab/torture', 'lab/scenario'],
+  ['lab/lesson'],
   ['console'],
   ['cli'],
 ];
-const PURE = ['base', 'raft', 'kv', 'replica', 'wire', 'fault', 'check', 'sim'];
+const PURE = ['base', 'store/raft', 'store/kv', 'store/replica', 'store/wire', 'store/fault', 'check', 'lab/sim'];
 /** The only pure files that may use a Node module, and which: a checksum is arithmetic. */
 const ALLOWED_NODE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
-  'storage/wal/record.ts': ['node:zlib'],
-  'storage/snapshots/backup-format.ts': ['node:crypto'],
-  'storage/snapshots/snapshot-file.ts': ['node:crypto'],
-  'storage/snapshots/snapshot-format.ts': ['node:crypto'],
+  'store/storage/wal/record.ts': ['node:zlib'],
+  'store/storage/snapshots/backup-format.ts': ['node:crypto'],
+  'store/storage/snapshots/snapshot-file.ts': ['node:crypto'],
+  'store/storage/snapshots/snapshot-format.ts': ['node:crypto'],
 };
-const STORAGE_WITH_IO = ['storage/node-disk.ts', 'storage/lock.ts', 'storage/folder-lock.ts', 'storage/holder-socket.ts'];
+const STORAGE_WITH_IO = [
+  'store/storage/node-disk.ts',
+  'store/storage/lock.ts',
+  'store/storage/folder-lock.ts',
+  'store/storage/holder-socket.ts',
+];
 const MAX_LINES = 400;
 const MAX_FILES_IN_FOLDER = 25;
 
@@ -48,8 +55,13 @@ const files: readonly SourceFile[] = readdirSync(SRC, { recursive: true, encodin
   .filter((path) => /\.tsx?$/.test(path))
   .map((path) => {
     const text = readFileSync(join(SRC, path), 'utf8');
-    return { path, folder: path.split('/')[0] ?? '', text, code: withoutComments(text), imports: importsOf(text) };
+    return { path, folder: moduleOf(path), text, code: withoutComments(text), imports: importsOf(text) };
   });
+
+/** The innermost folder of `ROWS` that holds a file. */
+function moduleOf(path: string): string {
+  return ROWS.flat().findLast((folder) => path.startsWith(`${folder}/`)) ?? dirname(path);
+}
 
 function withoutComments(text: string): string {
   return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '');
@@ -102,7 +114,7 @@ describe('the house', () => {
   it('imports only downwards', () => {
     const upward = offences((file) =>
       importedFiles(file)
-        .map((target) => target.split('/')[0] ?? '')
+        .map(moduleOf)
         .filter((folder) => folder !== file.folder && rowOf(folder) >= rowOf(file.folder))
         .map((folder) => `may not import ${folder}`),
     );
@@ -113,7 +125,7 @@ describe('the house', () => {
     const banned =
       /\bDate\b|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\bprocess\.|\bPromise\b|\basync\b|\bawait\b|\bconsole\.|\bqueueMicrotask\b/g;
     const found = offences(({ path, folder, code }) =>
-      PURE.includes(folder) || (folder === 'storage' && !STORAGE_WITH_IO.includes(path))
+      PURE.includes(folder) || (folder === 'store/storage' && !STORAGE_WITH_IO.includes(path))
         ? [...code.matchAll(banned)].map(([word]) => word)
         : [],
     );
@@ -122,7 +134,7 @@ describe('the house', () => {
 
   it('imports Node only where the world is touched', () => {
     const found = offences(({ path, folder, imports }) => {
-      if (!PURE.includes(folder) && (folder !== 'storage' || STORAGE_WITH_IO.includes(path))) return [];
+      if (!PURE.includes(folder) && (folder !== 'store/storage' || STORAGE_WITH_IO.includes(path))) return [];
       const allowed = ALLOWED_NODE_IMPORTS[path] ?? [];
       return imports.filter((target) => target.startsWith('node:') && !allowed.includes(target));
     });
@@ -182,7 +194,7 @@ describe('the house', () => {
     const misplaced = tests.flatMap((test) => {
       const name = basename(test).replace(/\.test\.tsx?$/, '');
       const subjects = files.filter(
-        ({ path, folder }) => folder === test.split('/')[0] && basename(path).replace(/\.tsx?$/, '') === name,
+        ({ path, folder }) => folder === moduleOf(test) && basename(path).replace(/\.tsx?$/, '') === name,
       );
       const isBeside = subjects.length === 0 || subjects.some(({ path }) => dirname(path) === dirname(test));
       return isBeside ? [] : [`test/${test} tests src/${subjects[0]?.path}`];
@@ -209,10 +221,10 @@ describe('the house', () => {
       'cli/client-library.ts',
       'cli/main.ts',
       'cli/proofs/seed-thread.ts',
-      'cluster/watch/traffic-thread.ts',
-      'raft/invariants/invariants.ts',
-      'wire/protocol-markdown.ts',
-      'torture/judge-worker.ts',
+      'ops/cluster/watch/traffic-thread.ts',
+      'store/raft/invariants/invariants.ts',
+      'store/wire/protocol-markdown.ts',
+      'lab/torture/judge-worker.ts',
     ]);
     const imported = new Set(files.flatMap(importedFiles));
     expect(files.map(({ path }) => path).filter((path) => !entries.has(path) && !imported.has(path))).toEqual([]);

@@ -12,7 +12,7 @@ import {
   type BenchmarkOperationMix,
   type BenchmarkOptions,
   prefillBenchmarkKeys,
-} from '../../src/bench/load.ts';
+} from '../../src/lab/bench/load.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';

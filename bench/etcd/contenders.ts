@@ -2,11 +2,11 @@
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { NodeId } from '../../src/base/brand.ts';
-import type { BenchmarkTarget } from '../../src/bench/load.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { readAccessToken } from '../../src/cluster/files/directory.ts';
-import { startCluster, stopCluster } from '../../src/cluster/launch/lifecycle.ts';
-import { findNodeProcess } from '../../src/cluster/processes/processes.ts';
+import type { BenchmarkTarget } from '../../src/lab/bench/load.ts';
+import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
+import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { Cleanup } from '../cleanup.ts';
 import { EtcdClient } from './etcd-client.ts';
 import { EtcdCluster } from './etcd-cluster.ts';

@@ -4,8 +4,8 @@
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import { RpcError } from '../../src/base/errors.ts';
-import type { BenchmarkTarget } from '../../src/bench/load.ts';
 import type { TransactionRequest, TransactionStep } from '../../src/client/transaction.ts';
+import type { BenchmarkTarget } from '../../src/lab/bench/load.ts';
 import { bytesField, fieldsOf, varintField } from './protobuf.ts';
 
 const WINDOW_BYTES = 1 << 24;

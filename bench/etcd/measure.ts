@@ -1,6 +1,6 @@
 /** One round of one load against one store: its speed, and the processor time of an operation by role. */
 import { readFileSync } from 'node:fs';
-import { type BenchmarkOptions, runBenchmarkLoad } from '../../src/bench/load.ts';
+import { type BenchmarkOptions, runBenchmarkLoad } from '../../src/lab/bench/load.ts';
 import type { Contender } from './contenders.ts';
 
 export interface Measured {

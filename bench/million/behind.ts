@@ -2,9 +2,9 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { spawnNodeProcess, stopNode } from '../../src/cluster/processes/processes.ts';
-import type { MemberStatus } from '../../src/replica/status.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/processes.ts';
+import type { MemberStatus } from '../../src/store/replica/status.ts';
 import { type Latencies, PacedLoad, putAll, summary } from './load.ts';
 import { type Cluster, statuses, Watch } from './watch.ts';
 

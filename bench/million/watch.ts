@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId } from '../../src/base/brand.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import type { ClusterConfig } from '../../src/cluster/files/file-schemas.ts';
-import { findNodeProcess } from '../../src/cluster/processes/processes.ts';
-import type { MemberStatus } from '../../src/replica/status.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
+import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import type { MemberStatus } from '../../src/store/replica/status.ts';
 import { type Stalls, stallsSince } from './stalls.ts';
 
 const POLL_MS = 1_000;

@@ -3,7 +3,7 @@
  * not take, since the node has stopped reading, is not sent and counted.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LatencyHistogram } from '../../src/bench/latency-histogram.ts';
+import { LatencyHistogram } from '../../src/lab/bench/latency-histogram.ts';
 import { type Answer, Sender } from './sender.ts';
 
 /** Beyond this the node is behind with reading: the back-pressure of TCP has reached us. */

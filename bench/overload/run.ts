@@ -4,10 +4,10 @@
  * A fresh local cluster of three nodes in a folder of its own for temporary files. Linux. Exit code 1 when a bound does not hold.
  */
 import { ClusterClient } from '../../src/client/client.ts';
-import { readAccessToken } from '../../src/cluster/files/directory.ts';
-import { startCluster } from '../../src/cluster/launch/lifecycle.ts';
-import { findNodeProcess, pauseNode, resumeNode } from '../../src/cluster/processes/processes.ts';
-import { dialWebSocket } from '../../src/net/connect.ts';
+import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
+import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { findNodeProcess, pauseNode, resumeNode } from '../../src/ops/cluster/processes/processes.ts';
+import { dialWebSocket } from '../../src/store/net/connect.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { Flood, type FloodCounts } from './flood.ts';

@@ -5,8 +5,8 @@
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { createConnection, type Socket } from 'node:net';
-import { OVERLOADED_RETRY_AFTER_MS } from '../../src/net/rpc/rpc-socket.ts';
-import { buildRpcErrorResponse } from '../../src/net/rpc/wire-errors.ts';
+import { OVERLOADED_RETRY_AFTER_MS } from '../../src/store/net/rpc/rpc-socket.ts';
+import { buildRpcErrorResponse } from '../../src/store/net/rpc/wire-errors.ts';
 
 export type Answer = 'accepted' | 'refused with a hint' | 'refused' | 'failed';
 

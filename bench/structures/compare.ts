@@ -9,8 +9,8 @@ import {
   generateLessonDataStructureSampleKeys,
   type MeanLessonDataStructureTimes,
   measureLessonStructureTimes,
-} from '../../src/lesson/structures/measure.ts';
-import type { LessonDataStructureAdapter } from '../../src/lesson/structures/structure.ts';
+} from '../../src/lab/lesson/structures/measure.ts';
+import type { LessonDataStructureAdapter } from '../../src/lab/lesson/structures/structure.ts';
 import { argumentsOf } from '../arguments.ts';
 import { STRUCTURES } from './structures.ts';
 

@@ -9,7 +9,7 @@ import {
   createLessonSortedArrayAdapter,
   LESSON_DATA_STRUCTURE_TEST_VALUE,
   type LessonDataStructureAdapter,
-} from '../../src/lesson/structures/structure.ts';
+} from '../../src/lab/lesson/structures/structure.ts';
 
 // The package is CommonJS: its default export arrives as a member of the module's.
 const { default: BTree } = BTreeModule;

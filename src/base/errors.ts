@@ -44,7 +44,7 @@ export interface ErrorData {
   /** The oldest revision that can still be read. Set on COMPACTED errors. */
   readonly compactedBelow?: number;
   readonly detail?: string;
-  /** The rule that refused a member change, in one word (raft/members/change.ts). Set on MEMBERSHIP_REFUSED errors. */
+  /** The rule that refused a member change, in one word (store/raft/members/change.ts). Set on MEMBERSHIP_REFUSED errors. */
   readonly reason?: string;
 }
 

@@ -48,7 +48,7 @@ export const LIMITS = {
   maxHistoryChanges: 10_000_000,
   /**
    * Number of newest key changes that the store keeps as objects in memory. Once there are twice as many, the older half is
-   * packed into bytes (kv/memory/packed-changes.ts).
+   * packed into bytes (store/kv/memory/packed-changes.ts).
    */
   looseChanges: 128,
   /** Maximum number of versions of one key in a response to a key-history request. */
@@ -115,7 +115,7 @@ export const LIMITS = {
   uncommittedBytes: 8 * 1_024 * 1_024,
   /**
    * Number of newest committed log entries kept as objects in memory; older ones are packed into bytes
-   * (raft/log/packed-entries.ts).
+   * (store/raft/log/packed-entries.ts).
    */
   looseEntries: 256,
   /** Maximum number of committed entries that the Raft core returns at once (in one Ready) to be applied. */
@@ -166,7 +166,7 @@ export const LIMITS = {
   inflightPerConnectionBytes: 8 * 1_024 * 1_024,
   /**
    * Lower bound of the limit on client calls in flight at one node. The limit adapts so that calls are answered within
-   * `admissionTargetMs` (net/rpc/call-admission.ts).
+   * `admissionTargetMs` (store/net/rpc/call-admission.ts).
    */
   inflightCallsLeast: 256,
   inflightCallsMost: 2_048,

@@ -1,6 +1,6 @@
 /** Describes the commands that exist only on the command line. `loaders.ts` loads their implementations. */
 
-import { type CommandSpec, THEME_NAMES } from '../commands/command.ts';
+import { type CommandSpec, THEME_NAMES } from '../ops/commands/command.ts';
 import type { CliOnlyCommandSpec, CliOptionSpec } from './argv-command.ts';
 import { BACKUP_AND_RECOVERY_CLI_COMMANDS } from './recovery/recovery-commands.ts';
 

@@ -1,7 +1,7 @@
 /** Asks the user to confirm an action of a command. Without a terminal, most actions run without a question. */
 import { createInterface } from 'node:readline';
 import { escapeForTerminal } from '../base/safe.ts';
-import type { ActionConsequence } from '../explain/consequence.ts';
+import type { ActionConsequence } from '../ops/explain/consequence.ts';
 import type { CliIo } from './io.ts';
 
 export function canPromptUser(io: CliIo): boolean {

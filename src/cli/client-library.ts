@@ -8,10 +8,10 @@ import { LeaseLostError } from '../client/kept-leases.ts';
 import type { ReadOptions } from '../client/kv-client.ts';
 import { ClaimTimeoutError } from '../client/lock.ts';
 import { readRangePages } from '../client/range-pages.ts';
-import { findCluster, findMemberProcesses } from '../cluster/files/find-cluster.ts';
-import { cliCommandForCluster } from '../cluster/files/home.ts';
-import { loadLocalClusterClientOptions } from '../cluster/local-client.ts';
-import type { KeyValue } from '../kv/commands.ts';
+import { findCluster, findMemberProcesses } from '../ops/cluster/files/find-cluster.ts';
+import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
+import { loadLocalClusterClientOptions } from '../ops/cluster/local-client.ts';
+import type { KeyValue } from '../store/kv/commands.ts';
 import { readUserSettings } from './settings-file.ts';
 
 export type { ErrorData, ErrorKind, Outcome } from '../base/errors.ts';
@@ -39,9 +39,9 @@ export type {
 } from '../client/transaction.ts';
 export type { DeleteOptions, GrantedLease, LeaseListPage, LeaseTimeToLive, PutOptions } from '../client/transactional-client.ts';
 export type { KvValueInput } from '../client/values.ts';
-export type { KeyValue, RangeQuery, RangeResult } from '../kv/commands.ts';
-export type { HistoryResult } from '../kv/key-history.ts';
-export type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
+export type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
+export type { HistoryResult } from '../store/kv/key-history.ts';
+export type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../store/replica/status.ts';
 export { bytesToText, ClaimTimeoutError, ClusterError, LeaseLostError, RpcError, textToBytes };
 
 /**

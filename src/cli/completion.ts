@@ -1,6 +1,6 @@
 /** Prints the completion scripts for bash, zsh and fish, built from the same tables as the commands themselves. */
 import { UsageError } from '../base/usage-error.ts';
-import { listAvailableCommands } from '../commands/registry.ts';
+import { listAvailableCommands } from '../ops/commands/registry.ts';
 import { CLI_ONLY_COMMANDS, formatFullCliCommandName } from './argv-commands.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from './io.ts';
 

@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import Conf from 'conf';
 import { errorMessageOf } from '../base/cluster-error.ts';
+import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
 import {
   buildConsoleKeymap,
@@ -10,7 +11,6 @@ import {
   REBINDABLE_CONSOLE_ACTIONS,
   rebindConsoleAction,
 } from '../console/input/key-preferences.ts';
-import { didYouMean } from '../text/suggest.ts';
 import type { CliCommandInvocation } from './io.ts';
 import { printLinesOrJson } from './print.ts';
 import {

@@ -1,8 +1,8 @@
 /** Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does not understand. */
 
-import { commandLineWordsFromArgv } from '../commands/parse-arguments.ts';
-import { listAvailableCommands } from '../commands/registry.ts';
-import { translateRedisEtcdSyntax } from '../shell/spellings.ts';
+import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
+import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { translateRedisEtcdSyntax } from '../ops/shell/spellings.ts';
 
 const GLOBALS_WITH_VALUE: readonly string[] = ['--home', '--cluster', '--url', '--token-file', '--ca', '-w', '--write-out'];
 const BARE_GLOBALS: readonly string[] = ['--json', '--no-color', '--quiet', '--yes'];

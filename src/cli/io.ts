@@ -1,6 +1,6 @@
 /** The streams, the environment and the clusters that a command uses. Tests pass their own. */
-import type { ClusterDriver } from '../cluster/driver.ts';
-import { isPathRatherThanClusterName } from '../cluster/files/home.ts';
+import type { ClusterDriver } from '../ops/cluster/driver.ts';
+import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
 import { type EtcdLoginOptions, isEtcdUrl, readEtcdCredentials } from './clusters/etcd-target.ts';
 
 export interface TextSink {
@@ -77,7 +77,7 @@ async function openTarget(target: ClusterTarget, options: CliDriverOptions): Pro
 
 async function openUnprotected(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
   if (target.urls.some(isEtcdUrl)) return openEtcdUrls(target, options);
-  const { connectRemoteClusterByFolder, connectClusterByUrls } = await import('../cluster/open-driver.ts');
+  const { connectRemoteClusterByFolder, connectClusterByUrls } = await import('../ops/cluster/open-driver.ts');
   if (target.urls.length > 0) {
     const { UsageError } = await import('../base/usage-error.ts');
     if (target.tokenFile === null)
@@ -99,7 +99,7 @@ async function openEtcdUrls({ caFile, etcd, urls }: ClusterTarget, { watch }: Cl
       next: 'name the members of one cluster: http:// and https:// are etcd',
     });
   }
-  const { openEtcdCluster } = await import('../etcd/open-etcd.ts');
+  const { openEtcdCluster } = await import('../ops/etcd/open-etcd.ts');
   return openEtcdCluster(urls, { watch, credentials: await readEtcdCredentials(etcd, caFile, process.env) });
 }
 

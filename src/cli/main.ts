@@ -15,7 +15,7 @@ async function run(argv: readonly string[]): Promise<number> {
   const isNewCluster = last === '--new-cluster';
   // Fast path for the command line with which `start` launches each node: it skips building the table of all commands.
   if (command === 'node' && flag === '--config' && file !== undefined && argv.length === (isNewCluster ? 4 : 3)) {
-    return (await import('../node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
+    return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is no error.

@@ -1,15 +1,15 @@
 /** Runs one command of the console from the command line: `put`, `get`, `fault kill leader`, `status`. */
 import { RpcError } from '../base/errors.ts';
 import { escapeForTerminal } from '../base/safe.ts';
-import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
-import { cliCommandForCluster } from '../cluster/files/home.ts';
-import type { CommandContext, CommandSpec, ParsedCommandArguments } from '../commands/command.ts';
-import { commandResultFromError } from '../commands/failure.ts';
-import { applyOutputFormat } from '../commands/output.ts';
-import { commandLineWordsFromArgv } from '../commands/parse-arguments.ts';
-import type { ActionConsequence } from '../explain/consequence.ts';
-import { prepareCommand } from '../shell/run-line.ts';
-import { appendNoticeToCommandResult, redisEtcdctlDifferenceNotice } from '../shell/spellings.ts';
+import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
+import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
+import type { CommandContext, CommandSpec, ParsedCommandArguments } from '../ops/commands/command.ts';
+import { commandResultFromError } from '../ops/commands/failure.ts';
+import { applyOutputFormat } from '../ops/commands/output.ts';
+import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
+import type { ActionConsequence } from '../ops/explain/consequence.ts';
+import { prepareCommand } from '../ops/shell/run-line.ts';
+import { appendNoticeToCommandResult, redisEtcdctlDifferenceNotice } from '../ops/shell/spellings.ts';
 import { askCliUserToConfirmAction, canPromptUser } from './ask.ts';
 import { installInterruptHandler } from './interrupt.ts';
 import type { CliCommandInvocation, CliIo } from './io.ts';

@@ -1,14 +1,14 @@
 /** Prints the results and errors of commands. With --json, standard output has one JSON document and nothing else. */
 import { isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
 import { escapeForTerminal } from '../base/safe.ts';
-import type { CommandResult, PartialCommandResult } from '../commands/command.ts';
-import { commandResultFromError, isFailedCommandResult } from '../commands/failure.ts';
+import type { CommandResult, PartialCommandResult } from '../ops/commands/command.ts';
+import { commandResultFromError, isFailedCommandResult } from '../ops/commands/failure.ts';
 import {
   formatCommandResultAsJson,
   formatCommandResultForPipe,
   formatCommandResultForTerminal,
   stringifyTerminalSafeJson,
-} from '../commands/render-result.ts';
+} from '../ops/commands/render-result.ts';
 import { type CliIo, type GlobalCliOptions, writeWithBackpressure } from './io.ts';
 
 type Style = Pick<GlobalCliOptions, 'json' | 'color'>;

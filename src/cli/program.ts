@@ -1,11 +1,11 @@
 /** Parses the command line with commander and runs the command. The commands come from the registry and from argv-commands.ts. */
 import { Command, CommanderError, Help, Option } from 'commander';
 import { assert } from '../base/assert.ts';
+import { readProgramVersion } from '../base/text/program-version.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { type CommandSpec, OUTPUT_FORMATS } from '../commands/command.ts';
-import { flagValuePlaceholder } from '../commands/parse-arguments.ts';
-import { listAvailableCommands } from '../commands/registry.ts';
-import { readProgramVersion } from '../text/program-version.ts';
+import { type CommandSpec, OUTPUT_FORMATS } from '../ops/commands/command.ts';
+import { flagValuePlaceholder } from '../ops/commands/parse-arguments.ts';
+import { listAvailableCommands } from '../ops/commands/registry.ts';
 import type { CliOnlyCommandSpec } from './argv-command.ts';
 import { CLI_ONLY_COMMANDS } from './argv-commands.ts';
 import { parseUrlList } from './clusters/etcd-target.ts';

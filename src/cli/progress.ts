@@ -1,6 +1,6 @@
 /** Shows the progress of long commands: a bar on a terminal, else a line every few seconds; nothing with --json or --quiet. */
-import { formatElapsedTime } from '../text/duration.ts';
-import { formatCount, renderProgressBar } from '../text/progress-bar.ts';
+import { formatElapsedTime } from '../base/text/duration.ts';
+import { formatCount, renderProgressBar } from '../base/text/progress-bar.ts';
 import type { TextSink } from './io.ts';
 import { StderrStatusLine } from './status-line.ts';
 

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { findJsonSyntaxProblem } from '../base/json-problem.ts';
-import { THEME_NAMES } from '../commands/command.ts';
-import { LESSON_LANGUAGES } from '../lesson/text.ts';
+import { LESSON_LANGUAGES } from '../lab/lesson/text.ts';
+import { THEME_NAMES } from '../ops/commands/command.ts';
 
 export interface UserSettings {
   readonly theme?: string;

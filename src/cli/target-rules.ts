@@ -1,8 +1,8 @@
 /** Checks that a command can run on the cluster that the user selected. */
 import { UsageError } from '../base/usage-error.ts';
-import { isPathRatherThanClusterName } from '../cluster/files/home.ts';
-import type { CommandSpec } from '../commands/command.ts';
-import { listAvailableCommands } from '../commands/registry.ts';
+import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
+import type { CommandSpec } from '../ops/commands/command.ts';
+import { listAvailableCommands } from '../ops/commands/registry.ts';
 import type { CliOnlyCommandSpec } from './argv-command.ts';
 import { CLI_ONLY_COMMANDS, formatFullCliCommandName } from './argv-commands.ts';
 import { isClusterUrl } from './clusters/etcd-target.ts';

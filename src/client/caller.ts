@@ -3,7 +3,7 @@
 import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
-import { explainMemberBlockingFeatures } from '../raft/members/features.ts';
+import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';

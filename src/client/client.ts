@@ -6,12 +6,12 @@
 import type { LogIndex, NodeId } from '../base/brand.ts';
 import { isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
 import { LIMITS } from '../base/limits.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../kv/commands.ts';
-import type { HistoryResult } from '../kv/key-history.ts';
-import type { PrefixUsageAnswer } from '../net/api/service.ts';
-import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
-import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../wire/check.ts';
-import type { RpcMethodName, RpcMethodResult } from '../wire/methods.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
+import type { HistoryResult } from '../store/kv/key-history.ts';
+import type { PrefixUsageAnswer } from '../store/net/api/service.ts';
+import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../store/replica/status.ts';
+import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
+import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import type { AdminRpcMethodResults, ListedMember } from './admin-results.ts';
 import { RetryingCallExecutor } from './caller.ts';
 import type { NodeDialer } from './connection.ts';

@@ -1,7 +1,7 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
-import { connectRpcSocket } from '../net/connect.ts';
-import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
-import type { RpcSocket } from '../net/rpc/rpc-socket.ts';
+import { connectRpcSocket } from '../store/net/connect.ts';
+import type { NetworkLogger } from '../store/net/rpc/rpc-handler.ts';
+import type { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
 import type { NodeConnection, NodeDialOptions } from './connection.ts';
 
 const NOTIFICATIONS = ['node.event', 'kv.event'] as const;

@@ -4,9 +4,9 @@
  */
 import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
-import type { SessionRequestId } from '../kv/commands.ts';
-import { parseRpcParams, parseRpcResult } from '../wire/check.ts';
-import type { RpcMethodResult } from '../wire/methods.ts';
+import type { SessionRequestId } from '../store/kv/commands.ts';
+import { parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
+import type { RpcMethodResult } from '../store/wire/methods.ts';
 import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from './caller.ts';
 import { ClientCallDeadline } from './deadline.ts';
 import type { RetriedWrite } from './kv-client.ts';

@@ -4,7 +4,7 @@
  * so the end of a claim wakes only one waiting process.
  */
 import { RpcError } from '../base/errors.ts';
-import type { KeyValue } from '../kv/commands.ts';
+import type { KeyValue } from '../store/kv/commands.ts';
 import { type KeptLease, LeaseLostError } from './kept-leases.ts';
 import { readRangePages } from './range-pages.ts';
 import type { TransactionalKvClient } from './transactional-client.ts';

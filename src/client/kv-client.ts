@@ -1,8 +1,8 @@
 /** The client interface of the key-value store, with its options and results. */
 import type { LogIndex, NodeId, Revision, Term } from '../base/brand.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../kv/commands.ts';
-import type { KeyVersion } from '../kv/history.ts';
-import type { HistoryResult } from '../kv/key-history.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
+import type { KeyVersion } from '../store/kv/history.ts';
+import type { HistoryResult } from '../store/kv/key-history.ts';
 import type { RetryableWriteMethod } from './unknown-write.ts';
 
 export type ReadConsistency = 'linearizable' | 'lease' | 'stale';

@@ -1,8 +1,8 @@
 /** Reads key ranges of any size in pages, since nodes limit the size of a response. */
 import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../kv/commands.ts';
-import { compareKeys, prefixRangeEnd, smallestKeyAfter } from '../kv/key-order.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
+import { compareKeys, prefixRangeEnd, smallestKeyAfter } from '../store/kv/key-order.ts';
 import type { KvClient, ReadOptions } from './kv-client.ts';
 
 /** Combines the prefix and the bounds of a range query into one key range [start, end). `end` null: no upper bound. */

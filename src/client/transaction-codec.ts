@@ -2,7 +2,7 @@
  * Converts transactions on keys to and from their JSON-RPC form. The types are in transaction.ts, so that programs can import
  * them without the schemas.
  */
-import type { RpcMethodParamsInput, RpcMethodResult } from '../wire/methods.ts';
+import type { RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
 import type {
   ExpectedOperand,
   KeyCondition,

@@ -1,6 +1,6 @@
 /** Client methods for transactions and leases. They encode parameters and decode results. */
 
-import type { RpcMethodResult } from '../wire/methods.ts';
+import type { RpcMethodResult } from '../store/wire/methods.ts';
 import { type KeptLease, LeaseRenewer } from './kept-leases.ts';
 import type { CallOptions, KvClient } from './kv-client.ts';
 import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';

@@ -1,5 +1,5 @@
 /** Holds a client's newest write of unknown outcome, so that it can be retried with its original sequence number. */
-import type { SessionRequestId } from '../kv/commands.ts';
+import type { SessionRequestId } from '../store/kv/commands.ts';
 import type { ReservedWriteRequestId } from './write-session.ts';
 
 export type RetryableWriteMethod = 'kv.put' | 'kv.delete' | 'kv.cas';

@@ -1,6 +1,6 @@
 /** Converts stored values between strings, which programs use, and JSON-RPC, which carries bytes that are not UTF-8 as base64. */
 import { bytesToText, isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
-import type { KeyValue } from '../kv/commands.ts';
+import type { KeyValue } from '../store/kv/commands.ts';
 
 /** A value to store under a key: text, or any bytes. */
 export type KvValueInput = string | Uint8Array;

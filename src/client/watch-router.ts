@@ -1,5 +1,5 @@
 /** Passes the notifications that a client receives to the watch with their id. Ids are unique within a client. */
-import type { RpcMethodParams } from '../wire/methods.ts';
+import type { RpcMethodParams } from '../store/wire/methods.ts';
 import type { NodeEndpoint } from './connection-pool.ts';
 
 export type WatchNotification = RpcMethodParams<'kv.event'>;

@@ -3,8 +3,8 @@
 import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
-import { parseRpcResult } from '../wire/check.ts';
-import type { RpcMethodParamsInput } from '../wire/methods.ts';
+import { parseRpcResult } from '../store/wire/check.ts';
+import type { RpcMethodParamsInput } from '../store/wire/methods.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';

@@ -4,7 +4,7 @@
  */
 import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
-import type { SessionRequestId } from '../kv/commands.ts';
+import type { SessionRequestId } from '../store/kv/commands.ts';
 import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
 
 /**

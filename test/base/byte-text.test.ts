@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
-import { anyBytes } from '../kv/command-arbitraries.ts';
-import { anyText } from '../kv/text-arbitraries.ts';
+import { anyBytes } from '../store/kv/command-arbitraries.ts';
+import { anyText } from '../store/kv/text-arbitraries.ts';
 
 const isValidUtf8 = (bytes: Uint8Array): boolean => {
   try {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterError } from '../../src/base/cluster-error.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import { createClusterDir } from '../../src/cluster/files/directory.ts';
+import { createClusterDir } from '../../src/ops/cluster/files/directory.ts';
 
 let folder = '';
 beforeEach(async () => {

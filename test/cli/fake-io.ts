@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { bytesToText } from '../../src/base/byte-text.ts';
 import type { CliDriverOptions, CliIo, ClusterTarget, TextSink } from '../../src/cli/io.ts';
 import { runCli } from '../../src/cli/program.ts';
-import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
+import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
 
 export interface Run {
   readonly exit: number;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { CliDriverOptions, ClusterTarget } from '../../src/cli/io.ts';
 import { LessonProgressStore } from '../../src/cli/learn/lesson-progress.ts';
-import { findLesson } from '../../src/lesson/lessons.ts';
-import { INITIAL_LESSON_PROGRESS } from '../../src/lesson/progress.ts';
+import { findLesson } from '../../src/lab/lesson/lessons.ts';
+import { INITIAL_LESSON_PROGRESS } from '../../src/lab/lesson/progress.ts';
 import { cli } from './fake-io.ts';
 
 let folder = '';

@@ -8,8 +8,8 @@ import { unixShellCompletionEntries } from '../../src/cli/completion.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/cli/io.ts';
 import { CLI_COMMAND_LOADERS } from '../../src/cli/loaders.ts';
 import { namesOfCliCommand } from '../../src/cli/program.ts';
-import { listAvailableCommands } from '../../src/commands/registry.ts';
-import { fakeCluster, faultOf, pictureOf } from '../commands/fake-cluster.ts';
+import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import { fakeCluster, faultOf, pictureOf } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 const visible = unixShellCompletionEntries().map((entry) => entry.path);

@@ -5,7 +5,7 @@ import { RPC_ERRORS, RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import type { NodeDialer } from '../../src/client/connection.ts';
-import { type Deed, type FakeNode, fakeCluster, lead } from '../cluster/fake-nodes.ts';
+import { type Deed, type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
 
 const clients: ClusterClient[] = [];
 afterEach(() => {

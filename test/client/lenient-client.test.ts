@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { RaftEventFormatter } from '../../src/cluster/watch/event-formatter.ts';
-import type { RaftEvent } from '../../src/raft/messages.ts';
-import { parseNotificationParams, parseRpcResult } from '../../src/wire/check.ts';
-import { fakeCluster } from '../cluster/fake-nodes.ts';
+import { RaftEventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
+import type { RaftEvent } from '../../src/store/raft/messages.ts';
+import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';
+import { fakeCluster } from '../ops/cluster/fake-nodes.ts';
 import { fakeStatus } from '../support/fake-status.ts';
 
 const status = (changes: object): unknown => JSON.parse(JSON.stringify({ ...fakeStatus(asNodeId('n1')), ...changes }));

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { formatTsvRow, parseTsvRow } from '../../src/base/text/tsv.ts';
 import { convertRangeQueryToKeyBounds, readRangePages } from '../../src/client/range-pages.ts';
-import { formatTsvRow, parseTsvRow } from '../../src/text/tsv.ts';
-import { fakeCluster } from '../commands/fake-cluster.ts';
+import { fakeCluster } from '../ops/commands/fake-cluster.ts';
 
 describe('rangePages', () => {
   it('gives every key once, whatever the page size, in both directions', async () => {

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import type { NodeDialer } from '../../src/client/connection.ts';
-import { type FakeNode, fakeCluster, lead } from '../cluster/fake-nodes.ts';
+import { type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
 
 const clients: ClusterClient[] = [];
 afterEach(() => {

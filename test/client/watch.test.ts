@@ -5,10 +5,10 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import type { NodeConnection, NodeDialOptions } from '../../src/client/connection.ts';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
-import { encodeKvCommand } from '../../src/kv/command-text.ts';
-import { KvStateMachine } from '../../src/kv/machine.ts';
-import { KeyWatchRegistry } from '../../src/net/api/watches.ts';
-import { parseRpcParams } from '../../src/wire/check.ts';
+import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
+import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import { KeyWatchRegistry } from '../../src/store/net/api/watches.ts';
+import { parseRpcParams } from '../../src/store/wire/check.ts';
 
 /** A node that has applied a part of the common log, and the watches on it. */
 class Node {

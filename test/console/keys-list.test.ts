@@ -1,13 +1,13 @@
 /** The window onto the keys: driven by the reducer alone, answered by a store in memory. */
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../src/base/brand.ts';
-import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
 import type { ConsoleEffect, ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
 import { ClusterRecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { ConsoleState } from '../../src/console/state/state.ts';
 import { ConsoleEffectRunner } from '../../src/console/update/effects.ts';
 import { updateConsoleState } from '../../src/console/update/update.ts';
-import { ShellCommandHistory } from '../../src/shell/line-history.ts';
+import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
+import { ShellCommandHistory } from '../../src/ops/shell/line-history.ts';
 import { consoleState, keys } from '../support/console-state.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
 import { FAKE_NOW, fakePicture } from '../support/fake-picture.ts';

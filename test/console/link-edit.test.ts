@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { ActiveFault } from '../../src/cluster/driver.ts';
 import type { ConsoleState } from '../../src/console/state/state.ts';
+import type { ActiveFault } from '../../src/ops/cluster/driver.ts';
 import { consoleState, type Played, press, send } from '../support/console-state.ts';
 import { FAKE_NOW, fakeFault, fakePicture } from '../support/fake-picture.ts';
 

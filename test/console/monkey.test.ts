@@ -5,8 +5,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asWallClockTime } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
-import type { ClusterEvent, ClusterStatus } from '../../src/cluster/driver.ts';
-import { ClusterRecording } from '../../src/cluster/recording/recording.ts';
 import { measureRowWidth, terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import type { ConsoleEffect, ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
@@ -14,6 +12,8 @@ import { ClusterRecordingNavigator } from '../../src/console/state/recording-nav
 import type { ConsoleState } from '../../src/console/state/state.ts';
 import { updateConsoleState } from '../../src/console/update/update.ts';
 import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { ConsoleBench } from '../support/console-bench.ts';
 import { consoleState, keys } from '../support/console-state.ts';
 import { FAKE_NOW, fakeEvent, fakeFault, fakeLog, fakePicture, withNode } from '../support/fake-picture.ts';

@@ -5,11 +5,11 @@ import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../..
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { checkWindowedLinearizability } from '../../src/check/windows.ts';
 import type { ReadOptions } from '../../src/client/kv-client.ts';
-import type { ClusterEvent, LiveLinearizabilityCheckResult } from '../../src/cluster/driver.ts';
 import type { ConsoleOptions } from '../../src/console/terminal/options.ts';
-import type { KeyValue } from '../../src/kv/commands.ts';
-import type { KeyVersion } from '../../src/kv/history.ts';
-import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../src/torture/progress.ts';
+import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../src/lab/torture/progress.ts';
+import type { ClusterEvent, LiveLinearizabilityCheckResult } from '../../src/ops/cluster/driver.ts';
+import type { KeyValue } from '../../src/store/kv/commands.ts';
+import type { KeyVersion } from '../../src/store/kv/history.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import { fakeChecks, NO_TRAFFIC } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';

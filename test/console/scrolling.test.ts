@@ -1,10 +1,10 @@
 /** What is longer than its room: it scrolls to its end and not beyond, so that the first key back moves it. */
 import { describe, expect, it } from 'vitest';
-import type { CommandResult } from '../../src/commands/command.ts';
 import { terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import type { ConsoleShellTranscriptEntry, ConsoleState } from '../../src/console/state/state.ts';
 import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import type { CommandResult } from '../../src/ops/commands/command.ts';
 import { consoleState, press, send } from '../support/console-state.ts';
 
 const screen = (state: ConsoleState): string =>

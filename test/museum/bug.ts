@@ -23,7 +23,7 @@ export type Catcher =
     }
   /** The simulator, by the limit of what 99 of 100 seeds take to recover: so many seeds from 1 on, fewer when enough are slow. */
   | { readonly by: 'recovery'; readonly seeds: number }
-  /** A scenario's file under test/raft/scenarios, without its ending: what comes out is not what is written there. */
+  /** A scenario's file under test/store/raft/scenarios, without its ending: what comes out is not what is written there. */
   | { readonly by: 'scenario'; readonly name: string }
   /** A unit test: its file under test, and the beginning of its full name. */
   | { readonly by: 'test'; readonly file: string; readonly name: string };

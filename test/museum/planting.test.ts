@@ -24,9 +24,9 @@ describe('the museum', () => {
   });
 
   it('says so when the code has moved, or has the place twice', () => {
-    const edit = { file: 'raft/log/log.ts', find: 'here', replace: 'there' };
+    const edit = { file: 'store/raft/log/log.ts', find: 'here', replace: 'there' };
     expect(mutated({ name: 'bug' }, 'it is here.', [edit])).toBe('it is there.');
     expect(() => mutated({ name: 'bug' }, 'it is gone.', [edit])).toThrow('bug must be planted anew');
-    expect(() => mutated({ name: 'bug' }, 'here and here.', [edit])).toThrow('stands 2 times in src/raft/log/log.ts');
+    expect(() => mutated({ name: 'bug' }, 'here and here.', [edit])).toThrow('stands 2 times in src/store/raft/log/log.ts');
   });
 });

@@ -1,9 +1,9 @@
-/** Loaded after the bug was planted: the scenarios of test/raft, which say what must come out. */
+/** Loaded after the bug was planted: the scenarios of test/store/raft, which say what must come out. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runScenario } from '../support/scenario.ts';
 
-const FOLDER = join(import.meta.dirname, '../raft/scenarios');
+const FOLDER = join(import.meta.dirname, '../store/raft/scenarios');
 
 /** The first line that is another than written, or the error; null when there is none. */
 export function scenarioDiffers(name: string): string | null {

@@ -1,7 +1,7 @@
 /** Loaded after the bug was planted: the simulator as it then is. */
-import { generateSimOptions } from '../../src/sim/options.ts';
-import { SIM_RECOVERY_P99_LIMIT_MS } from '../../src/sim/recovery.ts';
-import { type SimInvariantViolation, simulateCluster } from '../../src/sim/run.ts';
+import { generateSimOptions } from '../../src/lab/sim/options.ts';
+import { SIM_RECOVERY_P99_LIMIT_MS } from '../../src/lab/sim/recovery.ts';
+import { type SimInvariantViolation, simulateCluster } from '../../src/lab/sim/run.ts';
 
 export { SIM_RECOVERY_P99_LIMIT_MS };
 

@@ -4,12 +4,12 @@ import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { findCluster, findMemberProcesses } from '../../src/cluster/files/find-cluster.ts';
-import { listClusters, removeCluster, startCluster } from '../../src/cluster/launch/lifecycle.ts';
-import { assignNewClusterIdentity } from '../../src/cluster/launch/separate.ts';
-import { openLocalCluster } from '../../src/cluster/open-driver.ts';
-import { killNode } from '../../src/cluster/processes/processes.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { listClusters, removeCluster, startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, Home } from './in-home.ts';
 
 const home = freshHome();

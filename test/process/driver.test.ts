@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { startScenarioCluster } from '../../src/scenario/live-cluster.ts';
+import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { describeDriverContract } from '../support/driver-contract.ts';
 
 describe('the driver of local processes', () => {

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { ClusterDriver } from '../../src/cluster/driver.ts';
-import { openEtcdCluster } from '../../src/etcd/open-etcd.ts';
-import { findClusterProblems } from '../../src/explain/doctor.ts';
+import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
+import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
+import { findClusterProblems } from '../../src/ops/explain/doctor.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
 
 const PATIENCE_MS = 20_000;

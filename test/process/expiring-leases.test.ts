@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
-import { killNode } from '../../src/cluster/processes/processes.ts';
+import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 import { Machines } from './machines.ts';

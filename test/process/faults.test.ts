@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { ClusterEvent } from '../../src/cluster/driver.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import type { RaftkvClusterDriver } from '../../src/cluster/native-driver.ts';
-import { connectClusterByUrls, openLocalCluster } from '../../src/cluster/open-driver.ts';
-import { findNodeProcess, killNode } from '../../src/cluster/processes/processes.ts';
+import type { ClusterEvent } from '../../src/ops/cluster/driver.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
+import { connectClusterByUrls, openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { ids, leaderOf, sharedHome, until } from './in-home.ts';
 
 const home = sharedHome();

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { openLocalCluster } from '../../src/cluster/open-driver.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { freshHome, leaderOf } from './in-home.ts';
 
 const home = freshHome();

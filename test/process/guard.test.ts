@@ -5,14 +5,14 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { readActiveFaultLedger } from '../../src/cluster/faults/ledger.ts';
-import { findCluster, findMemberProcesses } from '../../src/cluster/files/find-cluster.ts';
-import { startCluster } from '../../src/cluster/launch/lifecycle.ts';
-import { openLocalCluster } from '../../src/cluster/open-driver.ts';
+import { readActiveFaultLedger } from '../../src/ops/cluster/faults/ledger.ts';
+import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();
-const DIST = pathToFileURL(resolve(import.meta.dirname, '../../dist/cluster')).href;
+const DIST = pathToFileURL(resolve(import.meta.dirname, '../../dist/ops/cluster')).href;
 
 /** A program that opens a cluster as a console does, sets two faults and waits for its end. */
 async function consoleProgram(opening: string): Promise<ChildProcess> {

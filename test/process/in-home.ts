@@ -6,11 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { readAccessToken } from '../../src/cluster/files/directory.ts';
-import { findCluster } from '../../src/cluster/files/find-cluster.ts';
-import type { StartClusterOptions } from '../../src/cluster/launch/launch.ts';
-import { listClusters, type StartedCluster, startCluster, stopCluster } from '../../src/cluster/launch/lifecycle.ts';
-import { openLocalCluster } from '../../src/cluster/open-driver.ts';
+import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import type { StartClusterOptions } from '../../src/ops/cluster/launch/launch.ts';
+import { listClusters, type StartedCluster, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 
 const NODE_START_MS = 3_000;
 

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();

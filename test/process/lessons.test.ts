@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { listClusters, stopCluster } from '../../src/cluster/launch/lifecycle.ts';
-import { LESSONS } from '../../src/lesson/lessons.ts';
-import { startScenarioCluster } from '../../src/scenario/live-cluster.ts';
+import { LESSONS } from '../../src/lab/lesson/lessons.ts';
+import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
+import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { choosing, learn } from '../support/learner.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 

@@ -1,10 +1,10 @@
 import { chmod, cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { findCluster, findMemberProcesses } from '../../src/cluster/files/find-cluster.ts';
-import { createClusterFolder, listClusters, removeCluster, startCluster } from '../../src/cluster/launch/lifecycle.ts';
-import { findNodeProcess, killNode } from '../../src/cluster/processes/processes.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { createClusterFolder, listClusters, removeCluster, startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();

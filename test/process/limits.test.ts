@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { findCluster, findMemberProcesses } from '../../src/cluster/files/find-cluster.ts';
+import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();

@@ -4,8 +4,8 @@ import { checkLinearizability } from '../../src/check/check.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { OperationRecorder } from '../../src/check/recorder.ts';
 import { renderOperationTimelineText } from '../../src/check/timeline.ts';
-import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
-import { TortureHistoryRecordingClient } from '../../src/torture/recorded-kv.ts';
+import { TortureHistoryRecordingClient } from '../../src/lab/torture/recorded-kv.ts';
+import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();

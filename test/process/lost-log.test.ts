@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { freshHome, until } from './in-home.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../dist/cli/main.js');

@@ -5,12 +5,12 @@ import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { operatorFolderPaths, readClusterConnectionConfig } from '../../src/cluster/files/operator-folder.ts';
-import { findFreePorts } from '../../src/cluster/files/ports.ts';
-import type { RaftkvClusterDriver } from '../../src/cluster/native-driver.ts';
-import { connectRemoteClusterByFolder } from '../../src/cluster/open-driver.ts';
-import { listVoters } from '../../src/explain/connectivity.ts';
-import { parseFirstAccessToken } from '../../src/node/access-tokens.ts';
+import { operatorFolderPaths, readClusterConnectionConfig } from '../../src/ops/cluster/files/operator-folder.ts';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
+import { connectRemoteClusterByFolder } from '../../src/ops/cluster/open-driver.ts';
+import { listVoters } from '../../src/ops/explain/connectivity.ts';
+import { parseFirstAccessToken } from '../../src/store/node/access-tokens.ts';
 import { until } from './in-home.ts';
 
 /** Between attempts to connect, each of which costs a TLS handshake with every node. */

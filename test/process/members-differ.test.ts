@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { openLocalCluster } from '../../src/cluster/open-driver.ts';
-import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
-import type { NodeConfig } from '../../src/node/config.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import type { NodeConfig } from '../../src/store/node/config.ts';
 import { closedDoor } from '../support/closed-door.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { RPC_ERRORS } from '../../src/base/errors.ts';
-import { clusterFilePaths, writeNodeConfigs } from '../../src/cluster/files/directory.ts';
-import { createClusterFolder } from '../../src/cluster/launch/lifecycle.ts';
-import { readLastLogFileLines } from '../../src/cluster/processes/node-log-file.ts';
-import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
+import { clusterFilePaths, writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
+import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
+import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();

@@ -2,12 +2,12 @@ import { writeFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import type { RaftkvClusterDriver } from '../../src/cluster/native-driver.ts';
-import { openLocalCluster } from '../../src/cluster/open-driver.ts';
-import { readLastLogFileLines } from '../../src/cluster/processes/node-log-file.ts';
-import { findNodeProcess } from '../../src/cluster/processes/processes.ts';
-import type { DiskFaultEffect } from '../../src/fault/plan.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
+import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import type { DiskFaultEffect } from '../../src/store/fault/plan.ts';
 import { ids, leaderOf, sharedHome, until } from './in-home.ts';
 
 const home = sharedHome();

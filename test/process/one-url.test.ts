@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { clusterFilePaths, readAccessToken } from '../../src/cluster/files/directory.ts';
-import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
+import { clusterFilePaths, readAccessToken } from '../../src/ops/cluster/files/directory.ts';
+import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { sharedHome, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
+import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { ids, leaderOf, sharedHome } from './in-home.ts';
 
 const home = sharedHome();

@@ -4,10 +4,10 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { openLocalCluster } from '../../src/cluster/open-driver.ts';
-import { readLastLogFileLines } from '../../src/cluster/processes/node-log-file.ts';
-import { killNode } from '../../src/cluster/processes/processes.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
+import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();

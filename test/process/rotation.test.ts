@@ -6,9 +6,9 @@ import { connect } from 'node:tls';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { issueNodeCertificate } from '../../src/cluster/files/certificates.ts';
-import { createNodeDeploymentFolders } from '../../src/cluster/files/machine-folders.ts';
-import { findFreePorts } from '../../src/cluster/files/ports.ts';
+import { issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
+import { createNodeDeploymentFolders } from '../../src/ops/cluster/files/machine-folders.ts';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { startScenarioCluster } from '../../src/scenario/live-cluster.ts';
-import { runScenarioScript } from '../../src/scenario/run.ts';
-import { parseScenarioScript } from '../../src/scenario/script.ts';
+import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
+import { runScenarioScript } from '../../src/lab/scenario/run.ts';
+import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../scenarios');
 const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'failing-sync', 'power-loss', 'snapshot-install'];

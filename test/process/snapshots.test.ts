@@ -2,9 +2,9 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { readLastLogFileLines } from '../../src/cluster/processes/node-log-file.ts';
-import { killNode } from '../../src/cluster/processes/processes.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
+import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import { findCluster, findMemberProcesses } from '../../src/cluster/files/find-cluster.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();

@@ -7,12 +7,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checkLinearizability } from '../../src/check/check.ts';
 import { parseOperationHistory } from '../../src/check/parse-history.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
-import { findCluster, findMemberProcesses } from '../../src/cluster/files/find-cluster.ts';
-import { killNode } from '../../src/cluster/processes/processes.ts';
-import { startTortureCluster } from '../../src/torture/own-cluster.ts';
-import { TortureResultWriter } from '../../src/torture/records.ts';
-import { createTortureReport } from '../../src/torture/report.ts';
-import { TortureRunner } from '../../src/torture/run.ts';
+import { startTortureCluster } from '../../src/lab/torture/own-cluster.ts';
+import { TortureResultWriter } from '../../src/lab/torture/records.ts';
+import { createTortureReport } from '../../src/lab/torture/report.ts';
+import { TortureRunner } from '../../src/lab/torture/run.ts';
+import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { startRotten } from '../support/rotten-node.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');

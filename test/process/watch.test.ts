@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
-import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
+import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 

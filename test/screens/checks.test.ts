@@ -1,7 +1,7 @@
 /** The view of the checks on a real cluster: green while all is well, red when one node's store differs. */
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { killNode, spawnNodeProcess } from '../../src/cluster/processes/processes.ts';
+import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, ids, leaderOf } from '../process/in-home.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { startRotten } from '../support/rotten-node.ts';

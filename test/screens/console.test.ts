@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { listClusters } from '../../src/cluster/launch/lifecycle.ts';
+import { listClusters } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { freshHome, type Home, sharedHome, until } from '../process/in-home.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
 

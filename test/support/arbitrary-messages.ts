@@ -10,8 +10,8 @@ import {
   type Term,
   type WallClockTime,
 } from '../../src/base/brand.ts';
-import { RAFT_DISK_DATA_STATES, type RaftMessage, VOTE_REFUSAL_REASONS } from '../../src/raft/messages.ts';
-import type { LogEntry } from '../../src/raft/stored-state.ts';
+import { RAFT_DISK_DATA_STATES, type RaftMessage, VOTE_REFUSAL_REASONS } from '../../src/store/raft/messages.ts';
+import type { LogEntry } from '../../src/store/raft/stored-state.ts';
 
 export const FROM: NodeId = asNodeId('n1');
 export const TO: NodeId = asNodeId('n2');

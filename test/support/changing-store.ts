@@ -1,9 +1,9 @@
 /** A cluster in memory whose store is a real one, and that is written to between the pages of a reader. */
 import { asLogIndex, asRevision, asWallClockTime } from '../../src/base/brand.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
-import { encodeKvCommand } from '../../src/kv/command-text.ts';
-import { KvStateMachine } from '../../src/kv/machine.ts';
-import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
+import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
+import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
 
 /** A null value deletes the key. */
 export type WriteKey = (key: string, value: string | null) => void;

@@ -1,9 +1,9 @@
 /** The whole console on a terminal without a window: keys in as bytes, screens out as text. */
 
-import type { ClusterDriver } from '../../src/cluster/driver.ts';
 import type { ConsoleClockAndTimers } from '../../src/console/state/feed.ts';
 import type { ConsoleExitResult, ConsoleOptions } from '../../src/console/terminal/options.ts';
 import { runConsole } from '../../src/console/terminal/run.tsx';
+import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 import { FakeInput, FakeOutput } from './screen.ts';
 

@@ -1,11 +1,11 @@
 /** States of the console for tests of reducers and views: a scene, a size, and keys pressed in it. */
 
-import type { ClusterStatus } from '../../src/cluster/driver.ts';
 import type { ConsoleEffect, ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
 import type { TerminalSize } from '../../src/console/state/screen.ts';
 import { type ConsoleState, createConsoleState } from '../../src/console/state/state.ts';
 import { updateConsoleState } from '../../src/console/update/update.ts';
-import type { LineEditorInputEvent } from '../../src/shell/line-editor.ts';
+import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import type { LineEditorInputEvent } from '../../src/ops/shell/line-editor.ts';
 import { ALL_CAPABILITIES } from './fake-driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 import { scenePicture } from './fake-scene.ts';

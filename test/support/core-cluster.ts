@@ -15,9 +15,9 @@ import {
   nextTerm,
 } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
-import { RaftCore, type RaftCoreLimits } from '../../src/raft/core.ts';
-import { ClusterInvariantChecker } from '../../src/raft/invariants/invariants.ts';
-import type { MembershipChange, MembershipChangeStartResult } from '../../src/raft/members/change.ts';
+import { RaftCore, type RaftCoreLimits } from '../../src/store/raft/core.ts';
+import { ClusterInvariantChecker } from '../../src/store/raft/invariants/invariants.ts';
+import type { MembershipChange, MembershipChangeStartResult } from '../../src/store/raft/members/change.ts';
 import type {
   LinearizableReadMode,
   RaftCoreInput,
@@ -26,8 +26,8 @@ import type {
   RaftPersistBatch,
   RaftReady,
   ReadIndexTicket,
-} from '../../src/raft/messages.ts';
-import type { HardState, LogEntry, LogEntryId, MembershipConfiguration } from '../../src/raft/stored-state.ts';
+} from '../../src/store/raft/messages.ts';
+import type { HardState, LogEntry, LogEntryId, MembershipConfiguration } from '../../src/store/raft/stored-state.ts';
 
 export class Disk {
   hardState: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };

@@ -1,8 +1,8 @@
 /** What every ClusterDriver keeps, whatever stands behind it. The suite asks for capabilities, as the console and the commands do. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { ClusterAction, ClusterDriver, ClusterDriverCapability, ClusterEvent } from '../../src/cluster/driver.ts';
-import { fillDiskOrClockFaultDefaults } from '../../src/fault/node-fault-effect.ts';
+import type { ClusterAction, ClusterDriver, ClusterDriverCapability, ClusterEvent } from '../../src/ops/cluster/driver.ts';
+import { fillDiskOrClockFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
 
 /** An open cluster of three nodes, and how its time passes. */
 export interface DriverUnderTest {

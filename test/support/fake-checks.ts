@@ -2,8 +2,8 @@ import type {
   ClusterSafetyCheckResults,
   InvariantCheckResult,
   LiveLinearizabilityCheckResult,
-} from '../../src/cluster/driver.ts';
-import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/raft/invariants/invariant-list.ts';
+} from '../../src/ops/cluster/driver.ts';
+import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/store/raft/invariants/invariant-list.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
 /** Everything was compared and holds; `broken` names what does not. */

@@ -1,7 +1,7 @@
 /** A cluster whose nodes keep their data in files with a quota, and show no entries of their logs: as an attached console sees etcd. */
 import { asLogIndex, asNodeId, asRevision, asTerm } from '../../src/base/brand.ts';
-import type { ClusterStatus, EtcdDatabaseSize, ObservedNode } from '../../src/cluster/driver.ts';
-import type { MemberStatus } from '../../src/replica/status.ts';
+import type { ClusterStatus, EtcdDatabaseSize, ObservedNode } from '../../src/ops/cluster/driver.ts';
+import type { MemberStatus } from '../../src/store/replica/status.ts';
 import { fakeIds, fakePeer, fakePicture, withNode } from './fake-picture.ts';
 
 const MIB = 1_024 * 1_024;

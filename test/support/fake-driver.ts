@@ -10,11 +10,11 @@ import type {
   ClusterEvent,
   ClusterSafetyCheckResults,
   ClusterStatus,
-} from '../../src/cluster/driver.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../../src/kv/commands.ts';
-import type { KeyVersion } from '../../src/kv/history.ts';
-import type { HistoryResult } from '../../src/kv/key-history.ts';
-import type { LogRow } from '../../src/replica/status.ts';
+} from '../../src/ops/cluster/driver.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../../src/store/kv/commands.ts';
+import type { KeyVersion } from '../../src/store/kv/history.ts';
+import type { HistoryResult } from '../../src/store/kv/key-history.ts';
+import type { LogRow } from '../../src/store/replica/status.ts';
 import { FAKE_NOW, fakeFault, fakePicture } from './fake-picture.ts';
 
 export const ALL_CAPABILITIES: ReadonlySet<ClusterDriverCapability> = new Set([

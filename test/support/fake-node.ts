@@ -1,15 +1,15 @@
 import type { WebSocket } from 'ws';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import { createPublicRpcHandlers } from '../../src/net/api/client-api.ts';
-import { type ForwardedCallFaultDecision, LeaderForwarder } from '../../src/net/api/forwarder.ts';
-import { connectRpcSocket } from '../../src/net/connect.ts';
-import type { AuthenticatedCaller } from '../../src/net/handshake.ts';
-import type { CallAdmissionController } from '../../src/net/rpc/call-admission.ts';
-import type { RpcHandler } from '../../src/net/rpc/rpc-handler.ts';
-import type { RpcConnectionLimits } from '../../src/net/rpc/rpc-limits.ts';
-import { RpcSocket } from '../../src/net/rpc/rpc-socket.ts';
-import { type NodeWebSocketServer, type ServerConnectionLimits, startWebSocketServer } from '../../src/net/server.ts';
-import type { VoterList } from '../../src/raft/member-list.ts';
+import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
+import { type ForwardedCallFaultDecision, LeaderForwarder } from '../../src/store/net/api/forwarder.ts';
+import { connectRpcSocket } from '../../src/store/net/connect.ts';
+import type { AuthenticatedCaller } from '../../src/store/net/handshake.ts';
+import type { CallAdmissionController } from '../../src/store/net/rpc/call-admission.ts';
+import type { RpcHandler } from '../../src/store/net/rpc/rpc-handler.ts';
+import type { RpcConnectionLimits } from '../../src/store/net/rpc/rpc-limits.ts';
+import { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
+import { type NodeWebSocketServer, type ServerConnectionLimits, startWebSocketServer } from '../../src/store/net/server.ts';
+import type { VoterList } from '../../src/store/raft/member-list.ts';
 import { accessTokens } from './access-tokens.ts';
 import { FakeService } from './fake-service.ts';
 

@@ -9,9 +9,9 @@ import {
   type NodeId,
   type Term,
 } from '../../src/base/brand.ts';
-import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../../src/cluster/driver.ts';
-import type { PeerReplicationStatus } from '../../src/raft/messages.ts';
-import type { LogRow, MemberStatus } from '../../src/replica/status.ts';
+import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../../src/ops/cluster/driver.ts';
+import type { PeerReplicationStatus } from '../../src/store/raft/messages.ts';
+import type { LogRow, MemberStatus } from '../../src/store/replica/status.ts';
 
 export const FAKE_NOW = Date.UTC(2026, 0, 2, 12, 4, 31, 220);
 

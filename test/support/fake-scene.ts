@@ -1,6 +1,6 @@
 /** A cluster in trouble, the same one as in the pictures of the documentation: every state of a node, a log and a link at once. */
 import { asMillis, asNodeId } from '../../src/base/brand.ts';
-import type { ClusterStatus } from '../../src/cluster/driver.ts';
+import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FAKE_NOW, fakeFault, fakeLog, fakePeer, fakePicture, fakeRows, withNode } from './fake-picture.ts';
 

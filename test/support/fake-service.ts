@@ -9,7 +9,7 @@ import {
   type WallClockTime,
 } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/fault/plan.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/store/fault/plan.ts';
 import {
   isTransactionLeaseOrCompactCommand,
   type KeyValue,
@@ -18,9 +18,9 @@ import {
   type RangeQuery,
   type RangeResult,
   type TransactionCommand,
-} from '../../src/kv/commands.ts';
-import { type KeyChange, type ReadonlyRevisionHistory, RevisionHistory } from '../../src/kv/history.ts';
-import type { HistoryResult, KeyHistoryQuery } from '../../src/kv/key-history.ts';
+} from '../../src/store/kv/commands.ts';
+import { type KeyChange, type ReadonlyRevisionHistory, RevisionHistory } from '../../src/store/kv/history.ts';
+import type { HistoryResult, KeyHistoryQuery } from '../../src/store/kv/key-history.ts';
 import type {
   AppliedCommandReply,
   ClusterMember,
@@ -29,10 +29,10 @@ import type {
   MembershipChangeReply,
   NodeAdminService,
   NodeKvService,
-} from '../../src/net/api/service.ts';
-import type { MembershipChange } from '../../src/raft/members/change.ts';
-import type { LeaseRenewalResult } from '../../src/replica/lease-keeper.ts';
-import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../src/replica/status.ts';
+} from '../../src/store/net/api/service.ts';
+import type { MembershipChange } from '../../src/store/raft/members/change.ts';
+import type { LeaseRenewalResult } from '../../src/store/replica/lease-keeper.ts';
+import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../src/store/replica/status.ts';
 
 /** A store of one node, in a Map, that applies at once; enough to see calls go through the network edge. */
 export class FakeService implements NodeKvService, NodeAdminService {

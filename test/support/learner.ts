@@ -1,10 +1,10 @@
 /** Goes through a lesson by a rule, as quickly as the cluster allows. */
-import type { Lesson } from '../../src/lesson/lesson.ts';
-import { INITIAL_LESSON_PROGRESS, type LessonProgressState } from '../../src/lesson/progress.ts';
-import { LessonRun } from '../../src/lesson/run.ts';
-import type { LessonPage, LessonUserInput } from '../../src/lesson/shown.ts';
-import type { LessonLanguage } from '../../src/lesson/text.ts';
-import type { ScenarioEnvironment } from '../../src/scenario/world.ts';
+import type { Lesson } from '../../src/lab/lesson/lesson.ts';
+import { INITIAL_LESSON_PROGRESS, type LessonProgressState } from '../../src/lab/lesson/progress.ts';
+import { LessonRun } from '../../src/lab/lesson/run.ts';
+import type { LessonPage, LessonUserInput } from '../../src/lab/lesson/shown.ts';
+import type { LessonLanguage } from '../../src/lab/lesson/text.ts';
+import type { ScenarioEnvironment } from '../../src/lab/scenario/world.ts';
 
 export interface Learner {
   /** What to do on a page; null only looks. */

@@ -1,11 +1,11 @@
 /** A log under a stream of batches, with a model of what it may hold: the entries after any batch from the last acknowledged on. */
 import { asLogIndex, asNodeId, asTerm, asWallClockTime, type NodeId } from '../../src/base/brand.ts';
 import type { RandomSource } from '../../src/base/random.ts';
-import type { RaftPersistBatch } from '../../src/raft/messages.ts';
-import type { HardState, LogEntry } from '../../src/raft/stored-state.ts';
-import type { RaftLogStore, RecoveredNodeState } from '../../src/replica/ports.ts';
-import type { CrashableMemoryDisk } from '../../src/sim/machine/memory-disk.ts';
-import { openRaftLogStore, type RaftLogStoreOptions } from '../../src/storage/open-log-store.ts';
+import type { RaftPersistBatch } from '../../src/store/raft/messages.ts';
+import type { HardState, LogEntry } from '../../src/store/raft/stored-state.ts';
+import type { RaftLogStore, RecoveredNodeState } from '../../src/store/replica/ports.ts';
+import type { CrashableMemoryDisk } from '../../src/store/storage/memory/memory-disk.ts';
+import { openRaftLogStore, type RaftLogStoreOptions } from '../../src/store/storage/open-log-store.ts';
 
 export const CLUSTER = '0123456789abcdef0123456789abcdef';
 export const NODE = asNodeId('n1');

@@ -1,11 +1,11 @@
 /** A store of one node with the real state machine behind the fake service: applies at once, and ends no lease by itself. */
 import { asLogIndex, asTerm, type Revision } from '../../src/base/brand.ts';
-import { encodeKvCommand } from '../../src/kv/command-text.ts';
-import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../src/kv/commands.ts';
-import type { ReadonlyRevisionHistory } from '../../src/kv/history.ts';
-import { KvStateMachine } from '../../src/kv/machine.ts';
-import type { AppliedCommandReply } from '../../src/net/api/service.ts';
-import type { LeaseRenewalResult } from '../../src/replica/lease-keeper.ts';
+import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
+import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../src/store/kv/commands.ts';
+import type { ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
+import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';
+import type { LeaseRenewalResult } from '../../src/store/replica/lease-keeper.ts';
 import { FakeService } from './fake-service.ts';
 
 export class MachineService extends FakeService {

@@ -1,12 +1,12 @@
 /** Gives a node that does not run other data than it had: its newest snapshot holds a value that was never written. */
 import { asNodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths } from '../../src/cluster/files/directory.ts';
-import type { ClusterConfig } from '../../src/cluster/files/file-schemas.ts';
-import { decodeKvCommand, encodeKvCommand } from '../../src/kv/command-text.ts';
-import { KvStateMachine } from '../../src/kv/machine.ts';
-import { createSnapshotChunkSource } from '../../src/kv/snapshot.ts';
-import { nodeFsDisk } from '../../src/storage/node-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/storage/open-log-store.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
+import { decodeKvCommand, encodeKvCommand } from '../../src/store/kv/command-text.ts';
+import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import { createSnapshotChunkSource } from '../../src/store/kv/snapshot.ts';
+import { nodeFsDisk } from '../../src/store/storage/node-disk.ts';
+import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/store/storage/open-log-store.ts';
 
 /** The puts of `key` in its log write `value` instead. Everything else is as it was, revisions included. */
 export async function writeOtherData(dir: string, file: ClusterConfig, id: string, key: string, value: string): Promise<void> {

@@ -10,11 +10,11 @@ import {
   type NodeId,
 } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
-import { BEFORE_FIRST_LOG_ENTRY } from '../../src/raft/log/log.ts';
-import type { RaftEvent, RaftMessage, RaftPersistBatch } from '../../src/raft/messages.ts';
-import type { HardState, LogEntry } from '../../src/raft/stored-state.ts';
-import type { StateDivergence } from '../../src/replica/divergence.ts';
-import type { ProposalAdmissionTraits } from '../../src/replica/options.ts';
+import { BEFORE_FIRST_LOG_ENTRY } from '../../src/store/raft/log/log.ts';
+import type { RaftEvent, RaftMessage, RaftPersistBatch } from '../../src/store/raft/messages.ts';
+import type { HardState, LogEntry } from '../../src/store/raft/stored-state.ts';
+import type { StateDivergence } from '../../src/store/replica/divergence.ts';
+import type { ProposalAdmissionTraits } from '../../src/store/replica/options.ts';
 import type {
   CancelFunction,
   ErrorFirstCallback,
@@ -22,10 +22,10 @@ import type {
   RaftLogStore,
   ReplicaClock,
   SnapshotStore,
-} from '../../src/replica/ports.ts';
-import { KvReplica } from '../../src/replica/replica.ts';
-import type { SnapshotPolicy } from '../../src/replica/snapshotter.ts';
-import type { LinearizableReadOutcome, ProposalOutcome } from '../../src/replica/waiting.ts';
+} from '../../src/store/replica/ports.ts';
+import { KvReplica } from '../../src/store/replica/replica.ts';
+import type { SnapshotPolicy } from '../../src/store/replica/snapshotter.ts';
+import type { LinearizableReadOutcome, ProposalOutcome } from '../../src/store/replica/waiting.ts';
 
 interface Scheduled {
   readonly at: number;

@@ -1,10 +1,10 @@
 /**
  * Raft scenarios in prose: sentences, then `----`, then what must come out. Nothing moves that a sentence does not
- * move. test/raft/scenarios/README.txt lists the sentences.
+ * move. test/store/raft/scenarios/README.txt lists the sentences.
  */
 import { asLogIndex, asNodeId, asTerm, asWallClockTime, type NodeId } from '../../src/base/brand.ts';
-import type { LinearizableReadMode, RaftMessage } from '../../src/raft/messages.ts';
-import type { LogEntryId } from '../../src/raft/stored-state.ts';
+import type { LinearizableReadMode, RaftMessage } from '../../src/store/raft/messages.ts';
+import type { LogEntryId } from '../../src/store/raft/stored-state.ts';
 import { CoreCluster, ELECTION_MS } from './core-cluster.ts';
 import { committedText, eventText, logLines, messageText, progressLines, statusLines } from './scenario-text.ts';
 

@@ -1,5 +1,5 @@
 import { UsageError } from '../../base/usage-error.ts';
-import { preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from '../console/open-console.ts';
+import { preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from '../interactive/open-console.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../io.ts';
 import { isClusterUrl, parseUrlList, readEtcdEndpoints } from './etcd-target.ts';
 

@@ -1,9 +1,9 @@
 /** `attach --diagnose`: prints the steps of a connection to each URL of a cluster, up to the one that fails. */
 import { readFile } from 'node:fs/promises';
 import { UsageError } from '../../base/usage-error.ts';
-import { type ConnectionCheckResult, diagnoseConnection } from '../../cluster/connection-steps.ts';
-import { readPrivateFile } from '../../cluster/files/private-files.ts';
-import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../node/access-tokens.ts';
+import { type ConnectionCheckResult, diagnoseConnection } from '../../ops/cluster/connection-steps.ts';
+import { readPrivateFile } from '../../ops/cluster/files/private-files.ts';
+import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 import { isEtcdUrl, readEtcdCredentials } from './etcd-target.ts';
@@ -27,7 +27,7 @@ type Diagnosis = (url: string) => Promise<readonly ConnectionCheckResult[]>;
 
 async function etcdDiagnosis(env: CliCommandInvocation['io']['env'], { caFile, etcd }: GlobalCliOptions): Promise<Diagnosis> {
   const credentials = await readEtcdCredentials(etcd, caFile, env);
-  const { diagnoseEtcdConnection } = await import('../../etcd/diagnose-etcd.ts');
+  const { diagnoseEtcdConnection } = await import('../../ops/etcd/diagnose-etcd.ts');
   return (url) => diagnoseEtcdConnection({ url, credentials, timeoutMs: STEP_TIMEOUT_MS });
 }
 

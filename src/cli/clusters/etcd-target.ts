@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { EtcdCredentials } from '../../etcd/http-transport.ts';
+import type { EtcdCredentials } from '../../ops/etcd/http-transport.ts';
 
 /** Login options that only etcd clusters take; null for each that was not given. */
 export interface EtcdLoginOptions {

@@ -1,13 +1,13 @@
 /** `init`: creates the configuration of a cluster that spans several machines, as one folder to copy to each machine. */
 import { relative } from 'node:path';
 import { LIMITS } from '../../base/limits.ts';
+import { parseByteSize } from '../../base/text/byte-size.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type MachineAddress, parseMachineAddresses } from '../../cluster/files/machine-address.ts';
-import { type CreatedNodeDeploymentFolders, createNodeDeploymentFolders } from '../../cluster/files/machine-folders.ts';
-import type { SharedNodeSettings } from '../../cluster/files/operator-folder.ts';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import { parseByteSize } from '../../text/byte-size.ts';
-import { quoteWordIfNeeded } from '../../text/quote.ts';
+import { type MachineAddress, parseMachineAddresses } from '../../ops/cluster/files/machine-address.ts';
+import { type CreatedNodeDeploymentFolders, createNodeDeploymentFolders } from '../../ops/cluster/files/machine-folders.ts';
+import type { SharedNodeSettings } from '../../ops/cluster/files/operator-folder.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 

@@ -1,5 +1,5 @@
-import { listClusters } from '../../cluster/launch/lifecycle.ts';
-import { alignTextColumns } from '../../text/columns.ts';
+import { alignTextColumns } from '../../base/text/columns.ts';
+import { listClusters } from '../../ops/cluster/launch/lifecycle.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 

@@ -1,4 +1,4 @@
-import { assignNewClusterIdentity } from '../../cluster/launch/separate.ts';
+import { assignNewClusterIdentity } from '../../ops/cluster/launch/separate.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 import { formatClusterSelectionFlags } from '../same-cluster.ts';

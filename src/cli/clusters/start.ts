@@ -1,20 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { parseByteSize } from '../../base/text/byte-size.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
-import { readClusterConfig } from '../../cluster/files/directory.ts';
-import { resolveClusterDir } from '../../cluster/files/find-cluster.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { readClusterConfig } from '../../ops/cluster/files/directory.ts';
+import { resolveClusterDir } from '../../ops/cluster/files/find-cluster.ts';
 import {
   type ClusterStartProgress,
   type StartClusterOptions,
   type StartedCluster,
   startCluster,
-} from '../../cluster/launch/lifecycle.ts';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import { clusterStatusJson } from '../../commands/status-report.ts';
-import { parseByteSize } from '../../text/byte-size.ts';
-import { formatElapsedTime } from '../../text/duration.ts';
+} from '../../ops/cluster/launch/lifecycle.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { clusterStatusJson } from '../../ops/commands/status-report.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
@@ -62,12 +62,12 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation): 
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */
-const looking = () => Promise.all([import('./open-local.ts'), import('../console/open-console.ts')]);
+const looking = () => Promise.all([import('./open-local.ts'), import('../interactive/open-console.ts')]);
 
 /** Loads the modules that `start` needs once the nodes run. A failed load is reported when the modules are used. */
 async function preload(invocation: CliCommandInvocation, detach: boolean): Promise<void> {
   if (!detach) (await looking())[1].preloadConsole(invocation);
-  else if (invocation.globals.json) await import('../../cluster/open-driver.ts');
+  else if (invocation.globals.json) await import('../../ops/cluster/open-driver.ts');
 }
 
 /** Options of `start` that etcd does not support. */
@@ -84,7 +84,7 @@ async function engineOption({ globals, options }: CliCommandInvocation): Promise
   if (wanted !== 'etcd' && found?.engine !== 'etcd') return {};
   const foreign = OWN_OPTIONS.find((name) => options[name] !== undefined);
   if (foreign !== undefined) throw new UsageError(`etcd has no such option: ${foreign}`, { next: 'start --engine etcd --help' });
-  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../etcd/local-etcd.ts');
+  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
   assertEtcdInstalled();
   return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
 }

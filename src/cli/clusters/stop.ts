@@ -1,7 +1,7 @@
 /** `stop` and `rm`: stop the nodes of a cluster, or delete its data as well. */
 import { basename } from 'node:path';
 import { UsageError } from '../../base/usage-error.ts';
-import { findClusterFolder, removeCluster, stopCluster } from '../../cluster/launch/lifecycle.ts';
+import { findClusterFolder, removeCluster, stopCluster } from '../../ops/cluster/launch/lifecycle.ts';
 import { canPromptUser, promptForLine } from '../ask.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';

@@ -1,6 +1,6 @@
 /** Protects clusters from changes: `config set read-only NAME` refuses all writes to that cluster. */
-import type { ClusterDriver } from '../../cluster/driver.ts';
-import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../cluster/write-gate.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../ops/cluster/write-gate.ts';
 import { readUserSettings } from '../settings-file.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -1,9 +1,9 @@
 /** Runs a lesson in the console, on a cluster that was started for it. */
-import type { Lesson } from '../../lesson/lesson.ts';
-import { bilingual, type LessonLanguage } from '../../lesson/text.ts';
-import { createDriverWithReplacedMethods } from '../../scenario/driver-with.ts';
-import type { LiveScenarioEnvironment } from '../../scenario/live-world.ts';
-import { runFullScreenConsole } from '../console/open-console.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
+import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
+import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
+import { runFullScreenConsole } from '../interactive/open-console.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 

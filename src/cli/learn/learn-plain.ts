@@ -3,13 +3,13 @@
  * end.
  */
 import { createInterface, type Interface } from 'node:readline';
-import type { Lesson } from '../../lesson/lesson.ts';
-import { restoreClusterAfterLesson } from '../../lesson/part-runner.ts';
-import { INITIAL_LESSON_PROGRESS } from '../../lesson/progress.ts';
-import { LessonRun } from '../../lesson/run.ts';
-import type { LessonPage, LessonUserInput } from '../../lesson/shown.ts';
-import type { LessonLanguage } from '../../lesson/text.ts';
-import type { ScenarioEnvironment } from '../../scenario/world.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import { restoreClusterAfterLesson } from '../../lab/lesson/part-runner.ts';
+import { INITIAL_LESSON_PROGRESS } from '../../lab/lesson/progress.ts';
+import { LessonRun } from '../../lab/lesson/run.ts';
+import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
+import type { LessonLanguage } from '../../lab/lesson/text.ts';
+import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 import { LessonPagePrinter, lessonTranscriptJson } from './lesson-print.ts';

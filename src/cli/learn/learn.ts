@@ -1,13 +1,13 @@
 /** `learn`: guided lessons on real nodes, in the console or as text. */
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { Lesson } from '../../lesson/lesson.ts';
-import { findLesson } from '../../lesson/lessons.ts';
-import { bilingual, type LessonLanguage } from '../../lesson/text.ts';
-import type { LiveScenarioEnvironment } from '../../scenario/live-world.ts';
-import { formatCountWithNoun } from '../../text/wording.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import { findLesson } from '../../lab/lesson/lessons.ts';
+import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
+import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
 import { canPromptUser, promptForLine } from '../ask.ts';
-import { hasInteractiveTerminal } from '../console/open-console.ts';
+import { hasInteractiveTerminal } from '../interactive/open-console.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
@@ -105,7 +105,7 @@ async function worldFor(
   lesson: Lesson,
   signal: AbortSignal,
 ): Promise<LiveScenarioEnvironment> {
-  const { adoptClusterForScenario, startScenarioCluster } = await import('../../scenario/live-cluster.ts');
+  const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
   const shape = { nodes: lesson.nodes, snapshotEntries: null };
   if (options['cluster'] === undefined) return startScenarioCluster(shape, signal);
   const driver = await io.open(globals, { watch: true });

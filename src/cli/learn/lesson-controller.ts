@@ -1,14 +1,14 @@
 /** Runs lessons in the console, one at a time, on the console's cluster. Their modules are loaded with the first one. */
 
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
 import type { LessonController } from '../../console/terminal/options.ts';
-import type { Lesson } from '../../lesson/lesson.ts';
-import type { LessonRun } from '../../lesson/run.ts';
-import type { LessonPage, LessonUserInput } from '../../lesson/shown.ts';
-import { detectUserLanguage, type LessonLanguage } from '../../lesson/text.ts';
-import type { ScenarioEnvironment } from '../../scenario/world.ts';
-import type { ConsoleScenarioPlayer } from '../console/scenario-player.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import type { LessonRun } from '../../lab/lesson/run.ts';
+import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
+import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
+import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ConsoleScenarioPlayer } from '../interactive/scenario-player.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { readUserSettings } from '../settings-file.ts';
 
@@ -78,7 +78,7 @@ export class ConsoleLessonController implements LessonController {
   };
 
   readonly open = async (name: string): Promise<string> => {
-    const { findLesson } = await import('../../lesson/lessons.ts');
+    const { findLesson } = await import('../../lab/lesson/lessons.ts');
     const { LessonProgressStore } = await import('./lesson-progress.ts');
     const progress = new LessonProgressStore(this.#invocation.io.env);
     const language = resolveLessonLanguage(this.#invocation);
@@ -93,8 +93,8 @@ export class ConsoleLessonController implements LessonController {
   async #begin(lesson: Lesson, progress: InstanceType<ProgressStore>, language: LessonLanguage): Promise<void> {
     const leaving = new AbortController();
     const world = await this.#worldFor(lesson, leaving.signal);
-    const { LessonRun } = await import('../../lesson/run.ts');
-    const { INITIAL_LESSON_PROGRESS } = await import('../../lesson/progress.ts');
+    const { LessonRun } = await import('../../lab/lesson/run.ts');
+    const { INITIAL_LESSON_PROGRESS } = await import('../../lab/lesson/progress.ts');
     const kept = progress.of(lesson);
     const run = new LessonRun({
       lesson,
@@ -114,7 +114,7 @@ export class ConsoleLessonController implements LessonController {
       (reason: unknown) => (reason instanceof Error ? reason : new Error(String(reason))),
     );
     this.#tell(null);
-    const { restoreClusterAfterLesson } = await import('../../lesson/part-runner.ts');
+    const { restoreClusterAfterLesson } = await import('../../lab/lesson/part-runner.ts');
     await restoreClusterAfterLesson(world, lesson);
     if (!signal.aborted) this.#onOver(lesson, error);
   }
@@ -136,8 +136,8 @@ export class ConsoleLessonController implements LessonController {
       throw new UsageError(`the lesson needs ${nodes} nodes, this cluster has ${members.length}`, { next: own });
     if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
     if (members.some(({ state }) => state !== 'up')) throw new UsageError('some nodes are not running', { next: own });
-    const { readAccessToken } = await import('../../cluster/files/directory.ts');
-    const { LiveScenarioEnvironment } = await import('../../scenario/live-world.ts');
+    const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
+    const { LiveScenarioEnvironment } = await import('../../lab/scenario/live-world.ts');
     return new LiveScenarioEnvironment({
       driver,
       token: await readAccessToken(dir, 'client'),

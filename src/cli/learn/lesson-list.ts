@@ -1,12 +1,12 @@
 /** Lists the lessons and the user's progress, as text and as JSON. */
 
-import { LESSON_FAQ_ENTRIES } from '../../explain/lesson-topics.ts';
-import type { Lesson } from '../../lesson/lesson.ts';
-import { LESSONS } from '../../lesson/lessons.ts';
-import { isLessonStarted } from '../../lesson/progress.ts';
-import { bilingual, type LessonLanguage } from '../../lesson/text.ts';
-import { measureTextWidth, padEndToWidth, wrapMultilingualText } from '../../text/cell-width.ts';
-import { toLegacyJsonWording } from '../../text/released-wording.ts';
+import { measureTextWidth, padEndToWidth, wrapMultilingualText } from '../../base/text/cell-width.ts';
+import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import { LESSONS } from '../../lab/lesson/lessons.ts';
+import { isLessonStarted } from '../../lab/lesson/progress.ts';
+import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
+import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
 import type { LessonProgressStore } from './lesson-progress.ts';
 
 const DONE = bilingual('done', '已完成');

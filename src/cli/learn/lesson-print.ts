@@ -1,11 +1,11 @@
 /** Formats the pages of a lesson as lines of text and as JSON. */
 
-import type { LessonDrawing } from '../../lesson/figure.ts';
-import type { Lesson } from '../../lesson/lesson.ts';
-import type { LessonPage } from '../../lesson/shown.ts';
-import { bilingual, type LessonLanguage } from '../../lesson/text.ts';
-import { describeLessonPredictionVerdict, LESSON_PANE_TEXTS } from '../../lesson/wording.ts';
-import { wrapMultilingualText } from '../../text/cell-width.ts';
+import { wrapMultilingualText } from '../../base/text/cell-width.ts';
+import type { LessonDrawing } from '../../lab/lesson/figure.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import type { LessonPage } from '../../lab/lesson/shown.ts';
+import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
+import { describeLessonPredictionVerdict, LESSON_PANE_TEXTS } from '../../lab/lesson/wording.ts';
 
 const WIDTH = 80;
 

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import Conf from 'conf';
-import type { Lesson, LessonName } from '../../lesson/lesson.ts';
-import { type LessonProgressState, parseLessonProgress } from '../../lesson/progress.ts';
+import type { Lesson, LessonName } from '../../lab/lesson/lesson.ts';
+import { type LessonProgressState, parseLessonProgress } from '../../lab/lesson/progress.ts';
 import { findJsonFileProblem, userConfigDir } from '../settings-file.ts';
 
 export class LessonProgressStore {

@@ -3,26 +3,31 @@
 import { writeFileSync } from 'node:fs';
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import type { LeaderOrAnyNodeReadRouting } from '../../client/kv-client.ts';
 import {
   assertSameBenchmarkLoad,
   computeBenchmarkRatios,
   formatBenchmarkComparison,
   readBenchmarkBaseline,
-} from '../../bench/compare.ts';
-import { BENCHMARK_OPERATION_MIXES, type BenchmarkOptions, prefillBenchmarkKeys, runBenchmarkLoad } from '../../bench/load.ts';
-import { formatBenchmarkReport } from '../../bench/report.ts';
-import { BenchmarkResourceUsageMeter, type BenchmarkResourceUsageReport } from '../../bench/resource-usage.ts';
+} from '../../lab/bench/compare.ts';
+import {
+  BENCHMARK_OPERATION_MIXES,
+  type BenchmarkOptions,
+  prefillBenchmarkKeys,
+  runBenchmarkLoad,
+} from '../../lab/bench/load.ts';
+import { formatBenchmarkReport } from '../../lab/bench/report.ts';
+import { BenchmarkResourceUsageMeter, type BenchmarkResourceUsageReport } from '../../lab/bench/resource-usage.ts';
 import {
   type BenchmarkLoadSettings,
   type BenchmarkResult,
   describeLocalMachine,
   LATENCY_PERCENTILES,
-} from '../../bench/result.ts';
-import type { BenchmarkMeasurements } from '../../bench/tally.ts';
-import type { LeaderOrAnyNodeReadRouting } from '../../client/kv-client.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import { stringifyTerminalSafeJson } from '../../commands/render-result.ts';
+} from '../../lab/bench/result.ts';
+import type { BenchmarkMeasurements } from '../../lab/bench/tally.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageFileUrl } from '../../base/package-files.ts';
+import { suggestSimilarWords } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { parseScenarioScript, type ScenarioScript } from '../../scenario/script.ts';
-import { ScenarioScriptError } from '../../scenario/script-error.ts';
-import { suggestSimilarWords } from '../../text/suggest.ts';
+import { parseScenarioScript, type ScenarioScript } from '../../lab/scenario/script.ts';
+import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
 
 const SHIPPED = fileURLToPath(packageFileUrl('scenarios/'));
 const LONGEST = 1_048_576;

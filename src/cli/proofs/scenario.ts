@@ -1,16 +1,16 @@
 /** `scenario`: plays scenarios in a simulator with virtual time, or on real processes. */
 import { writeFileSync } from 'node:fs';
 import { LIMITS } from '../../base/limits.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../scenario/run.ts';
-import { replaceExpectedScenarioOutputs, type ScenarioScript } from '../../scenario/script.ts';
-import { ScenarioScriptError } from '../../scenario/script-error.ts';
-import { SimulatedScenarioEnvironment } from '../../scenario/virtual-world.ts';
-import type { ScenarioEnvironmentFactory } from '../../scenario/world.ts';
-import { formatElapsedTime } from '../../text/duration.ts';
-import { hasInteractiveTerminal } from '../console/open-console.ts';
-import { runScenarioInConsole } from '../console/scenario-console.ts';
+import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
+import { replaceExpectedScenarioOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
+import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
+import { SimulatedScenarioEnvironment } from '../../lab/scenario/virtual-world.ts';
+import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { hasInteractiveTerminal } from '../interactive/open-console.ts';
+import { runScenarioInConsole } from '../interactive/scenario-console.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
@@ -102,7 +102,7 @@ async function openerOf(
   signal: AbortSignal,
 ): Promise<ScenarioEnvironmentFactory> {
   if (options['live'] !== true) return (shape) => SimulatedScenarioEnvironment.open(shape);
-  const { adoptClusterForScenario, startScenarioCluster } = await import('../../scenario/live-cluster.ts');
+  const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
   if (options['cluster'] === undefined) return (shape) => startScenarioCluster(shape, signal);
   return async (shape) => adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);
 }

@@ -1,7 +1,7 @@
 /** A thread of `simulate --jobs`: receives seeds and sends their results. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../../base/assert.ts';
-import type { SimOptionOverrides } from '../../sim/options.ts';
+import type { SimOptionOverrides } from '../../lab/sim/options.ts';
 import { simulateSingleSeed } from './simulation-workers.ts';
 
 const overrides: SimOptionOverrides = workerData;

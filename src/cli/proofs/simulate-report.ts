@@ -1,13 +1,13 @@
 /** The report of `simulate`, as lines of text and as JSON. */
 
-import { describeSimFault, SIM_FAULT_KINDS, type SimFaultKind } from '../../sim/faults/faults.ts';
-import { formatSimOptions, type SimOptions } from '../../sim/options.ts';
-import { computeSimRecoveryP99Ms, MIN_SEEDS_FOR_RECOVERY_P99, SIM_RECOVERY_P99_LIMIT_MS } from '../../sim/recovery.ts';
-import type { SimInvariantViolation, SimResult } from '../../sim/run.ts';
-import type { ShrunkSimFaultSchedule } from '../../sim/shrink.ts';
-import { alignTextColumns } from '../../text/columns.ts';
-import { formatElapsedTime } from '../../text/duration.ts';
-import { formatCount } from '../../text/progress-bar.ts';
+import { alignTextColumns } from '../../base/text/columns.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCount } from '../../base/text/progress-bar.ts';
+import { describeSimFault, SIM_FAULT_KINDS, type SimFaultKind } from '../../lab/sim/faults/faults.ts';
+import { formatSimOptions, type SimOptions } from '../../lab/sim/options.ts';
+import { computeSimRecoveryP99Ms, MIN_SEEDS_FOR_RECOVERY_P99, SIM_RECOVERY_P99_LIMIT_MS } from '../../lab/sim/recovery.ts';
+import type { SimInvariantViolation, SimResult } from '../../lab/sim/run.ts';
+import type { ShrunkSimFaultSchedule } from '../../lab/sim/shrink.ts';
 
 /** Totals of all seeds that `simulate` ran. Milliseconds are virtual time, except `elapsedMs`. */
 export interface SimulationTotals {

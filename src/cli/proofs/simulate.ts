@@ -2,11 +2,11 @@
 import { randomInt } from 'node:crypto';
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import { generateSimOptions, type SimOptionOverrides } from '../../sim/options.ts';
-import { type SimResult, type SimRunOptions, simulateCluster } from '../../sim/run.ts';
-import { shrinkFaultSchedule } from '../../sim/shrink.ts';
-import type { SimTraceLine } from '../../sim/trace.ts';
+import { generateSimOptions, type SimOptionOverrides } from '../../lab/sim/options.ts';
+import { type SimResult, type SimRunOptions, simulateCluster } from '../../lab/sim/run.ts';
+import { shrinkFaultSchedule } from '../../lab/sim/shrink.ts';
+import type { SimTraceLine } from '../../lab/sim/trace.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';

@@ -2,8 +2,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { threadModuleUrl } from '../../base/package-files.ts';
-import { generateSimOptions, type SimOptionOverrides } from '../../sim/options.ts';
-import { type SimResult, simulateCluster } from '../../sim/run.ts';
+import { generateSimOptions, type SimOptionOverrides } from '../../lab/sim/options.ts';
+import { type SimResult, simulateCluster } from '../../lab/sim/run.ts';
 
 /** Simulates one seed at a time, on its own thread or on the current one. */
 export interface SimulationWorker {

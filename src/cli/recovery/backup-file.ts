@@ -1,10 +1,10 @@
 /** Reads backups, and the snapshots of nodes, from files, pipes and standard input. */
 import { createReadStream } from 'node:fs';
 import { UsageError } from '../../base/usage-error.ts';
-import type { KvStateMachine } from '../../kv/machine.ts';
-import { SnapshotRestorer } from '../../kv/snapshot.ts';
-import { type BackupDescription, BackupVerifier } from '../../storage/snapshots/backup-format.ts';
-import { SnapshotCorruptionError } from '../../storage/snapshots/snapshot-format.ts';
+import type { KvStateMachine } from '../../store/kv/machine.ts';
+import { SnapshotRestorer } from '../../store/kv/snapshot.ts';
+import { type BackupDescription, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
+import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
 
 /** Checks that a backup is complete and undamaged. Rejects with an Error that names the file and where it is damaged. */
 export function verifyBackupFile(path: string, input: NodeJS.ReadableStream): Promise<BackupDescription> {

@@ -4,14 +4,14 @@
  */
 import { asRevision, asWallClockTime } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
 import { clientSupportsTransactions } from '../../client/transactional-client.ts';
-import { commandResultFromError } from '../../commands/failure.ts';
-import { BackupEncoder } from '../../storage/snapshots/backup-format.ts';
-import { formatElapsedTime } from '../../text/duration.ts';
-import { formatCountWithNoun } from '../../text/wording.ts';
+import { commandResultFromError } from '../../ops/commands/failure.ts';
+import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printCommandResult, printLinesOrJson } from '../print.ts';

@@ -1,13 +1,13 @@
 /** `inspect DIR`: prints what a stopped node has on its disk. */
 
-import { readStoppedNodeData } from '../../cluster/recovery/stopped-node.ts';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import type { LogEntry, MembershipConfiguration } from '../../raft/stored-state.ts';
-import { formatRaftLogRow } from '../../replica/log-row.ts';
-import type { DataDirectoryInspection, StorageDamage } from '../../storage/inspection.ts';
-import { alignTextColumns } from '../../text/columns.ts';
-import { formatByteSize } from '../../text/short-numbers.ts';
-import { formatCountWithNoun } from '../../text/wording.ts';
+import { alignTextColumns } from '../../base/text/columns.ts';
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { readStoppedNodeData } from '../../ops/cluster/recovery/stopped-node.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-state.ts';
+import { formatRaftLogRow } from '../../store/replica/log-row.ts';
+import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 

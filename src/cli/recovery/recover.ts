@@ -1,6 +1,9 @@
 /** `recover`: restores a cluster that has lost a majority of its disks from the remaining ones. */
+
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { findCluster } from '../../cluster/files/find-cluster.ts';
+import { findCluster } from '../../ops/cluster/files/find-cluster.ts';
 import {
   type ClusterRecoveryResult,
   planLocalClusterRecovery,
@@ -8,10 +11,8 @@ import {
   readNodeConfigFromFolder,
   recoverAsSingleNodeCluster,
   recoverClusterFromSurvivor,
-} from '../../cluster/recovery/recover-cluster.ts';
-import { type ClusterRecoveryPlan, majorityVoterCount } from '../../cluster/recovery/survivors.ts';
-import { quoteWordIfNeeded } from '../../text/quote.ts';
-import { formatCountWithNoun, joinWithConjunction } from '../../text/wording.ts';
+} from '../../ops/cluster/recovery/recover-cluster.ts';
+import { type ClusterRecoveryPlan, majorityVoterCount } from '../../ops/cluster/recovery/survivors.ts';
 import { canPromptUser, promptForLine } from '../ask.ts';
 import { clusterSelectionFromOptions } from '../clusters/stop.ts';
 import { assertClusterNotReadOnly } from '../clusters/write-access.ts';

@@ -1,18 +1,18 @@
 /** `restore FILE`: creates a new cluster with the keys of a backup. */
 import { LIMITS } from '../../base/limits.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
-import { createNodeDeploymentFolders } from '../../cluster/files/machine-folders.ts';
-import { assertClusterNameFree, createClusterFromBackup } from '../../cluster/recovery/restore-cluster.ts';
+import { parseMachineAddresses } from '../../ops/cluster/files/machine-address.ts';
+import { createNodeDeploymentFolders } from '../../ops/cluster/files/machine-folders.ts';
+import { assertClusterNameFree, createClusterFromBackup } from '../../ops/cluster/recovery/restore-cluster.ts';
 import {
   createRestoredClusterInitialData,
   type RestoredClusterInitialData,
   raiseRestoredStoreRevision,
   writeInitialNodeData,
-} from '../../cluster/recovery/seed-data.ts';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import type { BackupDescription } from '../../storage/snapshots/backup-format.ts';
-import { formatCountWithNoun } from '../../text/wording.ts';
+} from '../../ops/cluster/recovery/seed-data.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import { describeNodeDeploymentFolders } from '../clusters/init.ts';
 import { clusterSelectionFromOptions } from '../clusters/stop.ts';
 import type { CliCommandInvocation } from '../io.ts';

@@ -1,12 +1,12 @@
 /** The file formats of an export: how each begins, separates and ends. */
 
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
+import { quoteConsoleShellWord } from '../../base/text/quote.ts';
+import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
+import { formatTsvRow } from '../../base/text/tsv.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
-import type { KeyValue } from '../../kv/commands.ts';
-import { quoteConsoleShellWord } from '../../text/quote.ts';
-import { describeStoredBinaryValue } from '../../text/stored-value.ts';
-import { formatTsvRow } from '../../text/tsv.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { CSV_ESCAPED_CELLS_COLUMN_NAME } from './import-columns.ts';
 
 export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json'] as const;

@@ -1,12 +1,12 @@
 /** `export FILE`: writes all keys in the order of their bytes, as they were at one revision. */
 import { RpcError } from '../../base/errors.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCount } from '../../base/text/progress-bar.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
-import type { RangeResult } from '../../kv/commands.ts';
-import { formatElapsedTime } from '../../text/duration.ts';
-import { formatCount } from '../../text/progress-bar.ts';
-import { formatCountWithNoun } from '../../text/wording.ts';
+import type { RangeResult } from '../../store/kv/commands.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';

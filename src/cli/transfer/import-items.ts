@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { bytesToText } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { findKeyProblem, findValueProblem } from '../../kv/key-order.ts';
+import { findKeyProblem, findValueProblem } from '../../store/kv/key-order.ts';
 
 export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'etcd', 'consul'] as const;
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];

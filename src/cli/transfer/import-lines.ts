@@ -2,7 +2,7 @@
  * Reads import files with one record per line: NDJSON and TSV. The line length is limited: an endless line is reported as a
  * problem and does not fill the memory.
  */
-import { parseTsvRow } from '../../text/tsv.ts';
+import { parseTsvRow } from '../../base/text/tsv.ts';
 import {
   findImportTableColumns,
   hasExplicitImportColumns,

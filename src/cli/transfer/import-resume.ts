@@ -3,8 +3,8 @@
  * same.
  */
 import { RpcError } from '../../base/errors.ts';
+import { formatCount } from '../../base/text/progress-bar.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { formatCount } from '../../text/progress-bar.ts';
 import {
   IMPORT_START_POSITION,
   type ImportCheckpoint,

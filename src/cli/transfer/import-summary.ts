@@ -1,9 +1,9 @@
 /** Prints the summary at the end of an import. */
 import { escapeForTerminal } from '../../base/safe.ts';
-import { commandResultFromError } from '../../commands/failure.ts';
-import { formatElapsedTime } from '../../text/duration.ts';
-import { formatCount } from '../../text/progress-bar.ts';
-import { formatCountWithNoun } from '../../text/wording.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCount } from '../../base/text/progress-bar.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { commandResultFromError } from '../../ops/commands/failure.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { printLinesOrJson } from '../print.ts';
 import type { ImportPosition } from './checkpoint.ts';

@@ -1,10 +1,10 @@
 /** `import FILE`: reads records from a file, writes them to the cluster, saves a checkpoint and prints a summary. */
 import { join } from 'node:path';
 import { escapeForTerminal } from '../../base/safe.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
-import { parseIntegerInRange } from '../../commands/flags.ts';
-import { parseDuration } from '../../text/duration.ts';
-import { formatCount } from '../../text/progress-bar.ts';
+import { parseDuration } from '../../base/text/duration.ts';
+import { formatCount } from '../../base/text/progress-bar.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import { installInterruptHandler } from '../interrupt.ts';
 import type { CliCommandInvocation } from '../io.ts';
 import { ProgressBar } from '../progress.ts';

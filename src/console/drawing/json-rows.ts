@@ -4,9 +4,13 @@
  */
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { sanitizeUntrustedText, wrapTextByGrapheme } from '../../text/cell-width.ts';
-import { formatKubernetesObject, type KubernetesObjectName, parseKubernetesObjectName } from '../../text/kubernetes-object.ts';
-import { describeStoredBinaryValue } from '../../text/stored-value.ts';
+import { sanitizeUntrustedText, wrapTextByGrapheme } from '../../base/text/cell-width.ts';
+import {
+  formatKubernetesObject,
+  type KubernetesObjectName,
+  parseKubernetesObjectName,
+} from '../../base/text/kubernetes-object.ts';
+import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { createTextSpan, type StyledTextSpan, type TerminalRow } from './rows.ts';
 
 /** Values with more characters than this are shown as plain text and not parsed as JSON. */

@@ -1,6 +1,6 @@
 /** Computes the size of each panel of the console for every terminal size. Pure; draws nothing. */
 
-import { newestVisibleLogIndex } from '../../explain/log-cells.ts';
+import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
 import { type LogIndexWindow, logWindowAroundIndex } from '../state/log-window.ts';
 import type { TerminalSize } from '../state/screen.ts';
 import type { ConsoleState } from '../state/state.ts';

@@ -1,6 +1,6 @@
 /** Terminal rows as data: spans of text with semantic styles instead of colours, and functions that combine and truncate them. */
 import { escapeForTerminal } from '../../base/safe.ts';
-import { isSingleWidthText, measureTextWidth, textPrefixOfWidth } from '../../text/cell-width.ts';
+import { isSingleWidthText, measureTextWidth, textPrefixOfWidth } from '../../base/text/cell-width.ts';
 
 export type TerminalTextStyle =
   | 'plain'

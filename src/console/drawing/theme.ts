@@ -1,7 +1,7 @@
 /** Maps semantic styles to colours and glyphs. Every state also has its own glyph or word, so colour is never the only sign. */
 import stringWidth from 'string-width';
-import type { ThemeName } from '../../commands/command.ts';
-import { isSingleWidthText, measureTextWidth, splitByWidthCertainty } from '../../text/cell-width.ts';
+import { isSingleWidthText, measureTextWidth, splitByWidthCertainty } from '../../base/text/cell-width.ts';
+import type { ThemeName } from '../../ops/commands/command.ts';
 import type { StyledTextSpan, TerminalRow, TerminalTextStyle } from './rows.ts';
 
 /** SGR parameters (ECMA-48 §8.3.117), which set colours and bold text, for each semantic style. */

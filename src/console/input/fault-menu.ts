@@ -1,8 +1,8 @@
 /** Builds the console's menu of faults to inject (`f`): key, command and predicted effect of each item. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterAction, ClusterDriverCapability } from '../../cluster/driver.ts';
-import { parsePartitionGroups } from '../../commands/node-set.ts';
-import { predictActionConsequence } from '../../explain/consequence.ts';
+import type { ClusterAction, ClusterDriverCapability } from '../../ops/cluster/driver.ts';
+import { parsePartitionGroups } from '../../ops/commands/node-set.ts';
+import { predictActionConsequence } from '../../ops/explain/consequence.ts';
 import { type ConsoleState, selectedConsoleNodeIds } from '../state/state.ts';
 
 export interface FaultMenuItem {

@@ -4,9 +4,9 @@
  */
 
 import fuzzysort from 'fuzzysort';
-import { formatCommandUsage } from '../../commands/parse-arguments.ts';
-import { listAvailableCommands } from '../../commands/registry.ts';
-import { LESSON_FAQ_ENTRIES } from '../../explain/lesson-topics.ts';
+import { formatCommandUsage } from '../../ops/commands/parse-arguments.ts';
+import { listAvailableCommands } from '../../ops/commands/registry.ts';
+import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
 import type { ConsoleState } from '../state/state.ts';
 import type { ConsoleAction } from './console-action.ts';
 import { formatKeyboardKeyLabel, keyBindingsForView } from './keymap.ts';

@@ -1,4 +1,4 @@
-import type { ClusterAction } from '../../cluster/driver.ts';
+import type { ClusterAction } from '../../ops/cluster/driver.ts';
 
 /**
  * Returns the target nodes (`n1,n2`) of a command line that does not name them itself, such as `kill leader`; empty if

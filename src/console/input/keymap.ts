@@ -1,5 +1,5 @@
 /** Every key of every view, as data: the footer, the help, the documentation and the dispatch read this one list. */
-import type { ClusterDriverCapability } from '../../cluster/driver.ts';
+import type { ClusterDriverCapability } from '../../ops/cluster/driver.ts';
 import { CONSOLE_VIEWS, type ConsoleViewId } from '../state/screen.ts';
 import type { ConsoleAction } from './console-action.ts';
 

@@ -1,6 +1,6 @@
 /** Key bindings of lessons. They work in addition to the keys of the view, except while text is being typed. */
-import type { LessonPageKind } from '../../lesson/shown.ts';
-import { type BilingualText, bilingual } from '../../lesson/text.ts';
+import type { LessonPageKind } from '../../lab/lesson/shown.ts';
+import { type BilingualText, bilingual } from '../../lab/lesson/text.ts';
 
 export interface LessonKeyBinding {
   readonly key: string;

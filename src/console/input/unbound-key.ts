@@ -1,5 +1,5 @@
 /** Explains a key that has no function: what it is, and where all keys are listed. */
-import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { formatKeyboardKeyLabel } from './keymap.ts';
 
 /**

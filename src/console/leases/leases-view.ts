@@ -1,8 +1,9 @@
 /** Renders locks and elections with their owners and waiting clients, and all leases with their remaining times. */
-import type { ListedLease, LockOrElectionClaims } from '../../commands/keys/read-leases.ts';
-import { sanitizeUntrustedText } from '../../text/cell-width.ts';
-import { formatDuration } from '../../text/duration.ts';
-import { formatAge, formatWithCommas } from '../../text/wording.ts';
+
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatDuration } from '../../base/text/duration.ts';
+import { formatAge, formatWithCommas } from '../../base/text/wording.ts';
+import type { ListedLease, LockOrElectionClaims } from '../../ops/commands/keys/read-leases.ts';
 import { summarizeStoredValue } from '../drawing/json-rows.ts';
 import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';

@@ -1,13 +1,13 @@
 /** Loads the cluster's leases, and the locks and elections that use them. Never rejects. */
 import { clientSupportsTransactions } from '../../client/transactional-client.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
-import { commandResultFromError } from '../../commands/failure.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { commandResultFromError } from '../../ops/commands/failure.ts';
 import {
   fetchClusterLeases,
   type LeaseList,
   type LockOrElectionClaims,
   readHeldLocksAndElections,
-} from '../../commands/keys/read-leases.ts';
+} from '../../ops/commands/keys/read-leases.ts';
 
 export interface ConsoleLeaseOverview extends LeaseList {
   /** Locks and elections with their owners; null if not loaded, or if the cluster does not report them. */

@@ -1,5 +1,5 @@
-import type { ClusterSafetyCheckResults, InvariantCheckResult } from '../../cluster/driver.ts';
-import { formatCountWithNoun } from '../../text/wording.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import type { ClusterSafetyCheckResults, InvariantCheckResult } from '../../ops/cluster/driver.ts';
 
 /** Formats the results of all invariant checks, violated ones first, as lines for a full page. */
 export function formatInvariantReport(

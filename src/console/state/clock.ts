@@ -1,6 +1,6 @@
 /** Computes when the screen next changes through the passage of time alone. Pure. */
 
-import type { ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { isConsoleShowingLeaseTimes } from '../leases/lease-state.ts';
 import { computeElectionTimerProgress } from '../views/timer.ts';
 import type { ConsoleState } from './state.ts';

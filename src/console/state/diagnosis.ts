@@ -1,6 +1,7 @@
 /** Diagnoses the cluster in one sentence: its health, and how many more failures it survives. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,
@@ -9,9 +10,8 @@ import {
   listVoters,
   majorityNodeCount,
   maxVotersReachableByLeader,
-} from '../../explain/connectivity.ts';
-import { findLeaderNode, findLogDivergence, knownDurableIndex } from '../../explain/log-cells.ts';
-import { formatCountWithNoun, joinWithConjunction } from '../../text/wording.ts';
+} from '../../ops/explain/connectivity.ts';
+import { findLeaderNode, findLogDivergence, knownDurableIndex } from '../../ops/explain/log-cells.ts';
 import type { NoticeSeverity } from './screen.ts';
 
 export interface ClusterHealthSummary {

@@ -1,10 +1,11 @@
 /** Describes a log entry: content, position, whether it is committed, and what it waits for. Pure. */
-import type { ObservedNode } from '../../cluster/driver.ts';
-import { listVoters, majorityNodeCount } from '../../explain/connectivity.ts';
-import { findLeaderNode, findLogRow, findNodesWithLogEntry, logMatrixCellAt } from '../../explain/log-cells.ts';
-import { explainPendingCommit } from '../../explain/why-entry.ts';
-import type { LogRow } from '../../replica/status.ts';
-import { joinWithConjunction } from '../../text/wording.ts';
+
+import { joinWithConjunction } from '../../base/text/wording.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import { listVoters, majorityNodeCount } from '../../ops/explain/connectivity.ts';
+import { findLeaderNode, findLogRow, findNodesWithLogEntry, logMatrixCellAt } from '../../ops/explain/log-cells.ts';
+import { explainPendingCommit } from '../../ops/explain/why-entry.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import { selectLoadedRaftLogEntries } from './log-window.ts';
 import type { ConsoleState } from './state.ts';
 

@@ -1,6 +1,6 @@
 /** The console's list of cluster events: limited in size, filtered, with a cursor that stays on its event. */
 import { LIMITS } from '../../base/limits.ts';
-import type { ClusterEvent } from '../../cluster/driver.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { collapsePreVoteEvents } from './event-runs.ts';
 
 const CLOSE_MS = 2_000;

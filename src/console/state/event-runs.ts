@@ -2,9 +2,9 @@
  * Merges repeated pre-votes in the console's event list into one event: a node that cannot win asks for them once a second. Pure.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterEvent } from '../../cluster/driver.ts';
-import { formatTimeBetween } from '../../explain/explanation-context.ts';
-import { joinWithConjunction } from '../../text/wording.ts';
+import { joinWithConjunction } from '../../base/text/wording.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import { formatTimeBetween } from '../../ops/explain/explanation-context.ts';
 
 /** Consecutive pre-votes of one node, and the nodes that refused them. */
 interface Run {

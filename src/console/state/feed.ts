@@ -3,7 +3,7 @@
  * change, and never while idle.
  */
 import { LIMITS } from '../../base/limits.ts';
-import type { ClusterDriver, ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterDriver, ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { isConsoleViewTimeDependent, nextRedrawDelayMs } from './clock.ts';
 import { rateClusterStatusChangeSignificance } from './moves.ts';
 import type { ConsoleStateStore } from './store.ts';

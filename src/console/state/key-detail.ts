@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import type { KeyHistoryWithOptionalOrigins } from '../../client/kv-client.ts';
-import type { KeyValue } from '../../kv/commands.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { classifyTerminalSize } from '../drawing/layout.ts';
 import { canReadKeysAtShownMoment, findRevisionsAtDisplayedMoment } from './key-moment.ts';
 import type { ConsoleStoredKeyDetailState, RecordedNodeRevisions } from './loaded-key.ts';

@@ -3,11 +3,15 @@
  * current.
  */
 
-import { createReadClientAtRevision, createRejectingReadClient, type KvReadClient } from '../../cluster/recording/past-keys.ts';
-import type { CommandResult, CommandSpec } from '../../commands/command.ts';
-import { isFailedCommandResult } from '../../commands/failure.ts';
-import { isMutatingCommand } from '../../shell/run-line.ts';
-import { formatClockTime } from '../../text/wording.ts';
+import { formatClockTime } from '../../base/text/wording.ts';
+import {
+  createReadClientAtRevision,
+  createRejectingReadClient,
+  type KvReadClient,
+} from '../../ops/cluster/recording/past-keys.ts';
+import type { CommandResult, CommandSpec } from '../../ops/commands/command.ts';
+import { isFailedCommandResult } from '../../ops/commands/failure.ts';
+import { isMutatingCommand } from '../../ops/shell/run-line.ts';
 import type { RecordedNodeRevisions } from './loaded-key.ts';
 import type { RecordedClusterMoment } from './recording-navigator.ts';
 import type { ConsoleState } from './state.ts';

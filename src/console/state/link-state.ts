@@ -1,7 +1,7 @@
 /** Computes the state of the network link from one node to another. */
-import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { computeConnectivity } from '../../explain/connectivity.ts';
-import { findNewestLinkFault } from '../../explain/link-rule.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { computeConnectivity } from '../../ops/explain/connectivity.ts';
+import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
 import { memoizeRenderingByStateFields } from './memoize.ts';
 
 /** State of the network link from one node to another. `lost`: the nodes are not connected, although no fault explains it. */

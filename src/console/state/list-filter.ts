@@ -1,5 +1,5 @@
 /** Filters for the lists of the console: keys, events, faults, invariants and nodes. */
-import type { ActiveFault, InvariantCheckResult, ObservedNode } from '../../cluster/driver.ts';
+import type { ActiveFault, InvariantCheckResult, ObservedNode } from '../../ops/cluster/driver.ts';
 import { matchesFilterWords } from './event-list.ts';
 import type { ConsoleViewId, FilterableConsoleList } from './screen.ts';
 import type { ConsoleState } from './state.ts';

@@ -2,8 +2,8 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import type { KeyHistoryWithOptionalOrigins } from '../../client/kv-client.ts';
-import type { NodeProcessState } from '../../cluster/driver.ts';
-import type { KeyValue } from '../../kv/commands.ts';
+import type { NodeProcessState } from '../../ops/cluster/driver.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 
 /** One node's local version of a key, or the reason why the node did not return it. */
 export type ReplicaKeyResponse =

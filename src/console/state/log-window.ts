@@ -1,11 +1,11 @@
 /** Computes which range of log entries the console shows. */
-import type { ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
   findLeaderNode,
   logMatrixCellAt,
   newestVisibleLogIndex,
-} from '../../explain/log-cells.ts';
+} from '../../ops/explain/log-cells.ts';
 import type { ConsoleState } from './state.ts';
 
 export interface LogIndexWindow {

@@ -1,20 +1,20 @@
 /** Messages that change the console's state, and effects that it requests. Both are plain data. */
 import type { NodeId } from '../../base/brand.ts';
+import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
+import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type {
   ClusterAction,
   ClusterEvent,
   ClusterSafetyCheckResults,
   ClusterStatus,
   KeyStorageUsageByPrefix,
-} from '../../cluster/driver.ts';
-import type { CommandResult, ThemeName } from '../../commands/command.ts';
-import type { ActionConsequence } from '../../explain/consequence.ts';
-import type { RangeResult } from '../../kv/commands.ts';
-import type { LessonPage, LessonUserInput } from '../../lesson/shown.ts';
-import type { LogRow } from '../../replica/status.ts';
-import type { CommandLineCompletion } from '../../shell/completion.ts';
-import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
-import type { TortureRunState } from '../../torture/progress.ts';
+} from '../../ops/cluster/driver.ts';
+import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
+import type { ActionConsequence } from '../../ops/explain/consequence.ts';
+import type { CommandLineCompletion } from '../../ops/shell/completion.ts';
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import type { RangeResult } from '../../store/kv/commands.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import type { ConsoleLeaseOverviewState } from '../leases/load-leases.ts';
 import type { LoadedKeyDetail, RecordedNodeRevisions } from './loaded-key.ts';
 import type { RecordedClusterMoment, RecordingNavigationStep } from './recording-navigator.ts';

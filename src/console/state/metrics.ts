@@ -1,6 +1,6 @@
 /** The cluster's metrics over time, one sample a second, derived from cluster statuses. Pure. */
-import type { ClusterStatus } from '../../cluster/driver.ts';
-import { findLeaderNode } from '../../explain/log-cells.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
 /** Maximum number of metrics samples: ten minutes with one sample a second. */
 const MAX_SAMPLES = 600;

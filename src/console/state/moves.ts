@@ -2,8 +2,8 @@
  * Classifies how much two cluster statuses differ, which determines how soon the console redraws. Small fluctuations of
  * measurements are ignored. Pure.
  */
-import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import type { MemberStatus } from '../../replica/status.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
 
 /**
  * How much two cluster statuses differ. `still`: nothing important has changed. `runs`: only log indexes and counters have grown,

@@ -1,8 +1,8 @@
 /** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterEvent } from '../../cluster/driver.ts';
-import { formatTimeBetween, isRaftEventOfType } from '../../explain/explanation-context.ts';
-import { formatFaultForecast } from '../../explain/forecast.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
+import { formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { type CommitIndexSample, FAULT_OBSERVATION_MS, type FaultExperiment } from './trials.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Computes the cluster's commits per second from the commit indexes in the received statuses. */
-import { findLeaderNode } from '../../explain/log-cells.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 import type { ConsoleState } from './state.ts';
 
 /** Milliseconds over which the commit rate is averaged. For polled nodes it spans several polls, also slowed ones. */

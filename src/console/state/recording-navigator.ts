@@ -1,7 +1,7 @@
 /** Moves the console through a recording of the cluster: by event, by election or by time. */
-import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../cluster/driver.ts';
-import type { ClusterRecording, RecordedClusterEvent } from '../../cluster/recording/recording.ts';
-import { isRaftEventOfType } from '../../explain/explanation-context.ts';
+import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
+import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { removeDuplicateFaultEvents } from './event-list.ts';
 
 export type RecordingNavigationStep =

@@ -2,7 +2,7 @@
  * Keeps the round-trip times that the console shows unchanged while they only fluctuate, so that an idle console has nothing to
  * repaint. Pure.
  */
-import type { ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 
 /**
  * At each refresh of the displayed round-trip times, changes up to this many milliseconds, or up to half of the old value, are

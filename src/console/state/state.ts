@@ -1,6 +1,8 @@
 /** State of the console. Immutable: `update.ts` creates the next one, `frame.ts` draws it. */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { LessonPage } from '../../lab/lesson/shown.ts';
+import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type {
   ActiveFault,
   ClusterDriver,
@@ -9,16 +11,14 @@ import type {
   ClusterSafetyCheckResults,
   ClusterStatus,
   KeyStorageUsageByPrefix,
-} from '../../cluster/driver.ts';
-import type { ThemeName } from '../../commands/command.ts';
-import type { LastFailedConsoleCommand } from '../../explain/last-failure.ts';
-import type { LinkImpairment } from '../../explain/link-rule.ts';
-import type { KeyValue } from '../../kv/commands.ts';
-import type { LessonPage } from '../../lesson/shown.ts';
-import type { LogRow } from '../../replica/status.ts';
-import type { CompletionCandidate } from '../../shell/completion.ts';
-import { EMPTY_LINE_EDITOR_STATE, type LineEditorState } from '../../shell/line-editor.ts';
-import type { TortureRunState } from '../../torture/progress.ts';
+} from '../../ops/cluster/driver.ts';
+import type { ThemeName } from '../../ops/commands/command.ts';
+import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
+import type { LinkImpairment } from '../../ops/explain/link-rule.ts';
+import type { CompletionCandidate } from '../../ops/shell/completion.ts';
+import { EMPTY_LINE_EDITOR_STATE, type LineEditorState } from '../../ops/shell/line-editor.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import { DEFAULT_KEY_BINDINGS, type Keymap } from '../input/keymap.ts';
 import { type ConsoleLeaseOverviewState, EMPTY_LEASE_OVERVIEW_STATE } from '../leases/load-leases.ts';
 import type { ConsoleEventListState } from './event-list.ts';

@@ -1,7 +1,7 @@
 /** Observes the effects of each injected fault, to compare them with the forecast made before it. Pure. */
-import type { ActiveFault, ClusterStatus } from '../../cluster/driver.ts';
-import { type FaultForecast, forecastFault } from '../../explain/forecast.ts';
-import { findLeaderNode } from '../../explain/log-cells.ts';
+import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
+import { type FaultForecast, forecastFault } from '../../ops/explain/forecast.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
 /** Milliseconds for which the effects of an injected fault are observed: later events have other causes. */
 export const FAULT_OBSERVATION_MS = 30_000;

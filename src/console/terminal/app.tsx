@@ -1,6 +1,6 @@
 /** Draws the screen with Ink: one text element for each row. `frame.ts` computes the rows. */
 import { memo, type ReactElement, useEffect, useSyncExternalStore } from 'react';
-import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { parseKeyPresses } from '../input/key-input.ts';
 import type { TerminalSize } from '../state/screen.ts';
 import type { ConsoleStateStore } from '../state/store.ts';

@@ -4,7 +4,7 @@
  */
 import { Writable } from 'node:stream';
 import stringWidth from 'string-width';
-import { isSingleWidthText, splitByWidthCertainty } from '../../text/cell-width.ts';
+import { isSingleWidthText, splitByWidthCertainty } from '../../base/text/cell-width.ts';
 
 export type TerminalOutput = NodeJS.WritableStream & {
   readonly isTTY?: boolean;

@@ -1,7 +1,7 @@
 /** Error report printed after the console has failed and released the terminal. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
-import { formatClockTime } from '../../text/wording.ts';
+import { formatClockTime } from '../../base/text/wording.ts';
 import type { ConsoleState } from '../state/state.ts';
 
 const LAST_EVENTS = 10;

@@ -1,8 +1,9 @@
 /** The options with which a console is started, and the result with which it ends. */
-import type { ClusterRecording } from '../../cluster/recording/recording.ts';
-import type { ThemeName } from '../../commands/command.ts';
-import type { LessonPage, LessonUserInput } from '../../lesson/shown.ts';
-import type { TortureRunState } from '../../torture/progress.ts';
+
+import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
+import type { TortureRunState } from '../../lab/torture/progress.ts';
+import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import type { ThemeName } from '../../ops/commands/command.ts';
 import type { Keymap } from '../input/keymap.ts';
 import type { ConsoleClockAndTimers } from '../state/feed.ts';
 import type { ClusterMetricsHistory } from '../state/metrics.ts';

@@ -1,13 +1,13 @@
 /** Opens the console on a cluster and closes it again. The terminal is restored even after an error. */
 
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
-import { ClusterRecording } from '../../cluster/recording/recording.ts';
-import { saveClusterRecording } from '../../cluster/recording/recording-file.ts';
-import type { LessonUserInput } from '../../lesson/shown.ts';
-import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../shell/job-control.ts';
-import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
-import { ShellCommandHistory } from '../../shell/line-history.ts';
+import type { LessonUserInput } from '../../lab/lesson/shown.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import { saveClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
+import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/job-control.ts';
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import { ShellCommandHistory } from '../../ops/shell/line-history.ts';
 import { ASCII_GLYPHS, renderRowAsAnsi, selectTerminalTheme, type TerminalBackground, UTF8_GLYPHS } from '../drawing/theme.ts';
 import {
   type ConsoleClockAndTimers,

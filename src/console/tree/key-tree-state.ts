@@ -1,5 +1,5 @@
 /** Navigates the tree of keys in the console. One level is loaded and shown at a time, however many keys are below it. */
-import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
+import type { KeyStorageUsageByPrefix } from '../../ops/cluster/driver.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { setKeyListPrefix } from '../update/update-keys.ts';

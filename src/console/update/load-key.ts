@@ -5,9 +5,9 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
-import type { ClusterDriver, NodeProcessState } from '../../cluster/driver.ts';
-import { createReadClientAtRevision } from '../../cluster/recording/past-keys.ts';
-import { commandResultFromError } from '../../commands/failure.ts';
+import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
+import { createReadClientAtRevision } from '../../ops/cluster/recording/past-keys.ts';
+import { commandResultFromError } from '../../ops/commands/failure.ts';
 import type { LoadedKeyDetail, RecordedNodeRevisions, ReplicaKeyResponse } from '../state/loaded-key.ts';
 
 interface AskedNode {

@@ -2,7 +2,7 @@
  * Batches the output lines of a long-running command and displays them a few times a second, so that many lines do not cause many
  * frames of the console.
  */
-import type { PartialCommandResult } from '../../commands/command.ts';
+import type { PartialCommandResult } from '../../ops/commands/command.ts';
 
 const EVERY_MS = 50;
 /** Maximum number of output lines that a command may print between two updates of the screen; a faster command has to wait. */

@@ -2,13 +2,13 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { renderOperationTimelineText } from '../../check/timeline.ts';
-import type { ClusterSafetyCheckResults, ObservedNode } from '../../cluster/driver.ts';
-import { THEME_NAMES } from '../../commands/command.ts';
-import { newestVisibleLogIndex } from '../../explain/log-cells.ts';
-import type { KeyValue } from '../../kv/commands.ts';
-import { EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../shell/line-editor.ts';
-import { quoteWordIfNeeded } from '../../text/quote.ts';
+import type { ClusterSafetyCheckResults, ObservedNode } from '../../ops/cluster/driver.ts';
+import { THEME_NAMES } from '../../ops/commands/command.ts';
+import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
+import { EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../ops/shell/line-editor.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { visibleListHeight } from '../drawing/layout.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
 import { buildFaultMenu } from '../input/fault-menu.ts';

@@ -1,10 +1,11 @@
 /** Runs the commands of the console, asks for confirmation before harmful ones, and shows their results. */
-import type { ClusterAction, ClusterEvent } from '../../cluster/driver.ts';
-import type { CommandResult, ThemeName } from '../../commands/command.ts';
-import { extractLastFailedConsoleCommand } from '../../commands/failure.ts';
-import { type ActionConsequence, predictActionConsequence } from '../../explain/consequence.ts';
-import { clearEditorLine } from '../../shell/line-editor.ts';
-import { measureTextWidth, sanitizeUntrustedText } from '../../text/cell-width.ts';
+
+import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import type { ClusterAction, ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
+import { extractLastFailedConsoleCommand } from '../../ops/commands/failure.ts';
+import { type ActionConsequence, predictActionConsequence } from '../../ops/explain/consequence.ts';
+import { clearEditorLine } from '../../ops/shell/line-editor.ts';
 import { findImplicitTargetNodes } from '../input/implicit-targets.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { addCommandToConsoleEventList } from '../state/event-list.ts';

@@ -1,5 +1,5 @@
 /** Loads the console's key list page by page, so that it works for a store of any size. */
-import { prefixRangeEnd } from '../../kv/key-order.ts';
+import { prefixRangeEnd } from '../../store/kv/key-order.ts';
 import { canReadKeysAtShownMoment, findRevisionsAtDisplayedMoment } from '../state/key-moment.ts';
 import type { ConsoleKeyPageRequest, ConsoleKeyPageResult, ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleKeyListState, ConsoleState } from '../state/state.ts';

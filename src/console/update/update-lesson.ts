@@ -1,6 +1,6 @@
 /** Shows a lesson below the console's views, and passes the learner's keys to the lesson. */
-import type { LessonPage, LessonUserInput } from '../../lesson/shown.ts';
-import { LESSON_PANE_TEXTS } from '../../lesson/wording.ts';
+import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
+import { LESSON_PANE_TEXTS } from '../../lab/lesson/wording.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleState, LessonPaneState } from '../state/state.ts';
 import { showFlashMessage } from './flash.ts';

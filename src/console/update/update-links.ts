@@ -3,15 +3,15 @@
  * reverts all of them.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterAction } from '../../cluster/driver.ts';
+import { formatDuration } from '../../base/text/duration.ts';
+import type { ClusterAction } from '../../ops/cluster/driver.ts';
 import {
   findNewestLinkFault,
   formatLinkImpairment,
   type LinkImpairment,
   NO_LINK_IMPAIRMENT,
   parseLinkImpairmentOfFault,
-} from '../../explain/link-rule.ts';
-import { formatDuration } from '../../text/duration.ts';
+} from '../../ops/explain/link-rule.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleState, LinkFaultEdit } from '../state/state.ts';

@@ -1,6 +1,6 @@
 /** Moves the cursor through the console's log view, and requests log entries that the statuses do not contain. */
 
-import { findLeaderNode, logMatrixCellAt, newestVisibleLogIndex } from '../../explain/log-cells.ts';
+import { findLeaderNode, logMatrixCellAt, newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
 import { visibleRaftLogWindow } from '../drawing/layout.ts';
 import { findNextLogTermChange } from '../state/log-window.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';

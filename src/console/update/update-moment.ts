@@ -1,6 +1,7 @@
 /** Shows a past moment in every view of the console, while live data are collected in the background. */
-import { newestVisibleLogIndex } from '../../explain/log-cells.ts';
-import { formatClockTime } from '../../text/wording.ts';
+
+import { formatClockTime } from '../../base/text/wording.ts';
+import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { addEventsToConsoleEventList, removeDuplicateFaultEvents } from '../state/event-list.ts';

@@ -1,6 +1,6 @@
 /** Handles key presses while a menu, question, prompt or page covers the console's view. */
 import { assertUnreachable } from '../../base/assert.ts';
-import { applyLineEditorInput, type LineEditorInputEvent } from '../../shell/line-editor.ts';
+import { applyLineEditorInput, type LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { computeViewArea } from '../drawing/area.ts';
 import { UTF8_GLYPHS } from '../drawing/theme.ts';
 import { buildFaultMenu } from '../input/fault-menu.ts';

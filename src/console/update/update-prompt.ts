@@ -1,6 +1,6 @@
 /** Handles text input in the console's shell and command line, with completion and previews. */
-import type { CommandLineCompletion, CompletionCandidate } from '../../shell/completion.ts';
-import { suggestLineFromCommandHistory } from '../../shell/completion.ts';
+import type { CommandLineCompletion, CompletionCandidate } from '../../ops/shell/completion.ts';
+import { suggestLineFromCommandHistory } from '../../ops/shell/completion.ts';
 import {
   applyLineEditorInput,
   clearEditorLine,
@@ -8,7 +8,7 @@ import {
   type LineEditorResult,
   type LineEditorState,
   replaceEditorText,
-} from '../../shell/line-editor.ts';
+} from '../../ops/shell/line-editor.ts';
 import { keyPressName } from '../input/key-input.ts';
 import type { ConsoleEffect, ConsoleUpdateResult } from '../state/messages.ts';
 import type { NoticeSeverity } from '../state/screen.ts';

@@ -1,5 +1,5 @@
 /** Handles keys while the terminal is too small for any view of the console. */
-import type { LineEditorInputEvent } from '../../shell/line-editor.ts';
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { keyPressName } from '../input/key-input.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleState } from '../state/state.ts';

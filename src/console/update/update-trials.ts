@@ -1,5 +1,5 @@
 /** Reports in the event list whether the forecast of each fault was right, and reports again if that changes. */
-import type { ClusterEvent } from '../../cluster/driver.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { addEventsToConsoleEventList } from '../state/event-list.ts';
 import type { ConsoleEffect, ConsoleUpdateResult } from '../state/messages.ts';
 import { evaluateFaultExperiment, type FaultExperimentOutcome, formatFaultPredictionResult } from '../state/outcome.ts';

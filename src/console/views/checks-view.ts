@@ -1,12 +1,13 @@
 /** The console's view of the invariants and their check results. A running cluster is checked continuously. */
+
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type {
   ClusterSafetyCheckResults,
   InvariantCheckResult,
   LiveLinearizabilityCheckResult,
   LogRangeComparedBetweenNodes,
-} from '../../cluster/driver.ts';
-import { sanitizeUntrustedText } from '../../text/cell-width.ts';
-import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../text/wording.ts';
+} from '../../ops/cluster/driver.ts';
 import {
   createTextSpan,
   EMPTY_TERMINAL_ROW,

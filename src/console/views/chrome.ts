@@ -1,16 +1,16 @@
 /** Draws the four rows around every view of the console: the cluster summary, the tabs, the status line and the key hints. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
+import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth } from '../../base/text/cell-width.ts';
+import { formatAge, formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import {
   computeConnectivity,
   excludeUnreadyFromConnectivity,
   listVoters,
   majorityNodeCount,
   maxVotersReachableByLeader,
-} from '../../explain/connectivity.ts';
-import { suggestLineFromCommandHistory } from '../../shell/completion.ts';
-import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth } from '../../text/cell-width.ts';
-import { formatAge, formatClockTime, formatCountWithNoun, formatWithCommas } from '../../text/wording.ts';
+} from '../../ops/explain/connectivity.ts';
+import { suggestLineFromCommandHistory } from '../../ops/shell/completion.ts';
 import {
   alignLeftAndRight,
   createStyledRow,

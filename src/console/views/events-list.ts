@@ -1,7 +1,8 @@
 /** Draws cluster events as rows with time, node, kind and text. */
-import type { ClusterEvent } from '../../cluster/driver.ts';
-import { padEndToWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../text/cell-width.ts';
-import { formatClockTime, formatWithCommas } from '../../text/wording.ts';
+
+import { padEndToWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { formatClockTime, formatWithCommas } from '../../base/text/wording.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import {
   createTextSpan,
   highlightSelectedRow,

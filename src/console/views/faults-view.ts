@@ -1,8 +1,9 @@
 /** The console's view of injected faults: how long they have lasted, what they have caused, and how to heal them. */
-import type { ActiveFault } from '../../cluster/driver.ts';
-import { describeLinkFaultAfterUndo } from '../../explain/link-rule.ts';
-import { sanitizeUntrustedText } from '../../text/cell-width.ts';
-import { formatAge } from '../../text/wording.ts';
+
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatAge } from '../../base/text/wording.ts';
+import type { ActiveFault } from '../../ops/cluster/driver.ts';
+import { describeLinkFaultAfterUndo } from '../../ops/explain/link-rule.ts';
 import { createTextSpan, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { type Keymap, keyboardKeyLabelForAction } from '../input/keymap.ts';

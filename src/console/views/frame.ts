@@ -3,7 +3,7 @@
  */
 import { assertUnreachable } from '../../base/assert.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { wrapTextByWord } from '../../text/cell-width.ts';
+import { wrapTextByWord } from '../../base/text/cell-width.ts';
 import { renderActiveLesson, subtractLessonHeight } from '../drawing/area.ts';
 import { type ConsoleViewArea, classifyTerminalSize, consoleViewBodyRows, MIN_TERMINAL_SIZE } from '../drawing/layout.ts';
 import { createTextRow, createTextSpan, fitRowsToHeight, type TerminalRow, truncateRowToWidth } from '../drawing/rows.ts';

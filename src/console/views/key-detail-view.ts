@@ -1,12 +1,12 @@
 /** The console's full-size view of one key: its versions, its value with changes, and its value on each node. */
 
 import { diffArrays } from 'diff';
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { storedByteLength } from '../../base/text/stored-value.ts';
+import { formatClockTime } from '../../base/text/wording.ts';
 import type { KeyVersionWithOptionalOrigin } from '../../client/kv-client.ts';
-import type { KeyValue } from '../../kv/commands.ts';
-import { sanitizeUntrustedText } from '../../text/cell-width.ts';
-import { formatByteSize } from '../../text/short-numbers.ts';
-import { storedByteLength } from '../../text/stored-value.ts';
-import { formatClockTime } from '../../text/wording.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { renderStoredValue, summarizeStoredValue } from '../drawing/json-rows.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
 import {

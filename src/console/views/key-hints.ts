@@ -1,4 +1,4 @@
-import { measureTextWidth, sanitizeUntrustedText } from '../../text/cell-width.ts';
+import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { createTextSpan, type TerminalRow, truncateRowToWidth } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleAction } from '../input/console-action.ts';

@@ -1,10 +1,10 @@
 /** The console's keys view: the loaded part of the sorted key list, and the value under the cursor. */
 
-import type { KeyValue } from '../../kv/commands.ts';
-import { sanitizeUntrustedText } from '../../text/cell-width.ts';
-import { formatByteSize } from '../../text/short-numbers.ts';
-import { storedByteLength } from '../../text/stored-value.ts';
-import { formatWithCommas } from '../../text/wording.ts';
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { storedByteLength } from '../../base/text/stored-value.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { renderStoredValue, summarizeStoredValue } from '../drawing/json-rows.ts';
 import { type ConsoleViewArea, classifyTerminalSize, computeKeysViewLayout, scrollOffsetForCursor } from '../drawing/layout.ts';
 import {

@@ -2,10 +2,11 @@
  * Draws the current page of a lesson under the view that it describes. The pane grows with its text and leaves the
  * remaining rows to the view.
  */
-import type { LessonDrawingSpanStyle } from '../../lesson/figure.ts';
-import type { LessonPage, LessonPageScenarioStatement } from '../../lesson/shown.ts';
-import { describeLessonPredictionVerdict, LESSON_PANE_TEXTS } from '../../lesson/wording.ts';
-import { sanitizeUntrustedText, wrapMultilingualText } from '../../text/cell-width.ts';
+
+import { sanitizeUntrustedText, wrapMultilingualText } from '../../base/text/cell-width.ts';
+import type { LessonDrawingSpanStyle } from '../../lab/lesson/figure.ts';
+import type { LessonPage, LessonPageScenarioStatement } from '../../lab/lesson/shown.ts';
+import { describeLessonPredictionVerdict, LESSON_PANE_TEXTS } from '../../lab/lesson/wording.ts';
 import { createTextSpan, fitRowsToHeight, type TerminalRow, type TerminalTextStyle } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { LessonPaneState } from '../state/state.ts';

@@ -1,9 +1,9 @@
 /** The console's view of the network links: from each node (row) to each other node (column). */
 
 import type { NodeId } from '../../base/brand.ts';
-import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../explain/link-rule.ts';
-import { padEndToWidth, padStartToWidth, truncateTextToWidth } from '../../text/cell-width.ts';
-import { formatByteSize, formatDurationMs } from '../../text/short-numbers.ts';
+import { padEndToWidth, padStartToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { formatByteSize, formatDurationMs } from '../../base/text/short-numbers.ts';
+import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../ops/explain/link-rule.ts';
 import {
   createTextSpan,
   highlightSelectedRow,

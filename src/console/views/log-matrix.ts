@@ -1,5 +1,8 @@
 /** Draws the log matrix: one row for each node, one cell for each log index, with the term of the entry inside. */
-import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+
+import { padEndToWidth, padStartToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   clampLogPositionsToLeader,
   findLeaderNode,
@@ -7,9 +10,7 @@ import {
   type LogMatrixCell,
   logMatrixCellAt,
   newestVisibleLogIndex,
-} from '../../explain/log-cells.ts';
-import { padEndToWidth, padStartToWidth, truncateTextToWidth } from '../../text/cell-width.ts';
-import { formatCountWithNoun, joinWithConjunction } from '../../text/wording.ts';
+} from '../../ops/explain/log-cells.ts';
 import type { LogMatrixLayout } from '../drawing/layout.ts';
 import { createTextSpan, highlightSelectedRow, type StyledTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';

@@ -3,10 +3,15 @@
  * entry.
  */
 
-import { doesClusterReportLogEntries, findLeaderNode, logMatrixCellAt, newestVisibleLogIndex } from '../../explain/log-cells.ts';
-import type { LogRow } from '../../replica/status.ts';
-import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth, wrapTextByWord } from '../../text/cell-width.ts';
-import { formatClockTime } from '../../text/wording.ts';
+import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth, wrapTextByWord } from '../../base/text/cell-width.ts';
+import { formatClockTime } from '../../base/text/wording.ts';
+import {
+  doesClusterReportLogEntries,
+  findLeaderNode,
+  logMatrixCellAt,
+  newestVisibleLogIndex,
+} from '../../ops/explain/log-cells.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import { type ConsoleViewArea, computeLogMatrixLayout, visibleRaftLogWindow } from '../drawing/layout.ts';
 import { createTextSpan, fitRowsToHeight, highlightSelectedRow, measureRowWidth, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';

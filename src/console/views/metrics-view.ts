@@ -1,9 +1,10 @@
 /** Plots the cluster's metrics over time, with the faults and elections on the time axis. */
-import type { ClusterEvent } from '../../cluster/driver.ts';
-import { isRaftEventOfType } from '../../explain/explanation-context.ts';
-import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../text/braille.ts';
-import { formatByteSize, formatDurationMs } from '../../text/short-numbers.ts';
-import { formatClockTime, formatWithCommas } from '../../text/wording.ts';
+
+import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
+import { formatByteSize, formatDurationMs } from '../../base/text/short-numbers.ts';
+import { formatClockTime, formatWithCommas } from '../../base/text/wording.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { type ConsoleViewArea, classifyTerminalSize } from '../drawing/layout.ts';
 import {
   createTextSpan,

@@ -1,11 +1,11 @@
 /** The console's page with all details of one node. */
 
-import type { ObservedNode } from '../../cluster/driver.ts';
-import { clampLogPositionsToLeader, findLeaderNode } from '../../explain/log-cells.ts';
-import type { MemberStatus } from '../../replica/status.ts';
-import { sanitizeUntrustedText } from '../../text/cell-width.ts';
-import { formatByteSize, formatDurationMs } from '../../text/short-numbers.ts';
-import { formatAge, formatWithCommas, joinWithConjunction } from '../../text/wording.ts';
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatByteSize, formatDurationMs } from '../../base/text/short-numbers.ts';
+import { formatAge, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import { clampLogPositionsToLeader, findLeaderNode } from '../../ops/explain/log-cells.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
 import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { statusResponseLateAfterMs } from '../state/clock.ts';

@@ -1,15 +1,15 @@
 /** Draws the table of nodes, one row each: role, log position, last heartbeat. */
 
-import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { formatDurationMs } from '../../base/text/short-numbers.ts';
+import { formatAge, formatWithCommas } from '../../base/text/wording.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   clampLogPositionsToLeader,
   doesClusterReportLogEntries,
   findLeaderNode,
   knownDurableIndex,
-} from '../../explain/log-cells.ts';
-import type { MemberStatus } from '../../replica/status.ts';
-import { formatDurationMs } from '../../text/short-numbers.ts';
-import { formatAge, formatWithCommas } from '../../text/wording.ts';
+} from '../../ops/explain/log-cells.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
 import {
   createTextSpan,
   highlightSelectedRow,

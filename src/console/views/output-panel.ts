@@ -1,6 +1,6 @@
 /** Draws longer command output in a panel over the lower part of the console's view. */
 
-import { sanitizeUntrustedText, wrapTextByGrapheme, wrapWithHangingIndent } from '../../text/cell-width.ts';
+import { sanitizeUntrustedText, wrapTextByGrapheme, wrapWithHangingIndent } from '../../base/text/cell-width.ts';
 import type { ConsoleViewArea } from '../drawing/layout.ts';
 import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';

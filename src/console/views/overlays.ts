@@ -1,9 +1,9 @@
 /** Draws what covers the console's view: menus, questions, help and results of commands. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
-import { explainClusterEventCause } from '../../explain/why-event.ts';
-import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../text/cell-width.ts';
-import { formatClockTime } from '../../text/wording.ts';
+import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
+import { formatClockTime } from '../../base/text/wording.ts';
+import { explainClusterEventCause } from '../../ops/explain/why-event.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
 import { createTextSpan, fitRowsToHeight, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';

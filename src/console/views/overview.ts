@@ -2,9 +2,9 @@
  * Draws the overview, the first view of the console: nodes, newest log entries and events, and further panels if there is space.
  */
 
-import { doesClusterReportLogEntries, findLeaderNode } from '../../explain/log-cells.ts';
-import { formatDurationMs } from '../../text/short-numbers.ts';
-import { formatWithCommas } from '../../text/wording.ts';
+import { formatDurationMs } from '../../base/text/short-numbers.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
 import {
   allocatePanelHeights,
   type ConsoleViewArea,

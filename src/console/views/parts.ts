@@ -1,6 +1,7 @@
 /** Drawing functions shared by several views of the console: panel titles, tables, and node states as words and glyphs. */
-import type { ObservedNode } from '../../cluster/driver.ts';
-import { measureTextWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../text/cell-width.ts';
+
+import { measureTextWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   createTextSpan,
   fitRowToWidth,

@@ -1,15 +1,15 @@
 /** Draws the console's shell: earlier commands with their output, the prompt, and completion candidates below it. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
-import { suggestLineFromCommandHistory } from '../../shell/completion.ts';
-import type { LineEditorState } from '../../shell/line-editor.ts';
 import {
   measureTextWidth,
   padEndToWidth,
   sanitizeUntrustedText,
   textPrefixOfWidth,
   truncateTextToWidth,
-} from '../../text/cell-width.ts';
+} from '../../base/text/cell-width.ts';
+import { suggestLineFromCommandHistory } from '../../ops/shell/completion.ts';
+import type { LineEditorState } from '../../ops/shell/line-editor.ts';
 import type { ConsoleViewArea } from '../drawing/layout.ts';
 import { createTextSpan, type TerminalRow, type TerminalTextStyle } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';

@@ -1,7 +1,7 @@
 /** Finds which leader a node follows, and how far its election timer has run while no heartbeat arrives. */
 
 import { LIMITS } from '../../base/limits.ts';
-import type { ObservedNode } from '../../cluster/driver.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
 
 /** Maximum time in milliseconds since the last heartbeat for which a follower counts as connected to its leader. */
 const HEARS_MS = LIMITS.heartbeatMs * 4;

@@ -3,10 +3,10 @@
  * past moment.
  */
 
-import { sanitizeUntrustedText } from '../../text/cell-width.ts';
-import { formatElapsedTime } from '../../text/duration.ts';
-import { formatWithCommas } from '../../text/wording.ts';
-import type { TortureProgress, TortureRunOutcome, TortureRunState, TortureVerdict } from '../../torture/progress.ts';
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import type { TortureProgress, TortureRunOutcome, TortureRunState, TortureVerdict } from '../../lab/torture/progress.ts';
 import { createTextSpan, type TerminalRow, type TerminalTextStyle, truncateRowToWidth } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { renderLabelValuePairs, renderPanelTitle } from './parts.ts';

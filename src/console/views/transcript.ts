@@ -6,7 +6,7 @@ import {
   wrapTextByGrapheme,
   wrapTextByWord,
   wrapWithHangingIndent,
-} from '../../text/cell-width.ts';
+} from '../../base/text/cell-width.ts';
 import { computeViewArea } from '../drawing/area.ts';
 import { createTextSpan, type TerminalRow, type TerminalTextStyle } from '../drawing/rows.ts';
 import { type TerminalGlyphs, UTF8_GLYPHS } from '../drawing/theme.ts';

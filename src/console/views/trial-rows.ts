@@ -1,7 +1,8 @@
 /** Draws the forecast of a fault and its observed effects, side by side or below each other. */
-import type { ActiveFault } from '../../cluster/driver.ts';
-import { sanitizeUntrustedText, wrapTextByWord } from '../../text/cell-width.ts';
-import { formatClockTime } from '../../text/wording.ts';
+
+import { sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
+import { formatClockTime } from '../../base/text/wording.ts';
+import type { ActiveFault } from '../../ops/cluster/driver.ts';
 import { createTextSpan, type StyledTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { evaluateFaultExperiment, type FaultExperimentOutcome } from '../state/outcome.ts';

@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ScenarioNarrator, wrapNarrationText } from '../../../src/cli/console/narrator.ts';
-import { fakeCluster } from '../../commands/fake-cluster.ts';
+import { ScenarioNarrator, wrapNarrationText } from '../../../src/cli/interactive/narrator.ts';
+import { fakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { cli } from '../fake-io.ts';
 
 let folder = '';

@@ -10,10 +10,10 @@ import {
   simulationFailureJson,
   sumSimulationResults,
 } from '../../../src/cli/proofs/simulate-report.ts';
-import { generateSimOptions } from '../../../src/sim/options.ts';
-import { SIM_RECOVERY_P99_LIMIT_MS } from '../../../src/sim/recovery.ts';
-import { simulateCluster } from '../../../src/sim/run.ts';
-import { shrinkFaultSchedule } from '../../../src/sim/shrink.ts';
+import { generateSimOptions } from '../../../src/lab/sim/options.ts';
+import { SIM_RECOVERY_P99_LIMIT_MS } from '../../../src/lab/sim/recovery.ts';
+import { simulateCluster } from '../../../src/lab/sim/run.ts';
+import { shrinkFaultSchedule } from '../../../src/lab/sim/shrink.ts';
 import { cli } from '../fake-io.ts';
 
 describe('simulate', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type SimulationWorker, simulateSeedRange, simulateSingleSeed } from '../../../src/cli/proofs/simulation-workers.ts';
-import type { SimResult } from '../../../src/sim/run.ts';
+import type { SimResult } from '../../../src/lab/sim/run.ts';
 
 const good = simulateSingleSeed(1, { seconds: 1, nodes: 1 });
 

@@ -6,8 +6,8 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { loadBackupFile } from '../../../src/cli/recovery/backup-file.ts';
-import { encodeKvCommand } from '../../../src/kv/command-text.ts';
-import type { KvCommand } from '../../../src/kv/commands.ts';
+import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
+import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { changingStore, type WriteKey } from '../../support/changing-store.ts';
 import { cli } from '../fake-io.ts';
 

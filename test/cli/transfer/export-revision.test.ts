@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { FakeCluster } from '../../commands/fake-cluster.ts';
+import type { FakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { changingStore, type WriteKey } from '../../support/changing-store.ts';
 import { cli } from '../fake-io.ts';
 

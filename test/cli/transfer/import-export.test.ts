@@ -7,7 +7,7 @@ import { RpcError } from '../../../src/base/errors.ts';
 import { IMPORT_START_POSITION } from '../../../src/cli/transfer/checkpoint.ts';
 import { KeyValueImporter } from '../../../src/cli/transfer/importer.ts';
 import type { KvClient, Written } from '../../../src/client/kv-client.ts';
-import { type FakeCluster, fakeCluster } from '../../commands/fake-cluster.ts';
+import { type FakeCluster, fakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { cli } from '../fake-io.ts';
 
 let dir = '';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
-import { fakeCluster } from '../../commands/fake-cluster.ts';
+import { fakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { cli, type Run } from '../fake-io.ts';
 
 let dir = '';

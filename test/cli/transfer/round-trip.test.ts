@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { EXPORT_FORMATS } from '../../../src/cli/transfer/export-formats.ts';
-import { type FakeCluster, fakeCluster } from '../../commands/fake-cluster.ts';
+import { type FakeCluster, fakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { cli } from '../fake-io.ts';
 
 /** What formats give a meaning to, what encodings trip over, and a little of everything else. */

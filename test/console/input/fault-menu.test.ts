@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ClusterDriverCapability } from '../../../src/cluster/driver.ts';
 import { buildFaultMenu } from '../../../src/console/input/fault-menu.ts';
+import type { ClusterDriverCapability } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { fakePicture, withNode } from '../../support/fake-picture.ts';
 

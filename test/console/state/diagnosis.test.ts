@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
-import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { summarizeClusterHealth } from '../../../src/console/state/diagnosis.ts';
 import { formatNodeStateOrRole } from '../../../src/console/views/parts.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { fakeFault, fakeIds, fakeLog, fakePeer, fakePicture, withNode } from '../../support/fake-picture.ts';
 import { scenePicture } from '../../support/fake-scene.ts';
 

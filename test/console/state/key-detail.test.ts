@@ -11,8 +11,8 @@ import type { ConsoleStoredKeyDetailState, ReplicaKeyResponse } from '../../../s
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { loadKeyDetail } from '../../../src/console/update/load-key.ts';
 import { renderKeyDetailView, renderValueVersionDiff } from '../../../src/console/views/key-detail-view.ts';
-import type { KeyValue } from '../../../src/kv/commands.ts';
-import type { KeyVersion } from '../../../src/kv/history.ts';
+import type { KeyValue } from '../../../src/store/kv/commands.ts';
+import type { KeyVersion } from '../../../src/store/kv/history.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakePicture, withNode } from '../../support/fake-picture.ts';

@@ -1,13 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../src/base/assert.ts';
 import { asLogIndex } from '../../../src/base/brand.ts';
-import type { ObservedNode } from '../../../src/cluster/driver.ts';
 import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { describeLogEntryStatus } from '../../../src/console/state/entry-description.ts';
 import { logWindowAroundIndex } from '../../../src/console/state/log-window.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
-import { findLogDivergence, type LogMatrixCell, logMatrixCellAt, newestVisibleLogIndex } from '../../../src/explain/log-cells.ts';
+import type { ObservedNode } from '../../../src/ops/cluster/driver.ts';
+import {
+  findLogDivergence,
+  type LogMatrixCell,
+  logMatrixCellAt,
+  newestVisibleLogIndex,
+} from '../../../src/ops/explain/log-cells.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { fakeLog, fakePeer, fakePicture, fakeRows, withNode } from '../../support/fake-picture.ts';
 import { scenePicture } from '../../support/fake-scene.ts';

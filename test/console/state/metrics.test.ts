@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
-import type { ClusterStatus } from '../../../src/cluster/driver.ts';
+import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../../src/base/text/braille.ts';
 import {
   addMetricsSample,
   type ClusterMetricsHistory,
   EMPTY_METRICS_HISTORY,
   extractMetricSeriesFromHistory,
 } from '../../../src/console/state/metrics.ts';
-import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../../src/text/braille.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { FAKE_NOW, fakePicture, withNode } from '../../support/fake-picture.ts';
 
 /** n1 leads with this commit index and so many entries behind it. */

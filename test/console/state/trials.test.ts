@@ -1,9 +1,6 @@
 /** What was predicted of a fault against what was recorded of it, from frames as a console sees them. */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/cluster/driver.ts';
-import { ClusterRecording } from '../../../src/cluster/recording/recording.ts';
-import { parseClusterRecording } from '../../../src/cluster/recording/recording-file.ts';
 import type { ConsoleUpdateMessage } from '../../../src/console/state/messages.ts';
 import { evaluateFaultExperiment, formatFaultPredictionResult } from '../../../src/console/state/outcome.ts';
 import {
@@ -12,6 +9,9 @@ import {
   type FaultExperimentHistory,
   updateFaultExperiments,
 } from '../../../src/console/state/trials.ts';
+import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
+import { parseClusterRecording } from '../../../src/ops/cluster/recording/recording-file.ts';
 import { consoleState, send } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeEvent, fakeFault, fakePicture, withNode } from '../../support/fake-picture.ts';
 

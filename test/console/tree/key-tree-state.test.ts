@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { KeyStorageUsageByPrefix } from '../../../src/cluster/driver.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { parentKeyPrefix } from '../../../src/console/tree/key-tree-state.ts';
 import { renderKeyTree } from '../../../src/console/tree/key-tree-view.ts';
+import type { KeyStorageUsageByPrefix } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, type Played, press, send } from '../../support/console-state.ts';
 
 const levelOf = (...prefixes: readonly string[]): KeyStorageUsageByPrefix => ({

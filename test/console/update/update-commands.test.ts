@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
-import type { ClusterAction, ClusterStatus } from '../../../src/cluster/driver.ts';
 import { runConfirmedConsoleEffect, runOrConfirmClusterAction } from '../../../src/console/update/update-commands.ts';
+import type { ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { databaseOfMiB, pictureOfFullDatabase, picturesOfDatabases } from '../../support/fake-databases.ts';
 import { withNode } from '../../support/fake-picture.ts';

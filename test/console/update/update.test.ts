@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../src/base/brand.ts';
-import type { CommandResult } from '../../../src/commands/command.ts';
-import { THEME_NAMES } from '../../../src/commands/command.ts';
 import { createTextSpan } from '../../../src/console/drawing/rows.ts';
 import { renderRowAsAnsi, selectTerminalTheme } from '../../../src/console/drawing/theme.ts';
 import { buildFaultMenu } from '../../../src/console/input/fault-menu.ts';
@@ -9,7 +7,9 @@ import { listConsoleHelpEntries } from '../../../src/console/input/help-entries.
 import { prefixTextWithImplicitTargetNodes } from '../../../src/console/input/implicit-targets.ts';
 import type { ConsoleEffect } from '../../../src/console/state/messages.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
-import { predictActionConsequence } from '../../../src/explain/consequence.ts';
+import type { CommandResult } from '../../../src/ops/commands/command.ts';
+import { THEME_NAMES } from '../../../src/ops/commands/command.ts';
+import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeEvent, fakePicture, withNode } from '../../support/fake-picture.ts';
 import { scenePicture } from '../../support/fake-scene.ts';

@@ -3,7 +3,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { measureRowWidth, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
 import {
   ASCII_GLYPHS,
@@ -16,6 +15,7 @@ import type { TerminalSize } from '../../../src/console/state/screen.ts';
 import { CONSOLE_VIEWS } from '../../../src/console/state/screen.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import {
   FAKE_NOW,

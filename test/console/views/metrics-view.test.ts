@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import type { ClusterStatus } from '../../../src/cluster/driver.ts';
 import { measureRowWidth, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, renderRowAsAnsi, selectTerminalTheme, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { addMetricsSample, type ClusterMetricsHistory, EMPTY_METRICS_HISTORY } from '../../../src/console/state/metrics.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeEvent, fakePicture, withNode } from '../../support/fake-picture.ts';
 import { expectGolden } from '../../support/golden.ts';

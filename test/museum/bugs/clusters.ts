@@ -8,12 +8,12 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     source: 'a power failure 3 s after a start, on ext4, XFS and btrfs',
     edits: [
       {
-        file: 'cluster/files/private-files.ts',
+        file: 'ops/cluster/files/private-files.ts',
         find: 'await file.writeFile(text);\n    await file.sync();',
         replace: 'await file.writeFile(text);',
       },
     ],
-    caught: { by: 'test', file: 'cluster/power-failure.test.ts', name: 'a new cluster survives a power failure' },
+    caught: { by: 'test', file: 'ops/cluster/power-failure.test.ts', name: 'a new cluster survives a power failure' },
   },
   {
     name: 'process-by-pid-file',
@@ -21,11 +21,11 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     source: 'cp -a of a running cluster, whose copy then stopped the nodes of the original',
     edits: [
       {
-        file: 'cluster/processes/processes.ts',
+        file: 'ops/cluster/processes/processes.ts',
         find: '(await isProcessWorkingDirectory(recorded.pid, clusterFilePaths.node(dir, id))) !== false',
         replace: 'recorded.pid > 0',
       },
     ],
-    caught: { by: 'test', file: 'cluster/processes/processes.test.ts', name: 'the process of a node' },
+    caught: { by: 'test', file: 'ops/cluster/processes/processes.test.ts', name: 'the process of a node' },
   },
 ];

@@ -8,7 +8,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#3: hashicorp/raft#661',
     edits: [
       {
-        file: 'raft/roles/voting.ts',
+        file: 'store/raft/roles/voting.ts',
         find: 'if (granted && !preVote) outbox.promise(reply);\n  else outbox.send(reply);',
         replace: 'outbox.send(reply);',
       },
@@ -21,7 +21,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#3: hashicorp/raft#661',
     edits: [
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: 'else state.outbox.promise(request);',
         replace: 'else state.outbox.send(request);',
       },
@@ -39,12 +39,12 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#3: PySyncObj#202',
     edits: [
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: 'if (preVote) this.#count(state.id, true);',
         replace: 'this.#count(state.id, true);',
       },
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: 'else state.outbox.promise(request);',
         replace: 'else state.outbox.send(request);',
       },
@@ -62,7 +62,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#3: seaweedfs/raft#9',
     edits: [
       {
-        file: 'storage/wal/wal.ts',
+        file: 'store/storage/wal/wal.ts',
         find: 'const write = (next: ErrorFirstCallback): void => this.#parts.hardState.write(hardState, this.#lastBatch, next);',
         replace: `const files = this.#parts.hardState;
     const write = (next: ErrorFirstCallback): void =>
@@ -80,7 +80,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'the seed project: raft.cpp:851',
     edits: [
       {
-        file: 'raft/durability.ts',
+        file: 'store/raft/durability.ts',
         find: 'a.term === b.term && a.votedFor === b.votedFor',
         replace: 'a.votedFor === b.votedFor',
       },
@@ -97,7 +97,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#35: zeebe#19290',
     edits: [
       {
-        file: 'storage/open-log-store.ts',
+        file: 'store/storage/open-log-store.ts',
         find: 'hardState: newest.hardState,',
         replace:
           'hardState: { ...newest.hardState, term: entries.length === 0 ? newest.hardState.term : lastScannedLogEntryId(scanned).term, votedFor: null },',
@@ -109,7 +109,9 @@ export const ELECTION_BUGS: readonly Bug[] = [
     name: 'vote-kept-over-terms',
     title: 'A newer term does not take the old vote back',
     source: '#4: Raft figure 2, rules for all servers',
-    edits: [{ file: 'raft/state.ts', find: 'this.#term = newer;\n    this.#votedFor = null;', replace: 'this.#term = newer;' }],
+    edits: [
+      { file: 'store/raft/state.ts', find: 'this.#term = newer;\n    this.#votedFor = null;', replace: 'this.#term = newer;' },
+    ],
     caught: { by: 'simulation', breaks: /^one vote a term/, seed: 2 },
   },
   {
@@ -118,7 +120,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#4: openraft#1220',
     edits: [
       {
-        file: 'raft/roles/voting.ts',
+        file: 'store/raft/roles/voting.ts',
         find: "if (!state.log.isCovered(request.last)) return 'log-behind';",
         replace: '',
       },
@@ -136,7 +138,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'Raft §5.4.1, as often got wrong',
     edits: [
       {
-        file: 'raft/log/log.ts',
+        file: 'store/raft/log/log.ts',
         find: 'return one.term > other.term || (one.term === other.term && one.index >= other.index);',
         replace: 'return one.index >= other.index || one.term > other.term + 1_000_000;',
       },
@@ -155,11 +157,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#5: nebula#685',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: "if (message.type !== 'vote-reply' || !message.preVote) return;",
         replace: "if (message.type !== 'vote-reply') return;",
       },
-      { file: 'raft/roles/candidate.ts', find: 'if (reply.granted && reply.term !== wanted) return;', replace: '' },
+      { file: 'store/raft/roles/candidate.ts', find: 'if (reply.granted && reply.term !== wanted) return;', replace: '' },
     ],
     caught: { by: 'simulation', breaks: /^one leader per term|^one leader a term/, seed: null, scenario: 'stale-vote-replies' },
   },
@@ -168,9 +170,13 @@ export const ELECTION_BUGS: readonly Bug[] = [
     title: 'A voter grants every candidate of the term',
     source: 'Raft §5.2, first-come-first-served',
     edits: [
-      { file: 'raft/roles/voting.ts', find: 'if (state.votedFor !== null) return state.votedFor !== request.from;', replace: '' },
       {
-        file: 'raft/state.ts',
+        file: 'store/raft/roles/voting.ts',
+        find: 'if (state.votedFor !== null) return state.votedFor !== request.from;',
+        replace: '',
+      },
+      {
+        file: 'store/raft/state.ts',
         find: 'assert(this.#votedFor === null || this.#votedFor === candidate,',
         replace: 'assert(candidate !== undefined,',
       },
@@ -183,7 +189,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'Raft §5.2, as often got wrong',
     edits: [
       {
-        file: 'raft/quorum.ts',
+        file: 'store/raft/quorum.ts',
         find: 'const majority = (voters.length >> 1) + 1;',
         replace: 'const majority = (voters.length + 1) >> 1;',
       },
@@ -200,7 +206,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#20: etcd-io/raft, the answer to a message of a lower term',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: "if (message.type === 'append-request' || message.type === 'install-snapshot') this.#tellNewerTerm(message.from);",
         replace: '',
       },
@@ -213,7 +219,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'the seed project: the lead is taken in a reply only',
     edits: [
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: 'if (preVote) this.#count(state.id, true);',
         replace: 'if (preVote) this.#granted.add(state.id);',
       },
@@ -226,12 +232,12 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#19: Cloudflare, November 2020',
     edits: [
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: "state.become.campaign('pre-vote', silence(state));",
         replace: "state.become.campaign('vote', silence(state));",
       },
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: "state.become.campaign('pre-vote', this.role",
         replace: "state.become.campaign('vote', this.role",
       },
@@ -249,7 +255,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#19: etcd-io/raft CheckQuorum',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'now >= this.#quorumCheckAt && !this.#hearsQuorum()',
         replace: 'now >= this.#quorumCheckAt && !this.#hearsQuorum() && now < 0',
       },
@@ -267,7 +273,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#19: dissertation §4.2.3',
     edits: [
       {
-        file: 'raft/roles/voting.ts',
+        file: 'store/raft/roles/voting.ts',
         find: 'const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;',
         replace: 'const sticky = false;',
       },
@@ -284,7 +290,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
     title: 'A node whose member list contradicts that of the others is let in',
     source: 'Raft §6',
     edits: [
-      { file: 'raft/member-list.ts', find: 'if (a.since !== b.since) return false;', replace: 'if (a.since >= 0) return false;' },
+      {
+        file: 'store/raft/member-list.ts',
+        find: 'if (a.since !== b.since) return false;',
+        replace: 'if (a.since >= 0) return false;',
+      },
     ],
     caught: { by: 'simulation', breaks: /^one leader per term|^a new leader holds everything committed before/, seed: 88 },
   },
@@ -294,7 +304,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'dissertation §3.10',
     edits: [
       {
-        file: 'raft/roles/transfer.ts',
+        file: 'store/raft/roles/transfer.ts',
         find: 'this.#giveUpAt = asMillis(now + electionMs);',
         replace: 'this.#giveUpAt = asMillis(now + 1e9 * electionMs);',
       },
@@ -307,7 +317,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'Raft §5.2: timeouts are random',
     edits: [
       {
-        file: 'raft/election-timer.ts',
+        file: 'store/raft/election-timer.ts',
         find: 'asMillis(this.#random.integer(fromMs, Math.max(fromMs + 1, toMs)))',
         replace: 'asMillis(Math.max(fromMs, toMs))',
       },

@@ -1,6 +1,6 @@
 import type { Bug } from '../bug.ts';
 
-const CLUSTER_TEST = 'replica/leases.test.ts';
+const CLUSTER_TEST = 'store/replica/leases.test.ts';
 
 /** Leases with which keys end. */
 export const EXPIRING_LEASE_BUGS: readonly Bug[] = [
@@ -10,7 +10,7 @@ export const EXPIRING_LEASE_BUGS: readonly Bug[] = [
     source: 'xline-kv/Xline@5415aa37',
     edits: [
       {
-        file: 'replica/replica.ts',
+        file: 'store/replica/replica.ts',
         find: 'confirmLeadership: (deadline, done) => this.read(deadline, done),',
         replace: 'confirmLeadership: (_, done) => done({ ok: true }),',
       },
@@ -23,14 +23,14 @@ export const EXPIRING_LEASE_BUGS: readonly Bug[] = [
     source: 'xline-kv/Xline@b97ad0a5',
     edits: [
       {
-        file: 'kv/transaction.ts',
+        file: 'store/kv/transaction.ts',
         find: 'const held = leases.get(lease);',
         replace: 'const held = leases.get(lease) ?? { keys: new Set<string>() };',
       },
     ],
     caught: {
       by: 'test',
-      file: 'kv/transaction.test.ts',
+      file: 'store/kv/transaction.test.ts',
       name: 'a store with transactions, leases and values of any bytes > is what the rules of etcd say',
     },
   },
@@ -40,7 +40,7 @@ export const EXPIRING_LEASE_BUGS: readonly Bug[] = [
     source: 'docs/decisions/0014-transactions-and-leases.md',
     edits: [
       {
-        file: 'replica/lease-keeper.ts',
+        file: 'store/replica/lease-keeper.ts',
         find: '} else if (endsAt > now && !this.#ending.has(id)) {',
         replace: '} else if (endsAt < 0) {',
       },

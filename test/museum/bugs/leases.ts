@@ -10,7 +10,7 @@ export const LEASE_BUGS: readonly Bug[] = [
     source: '#16: dissertation §6.4.1',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'this.#lease.promised(promise,',
         replace: 'this.#lease.asked(promise.readRound, this.#state.now);\n    this.#lease.promised(promise,',
       },
@@ -21,7 +21,7 @@ export const LEASE_BUGS: readonly Bug[] = [
     name: 'lease-of-a-restarted-voter',
     title: 'A voter that was restarted forgets that it has just answered a leader',
     source: '#16: dissertation §6.4.1',
-    edits: [{ file: 'raft/roles/lease.ts', find: 'this.#until = this.#earlierUntil;', replace: 'this.#until = now;' }],
+    edits: [{ file: 'store/raft/roles/lease.ts', find: 'this.#until = this.#earlierUntil;', replace: 'this.#until = now;' }],
     caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-restarted-voter' },
   },
   {
@@ -30,7 +30,7 @@ export const LEASE_BUGS: readonly Bug[] = [
     source: 'dissertation §6.4.1',
     edits: [
       {
-        file: 'raft/roles/lease.ts',
+        file: 'store/raft/roles/lease.ts',
         find: 'Math.min(this.#leaseMs, this.#share * shortest)',
         replace: 'Math.max(this.#leaseMs, shortest * 0)',
       },
@@ -43,14 +43,14 @@ export const LEASE_BUGS: readonly Bug[] = [
     source: 'dissertation §6.4.1',
     edits: [
       {
-        file: 'raft/roles/lease.ts',
+        file: 'store/raft/roles/lease.ts',
         find: 'Math.max(boundMs, electionMs) : 0',
         replace: 'Math.max(boundMs * 0, electionMs) : 0',
       },
     ],
     caught: {
       by: 'test',
-      file: 'raft/leases.test.ts',
+      file: 'store/raft/leases.test.ts',
       name: 'a lease among members with different election timeouts > holds though',
     },
   },
@@ -58,7 +58,7 @@ export const LEASE_BUGS: readonly Bug[] = [
     name: 'lease-kept-on-transfer',
     title: 'A leader keeps its lease though it has told another to campaign',
     source: '#16: dissertation §3.10, §6.4.1',
-    edits: [{ file: 'raft/roles/leader.ts', find: '() => this.#lease.giveUp()', replace: '() => {}' }],
+    edits: [{ file: 'store/raft/roles/leader.ts', find: '() => this.#lease.giveUp()', replace: '() => {}' }],
     caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-transfer' },
   },
   {
@@ -67,22 +67,22 @@ export const LEASE_BUGS: readonly Bug[] = [
     source: '#16: dissertation §6.4.1',
     edits: [
       {
-        file: 'raft/roles/voting.ts',
+        file: 'store/raft/roles/voting.ts',
         find: 'const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;',
         replace: 'const sticky = state.leaderIsAlive && !request.transfer;',
       },
       {
-        file: 'raft/eligibility.ts',
+        file: 'store/raft/eligibility.ts',
         find: 'return isFitToLead(state) && state.boundMs === 0;',
         replace: 'return isFitToLead(state);',
       },
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: "assert(this.#stage !== 'vote' || state.boundMs === 0,",
         replace: "assert(this.#stage !== 'vote' || state.boundMs >= 0,",
       },
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'state.timer.hurry(state.now, state.boundMs);',
         replace: 'state.timer.hurry(state.now);',
       },
@@ -95,7 +95,7 @@ export const LEASE_BUGS: readonly Bug[] = [
     source: '#16: dissertation §6.4, step 1',
     edits: [
       {
-        file: 'raft/roles/leader-reads.ts',
+        file: 'store/raft/roles/leader-reads.ts',
         find: 'if (log.termAt(commitIndex) !== term) {',
         replace: 'if (log.termAt(commitIndex) !== term && now < 0) {',
       },

@@ -1,7 +1,7 @@
 /** Mistakes in changes of the members (docs/decisions/0012-membership.md). */
 import type { Bug } from '../bug.ts';
 
-const CHANGES = 'raft/members/membership-change.test.ts';
+const CHANGES = 'store/raft/members/membership-change.test.ts';
 
 export const MEMBERSHIP_BUGS: readonly Bug[] = [
   {
@@ -10,7 +10,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: '#23: Ongaro on raft-dev, 2015',
     edits: [
       {
-        file: 'raft/roles/membership-changer.ts',
+        file: 'store/raft/roles/membership-changer.ts',
         find: 'return log.termAt(commitIndex) === term;',
         replace: 'return log.termAt(commitIndex) !== null || term > 0;',
       },
@@ -23,7 +23,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: '#23: Raft §6',
     edits: [
       {
-        file: 'raft/roles/membership-changer.ts',
+        file: 'store/raft/roles/membership-changer.ts',
         find: 'if (this.#isUnderWay)',
         replace: 'if (this.#isUnderWay && this.#state.now < 0)',
       },
@@ -36,12 +36,16 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: '#24: Raft §6',
     edits: [
       {
-        file: 'raft/log/membership.ts',
+        file: 'store/raft/log/membership.ts',
         find: 'while (this.#history.length > 1 && this.#newest().from >= from) this.#history.pop();',
         replace: 'void from;',
       },
     ],
-    caught: { by: 'test', file: 'raft/log/membership.test.ts', name: 'membership > is the newest configuration in the log' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/log/membership.test.ts',
+      name: 'membership > is the newest configuration in the log',
+    },
   },
   {
     name: 'joint-left-half-done',
@@ -49,7 +53,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: 'Raft §6',
     edits: [
       {
-        file: 'raft/roles/membership-changer.ts',
+        file: 'store/raft/roles/membership-changer.ts',
         find: 'if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;',
         replace:
           'if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;\n    if (this.#state.log.termAt(membership.since) !== this.#state.term) return false;',
@@ -63,7 +67,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: '#26: dissertation §4.2.2',
     edits: [
       {
-        file: 'raft/roles/membership-changer.ts',
+        file: 'store/raft/roles/membership-changer.ts',
         find: 'if (!current.voters.includes(id)) return !this.#handsOver();',
         replace: 'if (!current.voters.includes(id)) return false;',
       },
@@ -76,14 +80,14 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: 'dissertation §4.2.2',
     edits: [
       {
-        file: 'raft/state.ts',
+        file: 'store/raft/state.ts',
         find: 'this.isVoter || this.membership.wasVoterSince(this.#commitIndex, this.id);',
         replace: 'this.isVoter;',
       },
     ],
     caught: {
       by: 'test',
-      file: 'raft/members/member-storms.test.ts',
+      file: 'store/raft/members/member-storms.test.ts',
       name: 'members that change in any weather > lose no committed entry',
     },
   },
@@ -93,7 +97,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: '#27: a wiped node that joins under its old id',
     edits: [
       {
-        file: 'raft/members/change.ts',
+        file: 'store/raft/members/change.ts',
         find: 'if (current.removed?.includes(id) === true)',
         replace: 'if (current.removed?.includes(id) === null)',
       },
@@ -106,14 +110,14 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'raft/empty-disk.ts',
+        file: 'store/raft/empty-disk.ts',
         find: 'return this.#newestLog !== null && isLogAtLeastAsUpToDate(last, this.#newestLog);',
         replace: 'return this.#newestLog !== null && last.index >= 0;',
       },
     ],
     caught: {
       by: 'test',
-      file: 'raft/empty-disk-storms.test.ts',
+      file: 'store/raft/empty-disk-storms.test.ts',
       name: 'Nodes that come back with an empty disk > cost 3 nodes',
     },
   },

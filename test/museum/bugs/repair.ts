@@ -11,7 +11,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'PAR (FAST 2018); Jepsen NATS 2.12.1',
     edits: [
       {
-        file: 'storage/recovery.ts',
+        file: 'store/storage/recovery.ts',
         find: 'return { ...found, term: next, votedFor: null, repairFrom: policy.acceptLoss ? null : next };',
         replace: 'return { ...found, repairFrom: null };',
       },
@@ -24,7 +24,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'PAR (FAST 2018)',
     edits: [
       {
-        file: 'raft/roles/voting.ts',
+        file: 'store/raft/roles/voting.ts',
         find: "if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0)) return 'repairing';",
         replace: '',
       },
@@ -36,10 +36,10 @@ export const REPAIR_BUGS: readonly Bug[] = [
     title: 'A node that repairs its log stands for election',
     source: 'PAR (FAST 2018)',
     edits: [
-      { file: 'raft/eligibility.ts', find: '    !state.lacksVote &&\n', replace: '' },
-      { file: 'raft/roles/candidate.ts', find: 'state.mayBeNeeded && !state.lacksVote', replace: 'state.mayBeNeeded' },
+      { file: 'store/raft/eligibility.ts', find: '    !state.lacksVote &&\n', replace: '' },
+      { file: 'store/raft/roles/candidate.ts', find: 'state.mayBeNeeded && !state.lacksVote', replace: 'state.mayBeNeeded' },
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: "result === 'won' && lacksVote",
         replace: "result === 'won' && lacksVote && term < 0",
       },
@@ -52,7 +52,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'PAR (FAST 2018)',
     edits: [
       {
-        file: 'raft/state.ts',
+        file: 'store/raft/state.ts',
         find: '!hasRecoveredCommittedEntries(this, since)',
         replace: '(!hasRecoveredCommittedEntries(this, since) && this.leader === null)',
       },
@@ -65,7 +65,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'raft/log-repair.ts',
+        file: 'store/raft/log-repair.ts',
         find: 'asLogIndex(Math.min(commitIndex, durability.durableIndex))',
         replace: 'commitIndex',
       },
@@ -78,7 +78,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'raft/log-repair.ts',
+        file: 'store/raft/log-repair.ts',
         find: 'asLogIndex(Math.min(commitIndex, durability.durableIndex))',
         replace: 'durability.durableIndex',
       },
@@ -91,7 +91,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'storage/recovery.ts',
+        file: 'store/storage/recovery.ts',
         find: 'const next = nextTerm(asTerm(Math.max(found.term, highest)));',
         replace: 'const next = asTerm(Math.max(found.term, highest));',
       },
@@ -104,7 +104,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'storage/hard-state.ts',
+        file: 'store/storage/hard-state.ts',
         find: 'repairFrom: repairFrom === 0 ? null : asTerm(repairFrom),',
         replace: 'repairFrom: null,',
       },
@@ -117,7 +117,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'etcd, --initial-cluster-state; PAR (FAST 2018)',
     edits: [
       {
-        file: 'raft/state.ts',
+        file: 'store/raft/state.ts',
         find: 'incarnation === undefined || isNewCluster || !this.isEmpty || this.isAlone;',
         replace: 'incarnation !== -1;',
       },
@@ -130,12 +130,12 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'raft/empty-disk.ts',
+        file: 'store/raft/empty-disk.ts',
         find: 'if (answers.length > 0 && answers.length === this.#others.length) {',
         replace: 'if (answers.length === this.#others.length || answers.some(({ term: told }) => told > 0)) {',
       },
     ],
-    caught: { by: 'test', file: 'raft/empty-disk.test.ts', name: 'a node with an empty disk' },
+    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
   },
   {
     name: 'empty-disk-takes-entries',
@@ -143,12 +143,12 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: 'if (state.emptyDisk.isSilent) return;',
         replace: "if (state.emptyDisk.isSilent && message.type === 'vote-request') return;",
       },
     ],
-    caught: { by: 'test', file: 'raft/empty-disk.test.ts', name: 'a node with an empty disk' },
+    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
   },
   {
     name: 'empty-disk-votes-before-it-is-filled',
@@ -156,7 +156,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'raft/empty-disk.ts',
+        file: 'store/raft/empty-disk.ts',
         find: 'if (this.#hasSeenNoEntries) return asLogIndex(0);',
         replace: 'return asLogIndex(0);',
       },
@@ -167,16 +167,20 @@ export const REPAIR_BUGS: readonly Bug[] = [
     name: 'empty-disk-spare-of-three',
     title: 'One node that repairs votes in a cluster with an odd number of voters',
     source: 'our own rule',
-    edits: [{ file: 'raft/quorum.ts', find: 'voters.length % 2 === 0 ? 2 : 1', replace: 'voters.length > 0 ? 2 : 1' }],
-    caught: { by: 'test', file: 'raft/empty-disk-storms.test.ts', name: 'Nodes that come back with an empty disk' },
+    edits: [{ file: 'store/raft/quorum.ts', find: 'voters.length % 2 === 0 ? 2 : 1', replace: 'voters.length > 0 ? 2 : 1' }],
+    caught: { by: 'test', file: 'store/raft/empty-disk-storms.test.ts', name: 'Nodes that come back with an empty disk' },
   },
   {
     name: 'empty-disk-asks-once',
     title: 'A cluster is taken for new when each member had no entry at some time',
     source: 'our own rule',
     edits: [
-      { file: 'raft/empty-disk.ts', find: 'if (hadNone === this.#withoutEntries)', replace: 'if (hadNone === null || hasNone)' },
+      {
+        file: 'store/raft/empty-disk.ts',
+        find: 'if (hadNone === this.#withoutEntries)',
+        replace: 'if (hadNone === null || hasNone)',
+      },
     ],
-    caught: { by: 'test', file: 'raft/empty-disk.test.ts', name: 'a node with an empty disk' },
+    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
   },
 ];

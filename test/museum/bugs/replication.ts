@@ -8,7 +8,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#1: Raft figure 8, logcabin#44',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'if (reached <= commitIndex || log.termAt(reached) !== state.term) return;',
         replace: 'if (reached <= commitIndex) return;',
       },
@@ -26,7 +26,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#2: copycat#265, ra#508, scylladb#9965',
     edits: [
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'Math.min(request.commit, covered)',
         replace: 'Math.min(request.commit, state.log.lastIndex)',
       },
@@ -43,7 +43,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#2: copycat#265',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'const { commitIndex: commit, id, log, outbox, term } = this.#state;',
         replace: 'const { lastIndex: commit } = this.#state.log;\n    const { id, log, outbox, term } = this.#state;',
       },
@@ -62,7 +62,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'Raft §5.3, the consistency check',
     edits: [
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'this.#reply(request, null, log.lastUpTo(',
         replace: 'this.#reply(request, log.lastIndex, log.lastUpTo(',
       },
@@ -80,23 +80,23 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'the seed project: raft.cpp:92',
     edits: [
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'state.truncate(conflict);',
         replace:
           'suffix = state.log.slice(logIndexAfter(conflict, entries.length - firstNew), lastIndex);\n      state.truncate(conflict);',
       },
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'const { lastIndex } = state.log;',
         replace: 'const { lastIndex } = state.log;\n    let suffix: ReturnType<typeof state.log.slice> = [];',
       },
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'if (entry !== undefined) state.append(entry);\n    }',
         replace: 'if (entry !== undefined) state.append(entry);\n    }\n    for (const entry of suffix) state.append(entry);',
       },
       {
-        file: 'raft/log/log.ts',
+        file: 'store/raft/log/log.ts',
         find: "assert(entry.term >= lastTerm, 'terms in a log never fall', () => [lastTerm, entry.term]);",
         replace: 'void lastTerm;',
       },
@@ -113,7 +113,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#6: one rule for every message (Raft §5.1)',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: 'if (message.term > state.term && !isGrantedPreVote) {',
         replace: "if (message.term > state.term && !isGrantedPreVote && message.type !== 'append-reply') {",
       },
@@ -131,7 +131,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#7: CCF#5674, zeebe#5360',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: "if (message.type !== 'vote-reply' || !message.preVote) return;",
         replace: "if (message.type !== 'append-reply' && (message.type !== 'vote-reply' || !message.preVote)) return;",
       },
@@ -149,7 +149,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#8: etcd-io/raft async_storage_writes_append_aba_race',
     edits: [
       {
-        file: 'raft/durability.ts',
+        file: 'store/raft/durability.ts',
         find: 'for (const each of this.#outstanding) if (each.through > kept) each.through = kept;',
         replace: '',
       },
@@ -165,7 +165,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     name: 'replacement-not-written',
     title: 'Truncated entries come back after a restart, since what replaced them was never written',
     source: '#9: rabbitmq/ra#644',
-    edits: [{ file: 'raft/durability.ts', find: 'if (this.#handedIndex > kept) this.#handedIndex = kept;', replace: '' }],
+    edits: [{ file: 'store/raft/durability.ts', find: 'if (this.#handedIndex > kept) this.#handedIndex = kept;', replace: '' }],
     caught: { by: 'simulation', breaks: /./, seed: 2 },
   },
   {
@@ -174,7 +174,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#10: etcd#14370',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'id === state.id ? durability.durableIndex :',
         replace: 'id === state.id ? log.lastIndex :',
       },
@@ -192,12 +192,12 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#10: etcd#14370',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'id === state.id ? durability.durableIndex :',
         replace: 'id === state.id ? (state.isAlone ? log.lastIndex : durability.durableIndex) :',
       },
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'this.#followers.followMembership();\n    this.#reads.startRound(',
         replace:
           'this.#followers.followMembership();\n    if (this.#state.isAlone) this.#advanceCommit();\n    this.#reads.startRound(',
@@ -216,7 +216,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#3 and Jepsen NATS 2.12.1',
     edits: [
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'if (isPromise) outbox.promise(reply);\n    else outbox.send(reply);',
         replace: 'void isPromise;\n    outbox.send(reply);',
       },
@@ -229,7 +229,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'the seed project: raft.cpp:894',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: '(this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),\n    );\n    if (reached',
         replace:
           '(this.#followers.get(id)?.heardAt === state.now ? (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)) : asLogIndex(0)),\n    );\n    if (reached',
@@ -243,7 +243,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'the seed project; Raft §8',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: "this.#append({ kind: 'noop', data: '', time: log.lastTime });",
         replace: 'void log;',
       },
@@ -255,7 +255,11 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A late answer takes matchIndex back',
     source: '#34: Raft §5.3, logcabin#160',
     edits: [
-      { file: 'raft/roles/progress.ts', find: 'if (rose) this.#matchIndex = matched;', replace: 'this.#matchIndex = matched;' },
+      {
+        file: 'store/raft/roles/progress.ts',
+        find: 'if (rose) this.#matchIndex = matched;',
+        replace: 'this.#matchIndex = matched;',
+      },
     ],
     caught: { by: 'simulation', breaks: /^matchIndex never falls/, seed: 2 },
   },
@@ -263,7 +267,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     name: 'late-refusal-believed',
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
-    edits: [{ file: 'raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
+    edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
     caught: { by: 'simulation', breaks: /^matchIndex </, seed: 3 },
   },
   {
@@ -272,7 +276,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#34: Raft §5.3',
     edits: [
       {
-        file: 'raft/roles/progress.ts',
+        file: 'store/raft/roles/progress.ts',
         find: 'if (agree >= this.#matchAtRound || readRound < this.#readRoundSent) return true;',
         replace: '',
       },
@@ -285,24 +289,24 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'found by the simulator when refusals began to count by rounds',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: 'this.#tellNewerTerm(message.from);',
         replace: 'this.#tellNewerTerm(message.from, message);',
       },
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: '#tellNewerTerm(to: NodeId): void {',
         replace: '#tellNewerTerm(to: NodeId, message: RaftMessage): void {',
       },
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: 'hint: { index, term: lastTerm }, readRound: 0 });',
         replace: "hint: { index, term: lastTerm }, readRound: message.type === 'append-request' ? message.readRound : 0 });",
       },
     ],
     caught: {
       by: 'test',
-      file: 'raft/snapshots.test.ts',
+      file: 'store/raft/snapshots.test.ts',
       name: 'a follower that is sent a snapshot > tells an old leader of the newer term',
     },
   },
@@ -312,14 +316,14 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'seen in our own benchmarks',
     edits: [
       {
-        file: 'raft/roles/progress.ts',
+        file: 'store/raft/roles/progress.ts',
         find: 'if (agree >= this.#matchAtRound || readRound < this.#readRoundSent) return true;',
         replace: 'return false;',
       },
     ],
     caught: {
       by: 'test',
-      file: 'raft/snapshots.test.ts',
+      file: 'store/raft/snapshots.test.ts',
       name: 'a leader whose log begins after a snapshot > sends it to a follower that has lost its disk',
     },
   },
@@ -329,7 +333,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'etcd-io/raft heartbeat_resp_recovers_from_probing',
     edits: [
       {
-        file: 'raft/roles/progress.ts',
+        file: 'store/raft/roles/progress.ts',
         find: "if (this.#state !== 'replicate') {\n      this.#state = 'replicate';",
         replace:
           "if (this.#state === 'snapshot' || (this.#state === 'probe' && (rose || !this.#probing))) {\n      this.#state = 'replicate';",
@@ -343,7 +347,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: '#36: openraft#1810',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'while (canSendEntries(this.#state, progress)) {',
         replace:
           'const isBusy = (each: PeerReplicationTracker): boolean => each !== progress && each.status(now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
@@ -356,7 +360,11 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A leader whose disk hangs goes on sending heartbeats',
     source: '#21: hashicorp/raft#503, #683',
     edits: [
-      { file: 'raft/roles/leader.ts', find: 'if (state.storageStalled) {', replace: 'if (state.storageStalled && now < 0) {' },
+      {
+        file: 'store/raft/roles/leader.ts',
+        find: 'if (state.storageStalled) {',
+        replace: 'if (state.storageStalled && now < 0) {',
+      },
     ],
     caught: {
       by: 'simulation',
@@ -370,9 +378,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A node that cannot write stands for election, again and again',
     source: '#22: hashicorp/raft#614',
     edits: [
-      { file: 'raft/roles/follower.ts', find: 'if (mayStandForElection(state)) {', replace: 'if (state.now >= 0) {' },
+      { file: 'store/raft/roles/follower.ts', find: 'if (mayStandForElection(state)) {', replace: 'if (state.now >= 0) {' },
       {
-        file: 'raft/roles/candidate.ts',
+        file: 'store/raft/roles/candidate.ts',
         find: 'if (!mayStandForElection(state)) {',
         replace: 'if (state.now < 0) {',
       },
@@ -385,7 +393,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'dissertation §6.4',
     edits: [
       {
-        file: 'raft/roles/follower-reads.ts',
+        file: 'store/raft/roles/follower-reads.ts',
         find: "outbox.send({ type: 'read-index-request', from, to, term, read });",
         replace: 'this.answered({ from: to, index: this.#state.commitIndex, read } as ReadIndexReply);',
       },
@@ -398,7 +406,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'dissertation §6.4, step 4',
     edits: [
       {
-        file: 'replica/waiting.ts',
+        file: 'store/replica/waiting.ts',
         find: 'if (read.index <= appliedIndex) read.done({ ok: true });',
         replace: 'if (read.index >= 0 || appliedIndex > 0) read.done({ ok: true });',
       },
@@ -411,12 +419,16 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'etcd#20418',
     edits: [
       {
-        file: 'raft/state.ts',
+        file: 'store/raft/state.ts',
         find: "options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;",
         replace: '0;',
       },
     ],
-    caught: { by: 'test', file: 'raft/roles/follower-reads.test.ts', name: 'questions for an index are named anew in each life' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/roles/follower-reads.test.ts',
+      name: 'questions for an index are named anew in each life',
+    },
   },
   {
     name: 'alone-commits-early',
@@ -424,7 +436,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'etcd#14370',
     edits: [
       {
-        file: 'raft/roles/leader.ts',
+        file: 'store/raft/roles/leader.ts',
         find: 'id === state.id ? durability.durableIndex :',
         replace: 'id === state.id ? (state.isAlone ? log.lastIndex : durability.durableIndex) :',
       },

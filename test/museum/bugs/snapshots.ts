@@ -12,12 +12,12 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'etcd#18055; openraft 0.7.3',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: '!(this.#role instanceof RaftFollowerRoleHandler) || last.index <= state.commitIndex',
         replace: '!(this.#role instanceof RaftFollowerRoleHandler)',
       },
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: 'if (state.log.holds(last)) {',
         replace: 'if (last.index > state.commitIndex && state.log.holds(last)) {',
       },
@@ -30,7 +30,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'openraft#559',
     edits: [
       {
-        file: 'raft/core.ts',
+        file: 'store/raft/core.ts',
         find: 'if (state.log.holds(last)) {',
         replace: 'if (state.log.lastIndex >= last.index) {',
       },
@@ -43,14 +43,14 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'openraft#753',
     edits: [
       {
-        file: 'storage/recovery.ts',
+        file: 'store/storage/recovery.ts',
         find: 'entries.packed.termAt(place) === last.term;',
         replace: 'entries.packed.termAt(place) > 0;',
       },
     ],
     caught: {
       by: 'test',
-      file: 'storage/snapshot-start.test.ts',
+      file: 'store/storage/snapshot-start.test.ts',
       name: 'a start with a snapshot > begins the log anew when another',
     },
   },
@@ -60,14 +60,14 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'redisraft#43',
     edits: [
       {
-        file: 'storage/recovery.ts',
+        file: 'store/storage/recovery.ts',
         find: 'if (scanned instanceof StorageError || scanned.offset.index <= reaches) return scanned;',
         replace: 'if (scanned instanceof StorageError || reaches >= 0) return scanned;',
       },
     ],
     caught: {
       by: 'test',
-      file: 'storage/snapshot-recovery.test.ts',
+      file: 'store/storage/snapshot-recovery.test.ts',
       name: 'a start > repairs from nothing, or refuses when it is alone, if no snapshot reaches to the log',
     },
   },
@@ -77,14 +77,14 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'redisraft#654',
     edits: [
       {
-        file: 'storage/snapshots/snapshot-file.ts',
+        file: 'store/storage/snapshots/snapshot-file.ts',
         find: '\n      (next: ErrorFirstCallback) => this.#file.sync(next),',
         replace: '',
       },
     ],
     caught: {
       by: 'test',
-      file: 'storage/snapshots/snapshot-store.test.ts',
+      file: 'store/storage/snapshots/snapshot-store.test.ts',
       name: 'a snapshot on the disk > is there whole or not at all',
     },
   },
@@ -94,16 +94,16 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'dissertation §6.3',
     edits: [
       {
-        file: 'kv/snapshot.ts',
+        file: 'store/kv/snapshot.ts',
         find: '    while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) this.#takeSession();\n',
         replace: '',
       },
       {
-        file: 'kv/snapshot.ts',
+        file: 'store/kv/snapshot.ts',
         find: 'machine.size !== keys || machine.sessionCount !== sessions',
         replace: 'machine.size !== keys',
       },
-      { file: 'kv/snapshot.ts', find: 'machine.hash() !== hash', replace: 'hash < 0' },
+      { file: 'store/kv/snapshot.ts', find: 'machine.hash() !== hash', replace: 'hash < 0' },
     ],
     caught: { by: 'simulation', breaks: OTHER_STATE, seed: 1 },
   },
@@ -113,7 +113,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'dissertation §5.1.3',
     edits: [
       {
-        file: 'kv/versions.ts',
+        file: 'store/kv/versions.ts',
         find: 'if (slot !== null && this.#values.modRevision(slot) <= pin.revision) return',
         replace: 'if (slot !== null) return',
       },
@@ -128,10 +128,10 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     name: 'snapshot-configuration-stays',
     title: 'After an install the old configuration is still in force',
     source: 'openraft#1808',
-    edits: [{ file: 'raft/state.ts', find: '    this.membership.restore(snapshot);\n', replace: '' }],
+    edits: [{ file: 'store/raft/state.ts', find: '    this.membership.restore(snapshot);\n', replace: '' }],
     caught: {
       by: 'test',
-      file: 'raft/snapshots.test.ts',
+      file: 'store/raft/snapshots.test.ts',
       name: 'a log that begins after a snapshot > an installed snapshot brings its configuration',
     },
   },
@@ -141,11 +141,11 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'willemt/raft#118',
     edits: [
       {
-        file: 'raft/roles/follower.ts',
+        file: 'store/raft/roles/follower.ts',
         find: 'const request = this.#beyondOffset(received);',
         replace: 'const request = received;',
       },
-      { file: 'raft/log/log.ts', find: '(entry) => !this.agreesWith(entry)', replace: '(entry) => !this.holds(entry)' },
+      { file: 'store/raft/log/log.ts', find: '(entry) => !this.agreesWith(entry)', replace: '(entry) => !this.holds(entry)' },
     ],
     caught: { by: 'simulation', breaks: /^the leader agrees with what is committed/, seed: 10 },
   },
@@ -155,14 +155,14 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'the rule of two snapshots (decisions/0006)',
     edits: [
       {
-        file: 'storage/snapshots/snapshot-store.ts',
+        file: 'store/storage/snapshots/snapshot-store.ts',
         find: "kept.length < LIMITS.snapshotsKept ? 0 : Number((kept[0] ?? '')",
         replace: "Number((kept.at(-1) ?? '')",
       },
     ],
     caught: {
       by: 'test',
-      file: 'storage/snapshots/snapshot-store.test.ts',
+      file: 'store/storage/snapshots/snapshot-store.test.ts',
       name: 'a snapshot on the disk > gives way to newer ones',
     },
   },
@@ -172,7 +172,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: '#11: etcd#13766, the postmortem of v3.5',
     edits: [
       {
-        file: 'replica/snapshotter.ts',
+        file: 'store/replica/snapshotter.ts',
         find: 'const head = log.snapshotHead(appliedIndex);',
         replace: 'const head = log.snapshotHead(log.commitIndex);',
       },
@@ -185,7 +185,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'the seed project: skipList.h:299',
     edits: [
       {
-        file: 'kv/snapshot.ts',
+        file: 'store/kv/snapshot.ts',
         find: 'versions.restore(key, record, chunk);',
         replace: 'versions.restore(key, { ...record, valueAt: record.valueAt - key.length, valueBytes: key.length }, chunk);',
       },
@@ -198,20 +198,20 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: '#31: redisraft#654',
     edits: [
       {
-        file: 'storage/snapshots/snapshot-format.ts',
+        file: 'store/storage/snapshots/snapshot-format.ts',
         find: "if (chain !== bytes.readUInt32LE(4)) this.#fail('a frame is damaged');",
         replace: '',
       },
       {
-        file: 'storage/snapshots/snapshot-format.ts',
+        file: 'store/storage/snapshots/snapshot-format.ts',
         find: "if (hash !== this.#hash.digest('hex')) this.#fail('the hash of the snapshot is wrong');",
         replace: '',
       },
-      { file: 'kv/snapshot.ts', find: 'machine.hash() !== hash', replace: 'hash < 0' },
+      { file: 'store/kv/snapshot.ts', find: 'machine.hash() !== hash', replace: 'hash < 0' },
     ],
     caught: {
       by: 'test',
-      file: 'storage/snapshots/snapshot-store.test.ts',
+      file: 'store/storage/snapshots/snapshot-store.test.ts',
       name: 'a snapshot on the disk > is refused when any byte is another',
     },
   },
@@ -221,12 +221,12 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'ALICE (OSDI 2014)',
     edits: [
       {
-        file: 'storage/snapshots/snapshot-store.ts',
+        file: 'store/storage/snapshots/snapshot-store.ts',
         find: '(next: ErrorFirstCallback) => this.#disk.syncDir(this.#dir, next),\n    ];',
         replace: '];',
       },
       {
-        file: 'storage/snapshots/snapshot-store.ts',
+        file: 'store/storage/snapshots/snapshot-store.ts',
         find: 'runInSequence([...steps, (next) => this.#disk.syncDir(this.#dir, next)], (error) => {',
         replace: 'runInSequence(steps, (error) => {',
       },
@@ -239,14 +239,14 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: '#32: logcabin#174',
     edits: [
       {
-        file: 'raft/roles/progress.ts',
+        file: 'store/raft/roles/progress.ts',
         find: 'next < sending.acknowledged && next === 0',
         replace: 'next < sending.acknowledged && next < 0',
       },
     ],
     caught: {
       by: 'test',
-      file: 'raft/snapshots.test.ts',
+      file: 'store/raft/snapshots.test.ts',
       name: 'a leader whose log begins after a snapshot > begins anew for a follower',
     },
   },
@@ -256,14 +256,14 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'seen in the code when a follower with an empty disk came back to a million keys',
     edits: [
       {
-        file: 'raft/roles/follower-table.ts',
+        file: 'store/raft/roles/follower-table.ts',
         find: 'const has = progress.snapshot?.last.index ?? progress.matchIndex;',
         replace: 'const has = progress.snapshot?.last.index ?? upTo;',
       },
     ],
     caught: {
       by: 'test',
-      file: 'raft/snapshots.test.ts',
+      file: 'store/raft/snapshots.test.ts',
       name: 'a leader whose log begins after a snapshot > keeps what a follower has not got yet that answers, so that it needs no snapshot',
     },
   },
@@ -273,7 +273,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'dissertation §5.1',
     edits: [
       {
-        file: 'raft/log/log.ts',
+        file: 'store/raft/log/log.ts',
         find: 'return isLogAtLeastAsUpToDate(other, this.last);',
         replace:
           'return isLogAtLeastAsUpToDate(other, this.lastIndex === this.#offset.index ? BEFORE_FIRST_LOG_ENTRY : this.last);',
@@ -287,7 +287,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'dissertation §6.3: sessions expire alike',
     edits: [
       {
-        file: 'kv/sessions.ts',
+        file: 'store/kv/sessions.ts',
         find: 'const ids = [...this.#sessions.keys()];',
         replace: 'const ids = [...this.#sessions.keys()].sort((a, b) => a - b);',
       },

@@ -8,11 +8,11 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'the seed project: Persister.cpp',
     edits: [
       {
-        file: 'storage/wal/segment-writer.ts',
+        file: 'store/storage/wal/segment-writer.ts',
         find: 'file.writeDurably(bytes, this.#end, written)',
         replace: 'file.write(bytes, this.#end, written)',
       },
-      { file: 'storage/open-log-store.ts', find: 'file.sync(synced)', replace: 'synced(null)' },
+      { file: 'store/storage/open-log-store.ts', find: 'file.sync(synced)', replace: 'synced(null)' },
     ],
     caught: {
       by: 'simulation',
@@ -26,7 +26,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'Jepsen NATS 2.12.1',
     edits: [
       {
-        file: 'storage/wal/segment-writer.ts',
+        file: 'store/storage/wal/segment-writer.ts',
         find: 'file.writeDurably(bytes, this.#end, written)',
         replace: 'file.write(bytes, this.#end, (error) => (written(error), file.sync(() => {})))',
       },
@@ -39,7 +39,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: '#42: fsyncgate; Rebello et al., ATC 2020',
     edits: [
       {
-        file: 'storage/disk.ts',
+        file: 'store/storage/disk.ts',
         find: 'if (error === null) file.sync(done);',
         replace: 'if (error === null) file.sync((failed) => (failed === null ? done(null) : file.sync(done)));',
       },
@@ -56,7 +56,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'LogCabin; PAR (FAST 2018); Jepsen NATS 2.12.1',
     edits: [
       {
-        file: 'storage/wal/scan.ts',
+        file: 'store/storage/wal/scan.ts',
         find: 'if (!isLast || batch <= durable)\n      return this.#failure',
         replace:
           'if (isLast) return this.#cut(findEndOfNonZeroBytes(bytes));\n    if (batch <= durable)\n      return this.#failure',
@@ -70,7 +70,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'LogCabin: metadata1 and metadata2',
     edits: [
       {
-        file: 'storage/hard-state.ts',
+        file: 'store/storage/hard-state.ts',
         find: 'runInSequence(this.#files.map(copy), done);',
         replace: 'runInSequence(this.#files.filter((_, i) => i === this.#sequence % 2).map(copy), done);',
       },
@@ -83,7 +83,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'ALICE (OSDI 2014)',
     edits: [
       {
-        file: 'storage/wal/segment-file.ts',
+        file: 'store/storage/wal/segment-file.ts',
         find: '\n    (next: ErrorFirstCallback) => disk.syncDir(walDir, next),',
         replace: '',
       },
@@ -96,12 +96,12 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: '#43: rule; found again and again with lock files',
     edits: [
       {
-        file: 'storage/lock.ts',
+        file: 'store/storage/lock.ts',
         find: "'description' in folder) throw heldBy(folder, dir, purpose);",
         replace: "'description' in folder) return { release: async () => {}, coversContainers: true };",
       },
     ],
-    caught: { by: 'test', file: 'storage/lock.test.ts', name: 'the lock of a directory > is held by one' },
+    caught: { by: 'test', file: 'store/storage/lock.test.ts', name: 'the lock of a directory > is held by one' },
   },
   {
     name: 'unreadable-taken-for-empty',
@@ -109,7 +109,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'PAR (FAST 2018): latent errors',
     edits: [
       {
-        file: 'storage/wal/read-segments.ts',
+        file: 'store/storage/wal/read-segments.ts',
         find: '(file, next) => disk.read(file, next),',
         replace: '(file, next) => disk.read(file, (error, bytes) => next(null, error === null ? bytes : Buffer.alloc(0))),',
       },
@@ -122,7 +122,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'Rebello et al., ATC 2020',
     edits: [
       {
-        file: 'storage/wal/segment-file.ts',
+        file: 'store/storage/wal/segment-file.ts',
         find: '.tmp`, name, next),',
         replace: '.tmp`, name, () => next(null)),',
       },
@@ -135,11 +135,11 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'Node.js documentation: an error without a listener',
     edits: [
       {
-        file: 'node/node-log.ts',
+        file: 'store/node/node-log.ts',
         find: "if (stream.listenerCount('error') === 0) stream.on('error', () => {});",
         replace: '',
       },
     ],
-    caught: { by: 'test', file: 'node/node-log.test.ts', name: 'the log of a node > costs a node lines at most' },
+    caught: { by: 'test', file: 'store/node/node-log.test.ts', name: 'the log of a node > costs a node lines at most' },
   },
 ];

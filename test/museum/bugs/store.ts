@@ -8,7 +8,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#14: dissertation §6.4, step 1',
     edits: [
       {
-        file: 'raft/roles/leader-reads.ts',
+        file: 'store/raft/roles/leader-reads.ts',
         find: 'if (log.termAt(commitIndex) !== term) {',
         replace: 'if (log.termAt(commitIndex) !== term && now < 0) {',
       },
@@ -21,7 +21,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#15: etcd#20418',
     edits: [
       {
-        file: 'raft/roles/reads.ts',
+        file: 'store/raft/roles/reads.ts',
         find: 'return false;\n    this.#round += 1;',
         replace: 'return false;\n    if (this.#rounds.length === 0) this.#round += 1;',
       },
@@ -34,7 +34,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: 'etcd#741',
     edits: [
       {
-        file: 'raft/roles/leader-reads.ts',
+        file: 'store/raft/roles/leader-reads.ts',
         find: 'this.#reads.confirm(confirmed,',
         replace: 'void confirmed;\n    this.#reads.confirm(own,',
       },
@@ -47,7 +47,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#16: lease reads under clock skew and pauses',
     edits: [
       {
-        file: 'raft/roles/leader-reads.ts',
+        file: 'store/raft/roles/leader-reads.ts',
         find: 'this.#reads.confirm(confirmed,',
         replace:
           'const { electionMs, now } = this.#state;\n    const heardAt = highestQuorumValue(membership.current, (peer) => (peer === id ? now : (peers.get(peer)?.heardAt ?? 0)));\n    this.#reads.confirm(now - heardAt < electionMs ? own : confirmed,',
@@ -61,7 +61,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#17: etcd#13464',
     edits: [
       {
-        file: 'replica/waiting.ts',
+        file: 'store/replica/waiting.ts',
         find: "this.#reads.delete(ticket);\n    read.done({ ok: false, error: 'NO_QUORUM' });",
         replace: 'this.#reads.delete(ticket);\n    read.done({ ok: true });',
       },
@@ -74,14 +74,14 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#18: redisraft#18 and #30',
     edits: [
       {
-        file: 'replica/waiting.ts',
+        file: 'store/replica/waiting.ts',
         find: 'if (read.index <= appliedIndex) read.done',
         replace: 'if (read.index <= appliedIndex + 1e9) read.done',
       },
     ],
     caught: {
       by: 'test',
-      file: 'replica/waiting.test.ts',
+      file: 'store/replica/waiting.test.ts',
       name: 'replies owed to reads > waits until everything up to the granted index',
     },
   },
@@ -91,12 +91,12 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#11: etcd#13766, the postmortem of v3.5',
     edits: [
       {
-        file: 'raft/ready.ts',
+        file: 'store/raft/ready.ts',
         find: 'this.#deliveredIndex = state.snapshot?.last.index ?? asLogIndex(0);',
         replace: 'this.#deliveredIndex = state.commitIndex;',
       },
       {
-        file: 'replica/applied-state.ts',
+        file: 'store/replica/applied-state.ts',
         find: 'this.#index = snapshot?.snapshot.last.index ?? asLogIndex(0);',
         replace: 'this.#index = commitHint;',
       },
@@ -109,7 +109,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: 'etcd#14828, etcd#14849',
     edits: [
       {
-        file: 'replica/state-exchange.ts',
+        file: 'store/replica/state-exchange.ts',
         find: 'const verdict = this.#comparison.verdict(',
         replace:
           "const isLeader = 'role' in this.#replica.coreStatus() && Object(this.#replica.coreStatus()).role === 'leader';\n    const verdict = isLeader ? null : this.#comparison.verdict(",
@@ -117,7 +117,7 @@ export const STORE_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'test',
-      file: 'replica/divergence.test.ts',
+      file: 'store/replica/divergence.test.ts',
       name: 'a replica whose state differs from the majority > steps down when it leads',
     },
   },
@@ -125,7 +125,7 @@ export const STORE_BUGS: readonly Bug[] = [
     name: 'retry-applied-twice',
     title: 'A repeated request is applied again',
     source: '#12: dissertation §6.3',
-    edits: [{ file: 'kv/sessions.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' }],
+    edits: [{ file: 'store/kv/sessions.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' }],
     caught: { by: 'simulation', breaks: /^the answer is what the log says/, seed: 3 },
   },
   {
@@ -134,7 +134,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#37: state machines that differ',
     edits: [
       {
-        file: 'kv/sessions.ts',
+        file: 'store/kv/sessions.ts',
         find: 'session.usedAt = index;',
         replace: 'session.usedAt = Math.round(performance.now() * 1_000);',
       },
@@ -147,7 +147,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#44: what a truncated entry proves',
     edits: [
       {
-        file: 'raft/replaced-proposals.ts',
+        file: 'store/raft/replaced-proposals.ts',
         find: 'this.#open.push({ index, term });',
         replace: 'this.#onProposalDropped({ index, term });',
       },
@@ -165,7 +165,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#44: Jepsen, indeterminate outcomes',
     edits: [
       {
-        file: 'replica/replica.ts',
+        file: 'store/replica/replica.ts',
         find: "this.#waiting.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });",
         replace: "this.#waiting.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
       },
@@ -178,7 +178,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#44: Jepsen, indeterminate outcomes',
     edits: [
       {
-        file: 'replica/waiting.ts',
+        file: 'store/replica/waiting.ts',
         find: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'UNKNOWN_OUTCOME' });",
         replace: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'NO_QUORUM' });",
       },
@@ -191,7 +191,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: 'dissertation §6.3: concurrent requests',
     edits: [
       {
-        file: 'kv/sessions.ts',
+        file: 'store/kv/sessions.ts',
         find: 'if (sequence <= session.forgotten) return EXPIRED;',
         replace:
           'if (sequence <= session.forgotten || (!session.replies.get(sequence) && [...session.replies.keys()].some((other) => other > sequence))) return EXPIRED;',

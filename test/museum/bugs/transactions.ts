@@ -11,7 +11,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     source: 'etcd, where a new leader extends all leases (lessor.Promote)',
     edits: [
       {
-        file: 'replica/lease-keeper.ts',
+        file: 'store/replica/lease-keeper.ts',
         find: 'for (const id of this.#ports.leases().keys()) this.#start(id, now);',
         replace: 'for (const [id, { ttlMs }] of this.#ports.leases()) this.#start(id, asMillis(now - ttlMs));',
       },
@@ -24,7 +24,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     source: 'Xline, commit 5415aa37',
     edits: [
       {
-        file: 'replica/replica.ts',
+        file: 'store/replica/replica.ts',
         find: 'confirmLeadership: (deadline, done) => this.read(deadline, done),',
         replace: 'confirmLeadership: (_deadline, done) => done({ ok: true }),',
       },
@@ -37,12 +37,12 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     source: 'Xline#848',
     edits: [
       {
-        file: 'kv/machine.ts',
+        file: 'store/kv/machine.ts',
         find: 'if (change !== null) changes.push(change);',
         replace: 'if (change !== null) changes.push(...this.#commit([change]));',
       },
       {
-        file: 'kv/machine.ts',
+        file: 'store/kv/machine.ts',
         find: "this.#commit(changes);\n    return { reply: { type: 'transaction'",
         replace: "return { reply: { type: 'transaction'",
       },
@@ -55,7 +55,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     source: 'Xline, commit b97ad0a5',
     edits: [
       {
-        file: 'kv/transaction.ts',
+        file: 'store/kv/transaction.ts',
         find: "if (held === undefined) return 'lease-not-found';",
         replace: "if (held === undefined) return this.#put({ type: 'put', key, value, lease: null });",
       },

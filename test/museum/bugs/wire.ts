@@ -8,19 +8,19 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#38: JavaScript',
     edits: [
       {
-        file: 'kv/key-order.ts',
+        file: 'store/kv/key-order.ts',
         find: 'if (a === b) return 0;\n',
         replace: 'if (a === b) return 0;\n  if (a !== b) return a < b ? -1 : 1;\n',
       },
     ],
-    caught: { by: 'test', file: 'kv/key-order.test.ts', name: 'the order of keys' },
+    caught: { by: 'test', file: 'store/kv/key-order.test.ts', name: 'the order of keys' },
   },
   {
     name: 'half-characters-stored',
     title: 'Two different lone surrogates become one key on the disk',
     source: '#38: JavaScript',
-    edits: [{ file: 'kv/key-order.ts', find: 'if (!text.isWellFormed()) return', replace: 'if (text.length < 0) return' }],
-    caught: { by: 'test', file: 'kv/key-order.test.ts', name: 'what may be stored > refuses half characters' },
+    edits: [{ file: 'store/kv/key-order.ts', find: 'if (!text.isWellFormed()) return', replace: 'if (text.length < 0) return' }],
+    caught: { by: 'test', file: 'store/kv/key-order.test.ts', name: 'what may be stored > refuses half characters' },
   },
   {
     name: 'unsafe-integers-read',
@@ -28,12 +28,16 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#39: JavaScript',
     edits: [
       {
-        file: 'wire/fields.ts',
+        file: 'store/wire/fields.ts',
         find: 'nonNegativeIntSchema = z\n  .int()',
         replace: 'nonNegativeIntSchema = z\n  .number().refine(Number.isInteger)',
       },
     ],
-    caught: { by: 'test', file: 'wire/raft-codec.test.ts', name: 'a message between peers > never passes with a member spoilt' },
+    caught: {
+      by: 'test',
+      file: 'store/wire/raft-codec.test.ts',
+      name: 'a message between peers > never passes with a member spoilt',
+    },
   },
   {
     name: 'null-is-an-object',
@@ -41,27 +45,31 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#39: typeof null; RFC 8259 texts that are no calls',
     edits: [
       {
-        file: 'wire/guard.ts',
+        file: 'store/wire/guard.ts',
         find: "return typeof value === 'object' && value !== null && !Array.isArray(value);",
         replace: "return typeof value === 'object' && !Array.isArray(value);",
       },
     ],
-    caught: { by: 'test', file: 'wire/guard.test.ts', name: 'a frame > never makes the guard throw' },
+    caught: { by: 'test', file: 'store/wire/guard.test.ts', name: 'a frame > never makes the guard throw' },
   },
   {
     name: 'unknown-members-merged',
     title: 'A call is copied member by member, `__proto__` among them',
     source: '#40: JavaScript, prototype pollution',
     edits: [
-      { file: 'wire/guard.ts', find: "return 'a call has only jsonrpc, method, id and params';", replace: 'break;' },
+      { file: 'store/wire/guard.ts', find: "return 'a call has only jsonrpc, method, id and params';", replace: 'break;' },
       {
-        file: 'wire/guard.ts',
+        file: 'store/wire/guard.ts',
         find: 'calls.push(item as JsonRpcRequest);',
         replace:
           'calls.push(Object.entries(item as object).reduce((copy, [name, value]) => Object.assign(copy, { [name]: value }), {}) as JsonRpcRequest);',
       },
     ],
-    caught: { by: 'test', file: 'net/hostile-frames.test.ts', name: 'a frame is refused with an answer > an own __proto__' },
+    caught: {
+      by: 'test',
+      file: 'store/net/hostile-frames.test.ts',
+      name: 'a frame is refused with an answer > an own __proto__',
+    },
   },
   {
     name: 'gap-in-an-append',
@@ -69,12 +77,12 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#34: logcabin#160',
     edits: [
       {
-        file: 'raft/well-formed.ts',
+        file: 'store/raft/well-formed.ts',
         find: 'if (entry.index !== last.index + 1 || entry.term < last.term) return false;',
         replace: '',
       },
     ],
-    caught: { by: 'test', file: 'raft/hostile.test.ts', name: 'whatever a peer sends > an append with a gap' },
+    caught: { by: 'test', file: 'store/raft/hostile.test.ts', name: 'whatever a peer sends > an append with a gap' },
   },
   {
     name: 'retry-under-a-new-name',

@@ -1,6 +1,7 @@
 /** Draws the database size of each node as a bar: space in use, free space in the file, and the rest of the quota. */
-import type { EtcdDatabaseSize, ObservedNode, StatusPollingLoad } from '../../../cluster/driver.ts';
-import { formatByteSize } from '../../../text/short-numbers.ts';
+
+import { formatByteSize } from '../../../base/text/short-numbers.ts';
+import type { EtcdDatabaseSize, ObservedNode, StatusPollingLoad } from '../../../ops/cluster/driver.ts';
 import { createTextSpan, type StyledTextSpan, type TerminalRow, type TerminalTextStyle } from '../../drawing/rows.ts';
 import type { TerminalGlyphs } from '../../drawing/theme.ts';
 import type { ConsoleState } from '../../state/state.ts';

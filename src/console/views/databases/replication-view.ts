@@ -1,10 +1,11 @@
 /** Draws the replication progress of each node, which replaces the log view for clusters that do not report log entries. */
-import type { ObservedNode } from '../../../cluster/driver.ts';
-import { findLeaderNode } from '../../../explain/log-cells.ts';
-import { explainNodeState } from '../../../explain/why-node.ts';
-import { sanitizeUntrustedText, wrapTextByWord } from '../../../text/cell-width.ts';
-import { formatDurationMs } from '../../../text/short-numbers.ts';
-import { formatWithCommas } from '../../../text/wording.ts';
+
+import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { formatDurationMs } from '../../../base/text/short-numbers.ts';
+import { formatWithCommas } from '../../../base/text/wording.ts';
+import type { ObservedNode } from '../../../ops/cluster/driver.ts';
+import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
+import { explainNodeState } from '../../../ops/explain/why-node.ts';
 import type { ConsoleViewArea } from '../../drawing/layout.ts';
 import { createTextSpan, highlightSelectedRow, type TerminalRow } from '../../drawing/rows.ts';
 import type { TerminalGlyphs } from '../../drawing/theme.ts';

@@ -1,6 +1,7 @@
 /** The overview's panel with the cluster's problems and next steps, most severe first: the result of the command `doctor`. */
-import { type ClusterProblem, findClusterProblems } from '../../../explain/doctor.ts';
-import { sanitizeUntrustedText, wrapTextByWord } from '../../../text/cell-width.ts';
+
+import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { type ClusterProblem, findClusterProblems } from '../../../ops/explain/doctor.ts';
 import { createTextSpan, type TerminalRow } from '../../drawing/rows.ts';
 import type { TerminalGlyphs } from '../../drawing/theme.ts';
 import type { ConsoleState } from '../../state/state.ts';

@@ -1,0 +1,180 @@
+/** Measures, truncates and wraps text in terminal cells instead of code units. */
+import stringWidth from 'string-width';
+import { lazyValue } from '../once.ts';
+import { escapeForTerminal } from '../safe.ts';
+
+/**
+ * Characters that every terminal draws in one cell: ASCII and the glyphs of this program, including Braille. Most text
+ * consists of them and needs no costly measuring.
+ */
+const SINGLES = singles(
+  [0x20, 0x7e],
+  [0xb7, 0xb7],
+  [0x2016, 0x2016],
+  [0x2022, 0x2022],
+  [0x2026, 0x2026],
+  [0x203a, 0x203a],
+  [0x2192, 0x2192],
+  [0x2248, 0x2248],
+  [0x2500, 0x25fc],
+  [0x2713, 0x2713],
+  [0x2715, 0x2715],
+  [0x2717, 0x2717],
+  [0x2800, 0x28ff],
+);
+const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));
+/**
+ * Maximum number of UTF-16 units that a text may have per terminal cell; longer graphemes contain only stacked marks and are cut.
+ */
+const UNITS_PER_CELL = 16;
+
+/**
+ * Creates a table with a 1 for each code unit in the ranges, which are drawn in one cell. Checking text with a loop over this
+ * table is faster than with a regular expression.
+ */
+function singles(...ranges: readonly (readonly [number, number])[]): Uint8Array {
+  const table = new Uint8Array(0x2900);
+  for (const [first, last] of ranges) table.fill(1, first, last + 1);
+  return table;
+}
+
+/** Whether each code unit of the text is a visible character that takes one cell in every terminal. */
+export function isSingleWidthText(text: string): boolean {
+  for (let i = 0; i < text.length; i += 1) {
+    if (!isSingleWidthCodeUnit(text.charCodeAt(i))) return false;
+  }
+  return true;
+}
+
+export const isSingleWidthCodeUnit = (unit: number): boolean => unit < SINGLES.length && SINGLES[unit] === 1;
+
+/**
+ * Returns the number of cells that a terminal may need for a text. Some terminals draw a Hindi syllable or an emoji
+ * with a skin tone as one character, others draw each code point separately. The larger width counts.
+ */
+export function measureTextWidth(text: string): number {
+  if (isSingleWidthText(text)) return text.length;
+  let width = 0;
+  for (const { segment } of segmenter().segment(text)) {
+    let apart = 0;
+    for (const character of segment) apart += stringWidth(character);
+    width += Math.max(apart, stringWidth(segment));
+  }
+  return width;
+}
+
+/** Splits text into parts that have the same width in every terminal, and parts whose width may differ. */
+export function splitByWidthCertainty(text: string): readonly { readonly text: string; readonly isCertain: boolean }[] {
+  const parts: { text: string; isCertain: boolean }[] = [];
+  for (const { segment } of segmenter().segment(text)) {
+    const isCertain = isSingleWidthText(segment);
+    const last = parts.at(-1);
+    if (last?.isCertain === isCertain) last.text += segment;
+    else parts.push({ text: segment, isCertain });
+  }
+  return parts;
+}
+
+/** Truncates text to `width` cells, marking the cut with a one-cell `ellipsis`. */
+export function truncateTextToWidth(text: string, width: number, ellipsis: string): string {
+  if (width <= 0) return '';
+  if (isSingleWidthText(text)) return text.length <= width ? text : text.slice(0, width - 1) + ellipsis;
+  return fits(text, width) ? text : textPrefixOfWidth(text, width - 1) + ellipsis;
+}
+
+function fits(text: string, width: number): boolean {
+  return text.length <= width * UNITS_PER_CELL && measureTextWidth(text) <= width;
+}
+
+/** Returns the longest beginning of a text that takes at most `width` terminal cells and ends between two graphemes. */
+export function textPrefixOfWidth(text: string, width: number): string {
+  if (isSingleWidthText(text)) return text.slice(0, Math.max(0, width));
+  let used = 0;
+  let end = 0;
+  for (const { segment, index } of segmenter().segment(text.slice(0, (width + 1) * UNITS_PER_CELL))) {
+    used += measureTextWidth(segment);
+    if (used > width) break;
+    end = index + segment.length;
+  }
+  return text.slice(0, end);
+}
+
+export function padEndToWidth(text: string, width: number): string {
+  return text + ' '.repeat(Math.max(0, width - measureTextWidth(text)));
+}
+
+export function padStartToWidth(text: string, width: number): string {
+  return ' '.repeat(Math.max(0, width - measureTextWidth(text))) + text;
+}
+
+/**
+ * Escapes untrusted text for a line of `width` cells. Only as much of the text as may fit is processed, so that a large
+ * value costs little.
+ */
+export function sanitizeUntrustedText(text: string, width: number): string {
+  return escapeForTerminal(text.slice(0, (width + 1) * UNITS_PER_CELL));
+}
+
+/**
+ * Wraps escaped text into lines of at most `width` terminal cells, without splitting graphemes. Returns at most `maxLines` lines.
+ */
+export function wrapTextByGrapheme(text: string, width: number, maxLines: number): readonly string[] {
+  const lines: string[] = [];
+  let rest = text;
+  while (rest !== '' && lines.length < maxLines) {
+    const head = textPrefixOfWidth(rest, width);
+    const taken = head === '' ? rest.slice(0, 1) : head;
+    lines.push(taken);
+    rest = rest.slice(taken.length);
+  }
+  return lines;
+}
+
+/** Wraps a sentence between words into lines of `width` terminal cells; a word longer than the line is truncated. */
+export function wrapTextByWord(text: string, width: number, ellipsis: string): readonly string[] {
+  const lines: string[] = [];
+  let line = '';
+  for (const word of text.split(' ')) {
+    const longer = line === '' ? word : `${line} ${word}`;
+    if (measureTextWidth(longer) <= width) line = longer;
+    else {
+      if (line !== '') lines.push(line);
+      line = truncateTextToWidth(word, width, ellipsis);
+    }
+  }
+  return line === '' ? lines : [...lines, line];
+}
+
+/** Matches the start of a line before its text: indentation, and a name in a column. */
+const LEAD = /^ *(?:\S+(?: \S+)* {2,})?/;
+
+/**
+ * Wraps a line of output between words. Further rows are indented like its text, which begins after the indentation or in a
+ * second column.
+ */
+export function wrapWithHangingIndent(text: string, width: number, ellipsis: string): readonly string[] {
+  const named = LEAD.exec(text)?.[0] ?? '';
+  const lead = measureTextWidth(named) * 2 <= width ? named : (/^ */.exec(text)?.[0] ?? '');
+  const rows = wrapTextByWord(text.slice(lead.length), width - measureTextWidth(lead), ellipsis);
+  return rows.length === 0 ? [''] : rows.map((row, place) => (place === 0 ? lead : ' '.repeat(measureTextWidth(lead))) + row);
+}
+
+/** Chinese punctuation that must not begin a line; `OPENING` contains punctuation that must not end one. */
+const CLOSING = '，。、；：？！）」》';
+const OPENING = '（「《';
+const UNIT = new RegExp(`\\s+|[${OPENING}]*(?:\\p{sc=Han}|[^\\s\\p{sc=Han}${OPENING}${CLOSING}]+)[${CLOSING}]*|.`, 'gu');
+
+/** Wraps a text in any language: between words, and between the characters of a script without spaces, such as Chinese. */
+export function wrapMultilingualText(text: string, width: number, ellipsis: string): readonly string[] {
+  const lines: string[] = [];
+  let line = '';
+  for (const unit of text.match(UNIT) ?? []) {
+    if (measureTextWidth(line) + measureTextWidth(unit) <= width) line += unit;
+    else {
+      lines.push(line.trimEnd());
+      line = truncateTextToWidth(unit.trimStart(), width, ellipsis);
+    }
+  }
+  const last = line.trimEnd();
+  return last === '' ? lines : [...lines, last];
+}

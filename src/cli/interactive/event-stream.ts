@@ -1,0 +1,35 @@
+/** Prints the events of a cluster as lines until it is interrupted. */
+import { escapeForTerminal } from '../../base/safe.ts';
+import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
+import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
+import { clusterStatusJson, formatClusterStatus } from '../../ops/commands/status-report.ts';
+import { installInterruptHandler } from '../interrupt.ts';
+import type { CliIo } from '../io.ts';
+
+const EXIT_ON: Partial<Record<NodeJS.Signals, number>> = { SIGTERM: 143, SIGHUP: 129 };
+
+/** Prints the state of the cluster, then its events. Resolves with the exit code after SIGINT (0), SIGTERM or SIGHUP. */
+export async function printClusterEventsUntilSignal(io: CliIo, driver: ClusterDriver, plain: boolean): Promise<number> {
+  const interrupt = installInterruptHandler();
+  const picture = driver.picture();
+  const first = plain
+    ? formatClusterStatus(picture).map(escapeForTerminal).join('\n')
+    : stringifyTerminalSafeJson({ type: 'status', status: clusterStatusJson(picture) });
+  io.out.write(`${first}\n`);
+  const stop = driver.onEvent((event) => io.out.write(`${formatStreamedClusterEvent(event, plain)}\n`));
+  const signal = await interrupt.interrupted;
+  interrupt.done();
+  stop();
+  return EXIT_ON[signal] ?? 0;
+}
+
+export function formatStreamedClusterEvent(event: ClusterEvent, plain: boolean): string {
+  if (plain) return eventText(event);
+  return stringifyTerminalSafeJson({ type: 'event', ...event, text: toLegacyJsonWording(event.text) });
+}
+
+function eventText(event: ClusterEvent): string {
+  const time = new Date(event.time).toISOString().slice(11, 23);
+  return escapeForTerminal(`${time} ${(event.node ?? '--').padEnd(3)} ${event.kind.padEnd(8)} ${event.text}`);
+}

@@ -1,0 +1,141 @@
+/** Opens the console. Only this file loads the console and Ink, its UI library, so all other commands start without them. */
+import { z } from 'zod';
+import { UsageError } from '../../base/usage-error.ts';
+import { importConsoleModule } from '../../console/terminal/load-console.ts';
+import type { ConsoleOptions } from '../../console/terminal/options.ts';
+import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { isThemeName, THEME_NAMES, type ThemeName } from '../../ops/commands/command.ts';
+import type { CliCommandInvocation } from '../io.ts';
+import { ConsoleLessonController } from '../learn/lesson-controller.ts';
+import { readUserSettings, shellCommandHistoryPath } from '../settings-file.ts';
+import { printClusterEventsUntilSignal } from './event-stream.ts';
+import { ConsoleScenarioPlayer } from './scenario-player.ts';
+
+export function hasInteractiveTerminal({ io }: CliCommandInvocation): boolean {
+  return io.out.isTTY === true && io.input.isTTY === true && io.env['TERM'] !== 'dumb';
+}
+
+/** Whether the user works with a screen reader: the option --screen-reader or Ink's variable INK_SCREEN_READER is set. */
+function isSpoken({ io, options }: CliCommandInvocation): boolean {
+  return options['screenReader'] === true || io.env['INK_SCREEN_READER'] === 'true';
+}
+
+/** Loads the console's modules early. A failed load is reported when the console opens. */
+export function preloadConsole(invocation: CliCommandInvocation): void {
+  // Disables the compiled validators of zod: they pay off only after about a hundred values, and frequent messages are checked by
+  // hand.
+  z.config({ jitless: true });
+  if (hasInteractiveTerminal(invocation) && !invocation.globals.json && !isSpoken(invocation))
+    void importConsoleModule().catch(() => {});
+}
+
+/** Milliseconds for which the console waits for the status of all nodes before it opens without the missing ones. */
+const FIRST_LOOK_MS = 150;
+
+export async function waitForInitialClusterStatus(driver: ClusterDriver): Promise<void> {
+  await new Promise<void>((resolve) => {
+    const settle = (): void => {
+      clearTimeout(timer);
+      stop();
+      resolve();
+    };
+    const timer = setTimeout(settle, FIRST_LOOK_MS);
+    const stop = driver.onPicture(() => {
+      if (hasTold(driver)) settle();
+    });
+    if (hasTold(driver)) settle();
+  });
+}
+
+/** Whether the first cluster status is complete enough for the console to open: every node that may run has reported. */
+function hasTold(driver: ClusterDriver): boolean {
+  const { nodes, dir } = driver.picture();
+  return nodes.every(({ state, status }) => status !== null || (dir !== null && state !== 'up'));
+}
+
+/**
+ * Shows the cluster in the console, or as lines without a terminal, until the user leaves. Closes the driver. Resolves
+ * with the exit code.
+ */
+export async function showClusterUntilExit(
+  invocation: CliCommandInvocation,
+  driver: ClusterDriver,
+  more: Special = {},
+): Promise<number> {
+  const { io, globals, options } = invocation;
+  try {
+    if (!hasInteractiveTerminal(invocation) || globals.json)
+      return await printClusterEventsUntilSignal(io, driver, options['plain'] === true);
+    if (isSpoken(invocation)) {
+      const { runScreenReaderConsole } = await import('./spoken-console.ts');
+      return await runScreenReaderConsole(invocation, driver, more.writable !== false);
+    }
+    return await showWithLessons(invocation, driver, more);
+  } finally {
+    await driver.close();
+  }
+}
+
+type Special = Pick<ConsoleOptions, 'writable' | 'replay' | 'narration' | 'torture' | 'lessons'>;
+
+const NARROW_COLUMNS = 80;
+
+/** Shows the console with lessons and scenarios. Heals the faults that these have injected before the cluster driver closes. */
+async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: Special): Promise<number> {
+  if (more.replay !== undefined) return runFullScreenConsole(invocation, driver, more);
+  const { io } = invocation;
+  const scenarios = new ConsoleScenarioPlayer(driver, () => io.out.columns ?? NARROW_COLUMNS);
+  const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
+  // Adds the scenario's texts to the cluster's events, so that the console lists both.
+  const shown = createDriverWithReplacedMethods(driver, { onEvent: scenarios.narrator.eventsOf(driver) });
+  try {
+    return await runFullScreenConsole(invocation, shown, { lessons, narration: scenarios.narrator.narration, ...more });
+  } finally {
+    await lessons.leave();
+    await scenarios.stop();
+  }
+}
+
+/** Shows the full-screen console until the user leaves it. Resolves with the exit code. */
+export async function runFullScreenConsole(
+  { io, globals, options }: CliCommandInvocation,
+  driver: ClusterDriver,
+  more: Special,
+): Promise<number> {
+  const settings = readUserSettings(io.env);
+  if (io.input.isTTY) io.input.setRawMode(true);
+  const [{ runConsole }, { buildConsoleKeymap }] = await Promise.all([
+    importConsoleModule(),
+    import('../../console/input/key-preferences.ts'),
+  ]);
+  // Moves the cursor to the first column: keys that the terminal echoed would otherwise shift the first row of the console.
+  io.out.write('\r');
+  const { exitCode, reason } = await runConsole(driver, {
+    ascii: options['ascii'] === true || (settings.ascii ?? needsAscii(io.env)),
+    theme: themeOf(options['theme'], settings.theme),
+    noColor: !globals.color,
+    keys: buildConsoleKeymap(settings.keys),
+    historyFile: shellCommandHistoryPath(io.env),
+    ...more,
+  });
+  if (reason !== '') io.err.write(`${reason}\n`);
+  return exitCode;
+}
+
+/** Selects the colour theme of the console. An invalid theme in the preferences is ignored; an invalid flag is an error. */
+function themeOf(flag: unknown, preferred: string | undefined): ThemeName {
+  if (typeof flag === 'string') {
+    if (isThemeName(flag)) return flag;
+    throw new UsageError(`there is no theme "${flag}"`, { next: `choose ${THEME_NAMES.join(', ')}` });
+  }
+  return preferred !== undefined && isThemeName(preferred) ? preferred : 'auto';
+}
+
+/**
+ * Whether the console must draw with ASCII characters: the Linux console and locales without UTF-8 cannot show the finer glyphs.
+ */
+function needsAscii(env: CliCommandInvocation['io']['env']): boolean {
+  const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '';
+  return env['TERM'] === 'linux' || (locale !== '' && !/utf-?8/i.test(locale));
+}

@@ -1,0 +1,43 @@
+/** `replay FILE`: shows a recorded run in the console, or prints its events as lines without a terminal. */
+
+import { UsageError } from '../../base/usage-error.ts';
+import { addMetricsSample, EMPTY_METRICS_HISTORY } from '../../console/state/metrics.ts';
+import { EMPTY_FAULT_EXPERIMENT_HISTORY, updateFaultExperiments } from '../../console/state/trials.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
+import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../io.ts';
+import { formatStreamedClusterEvent } from './event-stream.ts';
+import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
+
+export async function runReplayRecordingCommand(invocation: CliCommandInvocation): Promise<number> {
+  const { io, globals, args, options } = invocation;
+  const file = args[0] ?? '';
+  let metrics = EMPTY_METRICS_HISTORY;
+  let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
+  const recording = await readable(file, (picture, time) => {
+    metrics = addMetricsSample(metrics, picture, time);
+    trials = updateFaultExperiments(trials, picture, time);
+  });
+  const events = recording.events().map(({ event }) => event);
+  if (!hasInteractiveTerminal(invocation) || globals.json) {
+    for (const event of events)
+      await writeWithBackpressure(io.out, `${formatStreamedClusterEvent(event, options['plain'] === true)}\n`);
+    return 0;
+  }
+  const end = recording.span?.to ?? 0;
+  const driver = new RecordedClusterDriver(recording.pictureAt(recording.frameAt(end)), events);
+  return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, trials } });
+}
+
+async function readable(file: string, onPicture: (picture: ClusterStatus, time: number) => void): Promise<ClusterRecording> {
+  try {
+    return await loadClusterRecording(file, onPicture);
+  } catch (error) {
+    if (!(error instanceof InvalidRecordingError) && !(error instanceof Error && 'code' in error)) throw error;
+    throw new UsageError(`${file} cannot be replayed: ${error.message}`, {
+      next: 'record save in the console writes such a file',
+    });
+  }
+}

@@ -1,0 +1,51 @@
+/** Plays a scenario in the console. Each sentence is shown above the keys and among the events, then executed. */
+import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
+import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
+import type { ScenarioScript } from '../../lab/scenario/script.ts';
+import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
+import type { CliCommandInvocation } from '../io.ts';
+import { ScenarioNarrator } from './narrator.ts';
+import { runFullScreenConsole } from './open-console.ts';
+
+const WIDTH = 80;
+
+export interface ConsoleScenarioOptions {
+  readonly open: ScenarioEnvironmentFactory;
+  readonly speed: number;
+  /** Aborts the scenario when the console closes. */
+  readonly leaving: AbortController;
+}
+
+/** Plays a scenario in the console. Resolves when the user leaves the console. An unfinished scenario has no report. */
+export async function runScenarioInConsole(
+  invocation: CliCommandInvocation,
+  script: ScenarioScript,
+  telling: ConsoleScenarioOptions,
+): Promise<ScenarioResult> {
+  const { io } = invocation;
+  const { open, speed, leaving } = telling;
+  io.err.write(`starting ${script.shape.nodes} nodes\n`);
+  const world = await open(script.shape);
+  const narrator = new ScenarioNarrator(() => io.out.columns ?? WIDTH, speed, leaving.signal);
+  // Removes `detach` from the console: the user cannot leave the nodes running, because the cluster's folder is deleted after the
+  // scenario.
+  const capabilities = new Set([...world.driver.capabilities].filter((each) => each !== 'detach'));
+  const driver = createDriverWithReplacedMethods(world.driver, { capabilities, onEvent: narrator.eventsOf(world.driver) });
+  try {
+    const told = runScenarioScript(script, () => Promise.resolve(world), { audience: narrator.audience, keepsWorld: true });
+    told.then(
+      ({ failure }) => narrator.end(failure),
+      (error: unknown) => narrator.end(error instanceof Error ? error : new Error(String(error))),
+    );
+    await runFullScreenConsole(invocation, driver, { narration: narrator.narration });
+    leaving.abort();
+    const result = await told.catch((error: unknown): ScenarioResult => {
+      if (error instanceof Error && error.name === 'AbortError') return { outputs: [], failure: null };
+      throw error;
+    });
+    if (result.failure !== null) io.err.write(`${result.failure.message}\n`);
+    return result;
+  } finally {
+    await world.close();
+  }
+}

@@ -1,0 +1,104 @@
+/** Shows a torture run in the console: in the checks view, and in one line above the keys of the other views. */
+
+import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
+import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../lab/torture/progress.ts';
+import { TORTURE_VERDICT_TEXTS, type TortureReport } from '../../lab/torture/report.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { CliCommandInvocation } from '../io.ts';
+import { runFullScreenConsole } from './open-console.ts';
+
+export interface CompletedTortureRun {
+  readonly report: TortureReport;
+  /** The report of the torture run in plain text. */
+  readonly lines: readonly string[];
+  readonly folder: string;
+}
+
+export type RunTortureTestFunction = (
+  onProgress: (progress: TortureProgress) => void,
+  signal: AbortSignal,
+) => Promise<CompletedTortureRun>;
+
+const INTERRUPTED = 130;
+const TELL_EVERY_MS = 450;
+
+/**
+ * Shows a torture run in the console. Resolves when the user leaves the console, which ends the run. Rejects when the run fails
+ * to start or to be recorded.
+ */
+export async function runTortureInConsole(
+  invocation: CliCommandInvocation,
+  driver: ClusterDriver,
+  run: RunTortureTestFunction,
+  interrupt: AbortSignal,
+): Promise<{ readonly done: CompletedTortureRun; readonly exit: number }> {
+  const leaving = new AbortController();
+  const telling = new Telling();
+  const running = run((progress) => telling.progress(progress), AbortSignal.any([interrupt, leaving.signal]));
+  let isOver = false;
+  running.then(
+    (done) => {
+      isOver = true;
+      telling.end(endOf(done));
+    },
+    (error: unknown) => telling.end(failureOf(error)),
+  );
+  let left = 0;
+  try {
+    // The console's commands are disabled: only the torture run may change the cluster.
+    left = await runFullScreenConsole(invocation, createDriverWithReplacedMethods(driver, { capabilities: new Set() }), {
+      torture: telling.show,
+    });
+  } finally {
+    if (!isOver) invocation.io.err.write('ending the run: healing all faults and checking the results\n');
+    leaving.abort();
+    await running.catch(() => null);
+  }
+  const done = await running;
+  // If the user ended the torture run by leaving and the console itself failed, the console's exit code is used.
+  return { done, exit: done.report.exit === INTERRUPTED && left !== 0 ? left : done.report.exit };
+}
+
+function endOf({ report, folder }: CompletedTortureRun): TortureRunOutcome {
+  const { verdict, broken, failed } = report;
+  return { verdict, text: TORTURE_VERDICT_TEXTS[verdict], problems: [...broken, ...failed], folder };
+}
+
+function failureOf(error: unknown): TortureRunOutcome {
+  const text = error instanceof Error ? error.message : String(error);
+  return { verdict: 'failed', text: 'the run was aborted', problems: [text], folder: null };
+}
+
+/**
+ * Passes the progress of a torture run to the console: important changes at once, others a few times a second, to save drawing.
+ */
+class Telling {
+  #told: TortureRunState = { progress: null, end: null };
+  #toldAt = Number.NEGATIVE_INFINITY;
+  #show: (told: TortureRunState) => void = () => {};
+
+  readonly show = (show: (told: TortureRunState) => void): (() => void) => {
+    this.#show = show;
+    show(this.#told);
+    return () => {
+      this.#show = () => {};
+    };
+  };
+
+  progress(progress: TortureProgress): void {
+    const before = this.#told.progress;
+    const isNews = before?.phase !== progress.phase || before.violations.length !== progress.violations.length;
+    if (!isNews && performance.now() - this.#toldAt < TELL_EVERY_MS) return;
+    this.#tell({ ...this.#told, progress });
+  }
+
+  end(end: TortureRunOutcome): void {
+    this.#tell({ ...this.#told, end });
+  }
+
+  #tell(told: TortureRunState): void {
+    this.#told = told;
+    this.#toldAt = performance.now();
+    this.#show(told);
+  }
+}

@@ -1,0 +1,195 @@
+/** Generates a benchmark load: many clients that each wait for a response before the next request, or a fixed request rate. */
+import { RpcError } from '../../base/errors.ts';
+import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions } from '../../client/kv-client.ts';
+import type { TransactionRequest } from '../../client/transaction.ts';
+import { createClosedLoopPacer, createOpenLoopBenchmarkPacer } from './pace.ts';
+import { type BenchmarkMeasurements, BenchmarkRecorder } from './tally.ts';
+
+/** Kinds of benchmark load. `lease` reads under a leader lease; `keep-alive` renews leases of keys. */
+export const BENCHMARK_OPERATION_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
+export type BenchmarkOperationMix = (typeof BENCHMARK_OPERATION_MIXES)[number];
+
+/** The store operations that a benchmark calls. */
+export interface BenchmarkTarget {
+  put(key: string, value: string, options?: CallOptions): Promise<unknown>;
+  get(key: string, options?: ReadOptions): Promise<unknown>;
+  range(query: { readonly start: string; readonly limit: number }, options?: ReadOptions): Promise<unknown>;
+  /** Runs a transaction. Called only by the benchmark load `txn`. */
+  transaction?(request: TransactionRequest, options?: CallOptions): Promise<unknown>;
+  grantLease?(ttlMs: number, options?: CallOptions): Promise<{ readonly id: number }>;
+  keepLeasesAlive?(ids: readonly number[], options?: CallOptions): Promise<unknown>;
+}
+
+export interface BenchmarkOptions {
+  readonly clients: number;
+  readonly seconds: number;
+  readonly warmUpSeconds: number;
+  readonly mix: BenchmarkOperationMix;
+  /**
+   * Operations that the benchmark starts per second. Null: each client starts its next operation as soon as its last one has
+   * ended.
+   */
+  readonly rate: number | null;
+  readonly valueBytes: number;
+  readonly keys: number;
+  readonly readFrom?: LeaderOrAnyNodeReadRouting;
+  readonly signal: AbortSignal;
+}
+
+/** Callbacks of the load generator, called while a benchmark runs. */
+export interface BenchmarkCallbacks {
+  progress?(elapsedMs: number, operations: number): void;
+  /**
+   * Called when the measured period of a benchmark begins or ends. `completed` is the number of successful operations so far. The
+   * load continues meanwhile.
+   */
+  measured?(phase: 'begin' | 'end', completed: number): Promise<void>;
+}
+
+const PREFIX = 'bench:';
+const RANGE_ROWS = 100;
+const DEADLINE_MS = 10_000;
+const FILLERS = 64;
+const LEASE_TTL_MS = 60_000;
+
+type Operation = (kv: BenchmarkTarget) => Promise<unknown>;
+
+/** Writes the keys that the benchmark will read. */
+export async function prefillBenchmarkKeys(
+  kv: BenchmarkTarget,
+  options: BenchmarkOptions,
+  onProgress: (done: number) => void,
+): Promise<void> {
+  const value = 'x'.repeat(options.valueBytes);
+  let next = 0;
+  const worker = async (): Promise<void> => {
+    while (next < options.keys && !options.signal.aborted) {
+      next += 1;
+      await kv.put(keyOf(next - 1), value, { deadlineMs: DEADLINE_MS, signal: options.signal });
+      onProgress(next);
+    }
+  };
+  await Promise.all(Array.from({ length: FILLERS }, worker));
+}
+
+export async function runBenchmarkLoad(
+  kvs: readonly BenchmarkTarget[],
+  options: BenchmarkOptions,
+  watcher: BenchmarkCallbacks = {},
+): Promise<BenchmarkMeasurements> {
+  const { clients, rate, seconds, signal, warmUpSeconds } = options;
+  const startsAt = performance.now();
+  const measureFrom = startsAt + warmUpSeconds * 1_000;
+  const endsAt = measureFrom + seconds * 1_000;
+  const tally = new BenchmarkRecorder(measureFrom, endsAt);
+  const pace = rate === null ? createClosedLoopPacer(endsAt) : createOpenLoopBenchmarkPacer(rate, startsAt, endsAt);
+  const run = operations(options);
+  const client = async (kv: BenchmarkTarget): Promise<void> => {
+    while (!signal.aborted) {
+      const freeAt = performance.now();
+      const due = pace.next(freeAt);
+      if (due === null) return;
+      // A benchmark operation that is already due starts without an await, which would add to its measured latency.
+      if (due > freeAt) await until(due, signal);
+      if (signal.aborted) return;
+      tally.sent(due, Math.max(due, freeAt), performance.now());
+      // The latency of a benchmark operation counts from when it was due, not from when it was sent. A stall thus also counts for
+      // the operations it delayed.
+      try {
+        await run(kv);
+        tally.succeeded(due, performance.now());
+      } catch (error) {
+        tally.failed(due, error);
+      }
+      watcher.progress?.(performance.now() - startsAt, tally.operations);
+    }
+  };
+  const watching = watchMeasured(watcher, measureFrom, endsAt, signal, () => tally.completed);
+  await Promise.all([watching, ...Array.from({ length: clients }, (_, i) => client(kvs[i % kvs.length] ?? noClient()))]);
+  const now = performance.now();
+  if (!signal.aborted) for (const { due, times } of pace.leftOver()) tally.wasNeverSent(due, now, times);
+  return tally.result(now);
+}
+
+async function watchMeasured(
+  watcher: BenchmarkCallbacks,
+  measureFrom: number,
+  endsAt: number,
+  signal: AbortSignal,
+  completed: () => number,
+): Promise<void> {
+  await until(measureFrom, signal);
+  await watcher.measured?.('begin', completed());
+  await until(endsAt, signal);
+  await watcher.measured?.('end', completed());
+}
+
+function operations(options: BenchmarkOptions): Operation {
+  const { mix, keys, readFrom = 'leader', valueBytes, signal } = options;
+  const value = 'x'.repeat(valueBytes);
+  const calls = { deadlineMs: DEADLINE_MS, signal };
+  const anyKey = (): string => keyOf(Math.floor(Math.random() * keys));
+  const put: Operation = (kv) => kv.put(anyKey(), value, calls);
+  const reads = { ...calls, readFrom };
+  const get: Operation = (kv) => kv.get(anyKey(), reads);
+  switch (mix) {
+    case 'put':
+      return put;
+    case 'get':
+      return get;
+    case 'lease':
+      return (kv) => kv.get(anyKey(), { ...calls, consistency: 'lease' });
+    case 'stale':
+      return (kv) => kv.get(anyKey(), { ...calls, consistency: 'stale', ...(readFrom === 'any' ? { readFrom } : {}) });
+    case 'range':
+      return (kv) => kv.range({ start: anyKey(), limit: RANGE_ROWS }, reads);
+    case 'mixed':
+      return (kv) => (Math.random() < 0.5 ? put(kv) : get(kv));
+    case 'txn':
+      return (kv) => {
+        const [from, to] = [anyKey(), anyKey()];
+        // The store refuses a transaction that writes the same key twice, so the benchmark merges equal keys.
+        const success = [...new Set([from, to])].map((key) => ({ put: key, value }));
+        const request = { compare: [{ key: from, exists: true }], success, failure: [{ get: from }] };
+        return kv.transaction?.(request, calls) ?? withoutTransactions();
+      };
+    case 'keep-alive':
+      return keepAliveOperation(calls);
+  }
+}
+
+/** The operation of the benchmark load `keep-alive`: renews a lease. Each connection has one lease. */
+function keepAliveOperation(calls: CallOptions): Operation {
+  const leases = new Map<BenchmarkTarget, Promise<{ readonly id: number }>>();
+  return async (kv) => {
+    const granted = leases.get(kv) ?? kv.grantLease?.(LEASE_TTL_MS, calls) ?? withoutTransactions();
+    leases.set(kv, granted);
+    return kv.keepLeasesAlive?.([(await granted).id], calls);
+  };
+}
+
+function withoutTransactions(): never {
+  throw new RpcError('METHOD_NOT_FOUND', { detail: 'this store has neither transactions nor leases' });
+}
+
+function keyOf(number: number): string {
+  return `${PREFIX}${String(number).padStart(10, '0')}`;
+}
+
+function until(due: number, signal: AbortSignal): Promise<void> {
+  const delay = due - performance.now();
+  if (delay <= 0 || signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, delay);
+    signal.addEventListener('abort', end);
+  });
+}
+
+function noClient(): never {
+  throw new RangeError('a load needs a client');
+}

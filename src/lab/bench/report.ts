@@ -1,0 +1,88 @@
+/** Prints the results of a benchmark: numbers, the distribution of latencies, and charts over time. */
+
+import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
+import { alignTextColumns } from '../../base/text/columns.ts';
+import { formatCount, renderProgressBar } from '../../base/text/progress-bar.ts';
+import { type BenchmarkResult, LATENCY_PERCENTILES } from './result.ts';
+import type { BenchmarkMeasurements, BenchmarkTimeSlice } from './tally.ts';
+
+const PLOT_ROWS = 4;
+const HISTOGRAM_ROWS = 12;
+const LABEL_CELLS = 9;
+
+export function formatBenchmarkReport(
+  result: BenchmarkResult,
+  { latency, slices }: BenchmarkMeasurements,
+  ascii: boolean,
+): readonly string[] {
+  const { clients, connections, errors, latencyMs, mix, rate, readFrom, seconds, throughput, valueSize } = result;
+  const where = readFrom === 'any' ? ', reads from all nodes in turn' : '';
+  const pace = rate === null ? 'as fast as they come' : `${formatCount(rate)}/s, measured from when each was due`;
+  const shape = latency.shape(HISTOGRAM_ROWS);
+  const most = Math.max(1, ...shape.map(({ count }) => count));
+  const failed = Object.entries(errors).map(([kind, count]) => `  ${kind} ${formatCount(count)}`);
+  return [
+    `${mix}: ${clients} clients, ${connections} connections, ${valueSize} B values, ${pace}${where}`,
+    `${formatCount(result.operations)} operations in ${seconds.toFixed(1)} s: ${formatCount(throughput)}/s`,
+    '',
+    ...alignTextColumns(
+      [
+        ['latency', ...LATENCY_PERCENTILES.map(([name]) => name), 'max'],
+        ['ms', ...LATENCY_PERCENTILES.map(([name]) => latencyMs[name].toFixed(2)), latencyMs.max.toFixed(2)],
+      ],
+      [1, 2, 3, 4, 5, 6],
+    ),
+    ...paceLines(result),
+    ...shape.map(
+      ({ upTo, count }) => `  to ${upTo.toFixed(2).padStart(9)} ms ${renderProgressBar(count / most)} ${formatCount(count)}`,
+    ),
+    '',
+    ...plotBenchmarkTimeline('operations/s', slices, ({ perSecond }) => perSecond, ascii),
+    ...plotBenchmarkTimeline('p99 ms', slices, ({ p99Ms }) => p99Ms, ascii),
+    '',
+    ...usageLines(result),
+    ...(failed.length === 0 ? ['no errors'] : ['errors', ...failed]),
+  ];
+}
+
+/** Report lines about delays that the benchmark program itself caused, and about operations that it never sent. */
+function paceLines({ latenessMs, neverSent, rate }: BenchmarkResult): readonly string[] {
+  if (rate === null) return [];
+  const late = `the generator itself was late by p50 ${latenessMs.p50.toFixed(2)} ms, p99 ${latenessMs.p99.toFixed(2)} ms`;
+  if (neverSent === 0) return [late];
+  return [late, `${formatCount(neverSent)} were due and never sent, all clients being busy: latencies are at least these`];
+}
+
+/** Draws a benchmark value over time, with one point per time slice. The vertical axis starts at zero. */
+export function plotBenchmarkTimeline(
+  title: string,
+  slices: readonly BenchmarkTimeSlice[],
+  of: (slice: BenchmarkTimeSlice) => number,
+  ascii: boolean,
+): readonly string[] {
+  const values = slices.map(of);
+  const top = chooseChartMaximum(values, 0.1);
+  const area = (ascii ? drawAsciiChart : drawBrailleChart)(values, PLOT_ROWS, top);
+  const label = (y: number): string => (y === 0 ? formatTop(top) : y === PLOT_ROWS - 1 ? '0' : '').padStart(LABEL_CELLS);
+  const edge = ascii ? '|' : '│';
+  return [`${title}, over time`, ...area.map((line, y) => `${label(y)} ${edge}${line}`.trimEnd())];
+}
+
+function formatTop(top: number): string {
+  return top >= 10 ? formatCount(top) : String(top);
+}
+
+function usageLines({ rolesChanged, usage }: BenchmarkResult): readonly string[] {
+  if (usage.length === 0) return [];
+  const figure = (value: number | null, digits: number, unit: string): string =>
+    value === null ? '-' : `${value.toFixed(digits)}${unit}`;
+  const rows = usage.map(({ coreShare, memoryBytes, microsPerOperation, node, role }) => [
+    node ?? '-',
+    role,
+    figure(coreShare === null ? null : coreShare * 100, 1, ' %'),
+    figure(microsPerOperation, 1, ' us'),
+    figure(memoryBytes === null ? null : memoryBytes / 1_048_576, 0, ' MiB'),
+  ]);
+  const changed = rolesChanged ? ['note: the roles changed on the way, so these are not the costs of a role'] : [];
+  return [...alignTextColumns([['node', 'role', 'of a core', 'an operation', 'resident'], ...rows], [2, 3, 4]), ...changed];
+}

@@ -1,0 +1,168 @@
+/**
+ * Records what happened during a lesson: events of the nodes, each command with its output and times, and the node for
+ * each name that the lesson uses.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { RaftEvent } from '../../store/raft/messages.ts';
+
+/**
+ * A command that the lesson has executed. `from` and `to` are its start and end in milliseconds, on the same clock as the events.
+ */
+export interface ExecutedLessonStatement {
+  /** The command as the lesson contains it, with names instead of node ids, such as `kill $first`. */
+  readonly deed: string;
+  readonly lines: readonly string[];
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface ElectedLeader {
+  readonly node: NodeId;
+  readonly term: number;
+  readonly at: number;
+}
+
+/** A candidate and the nodes that voted for it, itself included. */
+export interface ElectionCandidateVotes {
+  readonly node: NodeId;
+  readonly term: number;
+  readonly at: number;
+  readonly voters: readonly NodeId[];
+  readonly refusers: readonly NodeId[];
+}
+
+type Told<Type extends RaftEvent['type']> = RaftEvent & { readonly type: Type };
+
+export class LessonObservations {
+  readonly #picture: () => ClusterStatus;
+  readonly #fill: (text: string) => string;
+  readonly #events: ClusterEvent[] = [];
+  readonly #done: ExecutedLessonStatement[] = [];
+  readonly #notes = new Map<string, number>();
+  readonly #words = new Map<string, readonly string[]>();
+
+  /** `fill` replaces each `$name` in a lesson's text by the node to which the lesson has given this name. */
+  constructor(picture: () => ClusterStatus, fill: (text: string) => string) {
+    this.#picture = picture;
+    this.#fill = fill;
+  }
+
+  addEvent(event: ClusterEvent): void {
+    this.#events.push(event);
+  }
+
+  addDone(done: ExecutedLessonStatement): void {
+    this.#done.push(done);
+  }
+
+  get picture(): ClusterStatus {
+    return this.#picture();
+  }
+
+  /** Returns the node to which the lesson has given a name such as `first`. */
+  node(name: string): string {
+    return this.#fill(`$${name}`);
+  }
+
+  /**
+   * Returns the newest executed command of the lesson that starts with `words`; null if there is none, for example after resuming
+   * the lesson in the middle.
+   */
+  deed(words: string): ExecutedLessonStatement | null {
+    return this.#done.findLast(({ deed }) => deed.startsWith(words)) ?? null;
+  }
+
+  /**
+   * Returns what a command of the lesson printed, in one line: `OK`, `refused: it did not happen`, `unknown: it may have
+   * happened`. `words`: how the command begins.
+   */
+  answer(words: string): string | null {
+    const done = this.deed(words);
+    return done === null ? null : done.lines.join(' ').replace(/^[a-z][a-z0-9-]*: (?=unknown|refused|no answer|OK|")/, '');
+  }
+
+  /** Returns how many milliseconds a command of the lesson took; null if it has not run. `words`: how the command begins. */
+  tookMs(words: string): number | null {
+    const done = this.deed(words);
+    return done === null ? null : done.to - done.from;
+  }
+
+  /** Stores a number that the lesson has counted or measured, for its later texts. */
+  note(name: string, value: number): void {
+    this.#notes.set(name, value);
+  }
+
+  noted(name: string): number | null {
+    return this.#notes.get(name) ?? null;
+  }
+
+  /** Stores words that the lesson has found, for example keys, for its later texts. */
+  keep(name: string, words: readonly string[]): void {
+    this.#words.set(name, words);
+  }
+
+  kept(name: string): readonly string[] {
+    return this.#words.get(name) ?? [];
+  }
+
+  /**
+   * Returns the first leader elected after a command of the lesson began; null if there is none. `words`: how the command begins.
+   */
+  leaderAfter(words: string): ElectedLeader | null {
+    const from = this.deed(words)?.from;
+    if (from === undefined) return null;
+    for (const { event, node, at } of this.#told('role')) {
+      if (at >= from && event.role === 'leader') return { node, term: event.term, at };
+    }
+    return null;
+  }
+
+  /**
+   * Returns the milliseconds from the end of a lesson's command to the election of the next leader; null if none was elected.
+   * `begun` counts from the command's start, for commands such as `cut` that take effect before their last process has answered.
+   */
+  untilLeader(words: string, since: 'done' | 'begun' = 'done'): number | null {
+    const led = this.leaderAfter(words);
+    const done = this.deed(words);
+    return led === null || done === null ? null : Math.max(0, Math.round(led.at - (since === 'done' ? done.to : done.from)));
+  }
+
+  /** Returns all candidacies since a command of the lesson began, oldest first. Pre-votes are left out: they change no term. */
+  candidacies(words: string): readonly ElectionCandidateVotes[] {
+    const from = this.deed(words)?.from;
+    if (from === undefined) return [];
+    const stood = this.#told('election').filter(({ event, at }) => at >= from && !event.preVote);
+    return stood.map(({ event: { term }, node, at }) => {
+      const replies = this.#told('vote-received').filter(
+        ({ event, node: to }) => to === node && event.term === term && !event.preVote,
+      );
+      const of = (granted: boolean): readonly NodeId[] => [
+        ...new Set(replies.filter(({ event }) => event.granted === granted).map(({ event }) => event.from)),
+      ];
+      return { node, term, at, voters: [node, ...of(true)], refusers: of(false) };
+    });
+  }
+
+  /** Returns the nodes that have truncated their logs since a command of the lesson began. */
+  truncated(words: string): readonly NodeId[] {
+    const from = this.deed(words)?.from ?? Number.POSITIVE_INFINITY;
+    return [
+      ...new Set(
+        this.#told('truncated')
+          .filter(({ at }) => at >= from)
+          .map(({ node }) => node),
+      ),
+    ];
+  }
+
+  #told<Type extends RaftEvent['type']>(type: Type): readonly { event: Told<Type>; node: NodeId; at: number }[] {
+    return this.#events.flatMap(({ raft, node, time }) =>
+      raft !== undefined && node !== null && isOf(raft, type) ? [{ event: raft, node, at: time }] : [],
+    );
+  }
+}
+
+function isOf<Type extends RaftEvent['type']>(event: RaftEvent, type: Type): event is Told<Type> {
+  return event.type === type;
+}

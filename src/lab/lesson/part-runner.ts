@@ -1,0 +1,139 @@
+/** Runs one part of a lesson: executes its statements on the cluster, and records their output and the events. */
+import type { NodeId } from '../../base/brand.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
+import { ScenarioNodeNames } from '../scenario/names.ts';
+import { ScenarioInterpreter, type ScenarioStatementResult } from '../scenario/player.ts';
+import { ScenarioContext } from '../scenario/stage.ts';
+import { parseScenarioStatement } from '../scenario/statement.ts';
+import type { ScenarioEnvironment } from '../scenario/world.ts';
+import { LessonObservations } from './facts.ts';
+import type { Lesson, LessonPart } from './lesson.ts';
+
+const START_PATIENCE_MS = 15_000;
+
+/** The number of nodes that a lesson needs, or that it works with any number. */
+export type LessonClusterSize = Pick<Lesson, 'nodes' | 'anySize'>;
+
+/** Prefix of all keys that lessons write. They are deleted when the lesson ends. */
+export const LESSON_KEY_PREFIX = 'lesson:';
+
+export class LessonPartRunner {
+  readonly #world: ScenarioEnvironment;
+  readonly #lesson: LessonClusterSize;
+  readonly #names: ScenarioNodeNames;
+  readonly #player: ScenarioInterpreter;
+  readonly #end: () => void;
+  readonly facts: LessonObservations;
+  /**
+   * The leader and the newest log index when the cluster was last prepared for a part of the lesson. They show whether it has
+   * changed since.
+   */
+  #prepared: { readonly leader: NodeId | null; readonly newest: number } | null = null;
+
+  constructor(world: ScenarioEnvironment, lesson: LessonClusterSize) {
+    const present = (): readonly NodeId[] => world.driver.picture().nodes.map(({ id }) => id);
+    this.#world = world;
+    this.#lesson = lesson;
+    // Names that the lesson gives to nodes. Command output shows the nodes' ids instead, because the learner sees these ids in
+    // the console.
+    this.#names = new ScenarioNodeNames(present, new Set(present()));
+    this.#player = new ScenarioInterpreter(world);
+    this.facts = new LessonObservations(
+      () => world.driver.picture(),
+      (text) => this.#names.fill(text),
+    );
+    // True while `onEvent` delivers the remembered events, which it does synchronously at the start. They belong to earlier parts
+    // of the lesson and are ignored.
+    let isPast = true;
+    this.#end = world.driver.onEvent((event) => {
+      if (!isPast) this.facts.addEvent(event);
+    });
+    isPast = false;
+  }
+
+  /**
+   * Prepares the cluster for a part of the lesson: heals all faults, removes nodes that the lesson has added, and waits until all
+   * nodes agree. Resolves with a description of the problem, or null.
+   */
+  async prepare({ leader }: LessonPart): Promise<string | null> {
+    const { driver } = this.#world;
+    try {
+      await this.#world.look();
+      if (driver.picture().faults.length > 0) await this.#world.run(driver.act({ type: 'heal', fault: null }));
+      await removeJoinedNodes(this.#world, this.#lesson);
+      await this.#player.prepare(leader === null ? null : this.#nodeOf(leader), START_PATIENCE_MS);
+      this.#player.enter(new ScenarioContext(this.#world, this.#names));
+      this.#prepared = { leader: driver.picture().leader, newest: newestVisibleLogIndex(driver.picture()) };
+      return null;
+    } catch (error) {
+      return error instanceof Error ? error.message : String(error);
+    }
+  }
+
+  /**
+   * Whether the cluster is unchanged since it was prepared for this part of the lesson: no faults, the same leader, no writes.
+   */
+  get isAsPrepared(): boolean {
+    const picture = this.#world.driver.picture();
+    const isWhole = picture.faults.length === 0 && picture.nodes.every(({ state }) => state === 'up');
+    return isWhole && picture.leader === this.#prepared?.leader && newestVisibleLogIndex(picture) === this.#prepared.newest;
+  }
+
+  /**
+   * Executes a command of the lesson and records its output and times. Errors are returned as `problem`; only an AbortError is
+   * thrown.
+   */
+  async play(text: string): Promise<ScenarioStatementResult> {
+    const from = this.#world.wall();
+    try {
+      const deed = parseScenarioStatement(text);
+      if (deed.type === 'say' || deed.type === 'cluster') throw new UsageError(`"${text}" is nothing that a lesson does`);
+      const played = await this.#player.play(deed);
+      this.facts.addDone({ deed: text, lines: played.lines, from, to: this.#world.wall() });
+      return played;
+    } catch (error) {
+      if (error instanceof Error && error.name === 'AbortError') throw error;
+      return { lines: [], problem: error instanceof Error ? error.message : String(error) };
+    }
+  }
+
+  until(isSo: (facts: LessonObservations) => boolean, patienceMs: number): Promise<boolean> {
+    return this.#world.until(() => Promise.resolve(isSo(this.facts)), patienceMs);
+  }
+
+  close(): void {
+    this.#end();
+  }
+
+  #nodeOf(name: string): NodeId {
+    const found = this.#world.driver.picture().nodes.find(({ id }) => id === name);
+    if (found === undefined) throw new Error(`there is no node ${name}`);
+    return found.id;
+  }
+}
+
+/** Removes the nodes that a lesson has added. Node names are never reused, so the added nodes have the highest numbers. */
+async function removeJoinedNodes(world: ScenarioEnvironment, { anySize, nodes: count }: LessonClusterSize): Promise<void> {
+  if (anySize === true) return;
+  const numberOf = (id: NodeId): number => Number(id.slice(1));
+  const ids = world.driver.picture().nodes.map(({ id }) => id);
+  const joined = ids.toSorted((a, b) => numberOf(a) - numberOf(b)).slice(count);
+  for (const node of joined) await world.run(world.driver.act({ type: 'remove-member', node, force: false }));
+}
+
+/**
+ * Cleans the cluster up after a lesson: heals all faults and removes the nodes and keys that the lesson has added. Errors are
+ * ignored, because the cluster may have stopped.
+ */
+export async function restoreClusterAfterLesson(world: ScenarioEnvironment, lesson: LessonClusterSize): Promise<void> {
+  const { driver } = world;
+  try {
+    if (driver.picture().faults.length > 0) await world.run(driver.act({ type: 'heal', fault: null }));
+    await removeJoinedNodes(world, lesson);
+    const { kvs } = await world.run(driver.kv.range({ start: LESSON_KEY_PREFIX, prefix: LESSON_KEY_PREFIX, keysOnly: true }));
+    for (const { key } of kvs) await world.run(driver.kv.delete(key));
+  } catch {
+    // Errors while cleaning up after a lesson are ignored. The next lesson, or the key H, heals the remaining faults.
+  }
+}

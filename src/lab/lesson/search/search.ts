@@ -1,0 +1,92 @@
+/** A skip list drawn with its levels, and the comparisons of one search in it. */
+import { createSeededRandom } from '../../../base/random.ts';
+import { SkipList } from '../../../store/kv/skip-list.ts';
+import { createLessonDrawingSpan, type LessonDrawingSpanStyle, type LessonDrawingTextSpan } from '../figure.ts';
+
+/** One comparison of a search in a skip list: the key in the list, and the level on which it was compared. */
+export interface LessonSkipListSearchComparison {
+  readonly key: string;
+  readonly level: number;
+}
+
+/**
+ * Seed for the random heights of the skip list's keys, so that the lesson's drawing is always the same. With it, a dozen keys
+ * have three levels.
+ */
+const SEED = 650;
+/** Maximum number of characters of a key in the drawing of a skip list. Longer keys are cut. */
+const LETTERS = 4;
+const WIDTH = LETTERS + 2;
+
+export class LessonSkipListDrawing {
+  readonly #list: SkipList<object>;
+  readonly #keys: readonly string[];
+  #seen: LessonSkipListSearchComparison[] = [];
+
+  constructor(keys: readonly string[]) {
+    this.#list = new SkipList(createSeededRandom(SEED), (key, level) => this.#seen.push({ key, level }));
+    for (const key of keys) this.#list.set(key, {});
+    this.#keys = [...this.#places()].map((place) => this.#list.keyAt(place));
+  }
+
+  /** The keys of the drawn skip list, in order. */
+  get keys(): readonly string[] {
+    return this.#keys;
+  }
+
+  get height(): number {
+    return this.#list.height;
+  }
+
+  /** Searches for a key in the skip list and returns the comparisons that this takes, in order. */
+  search(key: string): readonly LessonSkipListSearchComparison[] {
+    this.#seen = [];
+    this.#list.find(key);
+    return this.#seen;
+  }
+
+  /**
+   * Draws all levels of the skip list, the top one first. `seen` has the search's comparisons so far; the last one is
+   * highlighted. `isOver` highlights `target` as found.
+   */
+  draw(
+    seen: readonly LessonSkipListSearchComparison[] = [],
+    target: string | null = null,
+    isOver = false,
+  ): readonly (readonly LessonDrawingTextSpan[])[] {
+    const heights = new Map([...this.#places()].map((place) => [this.#list.keyAt(place), this.#list.heightAt(place)]));
+    const levels = Array.from({ length: this.height }, (_, i) => this.height - 1 - i);
+    return levels.map((level) => [
+      createLessonDrawingSpan(`L${level} `, 'head'),
+      ...this.#keys.map((key) => {
+        if ((heights.get(key) ?? 0) <= level) return createLessonDrawingSpan('-'.repeat(WIDTH), 'dim');
+        const mark = markOf({ key, level }, seen, target, isOver);
+        const shown = nameOf(key);
+        return createLessonDrawingSpan(`>${shown}${(mark === 'here' ? '?' : '-').repeat(WIDTH - 1 - shown.length)}`, mark);
+      }),
+      createLessonDrawingSpan('>|', 'dim'),
+    ]);
+  }
+
+  *#places(): Generator<number> {
+    for (let place = this.#list.first; place !== 0; place = this.#list.next(place)) yield place;
+  }
+}
+
+/** Shortens a key for the drawing and replaces characters that are not ASCII, so that the drawing's columns are aligned. */
+function nameOf(key: string): string {
+  return key.replace(/[^\x21-\x7e]/gu, '?').slice(0, LETTERS);
+}
+
+function markOf(
+  at: LessonSkipListSearchComparison,
+  seen: readonly LessonSkipListSearchComparison[],
+  target: string | null,
+  isOver: boolean,
+): LessonDrawingSpanStyle {
+  if (isOver && at.key === target && at.level === 0) return 'found';
+  const last = seen.at(-1);
+  if (!isOver && last?.key === at.key && last.level === at.level) return 'here';
+  const wasSeen = seen.some(({ key, level }) => key === at.key && level === at.level);
+  return wasSeen && target !== null && at.key < target ? 'path' : 'plain';
+}

@@ -1,0 +1,43 @@
+/** Counts the comparisons of a search in several data structures. The counts are the same on every machine. */
+import { createSeededRandom } from '../../../base/random.ts';
+import { SkipList } from '../../../store/kv/skip-list.ts';
+import { LessonBenchmarkAvlTree } from './avl-tree.ts';
+import { LESSON_DATA_STRUCTURE_TEST_VALUE, lowerBoundIndex } from './structure.ts';
+
+export interface LessonSearchComparisonCounts {
+  readonly skipList: number;
+  readonly avlTree: number;
+  readonly binarySearch: number;
+  readonly linkedList: number;
+}
+
+/**
+ * Returns the mean number of comparisons that each data structure needs to find a key of `asked`. All of these keys must be in
+ * `sorted`.
+ */
+export function countLessonSearchComparisons(sorted: readonly string[], asked: readonly string[]): LessonSearchComparisonCounts {
+  let count = 0;
+  const probe = (): void => {
+    count += 1;
+  };
+  const list = new SkipList<object>(createSeededRandom(1), probe);
+  const tree = new LessonBenchmarkAvlTree<object>(probe);
+  for (const key of sorted) {
+    list.append(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+    tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+  }
+  const mean = (run: (key: string) => void): number => {
+    count = 0;
+    for (const key of asked) run(key);
+    return count / asked.length;
+  };
+  return {
+    skipList: mean((key) => list.find(key)),
+    avlTree: mean((key) => tree.find(key)),
+    binarySearch: mean((key) => lowerBoundIndex(sorted, key, probe)),
+    // A linked list compares every key up to the one that is searched for.
+    linkedList: mean((key) => {
+      count += lowerBoundIndex(sorted, key) + 1;
+    }),
+  };
+}

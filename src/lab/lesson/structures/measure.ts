@@ -1,0 +1,104 @@
+/** Measures the mean time of each operation on a data structure, for the table in a lesson. */
+import { createSeededRandom } from '../../../base/random.ts';
+import type { LessonDataStructureAdapter } from './structure.ts';
+
+/** Mean time of each operation on a data structure, in nanoseconds. */
+export interface MeanLessonDataStructureTimes {
+  readonly insertNs: number;
+  readonly findNs: number;
+  readonly deleteNs: number;
+  /** Mean time to read 100 keys in order, in nanoseconds; null if the data structure has no order. */
+  readonly rangeNs: number | null;
+}
+
+/**
+ * Keys of 16 characters for the measurement of a data structure: `present` are in it, `sorted` are the same keys in order,
+ * `others` are not in it.
+ */
+export interface LessonStructureSampleKeys {
+  readonly present: readonly string[];
+  readonly sorted: readonly string[];
+  readonly others: readonly string[];
+}
+
+const MAX_SAMPLES = 20_000;
+const TURN = 100;
+const RANGE_ROWS = 100;
+
+export function generateLessonDataStructureSampleKeys(keys: number): LessonStructureSampleKeys {
+  const random = createSeededRandom(keys);
+  const present = Array.from({ length: keys }, () => createFlatKeyString(random.next(), random.next()));
+  const others = Array.from({ length: Math.min(keys, MAX_SAMPLES) }, () => createFlatKeyString(random.next(), random.next()));
+  return { present, sorted: present.toSorted(), others };
+}
+
+/** Creates a key for the measurement by parsing JSON, so that V8 stores it as one flat string, like the keys in a node. */
+function createFlatKeyString(high: number, low: number): string {
+  const hex = (fraction: number): string =>
+    Math.floor(fraction * 0x1_0000_0000)
+      .toString(16)
+      .padStart(8, '0');
+  return JSON.parse(`"${hex(high)}${hex(low)}"`);
+}
+
+/** A clock in milliseconds. Only the difference between two readings has a meaning. */
+export type MillisecondClock = () => number;
+const wallTime: MillisecondClock = () => performance.now();
+
+/**
+ * Measures a data structure: repeats each operation until its time budget is used. Yields after each operation, so that the event
+ * loop can run.
+ */
+export function* measureLessonStructureTimes(
+  made: LessonDataStructureAdapter,
+  { present, others }: LessonStructureSampleKeys,
+  budgetMs: number,
+  watch: MillisecondClock = wallTime,
+): Generator<void, MeanLessonDataStructureTimes> {
+  const asked = present.slice(0, MAX_SAMPLES);
+  const { range } = made;
+  const findNs = nanos(asked, (key) => made.find(key), budgetMs, watch);
+  yield;
+  const rangeNs = range === null ? null : nanos(asked, (key) => range(key, RANGE_ROWS), budgetMs, watch);
+  yield;
+  return { findNs, rangeNs, ...changes(made, others, budgetMs, watch) };
+}
+
+function nanos(keys: readonly string[], run: (key: string) => unknown, budgetMs: number, watch: MillisecondClock): number {
+  const startedAt = watch();
+  let calls = 0;
+  do {
+    for (let i = 0; i < 64; i += 1) run(keys[(calls + i) % keys.length] ?? '');
+    calls += 64;
+  } while (watch() - startedAt < budgetMs);
+  return ((watch() - startedAt) / calls) * 1e6;
+}
+
+/**
+ * Measures insertions and deletions in turns of at most `TURN` keys, so that the size of the data structure stays about the same.
+ */
+function changes(
+  made: LessonDataStructureAdapter,
+  keys: readonly string[],
+  budgetMs: number,
+  watch: MillisecondClock,
+): { readonly insertNs: number; readonly deleteNs: number } {
+  let [insertMs, deleteMs, calls] = [0, 0, 0];
+  for (let from = 0; insertMs + deleteMs < 2 * budgetMs; from = (from + TURN) % keys.length) {
+    const turn = keys.slice(from, from + TURN);
+    const startedAt = watch();
+    for (const key of turn) made.insert(key);
+    const insertedAt = watch();
+    for (const key of turn) made.delete(key);
+    insertMs += insertedAt - startedAt;
+    deleteMs += watch() - insertedAt;
+    calls += turn.length;
+  }
+  return { insertNs: (insertMs / calls) * 1e6, deleteNs: (deleteMs / calls) * 1e6 };
+}
+
+/** Formats a duration, for example `312 ns`, `4.1 us` or `1.27 ms`. */
+export function formatNanoseconds(ns: number): string {
+  if (ns < 1_000) return `${ns.toFixed(0)} ns`;
+  return ns < 1_000_000 ? `${(ns / 1_000).toFixed(1)} us` : `${(ns / 1_000_000).toFixed(2)} ms`;
+}

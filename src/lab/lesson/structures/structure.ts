@@ -1,0 +1,131 @@
+/** Adapters that give several data structures one interface, to compare them with the skip list. */
+import { createSeededRandom } from '../../../base/random.ts';
+import { SkipList } from '../../../store/kv/skip-list.ts';
+import { LessonBenchmarkAvlTree } from './avl-tree.ts';
+import { LessonBenchmarkLinkedList } from './linked-list.ts';
+
+/**
+ * The value stored under every key of the measured data structures. It is always the same object, so that only the structure's
+ * own memory counts.
+ */
+export const LESSON_DATA_STRUCTURE_TEST_VALUE: object = {};
+
+export interface LessonDataStructureAdapter {
+  /** Builds the data structure from sorted keys at once. Single insertions would take hours in some of them. */
+  load(sorted: readonly string[]): void;
+  insert(key: string): void;
+  find(key: string): boolean;
+  delete(key: string): void;
+  /** Visits up to `rows` keys from `start` on, in order; null if the data structure has no order. */
+  range: ((start: string, rows: number) => number) | null;
+}
+
+export function createLessonSkipListAdapter(): LessonDataStructureAdapter {
+  const list = new SkipList<object>(createSeededRandom(1));
+  return {
+    load: (sorted) => {
+      for (const key of sorted) list.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+    },
+    insert: (key) => list.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    find: (key) => list.find(key) !== null,
+    delete: (key) => list.delete(key),
+    range: (start, rows) => {
+      let seen = 0;
+      for (let place = list.seek(start); place !== 0 && seen < rows; place = list.next(place)) seen += 1;
+      return seen;
+    },
+  };
+}
+
+export function createLessonAvlTreeAdapter(): LessonDataStructureAdapter {
+  const tree = new LessonBenchmarkAvlTree<object>();
+  return {
+    load: (sorted) => {
+      for (const key of sorted) tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+    },
+    insert: (key) => tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    find: (key) => tree.find(key) !== null,
+    delete: (key) => tree.delete(key),
+    range: (start, rows) => {
+      let seen = 0;
+      tree.visit(start, () => {
+        seen += 1;
+        return seen < rows;
+      });
+      return seen;
+    },
+  };
+}
+
+export function createLessonHashTableAdapter(): LessonDataStructureAdapter {
+  const map = new Map<string, object>();
+  return {
+    load: (sorted) => {
+      for (const key of sorted) map.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+    },
+    insert: (key) => map.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    find: (key) => map.has(key),
+    delete: (key) => map.delete(key),
+    range: null,
+  };
+}
+
+export function createLessonSortedArrayAdapter(): LessonDataStructureAdapter {
+  let keys: string[] = [];
+  let values: object[] = [];
+  const at = (key: string): number => lowerBoundIndex(keys, key);
+  return {
+    load: (sorted) => {
+      keys = [...sorted];
+      values = sorted.map(() => LESSON_DATA_STRUCTURE_TEST_VALUE);
+    },
+    insert: (key) => {
+      const place = at(key);
+      keys.splice(place, 0, key);
+      values.splice(place, 0, LESSON_DATA_STRUCTURE_TEST_VALUE);
+    },
+    find: (key) => keys[at(key)] === key,
+    delete: (key) => {
+      const place = at(key);
+      if (keys[place] !== key) return;
+      keys.splice(place, 1);
+      values.splice(place, 1);
+    },
+    range: (start, rows) => {
+      const from = at(start);
+      let seen = 0;
+      for (let i = from; i < keys.length && seen < rows; i += 1) seen += 1;
+      return seen;
+    },
+  };
+}
+
+/**
+ * Returns the index of the first key in a sorted array that is not before `key`, by binary search. `probe` is called at every
+ * comparison, to count them.
+ */
+export function lowerBoundIndex(sorted: readonly string[], key: string, probe: (() => void) | null = null): number {
+  let low = 0;
+  for (let high = sorted.length; low < high; ) {
+    const middle = (low + high) >> 1;
+    if (probe !== null) probe();
+    if ((sorted[middle] ?? '') < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export function createLessonLinkedListAdapter(): LessonDataStructureAdapter {
+  const list = new LessonBenchmarkLinkedList<object>();
+  return {
+    load: (sorted) => list.load(sorted, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    insert: (key) => list.insert(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    find: (key) => list.seek(key)?.key === key,
+    delete: (key) => list.delete(key),
+    range: (start, rows) => {
+      let seen = 0;
+      for (let link = list.seek(start); link !== null && seen < rows; link = link.next) seen += 1;
+      return seen;
+    },
+  };
+}

@@ -1,0 +1,12 @@
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+
+/** Returns a cluster driver that uses the methods in `instead`, and otherwise those of `driver`. */
+export function createDriverWithReplacedMethods(driver: ClusterDriver, instead: Partial<ClusterDriver>): ClusterDriver {
+  return new Proxy(driver, {
+    get: (target, name) => {
+      if (Object.hasOwn(instead, name)) return Reflect.get(instead, name);
+      const value: unknown = Reflect.get(target, name, target);
+      return typeof value === 'function' ? value.bind(target) : value;
+    },
+  });
+}

@@ -1,0 +1,90 @@
+/** Checks whether a condition of a scenario is met. */
+import { assertUnreachable } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brand.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ScenarioCondition, ScenarioNodeState } from './condition.ts';
+import type { ScenarioContext } from './stage.ts';
+
+const READ_MS = 500;
+
+/**
+ * Checks whether a scenario's condition holds in the current cluster status. Throws a UsageError if its node selector is invalid.
+ */
+export async function isScenarioConditionMet(condition: ScenarioCondition, stage: ScenarioContext): Promise<boolean> {
+  switch (condition.type) {
+    case 'leader':
+      return isLed(stage, stage.nodes(condition.among));
+    case 'no-leader':
+      return stage.picture.leader === null;
+    case 'agree':
+      return agree(stage.views(condition.nodes));
+    case 'follow': {
+      const leader = stage.node(condition.leader);
+      return stage
+        .views(condition.nodes)
+        .every((node) => isNodeInScenarioState(node, 'follower') && node.status?.leader === leader);
+    }
+    case 'standing':
+      return stage.views(condition.nodes).every((node) => isNodeInScenarioState(node, condition.standing) !== condition.not);
+    case 'snapshot':
+      return stage.views(condition.nodes).every(({ status }) => (status?.snapshotIndex ?? 0) > 0 !== condition.not);
+    case 'entries':
+      return everyOne(stage.nodes(condition.nodes), async (id) => (await stage.entries(id))?.length === condition.count);
+    case 'value':
+      return everyOne(stage.nodes(condition.nodes), async (id) => (await valueAt(stage, id, condition.key)) === condition.value);
+    default:
+      return assertUnreachable(condition);
+  }
+}
+
+/**
+ * Checks that one of the nodes `among` leads and answers requests: its term is the newest of all nodes, and it has committed an
+ * entry in it.
+ */
+function isLed({ picture }: ScenarioContext, among: readonly NodeId[]): boolean {
+  const leader = picture.nodes.find(({ id }) => id === picture.leader)?.status ?? null;
+  if (leader === null || !among.includes(leader.id)) return false;
+  const newest = Math.max(...picture.nodes.filter(({ state }) => state === 'up').map(({ status }) => status?.term ?? 0));
+  return leader.term === newest && leader.tail.terms[leader.commitIndex - leader.tail.first] === leader.term;
+}
+
+function agree(views: readonly ObservedNode[]): boolean {
+  const [first] = views;
+  const status = first?.status ?? null;
+  return views.every(({ state, status: each }) => {
+    if (state !== 'up' || each === null || status === null) return false;
+    const { lastIndex, lastTerm, appliedIndex } = each;
+    return lastIndex === status.lastIndex && lastTerm === status.lastTerm && appliedIndex === lastIndex;
+  });
+}
+
+export function isNodeInScenarioState({ state, status }: ObservedNode, standing: ScenarioNodeState): boolean {
+  const isUp = state === 'up' && status !== null;
+  switch (standing) {
+    case 'up':
+    case 'paused':
+    case 'down':
+      return state === standing;
+    case 'leader':
+      return isUp && status.role === 'leader';
+    case 'follower':
+      return isUp && status.role === 'follower' && status.leader !== null;
+    case 'leaderless':
+      return isUp && status.role !== 'leader' && status.leader === null;
+  }
+}
+
+/** Reads a key from one node, possibly stale. Null if the key does not exist, undefined if the node does not respond. */
+async function valueAt(stage: ScenarioContext, node: NodeId, key: string): Promise<string | null | undefined> {
+  try {
+    const answer = await stage.world.run(stage.world.ask(node, { type: 'get', key, stale: true }, READ_MS));
+    return answer.type === 'get' ? (answer.kv?.value ?? null) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+async function everyOne(nodes: readonly NodeId[], test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
+  for (const node of nodes) if (!(await test(node))) return false;
+  return true;
+}

@@ -1,0 +1,62 @@
+/** Provides clusters of real processes for scenarios: a new temporary cluster, or an existing one. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { readAccessToken } from '../../ops/cluster/files/directory.ts';
+import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
+import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
+import { LiveScenarioEnvironment } from './live-world.ts';
+import type { ScenarioClusterSpec } from './world.ts';
+
+const NAME = 'scenario';
+
+/** Starts node processes with data in a temporary folder. Closing the environment stops them and deletes their data. */
+export async function startScenarioCluster(
+  { nodes, snapshotEntries }: ScenarioClusterSpec,
+  signal: AbortSignal,
+): Promise<LiveScenarioEnvironment> {
+  const home = await mkdtemp(join(tmpdir(), 'raftkv-scenario-'));
+  const clear = (): Promise<void> => rm(home, { recursive: true, force: true });
+  try {
+    const snapshots = snapshotEntries === null ? {} : { snapshotEntries };
+    const { dir, hold } = await startCluster({ home, name: NAME, count: nodes, operationLog: true, detach: false, ...snapshots });
+    const driver = await openLocalCluster(NAME, { home, ...hold });
+    const token = await readAccessToken(dir, 'client');
+    const close = async (): Promise<void> => {
+      await driver.close();
+      await clear();
+    };
+    return new LiveScenarioEnvironment({ driver, token, signal, close });
+  } catch (error) {
+    await clear();
+    throw error;
+  }
+}
+
+/**
+ * Uses an existing cluster for a scenario. At the end the scenario's faults are healed, and the nodes keep running with
+ * all their data.
+ */
+export async function adoptClusterForScenario(
+  driver: ClusterDriver,
+  { nodes, snapshotEntries }: ScenarioClusterSpec,
+  signal: AbortSignal,
+): Promise<LiveScenarioEnvironment> {
+  try {
+    const { dir, name, nodes: members } = driver.picture();
+    if (dir === null) throw new Error('a scenario injects faults, so it needs a cluster on this machine');
+    if (members.length !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${members.length}`);
+    if (snapshotEntries !== null)
+      throw new Error('the scenario needs a cluster that takes snapshots after few entries: play it on a fresh one');
+    return new LiveScenarioEnvironment({
+      driver,
+      token: await readAccessToken(dir, 'client'),
+      signal,
+      close: () => driver.close(),
+    });
+  } catch (error) {
+    await driver.close();
+    throw error;
+  }
+}

@@ -1,0 +1,147 @@
+/** Runs a scenario on real processes in real time. Conditions are polled until they are met. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeId } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
+import { dialNode } from '../../client/dial.ts';
+import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { isTransactionLeaseOrCompactCommand, type KvCommand } from '../../store/kv/commands.ts';
+import { parseRpcResult } from '../../store/wire/check.ts';
+import { createDriverWithReplacedMethods } from './driver-with.ts';
+import type { ScenarioEnvironment, ScenarioNodeRequest, ScenarioNodeResponse } from './world.ts';
+
+const LOOK_MS = 20;
+const ASK_MS = 400;
+
+export interface LiveScenarioEnvironmentOptions {
+  readonly driver: ClusterDriver;
+  /** The cluster's client token, which the scenario's requests to nodes present as bearer token. */
+  readonly token: string;
+  /** Aborting this signal ends all waiting of the scenario. */
+  readonly signal: AbortSignal;
+  readonly close: () => Promise<void>;
+}
+
+export class LiveScenarioEnvironment implements ScenarioEnvironment {
+  readonly driver: ClusterDriver;
+  readonly #parts: LiveScenarioEnvironmentOptions;
+  #lookedAt = 0;
+
+  constructor(parts: LiveScenarioEnvironmentOptions) {
+    this.driver = createDriverWithReplacedMethods(parts.driver, { picture: () => this.#fresh() });
+    this.#parts = parts;
+  }
+
+  /**
+   * Sends a scenario's request to one node, over a new connection. If connecting fails, the request was certainly not executed;
+   * afterwards, a lost response means an unknown outcome.
+   */
+  async ask(node: NodeId, request: ScenarioNodeRequest, deadlineMs: number): Promise<ScenarioNodeResponse> {
+    const url = this.driver.picture().nodes.find(({ id }) => id === node)?.url;
+    if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
+    const until = performance.now() + deadlineMs;
+    const { token } = this.#parts;
+    const connection = await dialNode({
+      url,
+      token,
+      ca: null,
+      timeoutMs: deadlineMs,
+      onNotification: () => {},
+      onClose: () => {},
+    });
+    try {
+      const left = Math.max(1, Math.floor(until - performance.now()));
+      const call = async (method: string, params: object): Promise<unknown> =>
+        connection.request(method, { ...params, forward: false, deadlineMs: left }, left);
+      return request.type === 'write' ? await write(request.command, call) : await read(request, call);
+    } finally {
+      connection.close();
+    }
+  }
+
+  wall(): number {
+    return Date.now();
+  }
+
+  run<T>(work: Promise<T>): Promise<T> {
+    return work;
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.#sleep(ms);
+  }
+
+  async until(isSo: () => Promise<boolean>, patienceMs: number): Promise<boolean> {
+    const end = performance.now() + patienceMs;
+    for (;;) {
+      await this.look();
+      if (await isSo()) return true;
+      if (performance.now() >= end) return false;
+      await this.#sleep(LOOK_MS);
+    }
+  }
+
+  async look(): Promise<void> {
+    const since = performance.now();
+    await this.#parts.driver.refresh(ASK_MS);
+    this.#lookedAt = since;
+  }
+
+  close(): Promise<void> {
+    return this.#parts.close();
+  }
+
+  async #sleep(ms: number): Promise<void> {
+    await sleep(ms, undefined, { signal: this.#parts.signal });
+  }
+
+  /**
+   * Returns the current cluster status. A node's status from before the last poll counts as missing: the node may have restarted
+   * since.
+   */
+  #fresh(): ClusterStatus {
+    const picture = this.#parts.driver.picture();
+    const nodes = picture.nodes.map((node) => {
+      const isOld = node.state === 'up' && (node.seenAt ?? 0) < this.#lookedAt;
+      return isOld ? { ...node, status: null } : node;
+    });
+    const leads = ({ state, status }: ObservedNode): boolean => state === 'up' && status?.role === 'leader';
+    const newest = Math.max(...nodes.filter(leads).map(({ status }) => status?.term ?? 0));
+    const leader = nodes.find((node) => leads(node) && node.status?.term === newest)?.id ?? null;
+    return { ...picture, nodes, leader };
+  }
+}
+
+type Call = (method: string, params: object) => Promise<unknown>;
+
+async function write(command: KvCommand, call: Call): Promise<ScenarioNodeResponse> {
+  if (command.type === 'open-session') {
+    const { session } = parseRpcResult('session.open', await call('session.open', {}));
+    return { type: 'write', reply: { type: 'session', session } };
+  }
+  if (isTransactionLeaseOrCompactCommand(command)) throw new Error(`a scenario cannot ask real nodes for ${command.type}`);
+  const { type, request, ...words } = command;
+  const params = { ...words, ...request };
+  switch (type) {
+    case 'put':
+      return { type: 'write', reply: { type, revision: parseRpcResult('kv.put', await call('kv.put', params)).revision } };
+    case 'delete':
+      return { type: 'write', reply: { type, ...parseRpcResult('kv.delete', await call('kv.delete', params)) } };
+    case 'cas':
+      return { type: 'write', reply: { type, ...parseRpcResult('kv.cas', await call('kv.cas', params)) } };
+  }
+}
+
+async function read(
+  request: Exclude<ScenarioNodeRequest, { readonly type: 'write' }>,
+  call: Call,
+): Promise<ScenarioNodeResponse> {
+  const consistency = request.stale ? 'stale' : 'linearizable';
+  if (request.type === 'get') {
+    return { type: 'get', ...parseRpcResult('kv.get', await call('kv.get', { key: request.key, consistency })) };
+  }
+  const given = Object.entries(request.query).filter(([, value]) => value !== null);
+  return {
+    type: 'range',
+    result: parseRpcResult('kv.range', await call('kv.range', { ...Object.fromEntries(given), consistency })),
+  };
+}

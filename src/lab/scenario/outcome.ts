@@ -1,0 +1,43 @@
+/** Formats a command's result for scenarios. Durations and reasons are left out, since they may differ between runs. */
+import type { CommandResult } from '../../ops/commands/command.ts';
+import { type CommandErrorJson, isFailedCommandResult } from '../../ops/commands/failure.ts';
+
+/** Formats a command's result as scenario output. Successful actions, such as injected faults, print nothing. */
+export function formatScenarioCommandResult(result: CommandResult, isRead: boolean): readonly string[] {
+  const failure = failureIn(result);
+  if (failure !== null && isRead) return ['no answer'];
+  if (failure !== null) return [failure.outcome === 'unknown' ? 'unknown: it may have happened' : 'refused: it did not happen'];
+  return isDeed(result) ? [] : result.lines;
+}
+
+/**
+ * Returns the error if a scenario's command could not be executed at all, such as a usage error. Null if it was executed, even if
+ * the cluster refused it.
+ */
+export function findScenarioCommandExecutionError(result: CommandResult): string | null {
+  const failure = failureIn(result);
+  if (failure === null || (failure.kind !== 'USAGE' && failure.kind !== 'FAILED')) return null;
+  return [failure.message, failure.next].filter((part) => part !== null).join('; ');
+}
+
+function failureIn(result: CommandResult): CommandErrorJson['error'] | null {
+  return isFailedCommandResult(result) && hasError(result.json) ? result.json.error : null;
+}
+
+function hasError(json: unknown): json is CommandErrorJson {
+  return typeof json === 'object' && json !== null && 'error' in json;
+}
+
+/** Returns the id of the fault that a scenario's command has injected; null if it injected none. */
+export function faultIdFromCommandResult({ json }: CommandResult): number | null {
+  if (typeof json !== 'object' || json === null || !('fault' in json)) return null;
+  return typeof json.fault === 'number' ? json.fault : null;
+}
+
+/**
+ * Whether a command's result is that of an action, such as a kill. Scenario output leaves out its text, since process and fault
+ * numbers differ between runs.
+ */
+function isDeed({ json }: CommandResult): boolean {
+  return typeof json === 'object' && json !== null && 'done' in json;
+}

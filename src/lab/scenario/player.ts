@@ -1,0 +1,238 @@
+/** Executes one statement of a scenario. */
+import { assertUnreachable } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
+import { runShellLine } from '../../ops/shell/run-line.ts';
+import type { SessionRequestId } from '../../store/kv/commands.ts';
+import type { ScenarioCondition } from './condition.ts';
+import { createDriverWithReplacedMethods } from './driver-with.ts';
+import { isScenarioConditionMet } from './judge.ts';
+import { ScenarioNodeKvClient } from './node-kv.ts';
+import { faultIdFromCommandResult, findScenarioCommandExecutionError, formatScenarioCommandResult } from './outcome.ts';
+import { describeScenarioNodeRoles, describeStoredKeysOfScenarioNodes, formatScenarioRaftLogs } from './show.ts';
+import type { ScenarioContext } from './stage.ts';
+import type { ScenarioCommand, ScenarioScriptStatement } from './statement.ts';
+import type { ScenarioEnvironment } from './world.ts';
+
+/** Output of a scenario statement. `problem` tells why it failed; null if it did not. */
+export interface ScenarioStatementResult {
+  readonly lines: readonly string[];
+  readonly problem: string | null;
+}
+
+interface Begun {
+  readonly line: string;
+  /**
+   * The session id and sequence number of the write, so that a `retry` statement can send it again. Null if the client chose the
+   * node, since it then uses its own numbers.
+   */
+  readonly request: SessionRequestId | null;
+  readonly result: Promise<CommandResult>;
+}
+
+const PATIENCE_MS = 20_000;
+/**
+ * Milliseconds for which a scenario waits for a leadership transfer, before it requests it again. After an election timeout it
+ * has either succeeded or failed.
+ */
+const TRANSFER_MS = 1_500;
+/**
+ * A key that no scenario uses. It is deleted once before the scenario starts, so that the client opens its session then, and not
+ * during the scenario.
+ */
+const NOBODYS_KEY = 'nobody';
+
+export class ScenarioInterpreter {
+  readonly #world: ScenarioEnvironment;
+  #stageOrNull: ScenarioContext | null = null;
+  #session = 0;
+  #sequence = 0;
+  readonly #begun = new Map<string, Begun>();
+  readonly #faults: { readonly line: string; readonly id: number }[] = [];
+
+  constructor(world: ScenarioEnvironment) {
+    this.#world = world;
+  }
+
+  /**
+   * Prepares the cluster for a scenario: waits until all nodes agree, the required node leads and sessions are open. None of it
+   * appears in the scenario's output.
+   */
+  async prepare(leader: NodeId | null, patienceMs: number): Promise<void> {
+    const { driver } = this.#world;
+    await this.#settle(patienceMs);
+    if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} does not come to lead`);
+    await this.#world.run(driver.kv.delete(NOBODYS_KEY));
+    await this.#settle(patienceMs);
+    const first = driver.picture().leader;
+    if (first === null) throw new Error('no node leads');
+    const opened = await this.#world.run(
+      this.#world.ask(first, { type: 'write', command: { type: 'open-session' } }, patienceMs),
+    );
+    if (opened.type === 'write' && opened.reply.type === 'session') this.#session = opened.reply.session;
+    await this.#settle(patienceMs);
+  }
+
+  enter(stage: ScenarioContext): void {
+    this.#stageOrNull = stage;
+  }
+
+  async play(deed: Exclude<ScenarioScriptStatement, { readonly type: 'say' | 'cluster' }>): Promise<ScenarioStatementResult> {
+    await this.#world.look();
+    const stage = this.#stage;
+    switch (deed.type) {
+      case 'let':
+        stage.names.give(deed.name, stage.nodes(deed.nodes));
+        return done();
+      case 'lead':
+        return (await this.#lead(stage.node(deed.node))) ? done() : failed('it does not come to lead');
+      case 'wait':
+        return (await this.#until(deed.condition)) ? done() : failed(`not so after ${PATIENCE_MS / 1_000} s`);
+      case 'pass':
+        await this.#world.pass(deed.ms);
+        return done();
+      case 'expect':
+        return (await isScenarioConditionMet(deed.condition, stage)) ? done() : failed('it is not so');
+      case 'show':
+        return done(
+          await (deed.what === 'log'
+            ? formatScenarioRaftLogs
+            : deed.what === 'keys'
+              ? describeStoredKeysOfScenarioNodes
+              : describeScenarioNodeRoles)(stage, deed.nodes),
+        );
+      case 'command':
+        return this.#command(deed);
+      case 'begin':
+        this.#begun.set(deed.name, this.#start(deed.command));
+        return done();
+      case 'finish':
+        return this.#finish(this.#find(deed.name), deed.name);
+      case 'retry':
+        return this.#retry(deed.name, deed.at);
+      case 'end':
+        return this.#end(stage.names.fill(deed.words));
+      case 'repeat':
+        return this.#repeat(deed.times, deed.command);
+      default:
+        return assertUnreachable(deed);
+    }
+  }
+
+  get #stage(): ScenarioContext {
+    if (this.#stageOrNull === null) throw new Error('the story has not begun');
+    return this.#stageOrNull;
+  }
+
+  #until(condition: ScenarioCondition): Promise<boolean> {
+    return this.#world.until(() => isScenarioConditionMet(condition, this.#stage), PATIENCE_MS);
+  }
+
+  /** Formats the result of a scenario's command. A failed command prints only whether it may still take effect. */
+  #told(result: CommandResult, line: string, name: string | null = null): ScenarioStatementResult {
+    const problem = findScenarioCommandExecutionError(result);
+    if (problem !== null) return failed(problem);
+    return done(formatScenarioCommandResult(result, isRead(line)).map((words) => (name === null ? words : `${name}: ${words}`)));
+  }
+
+  async #command(command: ScenarioCommand): Promise<ScenarioStatementResult> {
+    const { line, result } = this.#start(command);
+    const came = await this.#world.run(result);
+    const fault = faultIdFromCommandResult(came);
+    if (fault !== null) this.#faults.push({ line, id: fault });
+    return this.#told(came, line);
+  }
+
+  async #end(words: string): Promise<ScenarioStatementResult> {
+    const place = this.#faults.findLastIndex(({ line }) => line === words || line.startsWith(`${words} `));
+    const [fault] = place < 0 ? [] : this.#faults.splice(place, 1);
+    if (fault === undefined)
+      throw new UsageError(`no fault was set by "${words}"`, { next: 'write end and the sentence that set it' });
+    return this.#command({ type: 'command', line: `heal ${fault.id}`, at: null });
+  }
+
+  #start({ line, at }: ScenarioCommand, again: SessionRequestId | null = null): Begun {
+    const stage = this.#stage;
+    const filled = stage.names.fill(line);
+    if (at === null) return { line: filled, request: null, result: this.#runLine(filled, this.#world.driver) };
+    const node = stage.node(at);
+    const request = again ?? this.#nextRequest();
+    const kv = new ScenarioNodeKvClient(
+      (asked, deadlineMs) => this.#world.ask(node, asked, deadlineMs),
+      () => request,
+    );
+    return { line: filled, request, result: this.#runLine(filled, createDriverWithReplacedMethods(this.#world.driver, { kv })) };
+  }
+
+  #runLine(line: string, driver: ClusterDriver): Promise<CommandResult> {
+    const context: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
+    return runShellLine(line, context);
+  }
+
+  #nextRequest(): SessionRequestId {
+    this.#sequence += 1;
+    return { session: this.#session, sequence: this.#sequence, acknowledged: 0 };
+  }
+
+  #find(name: string): Begun {
+    const begun = this.#begun.get(name);
+    if (begun !== undefined) return begun;
+    throw new UsageError(`nothing called ${name} was begun`, { next: `write begin ${name}: at n1 put x 1` });
+  }
+
+  async #finish({ line, result }: Begun, name: string): Promise<ScenarioStatementResult> {
+    return this.#told(await this.#world.run(result), line, name);
+  }
+
+  async #retry(name: string, at: string): Promise<ScenarioStatementResult> {
+    const { line, request } = this.#find(name);
+    if (request === null) throw new UsageError(`${name} was not sent to a node`, { next: `write begin ${name}: at n1 …` });
+    return this.#finish(this.#start({ type: 'command', line, at }, request), name);
+  }
+
+  async #repeat(times: number, command: ScenarioCommand): Promise<ScenarioStatementResult> {
+    const lines: string[] = [];
+    for (let i = 1; i <= times; i += 1) {
+      const line = command.line.replaceAll('{i}', String(i));
+      const played = this.#told(await this.#world.run(this.#start({ ...command, line }).result), line);
+      if (played.problem !== null) return played;
+      lines.push(...played.lines.filter((each) => each !== 'OK'));
+    }
+    return done(lines);
+  }
+
+  /**
+   * Transfers leadership to the node that the scenario names. Repeats the request until the node leads, since a transfer can
+   * fail.
+   */
+  async #lead(node: NodeId): Promise<boolean> {
+    const { driver } = this.#world;
+    const leads = (): Promise<boolean> => Promise.resolve(driver.picture().leader === node);
+    const end = PATIENCE_MS / TRANSFER_MS;
+    for (let i = 0; i < end && driver.picture().leader !== node; i += 1) {
+      await this.#world.run(driver.act({ type: 'transfer', to: node }).catch(() => null));
+      if (await this.#world.until(leads, TRANSFER_MS)) break;
+    }
+    return (await leads()) && (await this.#settle(PATIENCE_MS, false));
+  }
+
+  /** Waits until one node leads and the running nodes have applied its whole log. With `everybody`, all nodes must run. */
+  #settle(patienceMs: number, everybody = true): Promise<boolean> {
+    const { driver } = this.#world;
+    return this.#world.until(() => {
+      const { leader, nodes } = driver.picture();
+      const status = nodes.find(({ id }) => id === leader)?.status ?? null;
+      const settled = nodes.every(({ state, status: each }) => {
+        if (state !== 'up') return !everybody;
+        return status !== null && each?.appliedIndex === status.lastIndex && each.leader === leader && each.term === status.term;
+      });
+      return Promise.resolve(settled);
+    }, patienceMs);
+  }
+}
+
+const isRead = (line: string): boolean => /^(?:get|range|scan|keys)\b/.test(line);
+const done = (lines: readonly string[] = []): ScenarioStatementResult => ({ lines, problem: null });
+const failed = (problem: string): ScenarioStatementResult => ({ lines: [], problem });

@@ -1,0 +1,156 @@
+/** Runs a scenario statement by statement, and compares its output with the expected output in the file. */
+import { InvariantViolation } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { ScenarioFailure } from './failure.ts';
+import { ScenarioNodeNames } from './names.ts';
+import { ScenarioInterpreter } from './player.ts';
+import type { ScenarioBlockWithExpectedOutput, ScenarioLine, ScenarioScript } from './script.ts';
+import { ScenarioScriptError } from './script-error.ts';
+import { describeScenarioNodeRoles } from './show.ts';
+import { ScenarioContext } from './stage.ts';
+import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './world.ts';
+
+/** Callbacks of a running scenario. The scenario waits for the promise that a callback returns. */
+export interface ScenarioCallbacks {
+  /** Called before a statement of the scenario is carried out. */
+  readonly onSentence?: (sentence: ScenarioLine) => Promise<void> | void;
+  readonly onOutput?: (lines: readonly string[]) => Promise<void> | void;
+  /**
+   * Called at the end of a paragraph of the scenario. Pauses for the reader are allowed only then and at `say` statements, since
+   * other statements may have to follow each other quickly.
+   */
+  readonly onParagraph?: (lines: readonly string[]) => Promise<void> | void;
+  /** Called when the scenario's cluster is ready, before the first statement runs. */
+  readonly onWorld?: (world: ScenarioEnvironment) => void;
+}
+
+export interface ScenarioResult {
+  /** Output of each completed block of the scenario, line by line. */
+  readonly outputs: readonly (readonly string[])[];
+  readonly failure: ScenarioFailure | ScenarioScriptError | null;
+}
+
+export interface ScenarioRunOptions {
+  readonly audience?: ScenarioCallbacks;
+  /**
+   * Whether to collect the scenario's output without comparing it, so that it can be written into the scenario file as the
+   * expected output.
+   */
+  readonly update?: boolean;
+  /** True if the caller closes the scenario's cluster. Otherwise it is closed at the end of the run. */
+  readonly keepsWorld?: boolean;
+}
+
+export async function runScenarioScript(
+  script: ScenarioScript,
+  open: ScenarioEnvironmentFactory,
+  options: ScenarioRunOptions = {},
+): Promise<ScenarioResult> {
+  const outputs: (readonly string[])[] = [];
+  const world = await open(script.shape);
+  try {
+    const run = new StoryRun(script, world, options.audience ?? {});
+    for (const block of script.blocks) {
+      const output = await run.block(block);
+      outputs.push(output);
+      if (options.update !== true) run.compare(block, output);
+      await options.audience?.onParagraph?.(output);
+    }
+    return { outputs, failure: null };
+  } catch (error) {
+    if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) return { outputs, failure: error };
+    throw error;
+  } finally {
+    if (options.keepsWorld !== true) await world.close();
+  }
+}
+
+const START_PATIENCE_MS = 15_000;
+
+class StoryRun {
+  readonly #script: ScenarioScript;
+  readonly #world: ScenarioEnvironment;
+  readonly #audience: ScenarioCallbacks;
+  #player: ScenarioInterpreter | null = null;
+  #stage: ScenarioContext | null = null;
+
+  constructor(script: ScenarioScript, world: ScenarioEnvironment, audience: ScenarioCallbacks) {
+    this.#script = script;
+    this.#world = world;
+    this.#audience = audience;
+  }
+
+  async block({ sentences }: ScenarioBlockWithExpectedOutput): Promise<readonly string[]> {
+    const output: string[] = [];
+    for (const sentence of sentences) {
+      await this.#audience.onSentence?.(sentence);
+      const lines = await this.#carryOut(sentence);
+      if (lines.length > 0) await this.#audience.onOutput?.(lines);
+      output.push(...lines);
+    }
+    return output;
+  }
+
+  compare({ expected, line }: ScenarioBlockWithExpectedOutput, output: readonly string[]): void {
+    const wanted = expected ?? [];
+    if (wanted.length === output.length && wanted.every((each, i) => each === output[i])) return;
+    const seen = [...wanted.map((each) => `expected  ${each}`), ...output.map((each) => `came      ${each}`)];
+    throw new ScenarioFailure(this.#script.file, line, 'the story goes another way than it is written', seen);
+  }
+
+  async #carryOut({ deed, line, text }: ScenarioLine): Promise<readonly string[]> {
+    const { file } = this.#script;
+    try {
+      if (deed.type === 'say') return [];
+      if (deed.type === 'cluster') return await this.#begin(deed.leader);
+      if (this.#player === null) throw new ScenarioScriptError(file, line, 'a story begins with its cluster');
+      const { lines, problem } = await this.#player.play(deed);
+      if (problem !== null) throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#sight(lines));
+      return lines;
+    } catch (error) {
+      if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) throw error;
+      if (error instanceof InvariantViolation) throw new ScenarioFailure(file, line, 'a promise was broken', [error.message]);
+      ScenarioScriptError.within(file, line, () => {
+        throw error;
+      });
+      throw error;
+    }
+  }
+
+  async #begin(leader: string | null): Promise<readonly string[]> {
+    const world = this.#world;
+    await world.look();
+    const player = new ScenarioInterpreter(world);
+    await player.prepare(leader === null ? null : this.#nodeOf(leader), START_PATIENCE_MS);
+    const stage = new ScenarioContext(
+      world,
+      new ScenarioNodeNames(() => world.driver.picture().nodes.map(({ id }) => id), literalNames(this.#script)),
+    );
+    player.enter(stage);
+    this.#player = player;
+    this.#stage = stage;
+    this.#audience.onWorld?.(world);
+    return [];
+  }
+
+  #nodeOf(name: string): NodeId {
+    const found = this.#world.driver.picture().nodes.find(({ id }) => id === name);
+    if (found === undefined) throw new Error(`there is no node ${name}`);
+    return found.id;
+  }
+
+  async #sight(lines: readonly string[]): Promise<readonly string[]> {
+    if (this.#stage === null) return lines;
+    await this.#world.look();
+    return [...lines, ...describeScenarioNodeRoles(this.#stage, 'all')];
+  }
+}
+
+/**
+ * Returns the node ids, such as `n3`, that the scenario's statements contain, except `say`. Its output calls these nodes by their
+ * ids.
+ */
+function literalNames({ blocks }: ScenarioScript): ReadonlySet<string> {
+  const deeds = blocks.flatMap(({ sentences }) => sentences).filter(({ deed }) => deed.type !== 'say');
+  return new Set(deeds.flatMap(({ text }) => text.match(/\bn\d\b/g) ?? []));
+}

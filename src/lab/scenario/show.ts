@@ -1,0 +1,87 @@
+/** Describes the cluster in text that is the same in every run: without times, process ids and log indexes. */
+import type { NodeId } from '../../base/brand.ts';
+import { quoteConsoleShellWord } from '../../base/text/quote.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import type { LogRow } from '../../store/replica/status.ts';
+import { isNodeInScenarioState } from './judge.ts';
+import type { ScenarioContext } from './stage.ts';
+
+const READ_MS = 500;
+const WHOLE = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false } as const;
+
+export function describeScenarioNodeRoles(stage: ScenarioContext, nodes: string): readonly string[] {
+  const views = stage.views(nodes);
+  stage.terms.meet(
+    views.flatMap((view) => (isNodeInScenarioState(view, 'leader') && view.status !== null ? [view.status.term] : [])),
+  );
+  return stage.names.lines(new Map(views.map((view) => [view.id, roleOf(stage, view)])));
+}
+
+function roleOf(stage: ScenarioContext, view: ObservedNode): string {
+  const { id, state, status } = view;
+  if (state !== 'up') return state;
+  if (status !== null && isNodeInScenarioState(view, 'leader')) {
+    const term = stage.terms.name(status.term);
+    return stage.picture.leader === id ? `leading in ${term}` : `believing that it leads, in ${term}`;
+  }
+  if (isNodeInScenarioState(view, 'follower') && status?.leader != null) return `following ${stage.names.nameOf(status.leader)}`;
+  return 'without a leader';
+}
+
+/**
+ * Formats the logs of nodes as `x=1@t1 | x=2@t2`: each entry with the value it sets and its term. Entries left of the
+ * bar are committed, as far as the node knows.
+ */
+export async function formatScenarioRaftLogs(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
+  const logs = new Map<ObservedNode, readonly LogRow[]>();
+  const views = stage.views(nodes);
+  for (const view of views) {
+    const rows = view.state === 'up' ? await stage.entries(view.id) : null;
+    if (rows !== null) logs.set(view, rows);
+  }
+  stage.terms.meet([...logs.values()].flat().map(({ term }) => term));
+  const contents = views.map((view): readonly [NodeId, string] => {
+    const rows = logs.get(view);
+    return [view.id, rows === undefined ? view.state : logOf(stage, rows, view.status?.commitIndex ?? 0)];
+  });
+  return stage.names.lines(new Map(contents));
+}
+
+function logOf(stage: ScenarioContext, rows: readonly LogRow[], commit: number): string {
+  const words = (part: readonly LogRow[]): readonly string[] =>
+    part.map((row) => `${entryWords(row)}@${stage.terms.name(row.term)}`);
+  const committed = words(rows.filter(({ index }) => index <= commit));
+  const open = words(rows.filter(({ index }) => index > commit));
+  return [...committed, '|', ...open].join(' ');
+}
+
+/** Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a leader begins its term. */
+function entryWords({ kind, text }: LogRow): string {
+  if (kind === 'noop') return '-';
+  const [, putKey, putValue] = /^put (\S+) "(.*)"$/.exec(text) ?? [];
+  if (putKey !== undefined) return `${putKey}=${putValue}`;
+  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
+  if (deleted !== undefined) return `${deleted}=(nil)`;
+  const [, casKey, from, to] = /^cas (\S+) (absent|".*") -> "(.*)"$/.exec(text) ?? [];
+  return casKey === undefined ? text : `${casKey}:${from === 'absent' ? '(nil)' : from?.slice(1, -1)}->${to}`;
+}
+
+/** Formats the keys and values on each node, as a stale read would return them, for scenario output. */
+export async function describeStoredKeysOfScenarioNodes(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
+  const contents = new Map<NodeId, string>();
+  for (const { id, state } of stage.views(nodes)) contents.set(id, state === 'up' ? await storeOf(stage, id) : state);
+  return stage.names.lines(contents);
+}
+
+async function storeOf(stage: ScenarioContext, node: NodeId): Promise<string> {
+  try {
+    const answer = await stage.world.run(stage.world.ask(node, { type: 'range', query: WHOLE, stale: true }, READ_MS));
+    if (answer.type !== 'range') return 'no answer';
+    const pairs = answer.result.kvs.map(
+      ({ key, value }) => `${key}=${/^[\w.:-]+$/.test(value) ? value : quoteConsoleShellWord(value)}`,
+    );
+    return pairs.length === 0 ? '(empty)' : pairs.join(' ');
+  } catch {
+    return 'no answer';
+  }
+}

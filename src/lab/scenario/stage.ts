@@ -1,0 +1,72 @@
+/** The state of a running scenario: its environment, the names it has given to nodes, and where its entries begin in the log. */
+import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../base/brand.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
+import type { LogRow } from '../../store/replica/status.ts';
+import type { ScenarioNodeNames } from './names.ts';
+import { ScenarioTermLabels } from './terms.ts';
+import type { ScenarioEnvironment } from './world.ts';
+
+const PAGE = 256;
+
+export class ScenarioContext {
+  readonly world: ScenarioEnvironment;
+  readonly names: ScenarioNodeNames;
+  readonly terms = new ScenarioTermLabels();
+  /** Last log index before the scenario started. The scenario's output does not show earlier entries. */
+  readonly #before: LogIndex;
+
+  constructor(world: ScenarioEnvironment, names: ScenarioNodeNames) {
+    this.world = world;
+    this.names = names;
+    const { nodes, term } = world.driver.picture();
+    this.#before = asLogIndex(Math.max(0, ...nodes.map(({ status }) => status?.lastIndex ?? 0)));
+    this.terms.meet([term]);
+  }
+
+  get picture(): ClusterStatus {
+    return this.world.driver.picture();
+  }
+
+  /** Parses a node selector of a scenario, which may contain names that the scenario has given to nodes. Throws a UsageError. */
+  nodes(text: string): readonly NodeId[] {
+    return parseNodeSet(this.#setOf(text), this.#scope());
+  }
+
+  node(text: string): NodeId {
+    return parseSingleNodeId(this.#setOf(text), this.#scope());
+  }
+
+  views(text: string): readonly ObservedNode[] {
+    const nodes = this.nodes(text);
+    return this.picture.nodes.filter(({ id }) => nodes.includes(id));
+  }
+
+  /**
+   * Reads the log entries that the scenario has added, without those that open client sessions. Null if the node does
+   * not respond.
+   */
+  async entries(node: NodeId): Promise<readonly LogRow[] | null> {
+    const rows: LogRow[] = [];
+    try {
+      for (let from = logIndexAfter(this.#before); ; ) {
+        const page = await this.world.driver.logRows(node, from, PAGE);
+        rows.push(...page);
+        const last = page.at(-1);
+        if (last === undefined || page.length < PAGE) break;
+        from = logIndexAfter(last.index);
+      }
+    } catch {
+      return null;
+    }
+    return rows.filter(({ kind, text }) => kind !== 'command' || text !== 'open session');
+  }
+
+  #setOf(text: string): string {
+    return this.names.fill(text).replace(/\s+and\s+|\s*,\s*/g, ',');
+  }
+
+  #scope(): Parameters<typeof parseNodeSet>[1] {
+    return { picture: this.picture, marked: [], cursor: null, random: () => 0 };
+  }
+}

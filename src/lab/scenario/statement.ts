@@ -1,0 +1,205 @@
+/** Parses the statements of a scenario: a verb of the scenario language, or a command of the registry. */
+import { LIMITS } from '../../base/limits.ts';
+import { splitCommandLine } from '../../base/text/command-line-words.ts';
+import { parseDuration } from '../../base/text/duration.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { parseCommandArguments } from '../../ops/commands/parse-arguments.ts';
+import { COMMAND_REGISTRY, commandNamesAndAliases, findCommand } from '../../ops/commands/registry.ts';
+import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
+import type { ScenarioClusterSpec } from './world.ts';
+
+export type ScenarioScriptStatement =
+  | { readonly type: 'cluster'; readonly shape: ScenarioClusterSpec; readonly leader: string | null }
+  /**
+   * Statement of a scenario: shows text to the reader. `asks`: it is a question, so playback pauses longer for the reader to
+   * think of an answer.
+   */
+  | { readonly type: 'say'; readonly text: string; readonly asks: boolean }
+  | { readonly type: 'let'; readonly name: string; readonly nodes: string }
+  | { readonly type: 'lead'; readonly node: string }
+  | { readonly type: 'wait'; readonly condition: ScenarioCondition }
+  | { readonly type: 'pass'; readonly ms: number }
+  | { readonly type: 'expect'; readonly condition: ScenarioCondition }
+  | { readonly type: 'show'; readonly what: 'log' | 'roles' | 'keys'; readonly nodes: string }
+  | ScenarioCommand
+  /** Statement of a scenario: starts a command without waiting for its result; a later `finish` statement waits for it. */
+  | { readonly type: 'begin'; readonly name: string; readonly command: ScenarioCommand }
+  | { readonly type: 'finish'; readonly name: string }
+  /** Statement of a scenario: sends the write of an earlier `begin` statement again, with the same sequence number. */
+  | { readonly type: 'retry'; readonly name: string; readonly at: string }
+  /** Statement of a scenario: heals the newest fault whose command begins with these words. */
+  | { readonly type: 'end'; readonly words: string }
+  | { readonly type: 'repeat'; readonly times: number; readonly command: ScenarioCommand };
+
+/** A command in a scenario. `at`: the node that receives the request; null lets the client choose. */
+export interface ScenarioCommand {
+  readonly type: 'command';
+  readonly line: string;
+  readonly at: string | null;
+}
+
+interface Verb {
+  readonly name: string;
+  /** Forms in which this verb of the scenario language can be written. */
+  readonly usage: readonly string[];
+  readonly summary: string;
+  /** Parses the words after this verb of the scenario language. Returns undefined if they are invalid. */
+  readonly parse: (rest: string) => ScenarioScriptStatement | undefined;
+}
+
+const NAME = /^[a-z][a-z0-9-]*$/;
+const MAX_REPEATS = 1_000;
+const MAX_ENTRIES = 100_000;
+/** Names that a scenario cannot give to nodes: keywords that select nodes, and names that look like node ids. */
+const TAKEN = /^(?:n\d+|all|leader|followers|random|minority|majority|marked)$/;
+
+export const SCENARIO_VERBS: readonly Verb[] = [
+  {
+    name: 'cluster',
+    usage: ['cluster 5', 'cluster 5 led by n1', 'cluster 5 led by n1 with snapshots every 50'],
+    summary: 'a fresh cluster that serves; every story begins with it. Snapshots: after so many entries',
+    parse: (rest) => {
+      const match = /^(\S+)(?: led by (\S+))?(?: with snapshots every (\S+))?$/.exec(rest);
+      if (match === null) return undefined;
+      const [, nodes = '', leader = null, entries] = match;
+      const shape = {
+        nodes: parseIntegerInRange(nodes, 'the number of nodes', 1, LIMITS.maxNodes),
+        snapshotEntries: entries === undefined ? null : parseIntegerInRange(entries, 'the number of entries', 1, MAX_ENTRIES),
+      };
+      return { type: 'cluster', shape, leader };
+    },
+  },
+  {
+    name: 'say',
+    usage: ['say Five nodes, and no leader yet.'],
+    summary: 'tell the reader something',
+    parse: (text) => ({ type: 'say', text, asks: false }),
+  },
+  {
+    name: 'ask',
+    usage: ['ask Which of them can still win?'],
+    summary: 'ask the reader something, and leave time to think',
+    parse: (text) => ({ type: 'say', text, asks: true }),
+  },
+  {
+    name: 'let',
+    usage: ['let old = leader', 'let n1 lead'],
+    summary: 'name nodes, to be used as $old; or hand the lead to a node, however often it takes',
+    parse: (rest) => {
+      const lead = /^(\S+) leads?$/.exec(rest);
+      if (lead !== null) return { type: 'lead', node: lead[1] ?? '' };
+      const match = /^(\S+) = (\S.*)$/.exec(rest);
+      const [, name = '', nodes = ''] = match ?? [];
+      if (match === null || !NAME.test(name)) return undefined;
+      if (TAKEN.test(name)) throw new UsageError(`"${name}" means nodes already`, { next: 'choose another name' });
+      return { type: 'let', name, nodes };
+    },
+  },
+  {
+    name: 'wait',
+    usage: ['wait for a leader', 'wait for a leader in !$old', 'wait until all agree', 'wait 2s'],
+    summary: 'let time pass until something is so, at most 20 seconds; or for as long as is said',
+    parse: (rest) => {
+      if (rest.startsWith('until ')) return { type: 'wait', condition: parseScenarioCondition(rest.slice(6)) };
+      if (rest.startsWith('for ')) return { type: 'wait', condition: parseScenarioCondition(rest.slice(4)) };
+      return { type: 'pass', ms: parseDuration(rest) };
+    },
+  },
+  {
+    name: 'expect',
+    usage: ['expect x = 1 on all', 'expect $old is not leader'],
+    summary: 'the story fails when it is not so now',
+    parse: (rest) => ({ type: 'expect', condition: parseScenarioCondition(rest) }),
+  },
+  {
+    name: 'show',
+    usage: ['show log', 'show log of n1,n2', 'show roles', 'show keys of $old'],
+    summary: 'print logs (committed entries left of the bar), roles, or what each node has in its store',
+    parse: (rest) => {
+      const match = /^(log|roles|keys)(?: of (\S.*))?$/.exec(rest);
+      const [, what, nodes = 'all'] = match ?? [];
+      return what === 'log' || what === 'roles' || what === 'keys' ? { type: 'show', what, nodes } : undefined;
+    },
+  },
+  {
+    name: 'at',
+    usage: ['at $old get x', 'at n3 get x --consistency stale'],
+    summary: 'ask this node itself, which passes nothing on',
+    parse: (rest) => parseCommand(`at ${rest}`),
+  },
+  {
+    name: 'begin',
+    usage: ['begin first: at n1 put x 1'],
+    summary: 'send a request and do not wait for the answer',
+    parse: (rest) => {
+      const match = /^([a-z][a-z0-9-]*): (\S.*)$/.exec(rest);
+      return match === null ? undefined : { type: 'begin', name: match[1] ?? '', command: parseCommand(match[2] ?? '') };
+    },
+  },
+  {
+    name: 'finish',
+    usage: ['finish first'],
+    summary: 'wait for that answer and print it',
+    parse: (rest) => (NAME.test(rest) ? { type: 'finish', name: rest } : undefined),
+  },
+  {
+    name: 'retry',
+    usage: ['retry first at $new'],
+    summary: 'send the same request again, under the same number, to another node',
+    parse: (rest) => {
+      const match = /^(\S+) at (\S+)$/.exec(rest);
+      return match === null ? undefined : { type: 'retry', name: match[1] ?? '', at: match[2] ?? '' };
+    },
+  },
+  {
+    name: 'end',
+    usage: ['end isolate n2', 'end partition'],
+    summary: 'heal the fault that this sentence has set; its first words are enough',
+    parse: (words) => (words === '' ? undefined : { type: 'end', words }),
+  },
+  {
+    name: 'repeat',
+    usage: ['repeat 20: put k{i} v{i}'],
+    summary: 'a command several times; {i} counts from 1; prints the answers that differ from OK',
+    parse: (rest) => {
+      const match = /^(\d+): (\S.*)$/.exec(rest);
+      if (match === null) return undefined;
+      const times = parseIntegerInRange(match[1] ?? '', 'the number of times', 1, MAX_REPEATS);
+      return { type: 'repeat', times, command: parseCommand(match[2] ?? '') };
+    },
+  },
+];
+
+/** Parses one statement of a scenario. Throws a UsageError with the correct syntax if it is invalid. */
+export function parseScenarioStatement(text: string): ScenarioScriptStatement {
+  const [name = ''] = text.split(/\s/, 1);
+  const verb = SCENARIO_VERBS.find((each) => each.name === name);
+  if (verb === undefined) return parseCommand(text);
+  const deed = verb.parse(text.slice(name.length).trim());
+  if (deed === undefined) throw new UsageError(`"${text}" cannot be understood`, { next: `write ${verb.usage.join(', or ')}` });
+  return deed;
+}
+
+/**
+ * Parses a scenario statement that is a command of raftkv-tui, and checks its arguments. Node selectors are resolved later, when
+ * the command runs.
+ */
+function parseCommand(text: string): ScenarioCommand {
+  const match = /^at (\S+) (\S.*)$/.exec(text);
+  const [at, line] = match === null ? [null, text] : [match[1] ?? '', match[2] ?? ''];
+  const [first, ...rest] = splitCommandLine(line.replace(/^fault\s+/, ''));
+  if (first === undefined) throw new UsageError('the line is empty');
+  const spec = findCommand(first.text);
+  if (spec === null) {
+    const near = didYouMean(first.text, [...SCENARIO_VERBS.map(({ name }) => name), ...commandNamesAndAliases(COMMAND_REGISTRY)]);
+    throw new UsageError(`there is no verb "${first.text}"`, { next: near ?? 'docs/scenarios.md lists them' });
+  }
+  if (at !== null && spec.group !== 'keys and values')
+    throw new UsageError(`${spec.name} is not asked of one node`, { next: `write ${line}` });
+  if (spec.group !== 'keys and values' && rest.some(({ text: word }) => word.split(',').includes('random')))
+    throw new UsageError('a story is the same every time: random has no place in it', { next: 'name a node' });
+  parseCommandArguments(spec, rest);
+  return { type: 'command', line, at };
+}

@@ -1,0 +1,219 @@
+/** A simulated cluster behind the contract of real ones, so that every command works on it. */
+import { assertUnreachable } from '../../base/assert.ts';
+import { asLogIndex, asMillis, asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import type {
+  ClusterAction,
+  ClusterActionResult,
+  ClusterDriver,
+  ClusterDriverCapability,
+  ClusterEvent,
+  ClusterEventKind,
+  ClusterStatus,
+  ObservedNode,
+} from '../../ops/cluster/driver.ts';
+import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import type { RaftEvent } from '../../store/raft/messages.ts';
+import { formatRaftLogRow } from '../../store/replica/log-row.ts';
+import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { SimCluster } from '../sim/machine/cluster.ts';
+import type { SimNode } from '../sim/machine/node.ts';
+import { ScenarioSimFaultController } from './virtual-faults.ts';
+import { changeSimulatedMembers } from './virtual-members.ts';
+
+const CAPABILITIES: readonly ClusterDriverCapability[] = [
+  'process-faults',
+  'link-faults',
+  'node-faults',
+  'power-loss',
+  'transfer-leadership',
+  'elections',
+  'member-changes',
+];
+const NAME = 'virtual';
+const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
+  role: 'role',
+  election: 'election',
+  'vote-cast': 'vote',
+  'vote-received': 'vote',
+  truncated: 'log',
+  snapshot: 'log',
+  transfer: 'role',
+  repair: 'log',
+};
+
+export class SimulatedClusterDriver implements ClusterDriver {
+  readonly capabilities: ReadonlySet<ClusterDriverCapability> = new Set(CAPABILITIES);
+  readonly kv: KvClient;
+  readonly ownsNodes = true;
+  readonly #cluster: SimCluster;
+  readonly #faults: ScenarioSimFaultController;
+  readonly #listeners = new Set<(event: ClusterEvent) => void>();
+  readonly #onNews: () => void;
+  #seq = 0;
+
+  /**
+   * Controls the simulated cluster `cluster`. `onNews` is called when an event occurs that a running action may be waiting for.
+   */
+  constructor(cluster: SimCluster, kv: KvClient, onNews: () => void = () => {}) {
+    this.#onNews = onNews;
+    this.kv = kv;
+    this.#cluster = cluster;
+    this.#faults = new ScenarioSimFaultController(cluster);
+  }
+
+  picture(): ClusterStatus {
+    const nodes = [...this.#cluster.nodes.values()].map((node) => this.#viewOf(node));
+    const leaders = nodes.filter(({ state, status }) => state === 'up' && status?.role === 'leader');
+    const newest = Math.max(...nodes.map(({ status }) => status?.term ?? 0));
+    const leader = leaders.reduce<ObservedNode | null>(
+      (best, node) => ((node.status?.term ?? 0) > (best?.status?.term ?? -1) ? node : best),
+      null,
+    );
+    return { name: NAME, dir: null, nodes, leader: leader?.id ?? null, term: asTerm(newest), faults: this.#faults.active };
+  }
+
+  refresh(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /** Never calls a listener for changes of the simulated cluster's status: `picture()` always returns the current one. */
+  onPicture(): () => void {
+    return () => {};
+  }
+
+  onEvent(listener: (event: ClusterEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Reports a Raft event of a simulated node, which happened at the virtual time `time`. The event's type is its text. */
+  tell(node: NodeId, raft: RaftEvent, time: number): void {
+    this.#seq += 1;
+    const event: ClusterEvent = {
+      seq: this.#seq,
+      time,
+      node,
+      kind: KINDS[raft.type],
+      severity: 'info',
+      text: raft.type,
+      fault: null,
+      raft,
+    };
+    for (const listener of this.#listeners) listener(event);
+  }
+
+  /** Returns null, since the simulator itself checks all Raft invariants after every step, and throws on a violation. */
+  checks(): null {
+    return null;
+  }
+
+  onChecks(): () => void {
+    return () => {};
+  }
+
+  noteAcknowledged(): void {}
+
+  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
+    const replica = this.#cluster.nodes.get(node)?.replica ?? null;
+    if (replica === null) return Promise.reject(new Error(`${node} does not run.`));
+    return Promise.resolve(replica.entries(from, limit).map(formatRaftLogRow));
+  }
+
+  act(action: ClusterAction): Promise<ClusterActionResult> {
+    try {
+      return Promise.resolve(this.#carryOut(action));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  detach(): void {}
+
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  #carryOut(action: ClusterAction): ClusterActionResult | Promise<ClusterActionResult> {
+    if (isLastingFaultAction(action)) return this.#faults.set(action);
+    switch (action.type) {
+      case 'stall':
+        return this.#faults.stall(action.nodes, action.stallMs);
+      case 'restart':
+        return this.#faults.restart(action.nodes);
+      case 'resume':
+        return this.#faults.resume(action.nodes);
+      case 'heal':
+        return this.#faults.heal(action.fault);
+      case 'undo':
+        return this.#faults.undo();
+      case 'transfer':
+        return this.#transfer(action.to);
+      case 'campaign':
+        this.#cluster.nodes.get(action.node)?.replica?.campaign();
+        return { text: `asked ${action.node} to start an election`, fault: null };
+      case 'rot':
+        return this.#faults.rot(action.nodes);
+      case 'refill':
+        throw new Error('The data of a simulated node lie in no folder that could be put aside.');
+      case 'add-member':
+      case 'remove-member':
+      case 'promote-member':
+      case 'update-member':
+        return changeSimulatedMembers(this.#cluster, action, this.#onNews);
+      case 'compact':
+      case 'defragment':
+      case 'disarm':
+        throw new Error('A simulated node has no database file.');
+      case 'stop':
+        throw new Error('A simulated cluster ends with its story.');
+      default:
+        return assertUnreachable(action);
+    }
+  }
+
+  #transfer(to: NodeId): ClusterActionResult {
+    const { leader } = this.picture();
+    if (leader === null) throw new Error('There is no leader now.');
+    if (leader === to) throw new Error(`${to} is already the leader.`);
+    if (this.#cluster.nodes.get(to)?.state !== 'up') throw new Error(`${to} is not running: it cannot become leader.`);
+    this.#cluster.nodes.get(leader)?.replica?.transferLeadership(to);
+    return { text: `asked ${leader} to transfer leadership to ${to}`, fault: null };
+  }
+
+  #viewOf(node: SimNode): ObservedNode {
+    const { id, state, replica } = node;
+    const runs = state === 'up' || state === 'opening';
+    return {
+      id,
+      url: `virtual:${id}`,
+      pid: null,
+      state: state === 'paused' ? 'paused' : runs ? 'up' : 'down',
+      status: replica === null ? null : statusOf(node, replica),
+      seenAt: this.#cluster.queue.now,
+    };
+  }
+}
+
+/** Returns the status of a simulated node. Values that need a real machine (memory, sync times) are 0. */
+function statusOf({ clock }: SimNode, replica: NonNullable<SimNode['replica']>): MemberStatus {
+  const core = replica.coreStatus();
+  const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
+  return {
+    ...core,
+    cluster: NAME,
+    appliedIndex: replica.appliedIndex,
+    revision: replica.machine.revision,
+    keys: replica.machine.size,
+    sessions: replica.machine.sessionCount,
+    tail: { first, terms: replica.entries(first, LIMITS.logTailEntries).map((entry) => entry.term) },
+    checkpoints: replica.checkpoints(),
+    links: [],
+    queues: replica.queues(),
+    loopDelay: { p99Ms: 0, maxMs: 0 },
+    sync: { p50Ms: 0, p99Ms: 0, maxMs: 0, count: 0 },
+    memoryBytes: 0,
+    uptimeMs: asMillis(clock.now()),
+  };
+}

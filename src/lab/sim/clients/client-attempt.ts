@@ -1,0 +1,80 @@
+/** Types for an operation that a simulated client has in progress, and for the result of each attempt. */
+import type { NodeId } from '../../../base/brand.ts';
+import type { ErrorKind } from '../../../base/errors.ts';
+import type { KvCommand, KvCommandReply, RangeResult, SessionRequestId } from '../../../store/kv/commands.ts';
+import type { LinearizableReadMode } from '../../../store/raft/messages.ts';
+import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { KvReplica } from '../../../store/replica/replica.ts';
+import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } from './history.ts';
+import type { SimSessionWrite } from './write-session.ts';
+
+/** An operation of a simulated client in progress; `action` is null while the client opens a session. */
+export interface SimClientOperationInProgress {
+  readonly action: SimClientRequest | null;
+  /** Session and sequence number of a simulated client's write; null for a read and for the opening of a session. */
+  readonly ticket: SimSessionWrite | null;
+  readonly callMs: number;
+  /** Which simulated node may answer a read: the leader, or any node. */
+  readonly path: LinearizableReadMode;
+  /**
+   * The newest store revision that any simulated client had observed when this operation began. A read must not return an older
+   * one.
+   */
+  readonly floor: number;
+  attempts: number;
+  /** Whether an earlier attempt of the simulated client's operation may have taken effect or still may. */
+  open: boolean;
+}
+
+/** The result of one attempt of a simulated client's operation. */
+export type SimClientAttemptResult =
+  | { readonly type: 'written'; readonly at: LogEntryId; readonly reply: KvCommandReply }
+  | {
+      readonly type: 'read';
+      readonly result: Extract<SimOperationResult, { type: 'get' | 'range' }>;
+      readonly range: RangeResult | null;
+    }
+  /** Response to a simulated client's lease keep-alive. `ttlMs` is null if the lease has ended. */
+  | { readonly type: 'kept-alive'; readonly ttlMs: number | null; readonly calledAt: number }
+  | { readonly type: 'error'; readonly error: ErrorKind; readonly leader: NodeId | null }
+  | { readonly type: 'silence' };
+
+/** Executes a simulated client's read on a replica that has confirmed that its state is recent enough. */
+export function readFromSimReplica(replica: KvReplica, action: SimClientRequest | null): SimClientAttemptResult {
+  const { revision } = replica.machine;
+  if (action?.type === 'get') {
+    return { type: 'read', result: { outcome: 'ok', type: 'get', kv: replica.machine.get(action.key), revision }, range: null };
+  }
+  const range = replica.machine.range(SIM_ALL_KEYS_QUERY);
+  return { type: 'read', result: { outcome: 'ok', type: 'range', kvs: range.kvs, revision }, range };
+}
+
+/** Bugs of simulated clients that tests inject, to show that the simulation finds them. */
+export interface InjectedSimClientBugs {
+  readonly request?: (request: SessionRequestId) => SessionRequestId | null;
+}
+
+/** The log command that a node must propose for a simulated client's operation; null for a read. */
+export function simOperationCommand(
+  { action, ticket }: Pick<SimClientOperationInProgress, 'action' | 'ticket'>,
+  bugs: InjectedSimClientBugs,
+): KvCommand | null {
+  if (action === null) return { type: 'open-session' };
+  const plant = bugs.request;
+  const named = ticket?.request ?? null;
+  const request = named !== null && plant !== undefined ? plant(named) : named;
+  switch (action.type) {
+    case 'put':
+      return { type: 'put', key: action.key, value: action.value, request };
+    case 'delete':
+      return { type: 'delete', key: action.key, request };
+    case 'cas':
+      return { type: 'cas', key: action.key, expect: action.expect, value: action.value, request };
+    case 'get':
+    case 'range':
+    case 'keep-alive':
+      return null;
+    default:
+      return { ...action, request };
+  }
+}

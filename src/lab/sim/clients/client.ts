@@ -1,0 +1,385 @@
+/**
+ * A simulated client: it has one operation at a time, numbered within a session and retried until its outcome is known or the
+ * client gives up.
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import { type ErrorKind, RPC_ERRORS } from '../../../base/errors.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import { encodeKvCommand } from '../../../store/kv/command-text.ts';
+import {
+  isTransactionLeaseOrCompactCommand,
+  type KvCommandReply,
+  type TransactionOperation,
+  type TransactionReply,
+} from '../../../store/kv/commands.ts';
+import type { LinearizableReadMode } from '../../../store/raft/messages.ts';
+import type { KvReplica } from '../../../store/replica/replica.ts';
+import type { ProposalOutcome } from '../../../store/replica/waiting.ts';
+import type { SimInvariantMonitor } from '../invariant-monitor.ts';
+import type { MillisecondRange } from '../machine/disk.ts';
+import type { VirtualTimeQueue } from '../machine/event-queue.ts';
+import { type SimNode, simDeadlineFromNow } from '../machine/node.ts';
+import type { SimOptions } from '../options.ts';
+import {
+  type InjectedSimClientBugs,
+  readFromSimReplica,
+  type SimClientAttemptResult,
+  type SimClientOperationInProgress,
+  simOperationCommand,
+} from './client-attempt.ts';
+import type { SimClientRequest, SimHistoryOperation, SimOperationResult } from './history.ts';
+import type { SimClientObservations } from './store-use.ts';
+import type { SimWriteSession } from './write-session.ts';
+
+/** How a simulated client pauses, retries and gives up its operations. */
+type Manner = Pick<SimOptions, 'attemptMs' | 'patienceMs' | 'meekness' | 'strayShare' | 'thinkMs' | 'readsAnywhere' | 'leases'>;
+
+export interface SimClientDependencies {
+  readonly queue: VirtualTimeQueue;
+  readonly random: RandomSource;
+  /** Random source that only chooses the nodes for a simulated client's reads, so that other random choices do not change. */
+  readonly readRandom: RandomSource;
+  readonly nodes: ReadonlyMap<NodeId, SimNode>;
+  readonly latency: () => number;
+  readonly referee: SimInvariantMonitor;
+  /** The simulated client's session, possibly shared with other clients. */
+  readonly session: SimWriteSession;
+  readonly options: Manner;
+  /**
+   * Draws the simulated client's next operation. `place` is the number of the operation, `known` what the client has observed so
+   * far.
+   */
+  readonly draw: (random: RandomSource, place: number, known: SimClientObservations) => SimClientRequest;
+  readonly onOperation: (operation: SimHistoryOperation) => void;
+  readonly plants: InjectedSimClientBugs;
+}
+
+const READS: ReadonlySet<SimClientRequest['type']> = new Set(['get', 'range', 'keep-alive']);
+const BACK_OFF: MillisecondRange = [2, 40];
+const LATE: MillisecondRange = [20, 1_500];
+const SHORT_PAUSE: MillisecondRange = [0, 400];
+const CALM = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0, strayShare: 0 };
+
+export class SimClient {
+  readonly #name: string;
+  readonly #parts: SimClientDependencies;
+  readonly #known = new Map<string, string | null>();
+  #lease: number | null = null;
+  #target: NodeId | null = null;
+  #count = 0;
+  #process = 0;
+  #current: SimClientOperationInProgress | null = null;
+  #stopped = false;
+  #manner: Manner;
+  #cancelPause: () => void = () => {};
+  #expectedSince = Number.NEGATIVE_INFINITY;
+  /** Virtual time at which the simulated client began its last successful operation; -1 if there is none. */
+  succeededFrom = -1;
+
+  constructor(name: string, parts: SimClientDependencies) {
+    this.#name = name;
+    this.#parts = parts;
+    this.#manner = parts.options;
+    this.#next();
+  }
+
+  get isIdle(): boolean {
+    return this.#current === null;
+  }
+
+  /**
+   * Called when all simulated faults are healed: from then on the client waits for full timeouts, and none of its own messages is
+   * lost.
+   */
+  calm(): void {
+    this.#manner = { ...this.#manner, ...CALM };
+  }
+
+  /**
+   * Called when the simulation waits until each client has succeeded with a new operation. A client with long pauses then begins
+   * one soon.
+   */
+  expectProgress(): void {
+    if (this.#manner.thinkMs[1] <= SHORT_PAUSE[1]) return;
+    this.#expectedSince = this.#parts.queue.now;
+    if (this.#current !== null) return;
+    this.#cancelPause();
+    this.#next();
+  }
+
+  /** Lets the simulated client finish its current operation and begin no new one. */
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  #next(): void {
+    const pause = this.succeededFrom < this.#expectedSince ? SHORT_PAUSE : this.#manner.thinkMs;
+    this.#cancelPause = this.#parts.queue.after(this.#drawn(pause), () => {
+      if (!this.#stopped) this.#begin();
+    });
+  }
+
+  #begin(): void {
+    const { queue, random, referee, draw, session } = this.#parts;
+    // The simulated client waits while another client opens their shared session, or while the session's oldest unfinished write
+    // is too many writes behind.
+    if (session.isOpen ? !session.hasRoom : session.isOpening) {
+      this.#next();
+      return;
+    }
+    session.isOpening = !session.isOpen;
+    const action = session.isOpening ? null : draw(random, this.#count, this.#knowledge());
+    this.#count += 1;
+    const writes = action !== null && !READS.has(action.type);
+    const ticket = writes ? session.next() : null;
+    const path = action === null || writes || action.type === 'keep-alive' ? 'leader' : this.#drawPath();
+    const current = { action, ticket, path, callMs: queue.now, floor: referee.newestRevision, attempts: 0, open: false };
+    this.#current = current;
+    this.#attempt(current);
+  }
+
+  #knowledge(): SimClientObservations {
+    const newestRevision = this.#parts.referee.newestRevision;
+    return { valueOf: (key) => this.#known.get(key) ?? null, lease: this.#lease, newestRevision };
+  }
+
+  #attempt(current: SimClientOperationInProgress): void {
+    const { queue } = this.#parts;
+    current.attempts += 1;
+    let waiting = true;
+    const answered = (answer: SimClientAttemptResult): void => {
+      if (!waiting) return;
+      waiting = false;
+      giveUp();
+      if (this.#current === current) this.#take(current, answer);
+    };
+    const giveUp = queue.after(this.#manner.attemptMs, () => answered({ type: 'silence' }));
+    const node = current.path === 'here' ? this.#anyNode(this.#parts.readRandom) : this.#node();
+    this.#travel(() => this.#deliver(node, current, (answer) => this.#travel(() => answered(answer))));
+  }
+
+  /** Delivers a message between simulated client and node: sometimes lost, sometimes after the client has given up. */
+  #travel(arrive: () => void): void {
+    const { queue, latency, random } = this.#parts;
+    const { strayShare } = this.#manner;
+    if (random.next() >= strayShare) queue.after(latency(), arrive);
+    else if (random.next() < 0.7) queue.after(this.#drawn(LATE), arrive);
+  }
+
+  #deliver(node: SimNode, current: SimClientOperationInProgress, answer: (answer: SimClientAttemptResult) => void): void {
+    const refused = (): void => answer({ type: 'error', error: 'SHUTTING_DOWN', leader: null });
+    if (node.replica === null) {
+      refused();
+      return;
+    }
+    node.enter(node.life, () => {
+      const { replica } = node;
+      if (replica === null) return refused();
+      const fail = (error: ErrorKind): void => answer({ type: 'error', error, leader: replica.coreStatus().leader });
+      const deadline = simDeadlineFromNow(node.clock, this.#manner.attemptMs);
+      if (current.action?.type === 'keep-alive') {
+        this.#keepAlive(node, replica, current.action.lease, answer, fail);
+        return;
+      }
+      const command = simOperationCommand(current, this.#parts.plants);
+      if (command === null) {
+        return replica.read(
+          deadline,
+          (outcome) => (outcome.ok ? answer(readFromSimReplica(replica, current.action)) : fail(outcome.error)),
+          current.path,
+        );
+      }
+      const answered = (outcome: ProposalOutcome): void => {
+        if (outcome.ok) answer({ type: 'written', at: outcome.at, reply: outcome.reply });
+        else fail(outcome.error);
+      };
+      replica.propose(encodeKvCommand(command), deadline, answered, {
+        needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
+      });
+    });
+  }
+
+  #keepAlive(
+    node: SimNode,
+    replica: KvReplica,
+    lease: number,
+    answer: (answer: SimClientAttemptResult) => void,
+    fail: (error: ErrorKind) => void,
+  ): void {
+    const { queue, referee } = this.#parts;
+    const calledAt = queue.now;
+    referee.leases.keepAliveArrived(node, lease);
+    replica.leases.keepAlive([lease], simDeadlineFromNow(node.clock, this.#manner.attemptMs), (outcome) => {
+      if (outcome.ok) answer({ type: 'kept-alive', ttlMs: outcome.leases[0]?.ttlMs ?? null, calledAt });
+      else fail(outcome.error);
+    });
+  }
+
+  #take(current: SimClientOperationInProgress, answer: SimClientAttemptResult): void {
+    const { queue, random } = this.#parts;
+    const { meekness, patienceMs } = this.#manner;
+    let accepted = false;
+    switch (answer.type) {
+      case 'written':
+        this.#written(current, answer);
+        return;
+      case 'read':
+        this.#read(current, answer);
+        return;
+      case 'kept-alive':
+        this.#keptAlive(current, answer);
+        return;
+      case 'silence':
+        current.open = true;
+        this.#target = null;
+        break;
+      case 'error':
+        if (RPC_ERRORS[answer.error].outcome === 'unknown') current.open = true;
+        accepted = current.action !== null && random.next() < meekness;
+        this.#target = answer.error === 'NOT_LEADER' ? answer.leader : null;
+    }
+    if (!accepted && queue.now - current.callMs < patienceMs) {
+      queue.after(this.#drawn(BACK_OFF), () => this.#current === current && this.#attempt(current));
+      return;
+    }
+    this.#giveUp(current);
+  }
+
+  /**
+   * Ends the simulated client's operation without a response. Its outcome is `unknown` if an attempt may have taken effect,
+   * otherwise `failed`.
+   */
+  #giveUp(current: SimClientOperationInProgress): void {
+    const isOpen = current.open && current.ticket !== null;
+    this.#end(current, { outcome: isOpen ? 'unknown' : 'failed' });
+    if (isOpen) this.#process += 1;
+  }
+
+  #written(current: SimClientOperationInProgress, { at, reply }: Extract<SimClientAttemptResult, { type: 'written' }>): void {
+    const { referee, session } = this.#parts;
+    const { action } = current;
+    referee.acknowledged(at, reply, current.floor);
+    if (reply.type === 'session') session.opened(reply.session);
+    if (reply.type === 'session-expired') {
+      session.expired(current.ticket?.request.session ?? 0);
+      this.#giveUp(current);
+      return;
+    }
+    if (this.#isStoreUse(current, reply)) return;
+    if (action === null || (reply.type !== 'put' && reply.type !== 'delete' && reply.type !== 'cas')) {
+      this.#end(current, null);
+      return;
+    }
+    if (action.type === 'put' || (reply.type === 'cas' && reply.swapped && action.type === 'cas')) {
+      referee.checkHappened(action.value, reply.revision);
+      this.#known.set(action.key, action.value);
+    } else if (reply.type === 'cas' && action.type === 'cas') {
+      this.#known.set(action.key, reply.current);
+    }
+    this.#end(current, { outcome: 'ok', ...reply });
+  }
+
+  /**
+   * Handles the reply that a simulated client got to a transaction, a lease command or a compaction. Returns false for other
+   * replies.
+   */
+  #isStoreUse(current: SimClientOperationInProgress, reply: KvCommandReply): boolean {
+    const { action, callMs } = current;
+    const { leases } = this.#parts.referee;
+    switch (reply.type) {
+      case 'transaction':
+        if (action?.type === 'transaction') this.#transacted(reply.succeeded ? action.success : action.failure, reply);
+        this.#end(current, { outcome: 'ok', ...reply });
+        return true;
+      case 'lease':
+        this.#lease = reply.lease;
+        // An earlier attempt of the simulated client may have granted the lease, so its time counts from the first call.
+        leases.renewed(reply.lease, reply.ttlMs, callMs);
+        break;
+      case 'revoked':
+        this.#lease = null;
+        this.#end(current, { outcome: 'ok', ...reply });
+        return true;
+      case 'refused':
+        if (reply.reason === 'lease-not-found') this.#lease = null;
+        this.#end(current, { outcome: 'failed' });
+        return true;
+      case 'compacted':
+        break;
+      default:
+        return false;
+    }
+    this.#end(current, { outcome: 'ok', type: 'done', revision: null });
+    return true;
+  }
+
+  #transacted(operations: readonly TransactionOperation[], { revision, results }: TransactionReply): void {
+    for (const [place, operation] of operations.entries()) {
+      const result = results[place];
+      if (operation.type === 'put') {
+        this.#parts.referee.checkHappened(operation.value, revision);
+        this.#known.set(operation.key, operation.value);
+      } else if (result?.type === 'range') for (const { key, value } of result.kvs) this.#known.set(key, value);
+    }
+  }
+
+  #keptAlive(
+    current: SimClientOperationInProgress,
+    { calledAt, ttlMs }: Extract<SimClientAttemptResult, { type: 'kept-alive' }>,
+  ): void {
+    const lease = current.action?.type === 'keep-alive' ? current.action.lease : 0;
+    if (ttlMs !== null) this.#parts.referee.leases.renewed(lease, ttlMs, calledAt);
+    else if (this.#lease === lease) this.#lease = null;
+    this.#end(current, { outcome: 'ok', type: 'done', revision: null });
+  }
+
+  #read(current: SimClientOperationInProgress, { result, range }: Extract<SimClientAttemptResult, { type: 'read' }>): void {
+    const { referee } = this.#parts;
+    const { action, floor } = current;
+    if (range !== null) referee.range(range, floor);
+    else if (result.type === 'get' && action?.type === 'get') {
+      referee.read(action.key, result.revision, result.kv, floor);
+      this.#known.set(action.key, result.kv?.value ?? null);
+    }
+    this.#end(current, result);
+  }
+
+  #end({ action, callMs, ticket }: SimClientOperationInProgress, result: SimOperationResult | null): void {
+    const { queue, onOperation, session } = this.#parts;
+    this.#current = null;
+    ticket?.settle();
+    if (action === null) session.isOpening = false;
+    if (action !== null && result !== null) {
+      if (result.outcome === 'ok') this.succeededFrom = callMs;
+      const process = `${this.#name}.${this.#process}`;
+      onOperation({ process, action, request: ticket?.request ?? null, callMs, returnMs: queue.now, result });
+    }
+    this.#next();
+  }
+
+  #node(): SimNode {
+    const { nodes, random } = this.#parts;
+    const known = this.#target === null ? undefined : nodes.get(this.#target);
+    const node = known ?? this.#anyNode(random);
+    this.#target = node.id;
+    return node;
+  }
+
+  #anyNode(random: RandomSource): SimNode {
+    const all = [...this.#parts.nodes.values()];
+    const node = all[random.integer(0, all.length)];
+    if (node === undefined) throw new Error('a cluster has nodes');
+    return node;
+  }
+
+  #drawPath(): LinearizableReadMode {
+    const { leases, readsAnywhere } = this.#manner;
+    const { readRandom } = this.#parts;
+    if (readsAnywhere > 0 && readRandom.next() < readsAnywhere) return 'here';
+    return leases !== null && readRandom.next() < leases.share ? 'lease' : 'leader';
+  }
+
+  #drawn([from, to]: MillisecondRange): number {
+    return from + this.#parts.random.next() * (to - from);
+  }
+}

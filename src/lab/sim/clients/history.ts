@@ -1,0 +1,172 @@
+/** The operations of the simulated clients and their results, and the conversion to the format of the linearizability checker. */
+
+import type { Revision } from '../../../base/brand.ts';
+import type { RecordedOperation as CheckedOperation, RecordedOperationArgsAndResult } from '../../../check/history.ts';
+import type {
+  KeyValue,
+  RangeQuery,
+  SessionRequestId,
+  TransactionKeyComparison,
+  TransactionOperation,
+  TransactionOperationResult,
+} from '../../../store/kv/commands.ts';
+import type { SimExpiredLease } from '../lease-monitor.ts';
+import { convertToRecordedTransaction } from './recorded-transaction.ts';
+
+/** The query of a simulated client's range operation: all keys. */
+export const SIM_ALL_KEYS_QUERY: RangeQuery = {
+  start: '',
+  end: null,
+  prefix: null,
+  limit: 0,
+  reverse: false,
+  keysOnly: false,
+  countOnly: false,
+};
+
+export type SimClientRequest =
+  | { readonly type: 'put'; readonly key: string; readonly value: string }
+  | { readonly type: 'get'; readonly key: string }
+  | { readonly type: 'delete'; readonly key: string }
+  | { readonly type: 'cas'; readonly key: string; readonly expect: string | null; readonly value: string }
+  | { readonly type: 'range' }
+  | {
+      readonly type: 'transaction';
+      readonly compares: readonly TransactionKeyComparison[];
+      readonly success: readonly TransactionOperation[];
+      readonly failure: readonly TransactionOperation[];
+    }
+  | { readonly type: 'grant-lease'; readonly ttlMs: number }
+  | { readonly type: 'keep-alive'; readonly lease: number }
+  | { readonly type: 'revoke-lease'; readonly lease: number }
+  | { readonly type: 'compact'; readonly revision: Revision };
+
+export type SimOperationResult =
+  | { readonly outcome: 'ok'; readonly type: 'put'; readonly revision: number }
+  | { readonly outcome: 'ok'; readonly type: 'delete'; readonly deleted: boolean; readonly revision: number }
+  | {
+      readonly outcome: 'ok';
+      readonly type: 'cas';
+      readonly swapped: boolean;
+      readonly current: string | null;
+      readonly revision: number;
+    }
+  | { readonly outcome: 'ok'; readonly type: 'get'; readonly kv: KeyValue | null; readonly revision: number }
+  | { readonly outcome: 'ok'; readonly type: 'range'; readonly kvs: readonly KeyValue[]; readonly revision: number }
+  | {
+      readonly outcome: 'ok';
+      readonly type: 'transaction';
+      readonly succeeded: boolean;
+      readonly results: readonly TransactionOperationResult[];
+      readonly revision: number;
+    }
+  | { readonly outcome: 'ok'; readonly type: 'revoked'; readonly deleted: number; readonly revision: number }
+  /** Result of a simulated client's lease grant, keep-alive or compaction. */
+  | { readonly outcome: 'ok'; readonly type: 'done'; readonly revision: number | null }
+  | { readonly outcome: 'failed' }
+  | { readonly outcome: 'unknown' };
+
+export interface SimHistoryOperation {
+  /**
+   * Name of the simulated client process in the history. A client continues under a new name after an operation of unknown
+   * outcome.
+   */
+  readonly process: string;
+  readonly action: SimClientRequest;
+  /** Session and sequence number of a simulated client's write; null for other operations. */
+  readonly request: SessionRequestId | null;
+  readonly callMs: number;
+  readonly returnMs: number;
+  readonly result: SimOperationResult;
+}
+
+/**
+ * Converts the operations of simulated clients to the format of the linearizability checker, which has no sessions and counts
+ * time in microseconds. `revisionOf` returns the revision at which a write of unknown outcome took effect; the checker only uses
+ * it to choose an order to try first.
+ */
+export function convertSimOperationsForChecker(
+  operations: readonly SimHistoryOperation[],
+  expired: readonly SimExpiredLease[],
+  revisionOf: (request: SessionRequestId) => number | null,
+): readonly CheckedOperation[] {
+  const keys = new Set(operations.flatMap(({ action }) => keysWrittenBy(action)));
+  return [...operations.flatMap((operation) => toRecordedOperation(operation, keys, revisionOf)), ...expired.map(toRevocation)];
+}
+
+function keysWrittenBy(action: SimClientRequest): readonly string[] {
+  if (action.type === 'put' || action.type === 'cas') return [action.key];
+  if (action.type !== 'transaction') return [];
+  return [...action.success, ...action.failure].flatMap((operation) => (operation.type === 'put' ? [operation.key] : []));
+}
+
+function toRecordedOperation(
+  { action, callMs, process, request, result, returnMs }: SimHistoryOperation,
+  keys: ReadonlySet<string>,
+  revisionOf: (request: SessionRequestId) => number | null,
+): readonly CheckedOperation[] {
+  const recorded = recordedAction(action, result, keys);
+  if (recorded === null) return [];
+  const { outcome } = result;
+  const late = outcome === 'unknown' && request !== null ? revisionOf(request) : null;
+  const revision = result.outcome === 'ok' ? result.revision : late;
+  return [{ process, ...inMicroseconds(callMs, returnMs), outcome, revision, stale: false, ...recorded }];
+}
+
+/**
+ * Converts an expired lease to a revocation in the linearizability checker's history. The cluster itself ended the lease, between
+ * the proposal and its commitment.
+ */
+function toRevocation({ committedMs, deleted, lease, proposedMs, revision }: SimExpiredLease): CheckedOperation {
+  return {
+    process: `lease ${lease}`,
+    ...inMicroseconds(proposedMs, committedMs),
+    outcome: 'ok',
+    revision,
+    stale: false,
+    op: 'revoke',
+    lease: String(lease),
+    result: { deleted },
+  };
+}
+
+function inMicroseconds(callMs: number, returnMs: number): { readonly call: number; readonly return: number } {
+  return { call: Math.floor(callMs * 1_000), return: Math.ceil(returnMs * 1_000) };
+}
+
+/**
+ * Converts a simulated client's action to the format of the linearizability checker; null if it neither reads nor changes keys.
+ */
+function recordedAction(
+  action: SimClientRequest,
+  result: SimOperationResult,
+  keys: ReadonlySet<string>,
+): RecordedOperationArgsAndResult | null {
+  const answer = result.outcome === 'ok' ? result : null;
+  switch (action.type) {
+    case 'put':
+      return { op: 'put', key: action.key, value: action.value };
+    case 'get':
+      return { op: 'get', key: action.key, result: answer?.type === 'get' ? { value: answer.kv?.value ?? null } : null };
+    case 'delete':
+      return { op: 'delete', key: action.key, result: answer?.type === 'delete' ? { deleted: answer.deleted } : null };
+    case 'cas': {
+      const found = answer?.type === 'cas' ? { swapped: answer.swapped, current: answer.current } : null;
+      return { op: 'cas', key: action.key, expect: action.expect, value: action.value, result: found };
+    }
+    case 'range': {
+      const found = answer?.type === 'range' ? { kvs: answer.kvs, count: answer.kvs.length, more: false } : null;
+      return { op: 'range', range: SIM_ALL_KEYS_QUERY, result: found };
+    }
+    case 'transaction':
+      return convertToRecordedTransaction(action, answer?.type === 'transaction' ? answer : null, keys);
+    case 'revoke-lease':
+      return {
+        op: 'revoke',
+        lease: String(action.lease),
+        result: answer?.type === 'revoked' ? { deleted: answer.deleted } : null,
+      };
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * The simulation's reference model of the key-value store: applies committed commands to plain maps and keeps all old versions.
+ * It shares no code with store/kv/machine.ts, so the two agree only if both are right, or if both have the same mistake.
+ */
+import { assert } from '../../../base/assert.ts';
+import { asRevision, type Revision } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { decodeKvCommand } from '../../../store/kv/command-text.ts';
+import type {
+  KeyValue,
+  KvCommand,
+  KvCommandRefusalReason,
+  KvCommandReply,
+  SessionRequestId,
+} from '../../../store/kv/commands.ts';
+import { type ClientSessionLimits, estimateReplyUtf16Units } from '../../../store/kv/sessions.ts';
+import type { LogEntry } from '../../../store/raft/stored-state.ts';
+import { SimReferenceTransactionDraft } from './model-draft.ts';
+
+type Write = Exclude<KvCommand, { type: 'open-session' }>;
+
+interface ModelSession {
+  forgotten: number;
+  readonly replies: Map<number, KvCommandReply>;
+}
+
+/** A version of a key in the reference model, from revision `since` on; `kv` is null after a deletion. */
+interface Version {
+  readonly since: number;
+  readonly kv: KeyValue | null;
+}
+
+const EXPIRED: KvCommandReply = { type: 'session-expired' };
+
+export class SimReferenceStoreModel {
+  readonly #keys = new Map<string, Version[]>();
+  /** Newest version of each key that exists in the reference model. */
+  readonly #newest = new Map<string, KeyValue>();
+  /** Number of changed keys at each revision of the reference model. */
+  readonly #changes: number[] = [0];
+  /** TTLs in milliseconds of the leases in the reference model, by lease id. */
+  readonly #leases = new Map<number, number>();
+  #compactedBelow = 0;
+  readonly #sessions = new Map<number, ModelSession>();
+  /**
+   * Replies that the reference model gives to log commands: `#replies[i]` is for the entry at index i + 1; null for an entry
+   * without a command.
+   */
+  readonly #replies: (KvCommandReply | null)[] = [];
+  /** Revision of the changes that each client request made in the reference model, by session and sequence number. */
+  readonly #revisions = new Map<string, Revision>();
+  /** Written values, and the revision at which each took effect in the reference model. */
+  readonly #effects = new Map<string, Revision>();
+  readonly #valuesRepeat: boolean;
+  readonly #limits: ClientSessionLimits;
+  #revision = 0;
+
+  /**
+   * Creates an empty reference model. `valuesRepeat`: two writes may have the same value, so a value does not identify its write.
+   */
+  constructor(valuesRepeat = false, limits: ClientSessionLimits = LIMITS) {
+    this.#valuesRepeat = valuesRepeat;
+    this.#limits = limits;
+  }
+
+  /** Index of the last log entry that the reference model has applied. */
+  get index(): number {
+    return this.#replies.length;
+  }
+
+  get revision(): Revision {
+    return asRevision(this.#revision);
+  }
+
+  /** The leases that have not ended in the reference model, with their TTLs in milliseconds. */
+  get leases(): ReadonlyMap<number, number> {
+    return this.#leases;
+  }
+
+  /**
+   * Applies a log entry to the reference model and returns the entry's command; null if it has none. Throws InvariantViolation if
+   * a value that was written only once takes effect twice.
+   */
+  apply(entry: LogEntry): KvCommand | null {
+    const command = entry.kind === 'command' ? decodeKvCommand(entry.data) : null;
+    this.#replies.push(command === null ? null : this.#reply(entry.index, command));
+    return command;
+  }
+
+  replyAt(index: number): KvCommandReply | null {
+    return this.#replies[index - 1] ?? null;
+  }
+
+  /** The revision at which the write of this value took effect in the reference model; null if it never did. */
+  effectOf(value: string): Revision | null {
+    return this.#effects.get(value) ?? null;
+  }
+
+  /** The revision of the changes that a client request made in the reference model; null if it changed nothing. */
+  revisionOf({ sequence, session }: SessionRequestId): Revision | null {
+    return this.#revisions.get(`${session}/${sequence}`) ?? null;
+  }
+
+  /** Returns a key as it was at a revision of the reference model; null if it did not exist. */
+  at(key: string, seenAt: number): KeyValue | null {
+    return this.#keys.get(key)?.findLast(({ since }) => since <= seenAt)?.kv ?? null;
+  }
+
+  /** Returns how many keys changed at a revision of the reference model. */
+  changesAt(revision: number): number {
+    return this.#changes[revision] ?? 0;
+  }
+
+  /** Versions of a key in the reference model, newest first; `kv` is null for a deletion. */
+  versionsOf(key: string): readonly { readonly since: number; readonly kv: KeyValue | null }[] {
+    return (this.#keys.get(key) ?? []).toReversed();
+  }
+
+  /** All keys of the reference model as they were at a revision, in ASCII order. */
+  allAt(seenAt: number): readonly KeyValue[] {
+    const kvs = [...this.#keys.keys()].sort().map((key) => this.at(key, seenAt));
+    return kvs.filter((kv) => kv !== null);
+  }
+
+  #reply(index: number, command: KvCommand): KvCommandReply {
+    if (command.type === 'open-session') {
+      const [leastUsed] = this.#sessions.keys();
+      if (this.#sessions.size >= this.#limits.sessions && leastUsed !== undefined) this.#sessions.delete(leastUsed);
+      this.#sessions.set(index, { forgotten: 0, replies: new Map() });
+      return { type: 'session', session: index };
+    }
+    return command.request === null ? this.#write(command) : this.#once(command.request, command);
+  }
+
+  #once({ session: id, sequence, acknowledged }: SessionRequestId, command: Write): KvCommandReply {
+    const session = this.#sessions.get(id);
+    if (session === undefined) return EXPIRED;
+    // Moves the client session to the end of the reference model's map, which is sorted by last use. The first one is dropped
+    // when there are too many.
+    this.#sessions.delete(id);
+    this.#sessions.set(id, session);
+    this.#forget(session, acknowledged);
+    if (sequence <= session.forgotten) return EXPIRED;
+    const known = session.replies.get(sequence);
+    if (known !== undefined) return known;
+    const before = this.#revision;
+    const reply = this.#write(command);
+    if (this.#revision !== before) this.#revisions.set(`${id}/${sequence}`, this.revision);
+    session.replies.set(sequence, this.#remembers(reply) ? reply : EXPIRED);
+    if (session.replies.size > this.#limits.sessionReplies) this.#forget(session, Math.min(...session.replies.keys()));
+    return reply;
+  }
+
+  #forget(session: ModelSession, upTo: number): void {
+    session.forgotten = Math.max(session.forgotten, upTo);
+    for (const sequence of session.replies.keys()) if (sequence <= session.forgotten) session.replies.delete(sequence);
+  }
+
+  /**
+   * Whether the store keeps this reply for repeated requests, according to the reference model. The size of all kept replies is
+   * limited.
+   */
+  #remembers(reply: KvCommandReply): boolean {
+    const units = estimateReplyUtf16Units(reply);
+    if (units === 0) return true;
+    const answers = [...this.#sessions.values()].flatMap(({ replies }) => [...replies.values()]);
+    return answers.reduce((sum, answer) => sum + estimateReplyUtf16Units(answer), units) <= this.#limits.sessionReplyUnits;
+  }
+
+  #write(command: Write): KvCommandReply {
+    const draft = new SimReferenceTransactionDraft(this.#newest, this.#leases, this.#revision + 1);
+    switch (command.type) {
+      case 'put':
+        draft.put(command.key, command.value);
+        return { type: 'put', revision: this.#commit(draft) };
+      case 'delete': {
+        const deleted = draft.delete(({ key }) => key === command.key) > 0;
+        return { type: 'delete', deleted, revision: this.#commit(draft) };
+      }
+      case 'cas': {
+        const value = draft.get(command.key)?.value ?? null;
+        if (value !== command.expect) return { type: 'cas', swapped: false, current: value, revision: this.revision };
+        draft.put(command.key, command.value);
+        return { type: 'cas', swapped: true, current: command.value, revision: this.#commit(draft) };
+      }
+      case 'transaction': {
+        const outcome = draft.transact(command);
+        if (typeof outcome === 'string') return this.#refused(outcome);
+        return { type: 'transaction', ...outcome, revision: this.#commit(draft) };
+      }
+      default:
+        return this.#administer(command, draft);
+    }
+  }
+
+  /** Applies a command that grants or revokes a lease, or a compaction, to the reference model. */
+  #administer(
+    command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'compact' }>,
+    draft: SimReferenceTransactionDraft,
+  ): KvCommandReply {
+    switch (command.type) {
+      case 'grant-lease': {
+        // The id of a lease is the index of the log entry that grants it, in the reference model as in the real store.
+        const lease = this.index + 1;
+        this.#leases.set(lease, command.ttlMs);
+        return { type: 'lease', lease, ttlMs: command.ttlMs };
+      }
+      case 'revoke-lease': {
+        const deleted = draft.delete(({ lease }) => lease === command.lease);
+        return { type: 'revoked', revoked: this.#leases.delete(command.lease), deleted, revision: this.#commit(draft) };
+      }
+      case 'compact':
+        if (command.revision > this.#revision) return this.#refused('future-revision');
+        if (command.revision <= this.#compactedBelow) return this.#refused('compacted');
+        this.#compactedBelow = command.revision;
+        return { type: 'compacted', compactedBelow: command.revision, revision: this.revision };
+    }
+  }
+
+  #refused(reason: KvCommandRefusalReason): KvCommandReply {
+    return { type: 'refused', reason, revision: this.revision };
+  }
+
+  /**
+   * Stores the changes of a command in the reference model, all at one new revision. A command without changes creates no
+   * revision.
+   */
+  #commit({ changes }: SimReferenceTransactionDraft): Revision {
+    if (changes.size === 0) return this.revision;
+    this.#revision += 1;
+    this.#changes.push(changes.size);
+    for (const [key, kv] of changes) {
+      if (kv === null) this.#newest.delete(key);
+      else {
+        this.#newest.set(key, kv);
+        this.#noteEffect(kv);
+      }
+      const versions = this.#keys.get(key) ?? [];
+      this.#keys.set(key, versions);
+      versions.push({ since: this.#revision, kv });
+    }
+    return this.revision;
+  }
+
+  #noteEffect({ key, value }: KeyValue): void {
+    const at = this.revision;
+    const earlier = this.#effects.get(value);
+    assert(earlier === undefined || this.#valuesRepeat, 'a write takes effect at most once', () => ({
+      key,
+      value: value.slice(0, 20),
+      earlier,
+      at,
+    }));
+    this.#effects.set(value, at);
+  }
+}

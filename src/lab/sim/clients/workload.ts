@@ -1,0 +1,156 @@
+/** All simulated clients of a run: draws their operations and collects the results. */
+import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { SimOptions } from '../options.ts';
+import { SimClient, type SimClientDependencies } from './client.ts';
+import type { SimClientRequest, SimHistoryOperation } from './history.ts';
+import {
+  createTransactionAction,
+  createValueEqualsComparison,
+  generateSimLeaseKeepAlive,
+  generateSimTransactionalOperation,
+  type SimClientObservations,
+} from './store-use.ts';
+import { SimWriteSession } from './write-session.ts';
+
+export interface SimOperationOutcomeCounts {
+  readonly ok: number;
+  readonly failed: number;
+  readonly unknown: number;
+}
+
+export class SimClientWorkload {
+  readonly #clients: readonly SimClient[];
+  readonly #operations: SimHistoryOperation[] = [];
+  /**
+   * Virtual time at which the latest successful put of a simulated client began. Progress by reads alone would hide a leader that
+   * refuses all writes.
+   */
+  #wroteFrom = Number.NEGATIVE_INFINITY;
+  #allowsTransactions = true;
+
+  constructor(
+    options: SimOptions,
+    random: RandomSource,
+    parts: Omit<SimClientDependencies, 'random' | 'readRandom' | 'draw' | 'options' | 'session'>,
+  ) {
+    const onOperation = (operation: SimHistoryOperation): void => {
+      this.#operations.push(operation);
+      if (isSuccessfulPut(operation)) this.#wroteFrom = Math.max(this.#wroteFrom, operation.callMs);
+      parts.onOperation(operation);
+    };
+    let session = new SimWriteSession();
+    this.#clients = Array.from({ length: options.clients }, (_, i) => {
+      if (i % options.clientsPerSession === 0) session = new SimWriteSession();
+      const name = `c${i + 1}`;
+      const useRandom = random.fork(`${name} transactions`);
+      const draw: SimClientDependencies['draw'] = (from, place, known) => {
+        const action = drawAction(options, from, `${name}.${place}`, known);
+        const { keys, transactions: use } = options;
+        if (use === null) return action;
+        if (!this.#allowsTransactions) return expectsBytes(action) ? { type: 'get', key: action.key } : action;
+        // In some seeds the first simulated client does little but keep its lease alive, and so stays connected to an isolated
+        // leader.
+        if (i === 0 && useRandom.next() < use.keepAlives) return generateSimLeaseKeepAlive(use, known, useRandom);
+        if (useRandom.next() >= use.share) return withBytes(action);
+        return generateSimTransactionalOperation({ keys, use, name: `${name}.${place}`, known }, useRandom);
+      };
+      return new SimClient(name, {
+        ...parts,
+        session,
+        onOperation,
+        random: random.fork(name),
+        readRandom: random.fork(`${name} reads`),
+        draw,
+        options,
+      });
+    });
+  }
+
+  get operations(): readonly SimHistoryOperation[] {
+    return this.#operations;
+  }
+
+  get isIdle(): boolean {
+    return this.#clients.every((client) => client.isIdle);
+  }
+
+  counts(): SimOperationOutcomeCounts {
+    const counts = { ok: 0, failed: 0, unknown: 0 };
+    for (const { result } of this.#operations) counts[result.outcome] += 1;
+    return counts;
+  }
+
+  /** Whether every simulated client has succeeded with an operation begun after `sinceMs`, and one of them with a put. */
+  hasProgressed(sinceMs: number): boolean {
+    return this.#wroteFrom >= sinceMs && this.#clients.every((client) => client.succeededFrom >= sinceMs);
+  }
+
+  /** Called when all simulated faults are healed: the clients' own connections then lose no more messages either. */
+  calm(): void {
+    for (const client of this.#clients) client.calm();
+  }
+
+  /** Sets whether simulated clients may begin transactions, lease operations, range deletions and compactions. */
+  allowTransactions(areAllowed: boolean): void {
+    this.#allowsTransactions = areAllowed;
+  }
+
+  /** Makes simulated clients with long pauses begin a new operation soon, since the run waits for a success of each client. */
+  expectProgress(): void {
+    for (const client of this.#clients) client.expectProgress();
+  }
+
+  stop(): void {
+    for (const client of this.#clients) client.stop();
+  }
+}
+
+/** Whether a simulated operation has put a key, by itself or as a step of a transaction. */
+function isSuccessfulPut({ action, result }: SimHistoryOperation): boolean {
+  if (result.outcome !== 'ok') return false;
+  if (action.type !== 'transaction' || result.type !== 'transaction') return action.type === 'put';
+  return (result.succeeded ? action.success : action.failure).some(({ type }) => type === 'put');
+}
+
+/** Draws the next operation of a simulated client. Each written value is unique, so a read identifies its write. */
+function drawAction(
+  { mix, keys, valueUnits }: SimOptions,
+  random: RandomSource,
+  name: string,
+  known: SimClientObservations,
+): SimClientRequest {
+  const key = `k${random.integer(0, keys)}`;
+  let pick = random.next();
+  const is = (type: keyof typeof mix): boolean => {
+    pick -= mix[type];
+    return pick < 0;
+  };
+  if (is('put')) return { type: 'put', key, value: drawValue(random, name, valueUnits) };
+  if (is('get')) return { type: 'get', key };
+  if (is('delete')) return { type: 'delete', key };
+  if (is('cas')) {
+    const expect = random.next() < 0.8 ? known.valueOf(key) : null;
+    return { type: 'cas', key, expect, value: drawValue(random, name, valueUnits) };
+  }
+  return { type: 'range' };
+}
+
+function expectsBytes(action: SimClientRequest): action is SimClientRequest & { readonly type: 'cas'; readonly expect: string } {
+  return action.type === 'cas' && action.expect !== null && isNonUtf8ByteText(action.expect);
+}
+
+/**
+ * Converts a simulated client's cas to a transaction if the expected value is not UTF-8, since a plain cas cannot carry such
+ * bytes.
+ */
+function withBytes(action: SimClientRequest): SimClientRequest {
+  if (!expectsBytes(action)) return action;
+  const { expect, key, value } = action;
+  return createTransactionAction([{ type: 'put', key, value, lease: null }], [createValueEqualsComparison(key, expect)]);
+}
+
+function drawValue(random: RandomSource, name: string, units: number): string {
+  const filler = random.next() < 0.1 ? '\0' : 'x';
+  return `${name}:${filler.repeat(random.integer(0, units + 1))}`;
+}

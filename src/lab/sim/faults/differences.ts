@@ -1,0 +1,121 @@
+/**
+ * Simulated nodes with different configurations: processes with their own timeouts, and a node whose node.json has a wrong member
+ * list.
+ */
+
+import type { NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
+import { hasVoterListConflict } from '../../../store/raft/member-list.ts';
+import type { RaftMessage } from '../../../store/raft/messages.ts';
+import type { SimNode } from '../machine/node.ts';
+import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
+
+export interface SimNodeConfigDifferences {
+  /**
+   * Which simulated nodes have unusual election timeouts: none, each process its own, or one node with three times the default.
+   */
+  readonly timeouts: 'none' | 'each process' | NodeId;
+  /** The simulated node with a wrong member list; null: all nodes have the same list. */
+  readonly wrongList: SimWrongMemberListFault | null;
+}
+
+/** A simulated node with a wrong member list. About half of its processes start with `voters`, until the list is corrected. */
+export interface SimWrongMemberListFault {
+  readonly node: NodeId;
+  readonly voters: readonly NodeId[];
+}
+
+const HEARTBEATS_MS = [20, 50, 80] as const;
+const ELECTIONS_MS = [200, LIMITS.electionMs, 1_500] as const;
+const USUAL = { heartbeatMs: LIMITS.heartbeatMs, electionMs: LIMITS.electionMs };
+
+/**
+ * Draws configuration differences between simulated nodes. Timeouts differ more often in runs with leader leases, which depend on
+ * them. Only one node has a wrong member list, so a majority refuses it. Uses a random stream of its own.
+ */
+export function generateSimConfigDifferences(seed: number, ids: readonly NodeId[], hasLeases: boolean): SimNodeConfigDifferences {
+  const random = createSeededRandom(seed).fork('differences');
+  const differ = random.next() < (hasLeases ? 0.8 : 0.3);
+  const node = ids[random.integer(0, ids.length)];
+  const slow = random.next() < (hasLeases ? 0.75 : 0.3) ? node : undefined;
+  const timeouts = differ ? (slow ?? 'each process') : 'none';
+  if (random.next() >= 0.15 || node === undefined || ids.length < 3) return { timeouts, wrongList: null };
+  const others = ids.filter((id) => id !== node);
+  const first = random.integer(0, others.length);
+  const second = others[(first + 1) % others.length];
+  const voters = [
+    node,
+    ...others.slice(first, first + 1),
+    ...(random.next() < 0.5 || second === undefined || ids.length < 4 ? [] : [second]),
+  ];
+  return { timeouts, wrongList: { node, voters } };
+}
+
+/** Describes the configuration differences between simulated nodes in words. */
+export function describeSimConfigDifferences({ timeouts, wrongList }: SimNodeConfigDifferences): string {
+  const lists =
+    wrongList === null ? [] : [`${wrongList.node} counts only ${wrongList.voters.join(', ')} in half of its processes`];
+  return [`other timeouts: ${timeouts}`, ...lists].join('; ');
+}
+
+export class SimNodeRaftSettingsSource {
+  readonly #ids: readonly NodeId[];
+  readonly #differences: SimNodeConfigDifferences;
+  readonly #random: RandomSource;
+  #isCorrected = false;
+
+  constructor(ids: readonly NodeId[], differences: SimNodeConfigDifferences, random: RandomSource) {
+    this.#ids = ids;
+    this.#differences = differences;
+    this.#random = random;
+  }
+
+  /** Settings that process number `life` of simulated node `id` reads from its node.json. */
+  of(id: NodeId, life: number): SimNodeRaftSettings {
+    const { timeouts, wrongList } = this.#differences;
+    const random = this.#random.fork(`${id} ${life}`);
+    const pick = (choices: readonly number[], usual: number): number => choices[random.integer(0, choices.length)] ?? usual;
+    const own = { heartbeatMs: pick(HEARTBEATS_MS, USUAL.heartbeatMs), electionMs: pick(ELECTIONS_MS, USUAL.electionMs) };
+    const slow = { ...USUAL, electionMs: 3 * USUAL.electionMs };
+    const times = timeouts === 'each process' ? own : timeouts === id ? slow : USUAL;
+    const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
+    return { ...times, voters: isWrong ? wrongList.voters : this.#ids, learners: this.#ids.includes(id) ? [] : [id] };
+  }
+
+  /** Corrects the wrong member list of a simulated node. Processes that start later get the right one. */
+  correct(): void {
+    this.#isCorrected = true;
+  }
+}
+
+/**
+ * Simulates the handshakes of connections between nodes: processes with contradictory member lists refuse each other
+ * (store/net/handshake.ts).
+ */
+export class SimPeerHandshakes {
+  readonly #nodes: ReadonlyMap<NodeId, SimNode>;
+  readonly #admitted = new Map<string, boolean>();
+
+  constructor(nodes: ReadonlyMap<NodeId, SimNode>) {
+    this.#nodes = nodes;
+  }
+
+  /**
+   * Whether a Raft message arrives in the simulated network. It does not if the sender or the receiver has ended, or if their
+   * member lists contradict each other.
+   */
+  admits({ from, to }: RaftMessage): boolean {
+    const [sender, receiver] = [this.#nodes.get(from), this.#nodes.get(to)];
+    const name = `${from} ${sender?.life} ${to} ${receiver?.life}`;
+    const known = this.#admitted.get(name);
+    if (known !== undefined) return known;
+    const [theirs, ours] = [sender?.replica?.memberList, receiver?.replica?.memberList];
+    if (theirs === undefined || ours === undefined) return false;
+    const isAdmitted = !hasVoterListConflict(theirs, ours);
+    this.#admitted.set(name, isAdmitted);
+    receiver?.replica?.membersTold(from, theirs);
+    if (!isAdmitted) sender?.replica?.membersTold(to, ours);
+    return isAdmitted;
+  }
+}

@@ -1,0 +1,34 @@
+/** The first start of a simulated cluster: when its nodes start, and how they learn that the cluster is new. */
+import { createSeededRandom } from '../../../base/random.ts';
+
+/** Start times of the nodes of a new simulated cluster, and whether an operator confirms that it is new. */
+export interface SimClusterFirstStartPlan {
+  /** True: an operator says that the simulated cluster is new. False: the nodes find out by asking each other. */
+  readonly isConfirmed: boolean;
+  /**
+   * Whether the first member of the simulated cluster campaigns as soon as a majority is up, instead of after an election
+   * timeout.
+   */
+  readonly campaigns: boolean;
+  /** Virtual milliseconds after which each simulated node starts for the first time. */
+  readonly delaysMs: readonly number[];
+}
+
+export const SIM_IMMEDIATE_FIRST_START: SimClusterFirstStartPlan = { isConfirmed: true, campaigns: false, delaysMs: [] };
+
+const LONGEST_DELAY_MS = 1_500;
+
+/** Draws how a new simulated cluster starts. Uses a random stream of its own, so that other draws of the seed do not change. */
+export function generateSimFirstStartPlan(seed: number, nodes: number): SimClusterFirstStartPlan {
+  const random = createSeededRandom(seed).fork('first start');
+  if (random.next() < 0.5) return SIM_IMMEDIATE_FIRST_START;
+  const isConfirmed = random.next() < 0.4;
+  const isTogether = random.next() < 0.3;
+  const first = Math.floor(nodes / 2) + 1;
+  const delay = (place: number): number => {
+    // A majority of the simulated nodes is launched first, as the command `start` does with large stores.
+    if (isTogether || (isConfirmed && place < first)) return random.next() * 20;
+    return random.next() * LONGEST_DELAY_MS;
+  };
+  return { isConfirmed, campaigns: isConfirmed, delaysMs: Array.from({ length: nodes }, (_, place) => delay(place)) };
+}

@@ -1,0 +1,69 @@
+/**
+ * Injects a fault into one simulated node after all other faults are healed. The other nodes must continue without changing their
+ * leader (TigerBeetle's liveness mode; Cloudflare's outage of November 2020).
+ */
+
+import type { LinkFault } from '../../../store/fault/plan.ts';
+import { createLinkFault, createNodeIsolationFaults, toBidirectionalLinkFaults } from '../../../store/fault/presets.ts';
+import type { SimCluster } from '../machine/cluster.ts';
+import type { SimNode } from '../machine/node.ts';
+import type { UnhealedSimNodeFault } from './unhealed-fault.ts';
+
+/**
+ * Maximum virtual milliseconds to wait, before the last fault is injected, until all simulated nodes run and have repaired their
+ * logs.
+ */
+const RECOVERY_MS = 3_000;
+
+/**
+ * Injects a fault into one simulated node, once all nodes have recovered. Returns a function that heals it; null if the other
+ * nodes would not be a majority.
+ */
+export function injectUnhealedSimFault(
+  cluster: SimCluster,
+  { kind, ofLeader, isHandedLead }: UnhealedSimNodeFault,
+): (() => void) | null {
+  // A simulated node that repairs its log has no vote, so it does not count towards a majority.
+  const ableNow = () => cluster.voters.filter(({ replica }) => replica?.coreStatus().repairing === false);
+  cluster.until(() => cluster.isSettled && ableNow().length === cluster.voters.length, RECOVERY_MS);
+  const nodes = cluster.voters;
+  const able = ableNow();
+  const leader = cluster.leader();
+  const node = ofLeader ? leader : (able.find((each) => each !== leader) ?? null);
+  if (node === null || !cluster.isSettled || able.length - 1 < (nodes.length >> 1) + 1) return null;
+  const rules = rulesOf(kind, node, leader ?? node, cluster);
+  if (rules !== null) cluster.setLinks(rules);
+  else if (kind === 'hung-disk') node.disk.hang(true);
+  else node.pause();
+  if (isHandedLead && leader !== node) leader?.replica?.transferLeadership(node.id);
+  return () => {
+    cluster.setLinks([]);
+    node.disk.hang(false);
+    node.resume();
+  };
+}
+
+/** The link rules that drop messages in the simulated network for this kind of fault; null if it does not affect connections. */
+function rulesOf(
+  kind: UnhealedSimNodeFault['kind'],
+  { id }: SimNode,
+  leader: SimNode,
+  { nodes }: SimCluster,
+): readonly LinkFault[] | null {
+  const all = [...nodes.keys()];
+  const other = leader.id === id ? (all.find((each) => each !== id) ?? id) : leader.id;
+  switch (kind) {
+    case 'alone':
+      return createNodeIsolationFaults(id, all);
+    case 'deaf':
+      return [createLinkFault('*', id, { drop: 1 })];
+    case 'mute':
+      return [createLinkFault(id, '*', { drop: 1 })];
+    case 'one-link':
+      return toBidirectionalLinkFaults(createLinkFault(id, other, { drop: 1 }));
+    case 'one-way-link':
+      return [createLinkFault(other, id, { drop: 1 })];
+    default:
+      return null;
+  }
+}

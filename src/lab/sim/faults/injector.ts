@@ -1,0 +1,115 @@
+/** Injects the faults of a schedule into a simulated cluster, and heals them all in the end. */
+import type { NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { LinkFault } from '../../../store/fault/plan.ts';
+import type { RaftRole } from '../../../store/raft/messages.ts';
+import type { SimCluster } from '../machine/cluster.ts';
+import type { SimNode } from '../machine/node.ts';
+import { describeSimFault, injectSimFault, type ScheduledSimFault, type SimFaultKind } from './faults.ts';
+import type { SimFaultContext } from './kinds/descriptor.ts';
+import { SimLeaderChurnInjector } from './leader-churn.ts';
+import { SimMemberChangeInjector } from './member-change-injector.ts';
+
+export interface SimFaultInjectorDependencies {
+  readonly cluster: SimCluster;
+  readonly random: RandomSource;
+  readonly note: (who: string, what: string) => void;
+}
+
+export class SimFaultInjector {
+  readonly #parts: SimFaultInjectorDependencies;
+  /** The link faults in force in the simulated network: a list for each fault of the schedule. */
+  readonly #links = new Set<readonly LinkFault[]>();
+  readonly #counts = new Map<SimFaultKind, number>();
+  readonly #context: SimFaultContext;
+  #healed = false;
+
+  constructor(parts: SimFaultInjectorDependencies) {
+    this.#parts = parts;
+    const { cluster, note, random } = parts;
+    this.#context = {
+      cluster,
+      note,
+      leaderChurn: new SimLeaderChurnInjector(cluster, random),
+      memberChanges: new SimMemberChangeInjector(cluster, note),
+      find: (target) => (target === 'leader' ? cluster.leader() : (cluster.nodes.get(target) ?? null)),
+      later: (delayMs, run) => this.#later(delayMs, run),
+      disturbLinks: (faults, forMs) => this.#disturbLinks(faults, forMs),
+    };
+  }
+
+  /** Number of faults injected into the simulated cluster, by kind. */
+  get counts(): ReadonlyMap<SimFaultKind, number> {
+    return this.#counts;
+  }
+
+  schedule(faults: readonly ScheduledSimFault[]): void {
+    for (const fault of faults) this.#parts.cluster.queue.after(fault.atMs, () => this.#healed || this.#inject(fault));
+  }
+
+  /**
+   * Ends all simulated faults: messages arrive, disks work, clocks run at the same rate, and stopped nodes start. Flipped bits
+   * stay.
+   */
+  heal(): void {
+    this.#healed = true;
+    this.#parts.note('sim', 'heal');
+    this.#links.clear();
+    this.#applyLinks();
+    this.#context.leaderChurn.heal();
+    this.#context.memberChanges.heal();
+    this.#parts.cluster.network.echo = null;
+    for (const node of this.#parts.cluster.nodes.values()) {
+      node.disk.slow(null);
+      node.disk.fill(false);
+      node.disk.failNext(null);
+      node.disk.disarmCrash();
+      node.disk.hang(false);
+      node.clock.heal();
+      node.resume();
+      node.start();
+    }
+  }
+
+  get hasPendingMemberChange(): boolean {
+    return this.#context.memberChanges.hasPendingRequest;
+  }
+
+  /** Called when a simulated node has taken a new Raft role: some faults hit each new leader or candidate. */
+  began(id: NodeId, role: RaftRole): void {
+    this.#context.leaderChurn.began(id, role);
+  }
+
+  /** Called after each turn of a simulated node's event loop: some faults hit a leader after its first commit. */
+  turned(node: SimNode): void {
+    this.#context.leaderChurn.turned(node);
+  }
+
+  /** Restarts the process of a simulated node that stopped by itself, as a supervisor would. */
+  restartLater(node: SimNode, delayMs: number): void {
+    this.#parts.cluster.queue.after(delayMs, () => node.start());
+  }
+
+  #inject(fault: ScheduledSimFault): void {
+    this.#counts.set(fault.kind, (this.#counts.get(fault.kind) ?? 0) + 1);
+    this.#parts.note('sim', `fault ${describeSimFault(fault)}`);
+    injectSimFault(fault, this.#context);
+  }
+
+  #disturbLinks(faults: readonly LinkFault[], forMs: number): void {
+    this.#links.add(faults);
+    this.#applyLinks();
+    this.#later(forMs, () => {
+      this.#links.delete(faults);
+      this.#applyLinks();
+    });
+  }
+
+  #applyLinks(): void {
+    this.#parts.cluster.setLinks([...this.#links].flat());
+  }
+
+  #later(delayMs: number, run: () => void): void {
+    this.#parts.cluster.queue.after(delayMs, () => this.#healed || run());
+  }
+}

@@ -1,0 +1,54 @@
+/** Defines what a kind of simulated fault consists of: how a seed draws its options, and what it does to the cluster. */
+import type { NodeId } from '../../../../base/brand.ts';
+import type { LinkFault } from '../../../../store/fault/plan.ts';
+import type { SimCluster } from '../../machine/cluster.ts';
+import type { SimNode } from '../../machine/node.ts';
+import type { SimLeaderChurnInjector } from '../leader-churn.ts';
+import type { SimMemberChangeInjector } from '../member-change-injector.ts';
+import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
+
+/** The simulated cluster that a fault acts on, and the timers that end the fault. */
+export interface SimFaultContext {
+  readonly cluster: SimCluster;
+  readonly leaderChurn: SimLeaderChurnInjector;
+  readonly memberChanges: SimMemberChangeInjector;
+  /** Finds the simulated node that a fault hits. Null when there is no leader, or no such node. */
+  readonly find: (target: SimFaultTarget) => SimNode | null;
+  /** Calls `run` after `delayMs` of virtual time, for instance to end a fault, unless all simulated faults were healed before. */
+  readonly later: (delayMs: number, run: () => void) => void;
+  /** Applies these link faults to the simulated network for `forMs`, together with those of other faults. */
+  readonly disturbLinks: (faults: readonly LinkFault[], forMs: number) => void;
+  /** Writes a line about a simulated node to the trace of the run. */
+  readonly note: (node: NodeId, text: string) => void;
+}
+
+export interface SimFaultDescriptor<Options extends object> {
+  /**
+   * Draws the simulated fault's options at random; null when a cluster of this size cannot have the fault. A kind without this
+   * function is not among the random kinds: a schedule of its own adds it.
+   */
+  readonly draw?: (draw: SimFaultRandomizer) => Options | null;
+  readonly inject: (options: Options, context: SimFaultContext) => void;
+}
+
+/** Returns the descriptor of a simulated fault unchanged, with its options typed. */
+export function defineSimFault<Options extends object>(descriptor: SimFaultDescriptor<Options>): SimFaultDescriptor<Options> {
+  return descriptor;
+}
+
+/** Defines a simulated fault that hits one node, and does nothing while that node does not exist. */
+export function defineSimNodeFault<Options extends { readonly node: SimFaultTarget }>({
+  draw,
+  inject,
+}: {
+  readonly draw?: (draw: SimFaultRandomizer) => Options | null;
+  readonly inject: (node: SimNode, options: Options, context: SimFaultContext) => void;
+}): SimFaultDescriptor<Options> {
+  return {
+    ...(draw === undefined ? {} : { draw }),
+    inject: (options, context) => {
+      const node = context.find(options.node);
+      if (node !== null) inject(node, options, context);
+    },
+  };
+}

@@ -1,0 +1,131 @@
+/** Faults of the disks of simulated nodes: slow, hung and full disks, I/O errors, bit rot, and lost disks. */
+import type { NodeId } from '../../../../base/brand.ts';
+import type { SimDiskOperationKind } from '../../../../store/storage/memory/memory-disk.ts';
+import type { MillisecondRange } from '../../machine/disk.ts';
+import { defineSimFault, defineSimNodeFault, type SimFaultDescriptor } from './descriptor.ts';
+import type { SimFaultTarget } from './draw.ts';
+
+export interface SimDiskFaultOptions {
+  readonly node: SimFaultTarget;
+}
+
+export type SimBitRotFileKind = 'log' | 'vote' | 'mark' | 'snapshot';
+
+/** Files of a simulated node that bit rot may hit. Never both copies of the vote: a node without either cannot recover. */
+const ROTTING_FILES: Readonly<Record<SimBitRotFileKind, RegExp>> = {
+  log: /\/wal\/\d+\.log$/,
+  vote: /\/meta-b$/,
+  mark: /\/mark$/,
+  snapshot: /\.snap$/,
+};
+
+/** Defines the simulated fault that makes a node's next write or sync fail. */
+const defineWriteError = (operation: 'write' | 'sync'): SimFaultDescriptor<SimDiskFaultOptions> =>
+  defineSimNodeFault({
+    draw: (draw) => ({ node: draw.diskValues().node }),
+    inject: ({ disk }) => disk.failNext(operation),
+  });
+
+/**
+ * Defines a simulated error of opening, reading or renaming a file. Nodes do that mostly when they start, so the process is
+ * killed. After its restart, `passed` such operations succeed and the next one fails.
+ */
+const defineFileError = (
+  operation: SimDiskOperationKind,
+): SimFaultDescriptor<SimDiskFaultOptions & { readonly passed: number; readonly downMs: number }> =>
+  defineSimNodeFault({
+    inject: (node, { passed, downMs }, { later }) => {
+      node.disk.failNext(operation, passed);
+      node.crash(`killed before an ${operation}-error`);
+      later(downMs, () => node.start());
+    },
+  });
+
+export const SIM_DISK_FAULTS = {
+  'slow-disk': defineSimNodeFault<SimDiskFaultOptions & { readonly delayMs: MillisecondRange; readonly forMs: number }>({
+    draw: (draw) => {
+      const { node, forMs } = draw.diskValues();
+      return { node, delayMs: [draw.ms(1, 50), draw.ms(50, 600)], forMs };
+    },
+    inject: ({ disk }, { delayMs, forMs }, { later }) => {
+      disk.slow(delayMs);
+      later(forMs, () => disk.slow(null));
+    },
+  }),
+
+  'hung-disk': defineSimNodeFault<SimDiskFaultOptions & { readonly forMs: number }>({
+    draw: (draw) => draw.diskValues(),
+    inject: ({ disk }, { forMs }, { later }) => {
+      disk.hang(true);
+      later(forMs, () => disk.hang(false));
+    },
+  }),
+
+  'full-disk': defineSimNodeFault<SimDiskFaultOptions & { readonly forMs: number }>({
+    draw: (draw) => draw.diskValues(),
+    inject: ({ disk }, { forMs }, { later }) => {
+      disk.fill(true);
+      later(forMs, () => disk.fill(false));
+    },
+  }),
+
+  'sync-error': defineWriteError('sync'),
+  'write-error': defineWriteError('write'),
+
+  /** Simulated fault: flips a bit in a file of a stopped node, which finds it when it starts after `downMs`. */
+  'bit-rot': defineSimNodeFault<{
+    readonly node: NodeId;
+    readonly file: SimBitRotFileKind;
+    /** Offset of the byte in which the bit is flipped, as a share of the file's length. */
+    readonly place: number;
+    readonly bit: number;
+    readonly downMs: number;
+  }>({
+    draw: (draw) => {
+      draw.diskValues();
+      const { damageable, random } = draw;
+      const node = damageable[random.integer(0, damageable.length)];
+      if (node === undefined) return null;
+      const file = (['log', 'log', 'log', 'vote', 'mark', 'snapshot'] as const)[random.integer(0, 6)] ?? 'log';
+      return { node, file, place: random.next(), bit: random.integer(0, 8), downMs: draw.ms(20, 1_000) };
+    },
+    inject: (node, { file, place, bit, downMs }, { cluster, later, note }) => {
+      if (!cluster.canSpareDisks([node.id])) return;
+      // A simulated node that started late has no vote until it is filled. Without a majority of votes the cluster must halt.
+      const { voters } = cluster;
+      const repairing = voters.filter((other) => other !== node && other.replica?.coreStatus().repairing === true).length;
+      if (repairing > 0 && 2 * (repairing + 1) >= voters.length) return;
+      // A simulated node whose first start was interrupted has only one copy of the vote, which must not be damaged.
+      if (file === 'vote' && node.disk.paths(/\/meta-a$/).length === 0) return;
+      node.crash('stopped for bit rot');
+      note(node.id, `rot ${node.disk.rot(ROTTING_FILES[file], place, bit)}`);
+      later(downMs, () => node.start());
+    },
+  }),
+
+  'open-error': defineFileError('open'),
+  'read-error': defineFileError('read'),
+  'rename-error': defineFileError('rename'),
+
+  /**
+   * Simulated fault: machines end and come back with empty disks, each after its time in `awayMs`. Nothing happens unless another
+   * node has entries.
+   */
+  'new-disk': defineSimFault<{ readonly nodes: readonly NodeId[]; readonly awayMs: readonly number[] }>({
+    inject: ({ nodes: ids, awayMs }, { cluster, find, later }) => {
+      const nodes = [...cluster.nodes.values()];
+      const others = nodes.filter(({ id }) => !ids.includes(id));
+      // Simulated nodes that never stored anything count as lost disks, too.
+      const withEntries = others.filter(({ hasEntries }) => hasEntries).length;
+      const isMinority = (few: number): boolean => few <= Math.max(1, (nodes.length - 1) >> 1);
+      const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
+      if (withEntries === 0 || !staysInScope || !cluster.canSpareDisks(ids)) return;
+      for (const [i, id] of ids.entries()) {
+        const node = find(id);
+        if (node === null) continue;
+        cluster.replaceDisk(node);
+        later(awayMs[i] ?? 0, () => node.start());
+      }
+    },
+  }),
+};

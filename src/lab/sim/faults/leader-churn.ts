@@ -1,0 +1,130 @@
+/** Lets each new leader of a simulated cluster reach only some of the nodes and fail soon after, until that fault ends. */
+import type { NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { RaftRole } from '../../../store/raft/messages.ts';
+import type { SimCluster } from '../machine/cluster.ts';
+import type { MillisecondRange } from '../machine/disk.ts';
+import type { SimNode } from '../machine/node.ts';
+
+/**
+ * Options of the simulated fault that makes leaders fail early. A node that becomes leader reaches each other node with
+ * probability `reach`, and sometimes all. After `reignMs`, or at its first commit, it is killed or isolated for `awayMs`. So
+ * entries of many terms lie on minorities (Raft figures 7 and 8).
+ */
+export interface SimLeaderChurnOptions {
+  readonly reach: number;
+  readonly reignMs: MillisecondRange;
+  readonly awayMs: MillisecondRange;
+  /** Whether the fault kills the simulated leader; false: it isolates the leader. */
+  readonly crash: boolean;
+  /** Whether the simulated leader fails already at its first commit, if that comes before the end of `reignMs`. */
+  readonly untilCommit: boolean;
+  /** Probability that a simulated candidate fails early in the same way as a leader. */
+  readonly campaigns: number;
+}
+
+/**
+ * Share of the simulated leaders with early failure that reach all nodes, so that entries which only a minority has are
+ * replicated further.
+ */
+const WHOLE_REIGNS = 0.3;
+const CAMPAIGN_MS: MillisecondRange = [0, 20];
+
+export class SimLeaderChurnInjector {
+  readonly #cluster: SimCluster;
+  readonly #random: RandomSource;
+  readonly #storms = new Set<SimLeaderChurnOptions>();
+  /** Functions that bring back the simulated leaders which are still killed or isolated. */
+  readonly #endings = new Set<() => boolean>();
+  /** Simulated leaders that will fail at their first commit. */
+  readonly #reigns = new Map<SimNode, { readonly commitIndex: number; readonly end: () => void }>();
+
+  constructor(cluster: SimCluster, random: RandomSource) {
+    this.#cluster = cluster;
+    this.#random = random;
+  }
+
+  begin(storm: SimLeaderChurnOptions): void {
+    this.#storms.add(storm);
+    const leader = this.#cluster.leader();
+    if (leader !== null) this.#cut(leader, storm);
+  }
+
+  /**
+   * Ends the fault that makes simulated leaders fail early: later leaders keep their role, and absent nodes return on schedule.
+   */
+  end(storm: SimLeaderChurnOptions): void {
+    this.#storms.delete(storm);
+  }
+
+  heal(): void {
+    this.#storms.clear();
+    this.#reigns.clear();
+    for (const end of [...this.#endings]) end();
+  }
+
+  /**
+   * Called when a simulated node has taken a new Raft role. A new leader, or sometimes a candidate, is then cut off from some
+   * nodes. Its first messages in this role are already sent.
+   */
+  began(id: NodeId, role: RaftRole): void {
+    const [storm] = this.#storms;
+    const node = this.#cluster.nodes.get(id);
+    if (storm === undefined || node === undefined) return;
+    if (role === 'leader') this.#cut(node, storm);
+    else if (role === 'candidate' && this.#random.next() < storm.campaigns)
+      this.#cut(node, { ...storm, reignMs: CAMPAIGN_MS, untilCommit: false });
+  }
+
+  /**
+   * Called after each turn of a simulated node's event loop. If a leader that fails early has made its first commit, it may fail
+   * now.
+   */
+  turned(node: SimNode): void {
+    const reign = this.#reigns.get(node);
+    if (reign === undefined || (node.replica?.coreStatus().commitIndex ?? 0) <= reign.commitIndex) return;
+    this.#reigns.delete(node);
+    this.#cluster.queue.after(0, reign.end);
+  }
+
+  #cut(leader: SimNode, storm: SimLeaderChurnOptions): void {
+    const { life } = leader;
+    const reach = this.#random.next() < WHOLE_REIGNS ? 1 : storm.reach;
+    const unreached = [...this.#cluster.nodes.keys()].filter((id) => id !== leader.id && this.#random.next() >= reach);
+    const restore = this.#lasting(unreached.map((id) => this.#cluster.network.sever(leader.id, id)));
+    const awayMs = this.#drawn(storm.awayMs);
+    const end = (): void => {
+      if (!restore() || leader.life !== life || this.#storms.size === 0) return;
+      if (storm.crash) this.#crash(leader, awayMs);
+      else this.#isolate(leader, awayMs);
+    };
+    if (storm.untilCommit) this.#reigns.set(leader, { commitIndex: leader.replica?.coreStatus().commitIndex ?? 0, end });
+    this.#cluster.queue.after(this.#drawn(storm.reignMs), end);
+  }
+
+  #crash(leader: SimNode, awayMs: number): void {
+    leader.crash();
+    this.#cluster.queue.after(awayMs, () => leader.start());
+  }
+
+  #isolate({ id }: SimNode, awayMs: number): void {
+    const { network, nodes, queue } = this.#cluster;
+    const others = [...nodes.keys()].filter((other) => other !== id);
+    queue.after(awayMs, this.#lasting(others.flatMap((other) => [network.sever(id, other), network.sever(other, id)])));
+  }
+
+  /** Combines functions that undo parts of a simulated fault into one that runs once; it returns false when called again. */
+  #lasting(undo: readonly (() => void)[]): () => boolean {
+    const end = (): boolean => {
+      if (!this.#endings.delete(end)) return false;
+      for (const each of undo) each();
+      return true;
+    };
+    this.#endings.add(end);
+    return end;
+  }
+
+  #drawn([from, to]: MillisecondRange): number {
+    return from + this.#random.next() * (to - from);
+  }
+}

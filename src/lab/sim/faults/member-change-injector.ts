@@ -1,0 +1,96 @@
+/**
+ * Changes the members of a simulated cluster as an operator would: asks the leader, and retries while there is no
+ * leader or another change is in progress.
+ */
+import { asMillis, type NodeId } from '../../../base/brand.ts';
+import type { MembershipChange } from '../../../store/raft/members/change.ts';
+import type { SimCluster } from '../machine/cluster.ts';
+import type { SimNode } from '../machine/node.ts';
+
+/**
+ * Virtual milliseconds after which a member change in the simulated cluster is requested again, if there was no leader or another
+ * change was in progress.
+ */
+const ASK_AGAIN_MS = 400;
+const MAX_ATTEMPTS = 8;
+const PATIENCE_MS = 2_000;
+
+export class SimMemberChangeInjector {
+  readonly #cluster: SimCluster;
+  readonly #note: (who: string, what: string) => void;
+  /** Requests that a simulated leader has not answered, with the process that received each. */
+  readonly #unanswered = new Set<{ readonly node: SimNode; readonly life: number }>();
+  #isHealed = false;
+
+  constructor(cluster: SimCluster, note: (who: string, what: string) => void) {
+    this.#cluster = cluster;
+    this.#note = note;
+  }
+
+  /** Whether a running simulated node may still carry out a member change that was requested. */
+  get hasPendingRequest(): boolean {
+    return [...this.#unanswered].some(({ node, life }) => node.life === life);
+  }
+
+  /** Stops requesting member changes in the simulated cluster; a running one is completed. */
+  heal(): void {
+    this.#isHealed = true;
+  }
+
+  /** Starts a new simulated node and adds it to the members of the cluster. */
+  add(id: NodeId, staysLearner: boolean): void {
+    this.#cluster.expectMemberChange();
+    this.#cluster.addNode(id).start();
+    this.#ask(() => ({ type: 'add', id, url: `ws://${id}`, staysLearner }), MAX_ATTEMPTS);
+  }
+
+  remove(node: NodeId | 'leader'): void {
+    this.#change(node, (id) => ({ type: 'remove', id }));
+  }
+
+  /** Gives a member of the simulated cluster another address. */
+  update(node: NodeId | 'leader'): void {
+    this.#change(node, (id) => ({ type: 'update', id, url: `ws://${id}/moved` }));
+  }
+
+  /**
+   * Requests a change of one member in the simulated cluster. If `node` is `leader`, each attempt determines anew which node that
+   * is.
+   */
+  #change(node: NodeId | 'leader', changeOf: (id: NodeId) => MembershipChange): void {
+    this.#cluster.expectMemberChange();
+    this.#ask(() => {
+      const id = node === 'leader' ? this.#cluster.leader()?.id : node;
+      return id === undefined ? null : changeOf(id);
+    }, MAX_ATTEMPTS);
+  }
+
+  #ask(changeOf: () => MembershipChange | null, attempts: number): void {
+    if (this.#isHealed) return;
+    const leader = this.#cluster.leader();
+    const change = changeOf();
+    const again = (): void => {
+      if (attempts > 1) this.#cluster.queue.after(ASK_AGAIN_MS, () => this.#ask(changeOf, attempts - 1));
+    };
+    if (leader === null || change === null || leader.state !== 'up') {
+      again();
+      return;
+    }
+    const request = { node: leader, life: leader.life };
+    this.#unanswered.add(request);
+    leader.enter(leader.life, () =>
+      leader.replica?.members.change({
+        change,
+        isForced: false,
+        deadline: asMillis(leader.clock.now() + PATIENCE_MS),
+        done: (outcome) => {
+          this.#unanswered.delete(request);
+          const word = outcome.ok ? 'done' : (outcome.refusal?.reason ?? outcome.error);
+          this.#note('operator', `${change.type} ${change.id}: ${word}`);
+          const isOpen = !outcome.ok && (outcome.refusal === null || outcome.refusal.reason === 'change-under-way');
+          if (isOpen && outcome.error !== 'UNKNOWN_OUTCOME') again();
+        },
+      }),
+    );
+  }
+}

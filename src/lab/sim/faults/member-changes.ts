@@ -1,0 +1,44 @@
+/**
+ * Draws member changes for a simulated run: nodes join with empty disks, leave, or change their address, while other faults
+ * happen.
+ */
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
+import type { ScheduledSimFault } from './faults.ts';
+
+const MAX_CHANGES = 8;
+
+/**
+ * Number of member changes in a simulated seed; 0 in most seeds, unless `inEverySeed`. Uses a random stream of its own, so that
+ * other draws of the seed do not change.
+ */
+export function generateSimMemberChangeCount(seed: number, inEverySeed = false): number {
+  const random = createSeededRandom(seed).fork('member changes');
+  return random.next() < 0.35 || inEverySeed ? random.integer(1, MAX_CHANGES + 1) : 0;
+}
+
+export function generateSimMemberChangeFaults(
+  count: number,
+  random: RandomSource,
+  members: readonly NodeId[],
+  { fromMs, endMs }: { readonly fromMs: number; readonly endMs: number },
+): readonly ScheduledSimFault[] {
+  const present = [...members];
+  const anyone = (): NodeId | undefined => present[random.integer(0, present.length)];
+  const times = Array.from({ length: count }, () => random.integer(fromMs, endMs)).toSorted((a, b) => a - b);
+  let named = members.length;
+  return times.flatMap((atMs): readonly ScheduledSimFault[] => {
+    const pick = random.next();
+    const node = anyone();
+    if (pick < 0.1 && node !== undefined) return [{ kind: 'update-member', node, atMs }];
+    if (pick < 0.5 && node !== undefined && present.length > 1) {
+      const leaves = random.next() < 0.4 ? 'leader' : node;
+      if (leaves !== 'leader') present.splice(present.indexOf(leaves), 1);
+      return [{ kind: 'remove-member', node: leaves, atMs }];
+    }
+    named += 1;
+    const added = asNodeId(`n${named}`);
+    present.push(added);
+    return [{ kind: 'add-member', node: added, staysLearner: random.next() < 0.15, atMs }];
+  });
+}

@@ -1,0 +1,43 @@
+/** Draws the fault schedule of a simulation run from its seed. */
+import type { RandomSource } from '../../../base/random.ts';
+import { createSimNodeIds } from '../machine/node-settings.ts';
+import type { SimOptions } from '../options.ts';
+import { generateRandomSimFault, type ScheduledSimFault } from './faults.ts';
+import { generateSimFileErrorFaults } from './file-errors.ts';
+import { SimFaultRandomizer } from './kinds/draw.ts';
+import { generateSimMemberChangeFaults } from './member-changes.ts';
+import { generateSimDiskLossFaults } from './new-disks.ts';
+import { scheduleSimIsolationsOfSlowLeader } from './slow-leader.ts';
+
+const QUIET_MS = 300;
+const HEELS_MS = 400;
+/** In a simulated seed with a storm (a repeated kind of fault), one of this many faults is of that kind. */
+const STORM_EVERY = 4;
+
+/**
+ * Draws the faults for a whole simulated run, sorted by time: `options.faults` random ones, and those with schedules of their
+ * own. Bits are flipped on at most a minority of the nodes.
+ */
+export function generateSimFaultSchedule(options: SimOptions, random: RandomSource): readonly ScheduledSimFault[] {
+  const clocksRunAlike = options.leases?.clocksRunAlike === true;
+  const draw = new SimFaultRandomizer({ nodes: createSimNodeIds(options.nodes), clocksRunAlike }, random);
+  const faults: ScheduledSimFault[] = [];
+  const { storm } = options;
+  const endMs = Math.max(QUIET_MS + 1, options.seconds * 1_000 - QUIET_MS);
+  let atMs = 0;
+  for (let i = 0; i < options.faults; i += 1) {
+    // Some simulated faults follow shortly after the previous one, since real failures often come together.
+    const follows = i > 0 && random.next() < 0.4;
+    atMs = follows ? Math.min(endMs, atMs + random.integer(0, HEELS_MS)) : random.integer(QUIET_MS, endMs);
+    const drawn = options.faultKinds[random.integer(0, options.faultKinds.length)] ?? 'crash';
+    const kind = storm !== null && i % STORM_EVERY === 0 ? storm : drawn;
+    faults.push({ ...generateRandomSimFault(kind, draw), atMs });
+  }
+  const members = { all: draw.shuffledNodes(random.fork('new disks')), mortal: draw.damageable };
+  faults.push(...generateSimDiskLossFaults(options.lostDisks, random.fork('lost disks'), members, { fromMs: QUIET_MS, endMs }));
+  faults.push(...generateSimFileErrorFaults(options.nodes, endMs, random.fork('file errors')));
+  const between = { fromMs: QUIET_MS, endMs };
+  faults.push(...generateSimMemberChangeFaults(options.memberChanges, random.fork('members'), members.all, between));
+  const all = options.leases === null ? faults : scheduleSimIsolationsOfSlowLeader(faults, options.differences, options.seconds);
+  return all.toSorted((a, b) => a.atMs - b.atMs);
+}

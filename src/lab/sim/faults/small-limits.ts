@@ -1,0 +1,157 @@
+/** Draws small values for the limits of simulated nodes, since clusters with the default limits seldom reach them. */
+import { LIMITS } from '../../../base/limits.ts';
+import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
+import type { RevisionHistoryLimits } from '../../../store/kv/history.ts';
+import type { ClientSessionLimits } from '../../../store/kv/sessions.ts';
+import type { RaftCoreLimits } from '../../../store/raft/core.ts';
+import type { ReplicaQueueLimits } from '../../../store/replica/options.ts';
+
+/** Limits of a simulated node outside of its Raft core: sessions, revision history, queues. */
+export interface SimReplicaResourceLimits {
+  readonly sessionLimits: ClientSessionLimits;
+  readonly historyLimits: RevisionHistoryLimits;
+  readonly queueLimits: ReplicaQueueLimits;
+  /** Number of log entries before the newest snapshot that a simulated node reads when it starts. */
+  readonly tailEntries: number;
+}
+
+const { sessions, sessionReplies, sessionReplyUnits, proposalQueue, readQueue } = LIMITS;
+
+/** The limits of a real node (base/limits.ts), which simulated nodes use unless the seed draws smaller ones. */
+export const DEFAULT_SIM_REPLICA_LIMITS: SimReplicaResourceLimits = {
+  sessionLimits: { sessions, sessionReplies, sessionReplyUnits },
+  historyLimits: { changes: LIMITS.historyChanges, units: LIMITS.historyUnits },
+  queueLimits: { proposalQueue, readQueue },
+  tailEntries: LIMITS.logTailKept,
+};
+
+/** Simulation options that may get small values in a seed: queues, batches, log files and snapshots. */
+export interface ShrinkableSimOptions {
+  readonly clients: number;
+  readonly clientsPerSession: number;
+  readonly valueUnits: number;
+  readonly segmentBytes: number;
+  readonly snapshotEntries: number;
+  readonly logTail: number;
+  readonly snapshotUnits: number;
+  readonly logTailUnits: number;
+  readonly limits: Partial<RaftCoreLimits>;
+  readonly memberLimits: SimReplicaResourceLimits;
+}
+
+const SHARE_OF_SEEDS = 0.3;
+const SHARE_OF_LIMITS = 0.5;
+
+/**
+ * Replaces some limits of simulated nodes by small values in a share of the seeds. There, each kind of limit is small with
+ * probability 1/2. Uses a random stream of its own, so that a seed's other options do not change.
+ */
+export function randomizeSimSmallLimits<T extends ShrinkableSimOptions>(options: T, seed: number): T {
+  const random = createSeededRandom(seed).fork('small limits');
+  if (random.next() >= SHARE_OF_SEEDS) return options;
+  let limited = options;
+  for (const [name, draw] of Object.entries(KINDS)) {
+    const ofItsOwn = random.fork(name);
+    if (ofItsOwn.next() < SHARE_OF_LIMITS) limited = { ...limited, ...draw(limited, ofItsOwn) };
+  }
+  return limited;
+}
+
+const pick = (random: RandomSource, choices: readonly number[]): number => choices[random.integer(0, choices.length)] ?? 0;
+
+/**
+ * Draws limits for frequent snapshots of simulated nodes: one every few entries, often without any log entries kept before it,
+ * and sent in small parts.
+ */
+function smallSnapshots({ limits, valueUnits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
+  // A snapshot after each entry leaves the simulated node's log empty most of the time.
+  const isEmpty = random.next() < 0.6;
+  return {
+    snapshotEntries: isEmpty ? 1 : random.integer(1, 6),
+    logTail: isEmpty ? 0 : pick(random, [0, 1, 3]),
+    limits: {
+      ...limits,
+      heldEntries: isEmpty ? 0 : pick(random, [0, 5]),
+      snapshotPieceBytes: Math.max(pick(random, [50, 300]), valueUnits >> 2),
+      inflightPieces: pick(random, [1, 4]),
+    },
+  };
+}
+
+/** Draws few client sessions for the simulated store, at most one per client, with few remembered responses each. */
+function smallSessions(
+  { clients, clientsPerSession, memberLimits }: ShrinkableSimOptions,
+  random: RandomSource,
+): Partial<ShrinkableSimOptions> {
+  const sessionLimits = {
+    sessions: Math.max(2, clients / clientsPerSession - random.integer(0, 3)),
+    sessionReplies: pick(random, [1, 3, LIMITS.sessionReplies]),
+    sessionReplyUnits: pick(random, [0, 20, LIMITS.sessionReplyUnits]),
+  };
+  return { memberLimits: { ...memberLimits, sessionLimits } };
+}
+
+/** Draws small queues for simulated nodes: few entries may wait for commitment, for a follower, or for the leader's next turn. */
+function smallBacklog(
+  { clients, limits, memberLimits }: ShrinkableSimOptions,
+  random: RandomSource,
+): Partial<ShrinkableSimOptions> {
+  const queueLimits = { proposalQueue: pick(random, [1, 3]), readQueue: pick(random, [1, 3]) };
+  return {
+    memberLimits: { ...memberLimits, queueLimits },
+    limits: {
+      ...limits,
+      // The limit of uncommitted entries grows with the number of simulated clients, since each of them must succeed within
+      // bounded time.
+      uncommittedEntries: Math.max(pick(random, [1, 2, 5]), clients >> 2),
+      uncommittedBytes: pick(random, [1, 300]),
+      appendBytes: pick(random, [1, 300]),
+      inflightBytes: pick(random, [1, 300]),
+    },
+  };
+}
+
+/** Draws small log files for simulated nodes, so that the log has many of them and a start reads only the last ones. */
+function smallSegments({ memberLimits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
+  return {
+    segmentBytes: pick(random, [1_024, 2_048, 4_096]),
+    memberLimits: { ...memberLimits, tailEntries: pick(random, [0, 1, 10]) },
+  };
+}
+
+/**
+ * Draws small memory limits for simulated nodes: a short revision history, all old log entries packed, and committed entries
+ * applied a few at a time.
+ */
+function smallMemory({ limits, memberLimits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
+  const historyLimits = {
+    changes: pick(random, [1, 5, 30]),
+    units: pick(random, [50, 500, 50_000]),
+    loose: pick(random, [0, 2]),
+  };
+  return {
+    memberLimits: { ...memberLimits, historyLimits },
+    limits: { ...limits, looseEntries: 0, committedPerReady: pick(random, [1, 3]) },
+  };
+}
+
+/**
+ * Draws limits by which a simulated node's snapshots, and the log kept before them, depend on the size of the data, not on the
+ * number of entries.
+ */
+function smallData({ limits, valueUnits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
+  return {
+    snapshotUnits: pick(random, [4, 20]) * valueUnits,
+    logTailUnits: pick(random, [0, 1, 5]) * valueUnits,
+    limits: { ...limits, heldBytes: pick(random, [0, 5]) * valueUnits },
+  };
+}
+
+const KINDS = {
+  snapshots: smallSnapshots,
+  sessions: smallSessions,
+  backlog: smallBacklog,
+  segments: smallSegments,
+  memory: smallMemory,
+  data: smallData,
+} as const satisfies Record<string, (limited: ShrinkableSimOptions, random: RandomSource) => Partial<ShrinkableSimOptions>>;

@@ -1,0 +1,248 @@
+/** Monitors a whole simulation run, and throws InvariantViolation as soon as the simulated cluster violates an invariant. */
+import { assert } from '../../base/assert.ts';
+import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { KeyValue, KvCommandReply, RangeResult } from '../../store/kv/commands.ts';
+import { createEmptyStateMachineParts, KvStateMachine } from '../../store/kv/machine.ts';
+import type { ClientSessionLimits } from '../../store/kv/sessions.ts';
+import { ClusterInvariantChecker } from '../../store/raft/invariants/invariants.ts';
+import type { RaftMessage } from '../../store/raft/messages.ts';
+import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
+import type { RecoveredNodeState } from '../../store/replica/ports.ts';
+import type { KvReplica } from '../../store/replica/replica.ts';
+import { SimReferenceStoreModel } from './clients/model.ts';
+import { SimLeaseLifetimeChecker } from './lease-monitor.ts';
+import type { SimNode } from './machine/node.ts';
+
+/** Name of the simulation's reference state machine in messages about nodes with different states. */
+const REFERENCE = 'one machine that applies the log once';
+
+export class SimInvariantMonitor {
+  readonly model: SimReferenceStoreModel;
+  readonly leases: SimLeaseLifetimeChecker;
+  readonly #checker = new ClusterInvariantChecker();
+  /**
+   * The simulation's reference state machine: it applies every committed entry once, in order. Each node's state must have the
+   * same hash.
+   */
+  readonly #reference: KvStateMachine;
+  /** The last vote that each simulated node gave to another node. It must survive a restart. */
+  readonly #votes = new Map<NodeId, { readonly term: Term; readonly candidate: NodeId }>();
+  readonly #acknowledgements = new Map<NodeId, { readonly term: Term; readonly matched: LogIndex }>();
+  /**
+   * Applied index of each simulated node when its revision history was last checked. Most event-loop turns apply no entry and
+   * need no new check.
+   */
+  readonly #lookedBack = new Map<NodeId, LogIndex>();
+  /** Whether the simulated store may drop sessions and replies that clients still use, because the session limits are small. */
+  readonly #mayForget: boolean;
+  /** The highest store revision that a finished operation of a simulated client has seen. Later reads must not be older. */
+  #newest = 0;
+
+  /** Creates the monitor of a simulation run. `now` returns the virtual time. */
+  constructor(now: () => number, valuesRepeat = false, sessionLimits: ClientSessionLimits = LIMITS) {
+    this.leases = new SimLeaseLifetimeChecker(now);
+    this.model = new SimReferenceStoreModel(valuesRepeat, sessionLimits);
+    this.#reference = new KvStateMachine(createEmptyStateMachineParts(sessionLimits));
+    const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;
+    this.#mayForget =
+      sessions < LIMITS.sessions || sessionReplies < LIMITS.sessionReplies || sessionReplyUnits < LIMITS.sessionReplyUnits;
+  }
+
+  get newestRevision(): number {
+    return this.#newest;
+  }
+
+  get commitIndex(): LogIndex {
+    return this.#checker.commitIndex;
+  }
+
+  sent(message: RaftMessage): void {
+    this.#checker.sent(message);
+    const isVote = message.type === 'vote-reply' && !message.preVote && message.granted;
+    if (isVote) this.#votes.set(message.from, { term: message.term, candidate: message.to });
+    if (message.type === 'append-reply' && message.matched !== null)
+      this.#acknowledgements.set(message.from, { term: message.term, matched: message.matched });
+  }
+
+  /**
+   * Checks a restarted simulated node: all votes and acknowledgements that it had sent must be on its disk (Raft figure 2,
+   * "persistent state").
+   */
+  restarted(id: NodeId, { hardState, entries, offset, snapshot }: RecoveredNodeState): void {
+    const lastIndex = offset.index + entries.length;
+    const last = snapshot?.snapshot.last ?? null;
+    assert(last === null || this.#checker.isCommitted(last), 'a snapshot holds only what is committed', () => ({ id, last }));
+    const vote = this.#votes.get(id) ?? null;
+    const keepsVote =
+      vote === null || hardState.term > vote.term || (hardState.term === vote.term && hardState.votedFor === vote.candidate);
+    assert(keepsVote, 'a vote is on the disk before it is told', () => ({ id, vote, hardState }));
+    const told = this.#acknowledgements.get(id) ?? null;
+    // A restarted node may lack acknowledged entries if its term is newer: that term's leader may have replaced those that were
+    // not committed.
+    const keepsEntries = told === null || hardState.term > told.term || lastIndex >= told.matched;
+    assert(keepsEntries && hardState.term >= (told?.term ?? 0), 'entries are on the disk before they are acknowledged', () => ({
+      id,
+      told,
+      hardState,
+      recovered: lastIndex,
+    }));
+  }
+
+  /** Handles the loss of a simulated node's disk: the node need no longer remember its votes and acknowledgements. */
+  diskLost(id: NodeId): void {
+    this.#votes.delete(id);
+    this.#acknowledgements.delete(id);
+    this.#checker.diskLost(id);
+  }
+
+  ended(id: NodeId): void {
+    this.#lookedBack.delete(id);
+    this.#checker.restarted(id);
+  }
+
+  /** Checks the invariants on a simulated node after each turn of its event loop. */
+  observe(node: SimNode): void {
+    const { id, replica } = node;
+    if (replica === null) return;
+    const status = replica.coreStatus();
+    this.leases.observe(node, replica, status.term);
+    const entries = (from: LogIndex, limit: number) => replica.entries(from, limit);
+    this.#checker.observe({ status, entries });
+    for (let next = asLogIndex(this.model.index + 1); next <= status.commitIndex; next = logIndexAfter(next)) {
+      const [entry] = replica.entries(next, 1);
+      assert(entry !== undefined, 'a committed entry is in the log', () => ({ id, index: next }));
+      const command = this.model.apply(entry);
+      // A lease revocation by a client has a request id; that of a leader, for an expired lease, has none.
+      if (command?.type === 'revoke-lease' && command.request === null) this.#leaseEnded(command.lease, entry);
+      if (entry.kind === 'command') this.#reference.apply(entry.index, entry.data, entry.time);
+      this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());
+    }
+    const { appliedIndex } = replica;
+    assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({ id, appliedIndex }));
+    if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.machine.hash());
+    if (appliedIndex === this.#lookedBack.get(id)) return;
+    this.#lookedBack.set(id, appliedIndex);
+    this.#checkPast(id, replica);
+  }
+
+  #leaseEnded(lease: number, { index, term }: LogEntry): void {
+    const reply = this.model.replyAt(index);
+    if (reply?.type === 'revoked') this.leases.ended(lease, term, reply);
+  }
+
+  /**
+   * Checks one change in a simulated node's revision history after each applied entry. Watches and reads of old revisions use
+   * this history.
+   */
+  #checkPast(id: NodeId, { appliedIndex, machine: { history } }: KvReplica): void {
+    const { compactedBelow, newest } = history;
+    if (newest === compactedBelow) return;
+    const at = newest - ((appliedIndex * 7) % (newest - compactedBelow));
+    const changes = history.changesOf(at);
+    const change = changes[appliedIndex % changes.length];
+    const key = change?.type === 'put' ? change.kv.key : (change?.key ?? '');
+    const isTrue =
+      change?.revision === at &&
+      changes.length === this.model.changesAt(at) &&
+      isSameKv(this.model.at(key, at), change.type === 'put' ? change.kv : null) &&
+      isSameKv(this.model.at(key, at - 1), change.previous);
+    assert(isTrue, 'what a node remembers is what happened', () => ({ id, at, change, expected: this.model.at(key, at) }));
+  }
+
+  /** Final check of a simulated node: it has applied exactly the committed entries. */
+  checkLast({ id, replica }: SimNode): void {
+    if (replica === null) return;
+    const { appliedIndex } = replica;
+    const { index } = this.model;
+    assert(appliedIndex === index, 'what was ever committed is on every node', () => ({ id, appliedIndex, committed: index }));
+    const hash = replica.machine.hash();
+    if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, hash);
+    const recomputed = replica.machine.recomputedHash();
+    assert(hash === recomputed, 'the hash that is kept is that of the state', () => ({ id, hash, recomputed }));
+  }
+
+  /**
+   * Checks the response that a simulated client got to a write: the write is committed, the response is correct, and its revision
+   * is not older than `floor`, the newest revision known when the write began.
+   */
+  acknowledged(at: LogEntryId, reply: KvCommandReply, floor: number): void {
+    assert(this.#checker.isCommitted(at), 'what is acknowledged is committed', () => at);
+    this.#checker.acknowledged(at);
+    const expected = this.model.replyAt(at.index);
+    assert(expected !== null && isSame(expected, reply), 'the answer is what the log says', () => ({ at, reply, expected }));
+    assert(reply.type !== 'session-expired' || this.#mayForget, 'a session in use is not forgotten', () => at);
+    if (!('revision' in reply)) return;
+    const isLater = hasChanged(reply) ? reply.revision > floor : reply.revision >= floor;
+    assert(isLater, 'a write comes after all that ended before it began', () => ({ at, reply, floor }));
+    this.#seen(reply.revision);
+  }
+
+  /**
+   * Checks a simulated client's read: it returned the state at its revision, which is not older than any revision that a client
+   * had observed before the read began.
+   */
+  read(key: string, seenAt: number, found: KeyValue | null, floor: number): void {
+    this.#checkFresh(seenAt, floor, key);
+    const expected = this.model.at(key, seenAt);
+    assert(isSameKv(expected, found), 'a read returns what was there', () => ({ key, seenAt, found, expected }));
+  }
+
+  range({ kvs, revision }: RangeResult, floor: number): void {
+    this.#checkFresh(revision, floor, 'range');
+    const expected = this.model.allAt(revision);
+    const same = expected.length === kvs.length && expected.every((kv, i) => isSameKv(kv, kvs[i] ?? null));
+    assert(same, 'a range returns what was there', () => ({ revision, kvs, expected }));
+  }
+
+  checkHappened(value: string, at: number): void {
+    const effect = this.model.effectOf(value);
+    assert(effect === at, 'an acknowledged write took effect where it says', () => ({ value: value.slice(0, 20), at, effect }));
+  }
+
+  /** Checks that a write which was reported to a simulated client as definitely failed never took effect. */
+  checkNeverHappened(value: string): void {
+    const effect = this.model.effectOf(value);
+    assert(effect === null, 'what was definitely refused never happens', () => ({ value: value.slice(0, 20), effect }));
+  }
+
+  #checkFresh(seenAt: number, floor: number, what: string): void {
+    assert(seenAt >= floor, 'a read sees all that ended before it began', () => ({ what, seenAt, floor }));
+    assert(seenAt <= this.model.revision, 'a read sees only what is committed', () => ({ what, seenAt }));
+    this.#seen(seenAt);
+  }
+
+  #seen(at: number): void {
+    if (at > this.#newest) this.#newest = at;
+  }
+}
+
+function hasChanged(reply: KvCommandReply): boolean {
+  switch (reply.type) {
+    case 'put':
+      return true;
+    case 'delete':
+      return reply.deleted;
+    case 'cas':
+      return reply.swapped;
+    case 'revoked':
+      return reply.deleted > 0;
+    case 'transaction':
+      return reply.results.some((result) => result.type === 'put' || (result.type === 'delete' && result.deleted > 0));
+    default:
+      return false;
+  }
+}
+
+function isSame(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  const [left, right] = [Object.entries(a), new Map<string, unknown>(Object.entries(b))];
+  return left.length === right.size && left.every(([name, value]) => isSame(value, right.get(name)));
+}
+
+function isSameKv(a: KeyValue | null, b: KeyValue | null): boolean {
+  if (a === null || b === null) return a === b;
+  const isSameVersion = a.createRevision === b.createRevision && a.modRevision === b.modRevision && a.version === b.version;
+  return isSameVersion && a.key === b.key && a.value === b.value && a.lease === b.lease;
+}

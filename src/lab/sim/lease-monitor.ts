@@ -1,0 +1,147 @@
+/**
+ * Checks the lifetime of leases in a simulated cluster. The time of a lease is measured by the clock of the leader that ends it,
+ * as the store does (docs/decisions/0014-transactions-and-leases.md).
+ */
+import { assert } from '../../base/assert.ts';
+import type { Millis, NodeId, Term } from '../../base/brand.ts';
+import type { KvReplica } from '../../store/replica/replica.ts';
+import type { SimClock } from './machine/clock.ts';
+import type { SimNode } from './machine/node.ts';
+
+/** A simulated leader's proposal to end an expired lease. `atMs` is virtual time. */
+interface LeaseEnding {
+  readonly node: NodeId;
+  readonly clock: SimClock;
+  readonly atMs: number;
+}
+
+interface WatchedLease {
+  ttlMs: number;
+  /** Virtual time of the lease's newest renewal that a simulated client knows of: when the renewing call reached a node. */
+  renewedAt: number;
+  readonly endings: Map<Term, LeaseEnding>;
+  /** The committed proposal to end the lease in the simulated cluster; null while the lease lives. */
+  ended: LeaseEnding | null;
+}
+
+/** What the simulation knows of a leader that counts the remaining time of leases. Times are on the leader's own clock. */
+interface Reign {
+  readonly term: Term;
+  readonly renewedAt: Map<number, Millis>;
+  lastTurnAt: Millis;
+  /**
+   * Time of the leader's last event-loop turn in which a proposed end of a lease was not applied yet. The ends of other leases
+   * may wait for it.
+   */
+  busyAt: Millis;
+}
+
+/** A lease that the simulated cluster ended because its TTL had expired. */
+export interface SimExpiredLease {
+  readonly lease: number;
+  /** Virtual time at which the leader proposed the end of the lease. */
+  readonly proposedMs: number;
+  readonly committedMs: number;
+  readonly revision: number;
+  /** Number of keys that were deleted because they were attached to the lease. */
+  readonly deleted: number;
+}
+
+/** Tolerance in milliseconds for rounding errors when lease times are measured on simulated clocks that run at a wrong rate. */
+const ROUNDING_MS = 0.01;
+/** Maximum milliseconds by which a simulated leader may end an expired lease too late: it pauses after a refused proposal. */
+const LATE_MS = 200;
+/** A simulated leader whose event loop had no turn for this many milliseconds gives all leases their full time again. */
+const STANDSTILL_MS = 1_000;
+
+export class SimLeaseLifetimeChecker {
+  readonly #now: () => number;
+  readonly #leases = new Map<number, WatchedLease>();
+  readonly #reigns = new Map<NodeId, Reign>();
+  readonly expired: SimExpiredLease[] = [];
+  /** Virtual time at which the newest keep-alive of a lease reached a simulated node. */
+  keptAliveAt = 0;
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  /** Records a lease renewal that a simulated client knows of: the lease must live for at least `ttlMs` from `calledAt` on. */
+  renewed(lease: number, ttlMs: number, calledAt: number): void {
+    const watched = this.#of(lease);
+    watched.ttlMs = ttlMs;
+    watched.renewedAt = Math.max(watched.renewedAt, calledAt);
+    this.#checkEnd(lease, watched);
+  }
+
+  /** Records a lease keep-alive that reached a simulated node, even if the client gets no response. */
+  keepAliveArrived({ id, clock }: SimNode, lease: number): void {
+    this.keptAliveAt = this.#now();
+    this.#reigns.get(id)?.renewedAt.set(lease, clock.now());
+  }
+
+  /** Checks the leases on a simulated node after each turn of its event loop: a leader must end expired leases in time. */
+  observe({ clock, id }: SimNode, { leases, machine }: KvReplica, term: Term): void {
+    if (!leases.isCounting) {
+      this.#reigns.delete(id);
+      return;
+    }
+    const now = clock.now();
+    const known = this.#reigns.get(id);
+    const reign = known?.term === term ? known : { term, renewedAt: new Map<number, Millis>(), lastTurnAt: now, busyAt: now };
+    if (reign !== known) this.#reigns.set(id, reign);
+    if (now - reign.lastTurnAt >= STANDSTILL_MS) reign.renewedAt.clear();
+    // Leases that were due at the leader's previous turn must be ended. The clock may leap during a turn; a lease that is due
+    // because of this ends in the next turn.
+    const judgedAt = reign.lastTurnAt;
+    reign.lastTurnAt = now;
+    for (const [lease, { ttlMs }] of machine.leases) {
+      if (leases.remainingMs(lease) === null) {
+        const { endings } = this.#of(lease);
+        reign.busyAt = now;
+        if (!endings.has(term)) endings.set(term, { node: id, clock, atMs: this.#now() });
+        continue;
+      }
+      const renewedAt = reign.renewedAt.get(lease) ?? now;
+      reign.renewedAt.set(lease, renewedAt);
+      const lateMs = judgedAt - Math.max(renewedAt + ttlMs, reign.busyAt);
+      assert(lateMs <= LATE_MS, 'a leader ends a lease when its time is over', () => ({ id, term, lease, ttlMs, lateMs }));
+    }
+  }
+
+  /**
+   * Records the committed end of a lease, which a simulated leader of `term` proposed. Checks that the lease did not end too
+   * early.
+   */
+  ended(lease: number, term: Term, { deleted, revision }: Pick<SimExpiredLease, 'deleted' | 'revision'>): void {
+    const watched = this.#of(lease);
+    const ending = watched.endings.get(term);
+    assert(ending !== undefined, 'only a leader that counts the time of a lease ends it', () => ({ lease, term }));
+    // A lease in the simulated cluster ends only once, even if two leaders have proposed its end.
+    if (watched.ended !== null) return;
+    watched.ended = ending;
+    this.expired.push({ lease, proposedMs: ending.atMs, committedMs: this.#now(), revision, deleted });
+    this.#checkEnd(lease, watched);
+  }
+
+  #checkEnd(lease: number, { ended, renewedAt, ttlMs }: WatchedLease): void {
+    if (ended === null) return;
+    const countedMs = ended.clock.counted(renewedAt, ended.atMs);
+    assert(countedMs >= ttlMs - ROUNDING_MS, 'a lease lives for its whole time after it was renewed', () => ({
+      lease,
+      ttlMs,
+      countedMs,
+      renewedAt,
+      endedBy: ended.node,
+      endedAt: ended.atMs,
+    }));
+  }
+
+  #of(lease: number): WatchedLease {
+    const known = this.#leases.get(lease);
+    if (known !== undefined) return known;
+    const watched = { ttlMs: 0, renewedAt: Number.NEGATIVE_INFINITY, endings: new Map(), ended: null };
+    this.#leases.set(lease, watched);
+    return watched;
+  }
+}

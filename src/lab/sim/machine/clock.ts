@@ -1,0 +1,118 @@
+/**
+ * The clocks of one simulated machine: a monotonic clock that can run at a wrong rate and leap ahead, and a wall clock
+ * that can be set.
+ */
+import { asMillis, asWallClockTime, type Millis, type WallClockTime } from '../../../base/brand.ts';
+import type { CancelFunction } from '../../../store/replica/ports.ts';
+import type { VirtualTimeQueue } from './event-queue.ts';
+
+/** Initial wall-clock time of a simulated machine, in milliseconds since 1970. */
+const EPOCH_MS = 1_700_000_000_000;
+
+/** A period in which a simulated monotonic clock ran at one rate. At virtual time `since` it showed `base`. */
+interface ClockPeriod {
+  readonly since: number;
+  readonly base: number;
+  readonly rate: number;
+}
+
+interface Timer {
+  /** When the timer is due by the simulated monotonic clock. */
+  readonly dueAt: number;
+  /** Number of changes of the simulated clock before the timer was set. */
+  readonly clockChanges: number;
+  readonly fire: () => void;
+  cancel: CancelFunction;
+}
+
+export class SimClock {
+  readonly #queue: VirtualTimeQueue;
+  #rate = 1;
+  /** The simulated monotonic clock showed `#base` at virtual time `#since`. Its later times are computed from these. */
+  #base: number;
+  #since = 0;
+  #wallOffsetMs = 0;
+  readonly #earlier: ClockPeriod[] = [];
+  readonly #timers = new Set<Timer>();
+
+  /** Creates the clocks of a simulated machine. `startMs`: what the monotonic clock shows when the simulation begins. */
+  constructor(queue: VirtualTimeQueue, startMs: number) {
+    this.#queue = queue;
+    this.#base = startMs;
+  }
+
+  now(): Millis {
+    return asMillis(this.#base + (this.#queue.now - this.#since) * this.#rate);
+  }
+
+  /** Milliseconds that the simulated monotonic clock counted between two moments of virtual time. */
+  counted(from: number, to: number): number {
+    return this.#at(to) - this.#at(from);
+  }
+
+  wallTime(): WallClockTime {
+    return asWallClockTime(Math.floor(EPOCH_MS + this.now() + this.#wallOffsetMs));
+  }
+
+  /** Virtual time that passes while this simulated clock counts `localMs`. */
+  virtual(localMs: number): number {
+    return localMs / this.#rate;
+  }
+
+  /** Calls `run` after this simulated clock has counted `localMs` at its present rate. */
+  after(localMs: number, run: () => void): CancelFunction {
+    const fire = (): void => {
+      this.#timers.delete(timer);
+      run();
+    };
+    const cancel = this.#queue.after(this.virtual(localMs), fire);
+    const timer: Timer = { dueAt: this.now() + localMs, clockChanges: this.#earlier.length, fire, cancel };
+    this.#timers.add(timer);
+    return () => {
+      this.#timers.delete(timer);
+      timer.cancel();
+    };
+  }
+
+  /** Ends the faults of the simulated monotonic clock: it runs at the correct rate, and timers that are set fire on time. */
+  heal(): void {
+    if (this.#rate !== 1) this.setRate(1);
+    for (const timer of this.#timers) {
+      if (timer.clockChanges === this.#earlier.length) continue;
+      timer.cancel();
+      timer.cancel = this.#queue.after(timer.dueAt - this.now(), timer.fire);
+    }
+  }
+
+  /**
+   * Sets the rate of the simulated monotonic clock. Timers that are already set keep their virtual time, so by this clock they
+   * fire early or late.
+   */
+  setRate(rate: number): void {
+    this.#rebase(this.now());
+    this.#rate = rate;
+  }
+
+  /** Moves the simulated monotonic clock ahead, as if the machine had been suspended. */
+  leap(ms: number): void {
+    this.#rebase(this.now() + ms);
+  }
+
+  /** Sets the simulated wall clock forward or back by `ms`. */
+  jump(ms: number): void {
+    this.#wallOffsetMs += ms;
+  }
+
+  #at(time: number): number {
+    const current: ClockPeriod = { since: this.#since, base: this.#base, rate: this.#rate };
+    const { base, rate, since } =
+      time >= this.#since ? current : (this.#earlier.findLast((each) => each.since <= time) ?? current);
+    return base + (time - since) * rate;
+  }
+
+  #rebase(base: number): void {
+    this.#earlier.push({ since: this.#since, base: this.#base, rate: this.#rate });
+    this.#base = base;
+    this.#since = this.#queue.now;
+  }
+}

@@ -1,0 +1,365 @@
+/** A simulated cluster: its machines, their network and their virtual time. */
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import { type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import type { RaftEvent, RaftMessage, RaftRole } from '../../../store/raft/messages.ts';
+import { listMemberIds } from '../../../store/raft/quorum.ts';
+import type { RaftTransport } from '../../../store/replica/ports.ts';
+import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
+import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource, SimPeerHandshakes } from '../faults/differences.ts';
+import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
+import { SimInvariantMonitor } from '../invariant-monitor.ts';
+import type { MillisecondRange } from './disk.ts';
+import { VirtualTimeQueue } from './event-queue.ts';
+import { SimNetwork } from './network.ts';
+import { SimNode, type SimReplicaSettings } from './node.ts';
+import { createSimNodeIds } from './node-settings.ts';
+
+export interface SimClusterOptions {
+  readonly random: RandomSource;
+  /** Number of simulated nodes at the start, named n1, n2 and so on. */
+  readonly nodes: number;
+  readonly latencyMs: MillisecondRange;
+  readonly syncMs: MillisecondRange;
+  readonly segmentBytes: number;
+  /**
+   * Whether several writes in the simulated cluster may have the same value, which then does not identify its write. Default:
+   * false.
+   */
+  readonly valuesRepeat?: boolean;
+  readonly knobs?: SimReplicaSettings;
+  /** Configuration differences between simulated nodes. Absent: all nodes are configured alike. */
+  readonly differences?: SimNodeConfigDifferences;
+  /** Limits for taking snapshots in which simulated nodes differ from base/limits.ts. */
+  readonly snapshotPolicy?: Partial<SnapshotPolicy>;
+  /** Receives a line for the simulation's trace for every delivered message, every new role and every end of a process. */
+  readonly note: (who: string, what: string | RaftMessage) => void;
+  readonly onEvent?: (id: NodeId, event: RaftEvent) => void;
+  readonly onRole?: (id: NodeId, role: RaftRole) => void;
+  /** Called after each turn of a simulated node's event loop, once the node has passed all checks. */
+  readonly onTurn?: (node: SimNode) => void;
+  /** Called when the process of a simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
+  readonly onDown?: (node: SimNode, byItself: boolean) => void;
+}
+
+/** Interval in virtual milliseconds at which the first simulated node checks whether a majority is up, to campaign then. */
+const CAMPAIGN_LOOK_MS = 5;
+
+export class SimCluster {
+  readonly queue = new VirtualTimeQueue();
+  /** Checks the invariants of the simulated cluster. If one is violated, `step` throws an InvariantViolation. */
+  readonly referee: SimInvariantMonitor;
+  readonly #nodes: Map<NodeId, SimNode>;
+  readonly network: SimNetwork;
+  readonly #parts: SimClusterOptions;
+  readonly #settings: SimNodeRaftSettingsSource;
+  /** Handshakes between simulated nodes with different member lists; null if all nodes have the same list. */
+  readonly #handshakes: SimPeerHandshakes | null;
+  #links: readonly LinkFault[] = [];
+  #membersMayChange = false;
+  #highestNumber: number;
+  #elections = 0;
+  #ends = 0;
+  #repairs = { begun: 0, done: 0 };
+  #snapshots = { taken: 0, installed: 0 };
+
+  constructor(parts: SimClusterOptions) {
+    this.#parts = parts;
+    this.#highestNumber = parts.nodes;
+    this.referee = new SimInvariantMonitor(() => this.queue.now, parts.valuesRepeat, parts.knobs?.sessionLimits);
+    this.network = this.#createNetwork();
+    const ids = createSimNodeIds(parts.nodes);
+    const differences = parts.differences ?? ({ timeouts: 'none', wrongList: null } as const);
+    this.#settings = new SimNodeRaftSettingsSource(ids, differences, parts.random.fork('settings'));
+    this.#nodes = new Map(ids.map((id) => [id, this.#createNode(id)]));
+    this.#handshakes = differences.wrongList === null ? null : new SimPeerHandshakes(this.nodes);
+  }
+
+  /** All machines of the simulated cluster, including those that are not members. */
+  get nodes(): ReadonlyMap<NodeId, SimNode> {
+    return this.#nodes;
+  }
+
+  /** Called before the first member change in the simulated cluster: from then on the voters may differ from the initial ones. */
+  expectMemberChange(): void {
+    this.#membersMayChange = true;
+  }
+
+  /** A node id that no machine of the simulated cluster has ever had. */
+  get unusedNodeId(): NodeId {
+    return asNodeId(`n${this.#highestNumber + 1}`);
+  }
+
+  /** Adds a machine to the simulated cluster. Its node is not a member yet. */
+  addNode(id: NodeId): SimNode {
+    this.#highestNumber = Math.max(this.#highestNumber, Number(id.slice(1)));
+    const node = this.#nodes.get(id) ?? this.#createNode(id);
+    this.#nodes.set(id, node);
+    return node;
+  }
+
+  /** Stops the machine of a former member and removes it from the simulated cluster. */
+  removeNode(id: NodeId): void {
+    this.#nodes.get(id)?.crash('it is no member any more');
+    this.#nodes.delete(id);
+  }
+
+  /** The members according to the configuration of the simulated leader; all nodes if there is no leader. */
+  get members(): readonly SimNode[] {
+    const configuration = this.leader()?.replica?.coreStatus().configuration;
+    if (configuration === undefined) return [...this.#nodes.values()];
+    return listMemberIds(configuration).flatMap((id) => this.#nodes.get(id) ?? []);
+  }
+
+  /** Whether the simulated cluster has a leader and no member change in progress. */
+  get isSettled(): boolean {
+    return this.leader()?.replica?.coreStatus().configuration.outgoing.length === 0;
+  }
+
+  /** The members of the simulated cluster that may vote: all that are not learners. */
+  get voters(): readonly SimNode[] {
+    return this.members.filter(({ replica }) => replica?.coreStatus().role !== 'learner');
+  }
+
+  /**
+   * Whether a majority of the simulated voters would still have intact disks if these nodes lost theirs, in each Raft
+   * configuration that may be in force.
+   */
+  canSpareDisks(ids: readonly NodeId[]): boolean {
+    if (!this.#membersMayChange) return true;
+    const statuses = [...this.#nodes.values()].flatMap(({ replica }) => replica?.coreStatus() ?? []);
+    // If all simulated nodes are down, the configuration is unknown, and these may be the disks of all voters.
+    if (statuses.length === 0) return false;
+    const whole = new Set(statuses.filter(({ id, repairing }) => !repairing && !ids.includes(id)).map(({ id }) => id));
+    const halves = statuses.flatMap(({ configuration: { outgoing, voters } }) => [voters, outgoing]);
+    return halves.every((half) => half.length === 0 || 2 * half.filter((id) => whole.has(id)).length > half.length);
+  }
+
+  /** Number of elections won in the simulated cluster. */
+  get elections(): number {
+    return this.#elections;
+  }
+
+  /** Number of processes of simulated nodes that ended. */
+  get ends(): number {
+    return this.#ends;
+  }
+
+  /** Number of snapshots taken and installed, over all simulated nodes. */
+  get snapshots(): { readonly taken: number; readonly installed: number } {
+    return this.#snapshots;
+  }
+
+  get repairs(): { readonly begun: number; readonly done: number } {
+    return this.#repairs;
+  }
+
+  /** Starts all simulated nodes. By default they start at once, and an operator confirms that the cluster is new. */
+  start({ campaigns, delaysMs, isConfirmed }: SimClusterFirstStartPlan = SIM_IMMEDIATE_FIRST_START): void {
+    const nodes = [...this.nodes.values()];
+    for (const [place, node] of nodes.entries()) {
+      const delayMs = delaysMs[place] ?? 0;
+      if (delayMs === 0) node.start(isConfirmed);
+      else this.queue.after(delayMs, () => node.start(isConfirmed));
+    }
+    if (campaigns) this.#campaignWithMajority(nodes);
+  }
+
+  /** Lets the first member of the simulated cluster campaign once a majority is up, as in a real cluster. */
+  #campaignWithMajority(nodes: readonly SimNode[]): void {
+    const first = nodes[0]?.replica ?? null;
+    if (first !== null && nodes.filter(({ state }) => state === 'up').length > nodes.length / 2) first.campaign();
+    else this.queue.after(CAMPAIGN_LOOK_MS, () => this.#campaignWithMajority(nodes));
+  }
+
+  /** Replaces a simulated machine by one with an empty disk. Messages still in transit from the old one are lost. */
+  replaceDisk(node: SimNode): void {
+    this.#parts.note(node.id, 'its disk is lost');
+    node.replaceDisk();
+    this.referee.diskLost(node.id);
+    for (const id of this.nodes.keys()) if (id !== node.id) this.network.reset(node.id, id);
+  }
+
+  /**
+   * Runs the next event of the simulated cluster; returns false if there is none up to the virtual time `end`, in milliseconds.
+   */
+  step(end: number): boolean {
+    return this.queue.step(end);
+  }
+
+  /**
+   * Runs events of the simulated cluster until `done` returns true; returns false if that takes more than `patienceMs` of virtual
+   * time.
+   */
+  until(done: () => boolean, patienceMs: number): boolean {
+    const end = this.queue.now + patienceMs;
+    for (let steps = 0; ; steps += 1) {
+      // Calls `done` only at every eighth event, since it may inspect every simulated node.
+      if (steps % 8 === 0 && done()) return true;
+      if (!this.step(end)) return done();
+    }
+  }
+
+  /** The leader with the highest term among the simulated nodes that consider themselves leader; null if there is none. */
+  leader(): SimNode | null {
+    let found: { readonly node: SimNode; readonly term: number } | null = null;
+    for (const node of this.nodes.values()) {
+      const status = node.replica?.coreStatus();
+      if (status?.role === 'leader' && status.term > (found?.term ?? -1)) found = { node, term: status.term };
+    }
+    return found?.node ?? null;
+  }
+
+  /** Whether the simulated cluster has a leader that a majority of the members knows. */
+  isLed(): boolean {
+    const leader = this.leader();
+    const { members } = this;
+    const followers = members.filter(({ replica }) => replica?.coreStatus().leader === leader?.id);
+    return leader !== null && followers.length > members.length / 2;
+  }
+
+  /** Whether the simulated cluster has a leader and every member has applied the same log, without a repair in progress. */
+  areEqual(): boolean {
+    const nodes = this.members;
+    const [first] = nodes;
+    const lastIndex = first?.replica?.coreStatus().lastIndex;
+    return (
+      this.leader() !== null &&
+      nodes.every(({ replica }) => {
+        const status = replica?.coreStatus();
+        return replica?.appliedIndex === lastIndex && status?.lastIndex === lastIndex && !status?.repairing;
+      })
+    );
+  }
+
+  /** Whether every simulated node has committed entries and none is repairing its log. */
+  isFilled(): boolean {
+    return [...this.nodes.values()].every(({ replica }) => {
+      const { commitIndex = 0, repairing = true } = replica?.coreStatus() ?? {};
+      return commitIndex > 0 && !repairing;
+    });
+  }
+
+  /**
+   * Whether the simulated cluster may have lost acknowledged entries: a majority of the nodes has new disks, but another node has
+   * entries.
+   */
+  mayHaveForgotten(): boolean {
+    const statuses = [...this.nodes.values()].map(({ replica }) => replica?.coreStatus());
+    const waiting = statuses.filter((status) => status?.waitsFor !== undefined);
+    return waiting.length > this.nodes.size / 2 && statuses.some((status) => (status?.lastIndex ?? 0) > 0);
+  }
+
+  /** Raft role and log indexes of each simulated node, for an error message. */
+  standings(): readonly unknown[] {
+    return [...this.nodes.values()].map(({ id, state, replica }) => {
+      const status = replica?.coreStatus();
+      const { role, term, leader, lastIndex, commitIndex, configuration } = status ?? {};
+      const { voters = [], outgoing = [] } = configuration ?? {};
+      return { id, state, role, term, leader, lastIndex, commitIndex, applied: replica?.appliedIndex, voters, outgoing };
+    });
+  }
+
+  /** Corrects the wrong member list of a simulated node, if there is one, and restarts that node, as an operator would. */
+  correctLists(): void {
+    const { wrongList = null } = this.#parts.differences ?? {};
+    const node = wrongList === null ? undefined : this.nodes.get(wrongList.node);
+    this.#settings.correct();
+    node?.crash('its member list is corrected');
+    node?.start();
+  }
+
+  /** Replaces the rules by which the simulated network drops or delays messages. */
+  setLinks(links: readonly LinkFault[]): void {
+    this.#links = links;
+    for (const node of this.nodes.values()) node.setPlan({ ...NO_ACTIVE_FAULT_RULES, links });
+  }
+
+  /** Whether the simulated network drops all messages from one node to another. */
+  isCut(from: NodeId, to: NodeId): boolean {
+    return this.#links.some(
+      (rule) => rule.drop === 1 && (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to),
+    );
+  }
+
+  #createNetwork(): SimNetwork {
+    const { random, latencyMs, note } = this.#parts;
+    return new SimNetwork({
+      queue: this.queue,
+      random: random.fork('network'),
+      latencyMs,
+      lifeOf: (id) => this.nodes.get(id)?.life ?? 0,
+      deliver: (message) => {
+        const node = this.nodes.get(message.to);
+        node?.enter(node.life, () => {
+          if (this.#handshakes?.admits(message) === false) return;
+          note(message.to, message);
+          node.replica?.receive(message);
+        });
+      },
+    });
+  }
+
+  #createNode(id: NodeId): SimNode {
+    const { random, syncMs, segmentBytes, snapshotPolicy = {}, knobs, note, onEvent, onRole, onTurn } = this.#parts;
+    const { transport } = this.network;
+    const watched: RaftTransport = {
+      send: (message) => {
+        this.referee.sent(message);
+        transport.send(message);
+      },
+    };
+    return new SimNode({
+      id,
+      queue: this.queue,
+      random: random.fork(id),
+      settingsOf: (life) => this.#settings.of(id, life),
+      syncMs,
+      segmentBytes,
+      snapshotPolicy,
+      network: watched,
+      knobs: knobs ?? {},
+      onRecovered: (_, recovered) => {
+        this.referee.restarted(id, recovered);
+        if (recovered.damage === null) return;
+        this.#repairs.begun += 1;
+        note(id, `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`);
+      },
+      onTurn: (node) => {
+        this.referee.observe(node);
+        onTurn?.(node);
+      },
+      onEvent: (_, event) => {
+        onEvent?.(id, event);
+        if (event.type === 'repair' && event.state === 'done') {
+          this.#repairs.done += 1;
+          note(id, `has repaired its log since term ${event.since}`);
+        }
+        if (event.type === 'snapshot') {
+          if (event.state !== 'sending') this.#snapshots[event.state] += 1;
+          note(id, `snapshot ${event.state} at ${event.index}`);
+        }
+        if (event.type !== 'role') return;
+        if (event.role === 'leader') this.#elections += 1;
+        onRole?.(id, event.role);
+        note(id, `becomes ${event.role} of term ${event.term}: ${event.reason}`);
+      },
+      onTrouble: (_, error) => note(id, `snapshot failed: ${error.message}`),
+      onDown: (node, why, byItself) => this.#onDown(node, why, byItself),
+    });
+  }
+
+  #onDown(node: SimNode, why: string, byItself: boolean): void {
+    const { id } = node;
+    this.#parts.note(id, `down: ${why}`);
+    this.#ends += 1;
+    this.referee.ended(id);
+    this.#parts.onDown?.(node, byItself);
+    if (why === 'power lost') return;
+    for (const other of this.nodes.values()) {
+      if (other === node || this.isCut(id, other.id)) continue;
+      const { life } = other;
+      this.queue.after(this.network.latency(), () => other.enter(life, () => other.replica?.peerClosed(id)));
+    }
+  }
+}

@@ -1,0 +1,197 @@
+/** The disk of a simulated machine, which works in virtual time, with delays and injected errors. */
+import type { RandomSource } from '../../../base/random.ts';
+import type { Disk } from '../../../store/storage/disk.ts';
+import {
+  CrashableMemoryDisk,
+  countSimWriteBytesInFullSectors,
+  createSimFileSystemError,
+  type PendingSimDiskOperation,
+  type SimDiskOperationKind,
+} from '../../../store/storage/memory/memory-disk.ts';
+import type { VirtualTimeQueue } from './event-queue.ts';
+
+export type MillisecondRange = readonly [fromMs: number, toMs: number];
+
+const QUICK: MillisecondRange = [0.01, 0.1];
+
+export interface SimDiskOptions {
+  readonly queue: VirtualTimeQueue;
+  readonly random: RandomSource;
+  /** Duration of a sync of the simulated disk without faults, in milliseconds. */
+  readonly syncMs: MillisecondRange;
+  /** Runs a callback in the simulated process that requested the disk operation; if the process is paused, after the pause. */
+  readonly enter: (run: () => void) => void;
+  /** Called when an operation of the simulated disk reaches the armed crash point. The process must end before that operation. */
+  readonly onCrashPoint: () => void;
+}
+
+export class SimDisk {
+  readonly #parts: SimDiskOptions;
+  #memory: CrashableMemoryDisk;
+  #stuck: PendingSimDiskOperation[] = [];
+  #slowMs: MillisecondRange | null = null;
+  #hung = false;
+  #full = false;
+  #failing: { readonly operation: SimDiskOperationKind; passed: number } | null = null;
+  #crashPoint: { readonly files: RegExp; left: number } | null = null;
+  /**
+   * Whether an error was injected into the simulated disk since the node's last start, so that the process may stop because of
+   * it.
+   */
+  failed = false;
+  /** Whether a bit was flipped on the simulated disk since the node's last start, so that the log may need a repair. */
+  rotten = false;
+
+  constructor(parts: SimDiskOptions) {
+    this.#parts = parts;
+    this.#memory = this.#mounted(new CrashableMemoryDisk());
+  }
+
+  get port(): Disk {
+    return this.#memory;
+  }
+
+  get isHealthy(): boolean {
+    return !this.#full && this.#failing === null && !this.#hung;
+  }
+
+  slow(span: MillisecondRange | null): void {
+    this.#slowMs = span;
+  }
+
+  /** True: operations of the simulated disk do not complete. False: the waiting ones continue. */
+  hang(hung: boolean): void {
+    this.#hung = hung;
+    if (hung) return;
+    const stuck = this.#stuck;
+    this.#stuck = [];
+    for (const step of stuck) this.#schedule(step);
+  }
+
+  fill(full: boolean): void {
+    this.#full = full;
+  }
+
+  /** Makes an operation of the simulated disk fail with EIO after `passed` more of its kind succeeded; null: none fails. */
+  failNext(operation: SimDiskOperationKind | null, passed = 0): void {
+    this.#failing = operation === null ? null : { operation, passed };
+  }
+
+  /**
+   * Ends the simulated process just before a disk operation: the one after `steps` further operations on files that match
+   * `files`.
+   */
+  armCrash(files: RegExp, steps: number): void {
+    this.#crashPoint = { files, left: steps };
+  }
+
+  disarmCrash(): void {
+    this.#crashPoint = null;
+  }
+
+  afterProcessCrash(): void {
+    this.#replace(this.#memory.afterProcessCrash(this.#parts.random));
+  }
+
+  afterPowerLoss(): void {
+    this.#replace(this.#memory.afterPowerLoss(this.#parts.random));
+  }
+
+  /** Replaces the simulated disk by an empty one. */
+  renew(): void {
+    this.#replace(new CrashableMemoryDisk());
+  }
+
+  /**
+   * Flips a bit in one of the simulated disk's files that match `which`. `place` in [0, 1) is the relative position in their
+   * total content. Returns a description; null if there is no content.
+   */
+  rot(which: RegExp, place: number, bit: number): string | null {
+    const paths = this.paths(which);
+    const sizes = paths.map((path) => endOfUse(this.#memory.peek(path)));
+    let at = Math.floor(place * sizes.reduce((sum, size) => sum + size, 0));
+    const found = sizes.findIndex((size) => {
+      if (at < size) return true;
+      at -= size;
+      return false;
+    });
+    const path = paths[found];
+    if (path === undefined || !this.#memory.flip(path, at, bit)) return null;
+    this.rotten = true;
+    return `${path} byte ${at} bit ${bit}`;
+  }
+
+  /** Names of the files on the simulated disk that match `which`. */
+  paths(which: RegExp): readonly string[] {
+    return this.#memory.paths().filter((each) => which.test(each));
+  }
+
+  #replace(memory: CrashableMemoryDisk): void {
+    this.#stuck = [];
+    this.#crashPoint = null;
+    this.#memory = this.#mounted(memory);
+  }
+
+  #mounted(memory: CrashableMemoryDisk): CrashableMemoryDisk {
+    memory.keepsTrace = false;
+    memory.shortWrite = countSimWriteBytesInFullSectors;
+    memory.onStep = (step) => this.#schedule(step);
+    memory.fault = (operation, _path, grows) => this.#fault(operation, grows);
+    return memory;
+  }
+
+  #schedule(step: PendingSimDiskOperation): void {
+    const memory = this.#memory;
+    this.#parts.queue.after(this.#duration(step.operation), () => {
+      if (memory === this.#memory) this.#parts.enter(() => this.#due(memory, step));
+    });
+  }
+
+  #due(memory: CrashableMemoryDisk, step: PendingSimDiskOperation): void {
+    if (memory !== this.#memory) return;
+    if (this.#hung) {
+      this.#stuck.push(step);
+      return;
+    }
+    const point = this.#crashPoint;
+    if (point?.files.test(step.path) === true) {
+      if (point.left === 0) {
+        this.#parts.onCrashPoint();
+        return;
+      }
+      point.left -= 1;
+    }
+    memory.carryOut(step);
+  }
+
+  #duration(operation: SimDiskOperationKind): number {
+    const span = operation === 'sync' || operation === 'syncDir' ? this.#parts.syncMs : QUICK;
+    return this.#draw(span) + (this.#slowMs === null || operation === 'close' ? 0 : this.#draw(this.#slowMs));
+  }
+
+  #draw([from, to]: MillisecondRange): number {
+    return from + this.#parts.random.next() * (to - from);
+  }
+
+  #fault(operation: SimDiskOperationKind, grows: boolean): Error | null {
+    if (this.#full && grows) return this.#failure('ENOSPC');
+    const failing = this.#failing;
+    if (failing?.operation !== operation) return null;
+    failing.passed -= 1;
+    if (failing.passed >= 0) return null;
+    this.#failing = null;
+    return this.#failure('EIO');
+  }
+
+  #failure(code: string): Error {
+    this.failed = true;
+    return createSimFileSystemError(code);
+  }
+}
+
+/** Length of a simulated file's content without trailing zeros, so that a flipped bit hits data. */
+function endOfUse(bytes: Buffer): number {
+  let end = bytes.length;
+  while (end > 0 && bytes[end - 1] === 0) end -= 1;
+  return end;
+}

@@ -1,0 +1,41 @@
+/** The queue of a simulation's events in virtual time. Events at the same time run in the order in which they were scheduled. */
+import { TimeOrderedHeap, type TimeOrderedHeapItem } from '../../../base/time-heap.ts';
+import type { CancelFunction } from '../../../store/replica/ports.ts';
+
+interface Scheduled extends TimeOrderedHeapItem {
+  /** The callback of the simulated event; null once the event is cancelled. */
+  run: (() => void) | null;
+}
+
+/** A queue of simulated events in virtual time. All times are in milliseconds. */
+export class VirtualTimeQueue {
+  #now = 0;
+  #order = 0;
+  readonly #heap = new TimeOrderedHeap<Scheduled>();
+
+  get now(): number {
+    return this.#now;
+  }
+
+  after(delayMs: number, run: () => void): CancelFunction {
+    const scheduled: Scheduled = { at: this.#now + Math.max(0, delayMs), order: this.#order, run };
+    this.#order += 1;
+    this.#heap.push(scheduled);
+    return () => {
+      scheduled.run = null;
+    };
+  }
+
+  /** Runs the next simulated event and sets the virtual time to its time; returns false if there is none up to the time `end`. */
+  step(end: number): boolean {
+    for (;;) {
+      const next = this.#heap.first;
+      if (next === undefined || next.at > end) return false;
+      this.#heap.pop();
+      if (next.run === null) continue;
+      this.#now = next.at;
+      next.run();
+      return true;
+    }
+  }
+}

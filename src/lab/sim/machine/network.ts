@@ -1,0 +1,140 @@
+/**
+ * The network between simulated nodes. Like TCP, a connection delivers complete messages in order, unless a fault is injected.
+ */
+import { assert } from '../../../base/assert.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { RaftMessage } from '../../../store/raft/messages.ts';
+import type { RaftTransport } from '../../../store/replica/ports.ts';
+import { decodeRaftMessage, encodeRaftMessage } from '../../../store/wire/raft-codec.ts';
+import type { MillisecondRange } from './disk.ts';
+import type { VirtualTimeQueue } from './event-queue.ts';
+
+export interface SimNetworkDependencies {
+  readonly queue: VirtualTimeQueue;
+  readonly random: RandomSource;
+  readonly latencyMs: MillisecondRange;
+  /** Returns the number of a simulated node's current process. Messages to an earlier process of the node are lost. */
+  readonly lifeOf: (id: NodeId) => number;
+  readonly deliver: (message: RaftMessage) => void;
+}
+
+/**
+ * One of this many simulated messages is converted to JSON text and back. This is the most expensive step of a message, and every
+ * eighth is enough to find errors of the codec.
+ */
+const TEXT_EVERY = 8;
+
+export class SimNetwork {
+  readonly #parts: SimNetworkDependencies;
+  /** Arrival time of the last message on each link of the simulated network. No later message overtakes it. */
+  readonly #busyUntil = new Map<string, number>();
+  /** Number of times that the connection between two simulated nodes was reset. Messages sent before a reset are lost. */
+  readonly #connections = new Map<string, number>();
+  /** Number of cuts in force on each link of the simulated network. A cut link also loses messages in transit. */
+  readonly #severed = new Map<string, number>();
+  /** Probability and delay with which the simulated network delivers second copies of messages; null: none. */
+  echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
+  sent = 0;
+
+  constructor(parts: SimNetworkDependencies) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Encodes and decodes every simulated message as a real network would, so that no two nodes share an object. Some messages are
+   * also converted to JSON text.
+   */
+  readonly transport: RaftTransport = {
+    send: (message) => {
+      const { from, to } = message;
+      const { method, params } = encodeRaftMessage(message);
+      const text = this.sent % TEXT_EVERY === 0 ? JSON.stringify(params) : null;
+      const life = this.#parts.lifeOf(to);
+      const connection = this.#connection(from, to);
+      this.sent += 1;
+      const arrive = (): void => {
+        if (this.#parts.lifeOf(to) !== life || this.#connection(from, to) !== connection) return;
+        if (this.#severed.has(`${from}>${to}`)) return;
+        const decoded = decodeRaftMessage(method, text === null ? params : JSON.parse(text), from, to);
+        assert(decoded.ok, 'what a node sends, its peer can read', () => decoded);
+        this.#parts.deliver(decoded.message);
+      };
+      this.#parts.queue.after(this.#travelMs(from, to), arrive);
+      if (this.echo !== null && this.#parts.random.next() < this.echo.probability)
+        this.#parts.queue.after(this.#drawn(this.echo.delayMs), arrive);
+    },
+  };
+
+  /** Cuts a link of the simulated network in one direction until the returned function is called. Cuts may overlap. */
+  sever(from: NodeId, to: NodeId): () => void {
+    const link = `${from}>${to}`;
+    this.#severed.set(link, (this.#severed.get(link) ?? 0) + 1);
+    return () => {
+      const left = (this.#severed.get(link) ?? 1) - 1;
+      if (left > 0) this.#severed.set(link, left);
+      else this.#severed.delete(link);
+    };
+  }
+
+  /** Closes both directions of a connection between simulated nodes and drops messages in transit. */
+  reset(a: NodeId, b: NodeId): void {
+    this.#connections.set(pair(a, b), this.#connection(a, b) + 1);
+  }
+
+  /** Draws the latency of a message in the simulated network without faults, in milliseconds. */
+  latency(): number {
+    return this.#drawn(this.#parts.latencyMs);
+  }
+
+  #travelMs(from: NodeId, to: NodeId): number {
+    const { now } = this.#parts.queue;
+    const link = `${from}>${to}`;
+    const arrives = Math.max(now + this.latency(), this.#busyUntil.get(link) ?? 0);
+    this.#busyUntil.set(link, arrives);
+    return arrives - now;
+  }
+
+  #drawn([from, to]: MillisecondRange): number {
+    return from + this.#parts.random.next() * (to - from);
+  }
+
+  #connection(a: NodeId, b: NodeId): number {
+    return this.#connections.get(pair(a, b)) ?? 0;
+  }
+}
+
+const pair = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
+
+/** Describes a Raft message in a few words, for the simulation's trace. */
+export function describeRaftMessage(message: RaftMessage): string {
+  const route = `${message.from}>${message.to} t${message.term}`;
+  switch (message.type) {
+    case 'hello':
+      return `${route} hello${`, ${message.disk}`}${message.asks ? ', and you?' : ''}`;
+    case 'append-request': {
+      const { previous, entries, commit, readRound } = message;
+      return `${route} append after ${previous.index}/${previous.term} +${entries.length} commit ${commit} round ${readRound}`;
+    }
+    case 'append-reply':
+      return `${route} ${message.matched === null ? 'mismatch' : `matched ${message.matched}`} hint ${message.hint.index} round ${message.readRound}`;
+    case 'lease-promise':
+      return `${route} votes for nobody for ${message.boundMs} ms, round ${message.readRound}`;
+    case 'vote-request':
+      return `${route} ${message.preVote ? 'pre-vote' : 'vote'}? last ${message.last.index}/${message.last.term}`;
+    case 'vote-reply':
+      return `${route} ${message.preVote ? 'pre-vote' : 'vote'} ${message.granted ? 'granted' : `refused: ${message.refusal}`}`;
+    case 'state-hash':
+      return `${route} state at ${message.index} is ${message.hash}${message.asks ? ', and yours?' : ''}`;
+    case 'timeout-now':
+      return `${route} timeout-now`;
+    case 'read-index-request':
+      return `${route} read index? ${message.read}`;
+    case 'read-index-reply':
+      return `${route} read index ${message.index ?? 'none'} for ${message.read}`;
+    case 'install-snapshot':
+      return `${route} snapshot ${message.snapshot.last.index} from byte ${message.offset} of ${message.snapshot.sizeBytes}`;
+    case 'install-snapshot-reply':
+      return `${route} snapshot ${message.last.index} next byte ${message.next}`;
+  }
+}

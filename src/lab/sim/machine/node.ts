@@ -1,0 +1,322 @@
+/** A simulated node: the real replica and the real log on a simulated disk, clock and network. */
+import { assert } from '../../../base/assert.ts';
+import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import { FaultyRaftTransport } from '../../../store/fault/faulty-transport.ts';
+import { LinkFaultApplier } from '../../../store/fault/link-filter.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import type { RaftEvent } from '../../../store/raft/messages.ts';
+import type { ReplicaOptions } from '../../../store/replica/options.ts';
+import type { CancelFunction, RaftTransport, RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
+import { KvReplica } from '../../../store/replica/replica.ts';
+import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
+import { type OpenedRaftLogStore, openRaftLogStore, type RaftLogStoreOptions } from '../../../store/storage/open-log-store.ts';
+import { StorageError } from '../../../store/storage/storage-error.ts';
+import type { SimReplicaResourceLimits } from '../faults/small-limits.ts';
+import { SimClock } from './clock.ts';
+import { type MillisecondRange, SimDisk } from './disk.ts';
+import type { VirtualTimeQueue } from './event-queue.ts';
+import { SimDiskDurabilityChecker } from './ledger.ts';
+import type { SimNodeRaftSettings } from './node-settings.ts';
+
+/** Settings of a simulated node's replica that differ from the defaults. */
+export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> & Partial<SimReplicaResourceLimits>;
+
+export interface SimNodeOptions {
+  readonly id: NodeId;
+  readonly queue: VirtualTimeQueue;
+  readonly random: RandomSource;
+  /** Returns the settings of one process of this simulated node; `life` is the number of the process. */
+  readonly settingsOf: (life: number) => SimNodeRaftSettings;
+  readonly syncMs: MillisecondRange;
+  readonly segmentBytes: number;
+  readonly snapshotPolicy: Partial<SnapshotPolicy>;
+  readonly network: RaftTransport;
+  readonly knobs: SimReplicaSettings;
+  readonly onRecovered: (id: NodeId, recovered: RecoveredNodeState) => void;
+  /** Called after each turn of the simulated node's event loop. */
+  readonly onTurn: (node: SimNode) => void;
+  readonly onEvent: (id: NodeId, event: RaftEvent) => void;
+  /** Called when a snapshot of the simulated node failed for an acceptable reason, such as an injected disk error. */
+  readonly onTrouble: (id: NodeId, error: Error) => void;
+  /** Called when the process of the simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
+  readonly onDown: (node: SimNode, why: string, byItself: boolean) => void;
+}
+
+export type SimNodeState = 'down' | 'opening' | 'up' | 'paused';
+
+const CLUSTER_ID = '0123456789abcdef0123456789abcdef';
+
+/** Virtual milliseconds after which a simulated node retries a write that failed because its disk was full. */
+const ROOM_PAUSE_MS = 50;
+
+/**
+ * Virtual milliseconds after a sync of the log until a simulated node updates the durable mark, a file that records the last
+ * synced batch.
+ */
+const MARK_PAUSE_MS = 20;
+
+/** Duration of one turn of a simulated node's event loop, in virtual milliseconds. */
+const TURN_MS = 0.05;
+
+const DAMAGED_SNAPSHOT = /^\/data\/quarantine\/.*\.snap$/;
+
+export class SimNode {
+  readonly id: NodeId;
+  readonly clock: SimClock;
+  readonly disk: SimDisk;
+  readonly #parts: SimNodeOptions;
+  #ledger: SimDiskDurabilityChecker;
+  #isNewCluster = false;
+  #life = 0;
+  #replica: KvReplica | null = null;
+  #filter: LinkFaultApplier | null = null;
+  #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
+  #state: Exclude<SimNodeState, 'paused'> = 'down';
+  /** Callbacks that wait until the paused simulated node continues; null if the node is not paused. */
+  #held: (() => void)[] | null = null;
+  /** Number of damaged snapshots that this simulated node has moved to quarantine. */
+  #damagedSnapshots = 0;
+  #atCrashPoint: () => void = () => {};
+
+  constructor(parts: SimNodeOptions) {
+    const { id, queue, random, syncMs } = parts;
+    this.id = id;
+    this.#parts = parts;
+    this.clock = new SimClock(queue, 1_000 + Math.floor(random.next() * 1e6));
+    this.#ledger = new SimDiskDurabilityChecker(id);
+    this.disk = new SimDisk({
+      queue,
+      random: random.fork('disk'),
+      syncMs,
+      enter: (run) => this.enter(this.#life, run),
+      onCrashPoint: () => this.#atCrashPoint(),
+    });
+  }
+
+  get life(): number {
+    return this.#life;
+  }
+
+  get state(): SimNodeState {
+    return this.#held !== null && this.#state === 'up' ? 'paused' : this.#state;
+  }
+
+  /** Whether the simulated node's disk contains acknowledged log entries. */
+  get hasEntries(): boolean {
+    return this.#ledger.hasEntries;
+  }
+
+  get isRunning(): boolean {
+    return this.#state === 'opening' || this.#state === 'up';
+  }
+
+  get replica(): KvReplica | null {
+    return this.#replica;
+  }
+
+  /**
+   * Runs a callback in process number `life` of this simulated node: not at all if that process has ended, later if it is paused.
+   */
+  enter(life: number, run: () => void): void {
+    if (life !== this.#life) return;
+    if (this.#held !== null) this.#held.push(() => this.enter(life, run));
+    else run();
+  }
+
+  /**
+   * Starts a process of the simulated node. `isNewCluster`: an operator confirms that the cluster is new; this holds for all
+   * starts until the disk has been used.
+   */
+  start(isNewCluster = false): void {
+    if (this.isRunning) return;
+    this.#isNewCluster ||= isNewCluster;
+    this.#life += 1;
+    this.#state = 'opening';
+    const life = this.#life;
+    const { id, segmentBytes, knobs, settingsOf } = this.#parts;
+    const settings = settingsOf(life);
+    const { sessionLimits, tailEntries } = knobs;
+    const disk = this.disk.port;
+    const limits = { segmentBytes, aheadBytes: segmentBytes >> 2 };
+    const alone = settings.voters.length + settings.learners.length === 1;
+    const pauseOf =
+      (ms: number) =>
+      (again: () => void): void => {
+        this.#parts.queue.after(ms, () => this.enter(life, again));
+      };
+    const [pause, markPause] = [pauseOf(ROOM_PAUSE_MS), pauseOf(MARK_PAUSE_MS)];
+    const options: RaftLogStoreOptions = {
+      disk,
+      dir: '/data',
+      clusterId: CLUSTER_ID,
+      nodeId: id,
+      limits,
+      alone,
+      pause,
+      markPause,
+      ...(sessionLimits === undefined ? {} : { sessionLimits }),
+      ...(tailEntries === undefined ? {} : { tailEntries }),
+    };
+    openRaftLogStore(options, (error, opened) => {
+      if (life !== this.#life) return;
+      if (error !== null) {
+        this.#refuse(error);
+        return;
+      }
+      this.#ledger.checkRecovered(opened.recovered, this.disk.rotten);
+      this.#checkSnapshots();
+      this.#parts.onRecovered(id, opened.recovered);
+      this.disk.failed = false;
+      this.disk.rotten = false;
+      this.#serve(life, opened, settings);
+    });
+  }
+
+  /**
+   * Checks that only flipped bits have damaged snapshots of the simulated node. A start moves a damaged snapshot to quarantine.
+   */
+  #checkSnapshots(): void {
+    const damaged = this.disk.paths(DAMAGED_SNAPSHOT);
+    const { length } = damaged;
+    assert(this.disk.rotten || length === this.#damagedSnapshots, 'only rot damages a snapshot', () => [this.id, damaged]);
+    this.#damagedSnapshots = length;
+  }
+
+  /** Kills the simulated node's process in the middle of its work; the machine keeps running. */
+  crash(why = 'killed', byItself = false): void {
+    if (!this.isRunning) return;
+    this.#end(why, byItself);
+    this.disk.afterProcessCrash();
+  }
+
+  /** Cuts the power of the simulated machine. The disk keeps what was synced, and any part of the other changes. */
+  losePower(): void {
+    if (this.isRunning) this.#end('power lost', false);
+    this.disk.afterPowerLoss();
+  }
+
+  /**
+   * Sets what happens at the armed crash point of the simulated disk: the process is killed, or with `power` the machine loses
+   * power. `onDown` is called afterwards.
+   */
+  whenCrashPoint(power: boolean, onDown: () => void): void {
+    this.#atCrashPoint = () => {
+      if (power) this.losePower();
+      else this.crash('killed at a crash point');
+      onDown();
+    };
+  }
+
+  /** Ends the simulated node's process and replaces its disk by an empty one. */
+  replaceDisk(): void {
+    if (this.isRunning) this.#end('its disk is lost', false);
+    this.disk.renew();
+    this.#ledger = new SimDiskDurabilityChecker(this.id);
+    this.#damagedSnapshots = 0;
+    this.#isNewCluster = false;
+  }
+
+  pause(): void {
+    if (this.isRunning) this.#held ??= [];
+  }
+
+  resume(): void {
+    const held = this.#held;
+    this.#held = null;
+    for (const run of held ?? []) run();
+  }
+
+  setPlan(plan: ActiveFaultRules): void {
+    this.#plan = plan;
+    this.#filter?.setPlan(plan);
+  }
+
+  #serve(life: number, { store, snapshots, recovered }: OpenedRaftLogStore, settings: SimNodeRaftSettings): void {
+    const { electionMs, heartbeatMs, learners, voters } = settings;
+    const { id, random, network, knobs, snapshotPolicy, onEvent, onTrouble } = this.#parts;
+    const { leaseMs, ...rest } = knobs;
+    const clock = this.#clockOf(life);
+    const lifeRandom = random.fork(`life ${life}`);
+    this.#filter = new LinkFaultApplier(id, clock, lifeRandom.fork('network'));
+    this.#filter.setPlan(this.#plan);
+    this.#state = 'up';
+    this.#replica = new KvReplica({
+      ...rest,
+      ...(leaseMs === undefined ? {} : { leaseMs: (leaseMs * electionMs) / LIMITS.electionMs }),
+      id,
+      configuration: { voters, outgoing: [], learners },
+      recovered,
+      clock,
+      random: lifeRandom.fork('raft'),
+      logStore: this.#ledger.watch(store),
+      snapshots,
+      snapshotPolicy,
+      transport: new FaultyRaftTransport(network, this.#filter, clock),
+      incarnation: life,
+      isNewCluster: this.#isNewCluster,
+      heartbeatMs,
+      electionMs,
+      onDivergence: (found) => assert(found === null, 'replicas find no difference between their states', () => ({ id, found })),
+      onEvent: (event) => onEvent(id, event),
+      onTrouble: (error) => {
+        if (this.#mayFail(error)) onTrouble(id, error);
+        else this.#fatal(error);
+      },
+      onFatal: (error) => this.#fatal(error),
+    });
+  }
+
+  #clockOf(life: number): ReplicaClock {
+    const { queue, random, onTurn } = this.#parts;
+    const after = (delay: Millis, run: () => void): CancelFunction => this.clock.after(delay, () => this.enter(life, run));
+    return {
+      now: () => this.clock.now(),
+      wallTime: () => this.clock.wallTime(),
+      after,
+      soon: (run) => {
+        queue.after(random.next() * TURN_MS, () =>
+          this.enter(life, () => {
+            run();
+            if (life === this.#life) onTurn(this);
+          }),
+        );
+      },
+    };
+  }
+
+  /** Ends a simulated node whose disk failed. Any other error is a bug and ends the simulation. */
+  #fatal(error: Error): void {
+    if (!(error instanceof StorageError) || !this.disk.failed) throw error;
+    this.crash(`stopped: ${error.kind}`, true);
+  }
+
+  /**
+   * Whether a snapshot of the simulated node may fail: an error or a flipped bit was injected into the disk, or the snapshot was
+   * deleted while it was being sent.
+   */
+  #mayFail(error: Error): boolean {
+    return this.disk.failed || this.disk.rotten || error.message.startsWith('no file');
+  }
+
+  /**
+   * Handles an error at the start of a simulated node. Only a disk error may prevent a start. Damaged data may not: bits are
+   * flipped on a minority only, so other nodes have the lost data.
+   */
+  #refuse(error: Error): void {
+    if (!(error instanceof StorageError) || !this.disk.failed || (error.kind !== 'io' && error.kind !== 'full')) throw error;
+    this.crash(`does not start: ${error.kind}`, true);
+  }
+
+  #end(why: string, byItself: boolean): void {
+    this.#life += 1;
+    this.#state = 'down';
+    this.#replica = null;
+    this.#filter = null;
+    this.#held = null;
+    this.#parts.onDown(this, why, byItself);
+  }
+}
+
+export const simDeadlineFromNow = (clock: SimClock, patienceMs: number): Millis => asMillis(clock.now() + patienceMs);

@@ -1,0 +1,370 @@
+/** The options of a simulated run, drawn from its seed: cluster size, load, machines and faults. */
+import { LIMITS } from '../../base/limits.ts';
+import { createSeededRandom, type RandomSource } from '../../base/random.ts';
+import type { RaftCoreLimits } from '../../store/raft/core.ts';
+import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
+import { generateSimTransactionalLoadOptions, type SimTransactionalLoadOptions } from './clients/store-use.ts';
+import {
+  describeSimConfigDifferences,
+  generateSimConfigDifferences,
+  type SimNodeConfigDifferences,
+} from './faults/differences.ts';
+import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
+import { generateSimFirstStartPlan, SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from './faults/first-start.ts';
+import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock-rate.ts';
+import { generateSimMemberChangeCount } from './faults/member-changes.ts';
+import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-disks.ts';
+import { DEFAULT_SIM_REPLICA_LIMITS, randomizeSimSmallLimits, type SimReplicaResourceLimits } from './faults/small-limits.ts';
+import { describeUnhealedSimFault, SIM_UNHEALED_FAULT_KINDS, type UnhealedSimNodeFault } from './faults/unhealed-fault.ts';
+import type { MillisecondRange } from './machine/disk.ts';
+import { createSimNodeIds } from './machine/node-settings.ts';
+
+export interface SimOptions {
+  readonly seed: number;
+  readonly nodes: number;
+  /** Virtual seconds during which the simulation injects faults, before it heals all of them. */
+  readonly seconds: number;
+  readonly clients: number;
+  /** Number of simulated clients that share one session. Each may have one write in flight. */
+  readonly clientsPerSession: number;
+  readonly keys: number;
+  /** Pause of a simulated client between two operations, in milliseconds. */
+  readonly thinkMs: MillisecondRange;
+  /** Share of each type of operation that simulated clients send; the shares sum up to 1. */
+  readonly mix: Readonly<Record<'put' | 'get' | 'delete' | 'cas' | 'range', number>>;
+  /** How simulated clients use transactions and leases; null: they only write single keys, with values that are text. */
+  readonly transactions: SimTransactionalLoadOptions | null;
+  /**
+   * Share of reads that simulated clients send to any node instead of the leader. Such a node asks its leader for an index, and
+   * answers once it has applied that index.
+   */
+  readonly readsAnywhere: number;
+  /** Options for reads under a leader lease in the simulation; null: a leader asks a majority for each read. */
+  readonly leases: SimLeaderLeaseOptions | null;
+  readonly differences: SimNodeConfigDifferences;
+  /** Maximum length of the values that simulated clients write, in UTF-16 units. */
+  readonly valueUnits: number;
+  /** Milliseconds without a response after which a simulated client retries at another node. */
+  readonly attemptMs: number;
+  /** Milliseconds after which a simulated client gives up an operation, whose outcome is then unknown to it. */
+  readonly patienceMs: number;
+  /** Probability that the request of a simulated client, or its response, is lost or delayed. */
+  readonly strayShare: number;
+  /** Probability that a simulated client accepts a definite refusal instead of retrying. */
+  readonly meekness: number;
+  /** Latency of the simulated network in one direction without faults, in milliseconds. */
+  readonly latencyMs: MillisecondRange;
+  readonly syncMs: MillisecondRange;
+  readonly segmentBytes: number;
+  /** Number of log entries after which a simulated node takes a snapshot. */
+  readonly snapshotEntries: number;
+  readonly logTail: number;
+  /** Size of new log entries after which a simulated node takes a snapshot, in UTF-16 units. */
+  readonly snapshotUnits: number;
+  readonly logTailUnits: number;
+  readonly faults: number;
+  readonly faultKinds: readonly SimFaultKind[];
+  readonly firstStart: SimClusterFirstStartPlan;
+  readonly memberChanges: number;
+  readonly lostDisks: SimDiskLossExtent;
+  /** A kind of fault that replaces every fourth fault in the simulation's schedule; null: none. */
+  readonly storm: 'echo' | 'short-reigns' | null;
+  /** A fault that stays for a while after the simulation has healed all others; null: none. The cluster must work despite it. */
+  readonly ailment: UnhealedSimNodeFault | null;
+  /** Whether the simulation kills the leader once more after the clients have stopped. */
+  readonly lastCrash: boolean;
+  /**
+   * Changed limits of the simulated nodes' Raft core. Small limits make rare cases common: one entry per append, one append in
+   * flight, a long backlog sent in parts.
+   */
+  readonly limits: Partial<RaftCoreLimits>;
+  readonly applySlice: number;
+  readonly memberLimits: SimReplicaResourceLimits;
+}
+
+/** Leader lease duration and clock rates of a simulated run with lease reads. Clocks do not leap ahead in such a run. */
+export interface SimLeaderLeaseOptions {
+  /**
+   * Duration of a leader lease in milliseconds. If all clocks run at the same rate, it is as long as voters withhold their votes;
+   * otherwise it is shorter by the largest difference between the drawn rates.
+   */
+  readonly leaseMs: number;
+  readonly clocksRunAlike: boolean;
+  /** Share of reads at the simulated leader that use its lease instead of asking a majority. */
+  readonly share: number;
+}
+
+export interface SimOptionOverrides {
+  readonly nodes?: number;
+  readonly seconds?: number;
+  /** True: cluster members change in every simulated seed. Otherwise they change in about a third of the seeds. */
+  readonly changeMembers?: boolean;
+  /**
+   * Whether simulated clients use transactions and leases: in every seed (true), in none (false), or in about a third of them
+   * (absent).
+   */
+  readonly transactions?: boolean;
+}
+
+const SECONDS = 12;
+const NEVER = 1_000_000;
+const FEWEST_KINDS = 6;
+
+const REPLICATION_LIMITS: readonly [SimOptions['limits'], ...SimOptions['limits'][]] = [
+  {},
+  {},
+  {},
+  { appendEntries: 1 },
+  { appendEntries: 2, inflightAppends: 1 },
+  { appendEntries: 3, inflightAppends: 2 },
+  { uncommittedEntries: 4 },
+];
+
+/** Draws the options of a simulated run. Deterministic for a seed and overrides. */
+export function generateSimOptions(seed: number, overrides: SimOptionOverrides = {}): SimOptions {
+  const random = createSeededRandom(seed).fork('options');
+  const pick = <T>(choices: readonly [T, ...T[]]): T => choices[random.integer(0, choices.length)] ?? choices[0];
+  const seconds = overrides.seconds ?? SECONDS;
+  const leases = drawLeases(seed);
+  const nodes = overrides.nodes ?? drawFewNodes(seed) ?? pick([3, 3, 4, 5, 5, 6, 7]);
+  const usual: SimOptions = {
+    seed,
+    nodes,
+    seconds,
+    clients: random.integer(2, 7),
+    clientsPerSession: 1,
+    keys: pick([1, 3, 6, 12]),
+    thinkMs: pick<MillisecondRange>([
+      [3, 25],
+      [20, 120],
+      [50, 400],
+    ]),
+    mix: drawMix(random),
+    ...drawUse(seed, overrides),
+    leases,
+    valueUnits: pick([16, 16, 200, 3_000]),
+    attemptMs: pick([60, 150, 400, 1_500]),
+    patienceMs: pick([200, 1_000, 4_000]),
+    strayShare: pick([0, 0.01, 0.1]),
+    meekness: pick([0, 0.1, 0.5]),
+    latencyMs: pick<MillisecondRange>([
+      [0.1, 0.4],
+      [0.2, 3],
+      [5, 25],
+    ]),
+    syncMs: pick<MillisecondRange>([
+      [0.05, 0.3],
+      [0.5, 4],
+      [2, 20],
+    ]),
+    segmentBytes: pick([8_192, 32_768, 262_144]),
+    faults: Math.max(1, Math.round((random.integer(20, 45) * seconds) / SECONDS)),
+    faultKinds: drawKinds(random).filter((kind) => leases === null || fitsLeases(kind, leases)),
+    ...drawMembers(seed, nodes, leases !== null, overrides.changeMembers === true),
+    storm: pick<SimOptions['storm']>([null, null, null, 'echo', 'short-reigns', 'short-reigns']),
+    ailment: drawAilment(random, seed),
+    lastCrash: random.next() < 0.4,
+    limits: { ...pick(REPLICATION_LIMITS), looseEntries: drawLooseEntries(seed), ...drawCatchUp(seed) },
+    applySlice: pick([512, 512, 1, 5]),
+    snapshotEntries: pick([20, 40, 90, 200, 400, NEVER]),
+    logTail: pick([0, 3, 20, 60]),
+    snapshotUnits: LIMITS.snapshotLogBytes,
+    logTailUnits: LIMITS.logTailKeptBytes,
+    memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
+  };
+  return fitLogToClients(randomizeSimSmallLimits(randomizeSimSessionSharing(usual, seed), seed));
+}
+
+const MANY_CLIENTS = 32;
+
+/**
+ * Removes the drawn replication limits if there are dozens of simulated clients. With one or two entries per round trip, the log
+ * could never keep up with their writes, even without faults.
+ */
+function fitLogToClients(options: SimOptions): SimOptions {
+  if (options.clients < MANY_CLIENTS) return options;
+  const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
+  return { ...options, limits };
+}
+
+/**
+ * Draws for a simulated cluster the configuration differences between nodes, how the cluster starts, and which nodes lose their
+ * disks.
+ */
+function drawMembers(
+  seed: number,
+  nodes: number,
+  hasLeases: boolean,
+  changeMembers: boolean,
+): Pick<SimOptions, 'differences' | 'firstStart' | 'lostDisks' | 'memberChanges'> {
+  const drawn = generateSimConfigDifferences(seed, createSimNodeIds(nodes), hasLeases);
+  const differences = changeMembers ? { ...drawn, wrongList: null } : drawn;
+  // The other nodes refuse a simulated node with a wrong member list, so it stays empty. It cannot confirm that the cluster is
+  // new, and it already counts as a lost disk.
+  if (differences.wrongList !== null)
+    return { differences, firstStart: SIM_IMMEDIATE_FIRST_START, lostDisks: 'none', memberChanges: 0 };
+  const drawnLoss = chooseSimDiskLossExtent(seed, nodes);
+  // The simulation's check that a cluster halts after a majority lost its disks only works while the members stay the same.
+  const lostDisks = changeMembers && drawnLoss === 'majority' ? 'minority' : drawnLoss;
+  const memberChanges = lostDisks === 'majority' ? 0 : generateSimMemberChangeCount(seed, changeMembers);
+  return { differences, firstStart: generateSimFirstStartPlan(seed, nodes), lostDisks, memberChanges };
+}
+
+/** Draws a simulated cluster size of one or two nodes in a tenth of the seeds; null in the others. */
+function drawFewNodes(seed: number): number | null {
+  const random = createSeededRandom(seed).fork('small cluster');
+  return random.next() < 0.1 ? random.integer(1, 3) : null;
+}
+
+function drawAilment(random: RandomSource, seed: number): UnhealedSimNodeFault | null {
+  if (random.next() >= 0.3) return null;
+  const kind = SIM_UNHEALED_FAULT_KINDS[random.integer(0, SIM_UNHEALED_FAULT_KINDS.length)] ?? 'alone';
+  return { kind, ofLeader: random.next() < 0.6, isHandedLead: createSeededRandom(seed).fork('handover').next() < 0.5 };
+}
+
+/** Draws for simulated clients the share of reads at any node, and the use of transactions and leases. */
+function drawUse(seed: number, { transactions }: SimOptionOverrides): Pick<SimOptions, 'readsAnywhere' | 'transactions'> {
+  return { readsAnywhere: drawReadsAnywhere(seed), transactions: generateSimTransactionalLoadOptions(seed, transactions) };
+}
+
+/**
+ * Draws the share of simulated clients' reads that go to any node instead of the leader. Uses a random stream of its own, so that
+ * other draws of the seed do not change.
+ */
+function drawReadsAnywhere(seed: number): number {
+  const random = createSeededRandom(seed).fork('reads anywhere');
+  if (random.next() >= 0.25) return 0;
+  return random.next() < 0.5 ? 1 : 0.5;
+}
+
+/**
+ * Draws how many log entries a simulated node keeps in memory as objects instead of packed bytes, which has no visible effect.
+ * Uses a random stream of its own.
+ */
+function drawLooseEntries(seed: number): number {
+  return [0, 5, LIMITS.looseEntries][createSeededRandom(seed).fork('loose entries').integer(0, 3)] ?? 0;
+}
+
+/**
+ * Draws how long a simulated leader keeps its log for lagging followers, and the size of appends. Small values cause more
+ * snapshot transfers.
+ */
+function drawCatchUp(
+  seed: number,
+): Pick<RaftCoreLimits, 'heldEntries' | 'firstCatchUpBytes' | 'catchUpBytes' | 'inflightCatchUpBytes'> {
+  const random = createSeededRandom(seed).fork('catch-up');
+  const heldEntries = [0, 0, 30, LIMITS.heldEntries][random.integer(0, 4)] ?? 0;
+  const { catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes } = LIMITS;
+  if (random.next() < 0.5) return { heldEntries, catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes };
+  return { heldEntries, catchUpBytes: 400, firstCatchUpBytes: 100, inflightCatchUpBytes: 2_000 };
+}
+
+function drawLeases(seed: number): SimLeaderLeaseOptions | null {
+  const random = createSeededRandom(seed).fork('lease');
+  if (random.next() >= 0.2) return null;
+  const clocksRunAlike = random.next() < 0.7;
+  const share = random.next() < 0.5 ? 1 : 0.5;
+  const { slowest, fastest } = SIM_EXTREME_CLOCK_RATES;
+  return { leaseMs: clocksRunAlike ? LIMITS.electionMs : (LIMITS.electionMs * slowest) / fastest, clocksRunAlike, share };
+}
+
+function fitsLeases(kind: SimFaultKind, { clocksRunAlike }: SimLeaderLeaseOptions): boolean {
+  return kind !== 'clock-leap' && !(kind === 'clock-rate' && clocksRunAlike);
+}
+
+/**
+ * Draws the kinds of faults for a simulated seed. Each seed has its own selection, so that rare combinations are common in some
+ * seeds.
+ */
+function drawKinds(random: RandomSource): readonly SimFaultKind[] {
+  const share = 0.25 + random.next() * 0.75;
+  const drawn = RANDOM_SIM_FAULT_KINDS.filter(() => random.next() < share);
+  const missing = RANDOM_SIM_FAULT_KINDS.filter((kind) => !drawn.includes(kind)).slice(
+    0,
+    Math.max(0, FEWEST_KINDS - drawn.length),
+  );
+  return [...drawn, ...missing];
+}
+
+function drawMix(random: RandomSource): SimOptions['mix'] {
+  const weights = {
+    put: 1 + random.next(),
+    get: 0.5 + random.next(),
+    delete: random.next() * 0.3,
+    cas: random.next(),
+    range: random.next() * 0.3,
+  };
+  const sum = Object.values(weights).reduce((total, weight) => total + weight, 0);
+  const share = (weight: number): number => weight / sum;
+  return {
+    put: share(weights.put),
+    get: share(weights.get),
+    delete: share(weights.delete),
+    cas: share(weights.cas),
+    range: share(weights.range),
+  };
+}
+
+function firstStartWords({ delaysMs, isConfirmed }: SimClusterFirstStartPlan): string {
+  const lastMs = Math.round(Math.max(0, ...delaysMs));
+  return `${lastMs === 0 ? 'all at once' : `within ${lastMs} ms`}, ${isConfirmed ? 'confirmed as a new cluster' : 'unconfirmed'}`;
+}
+
+function transactionWords({ transactions }: SimOptions): string {
+  if (transactions === null) return 'none';
+  const { byteValues, leaseTtlMs, share } = transactions;
+  const [least, most] = leaseTtlMs;
+  return `${share * 100} % of the operations, leases of ${least} to ${most} ms, ${byteValues * 100} % of the values are bytes`;
+}
+
+/** Formats the options of a simulated run, one name and value per line. */
+export function formatSimOptions(options: SimOptions): readonly (readonly [name: string, value: string])[] {
+  const span = ([from, to]: MillisecondRange, unit: string): string => `${from} to ${to} ${unit}`;
+  const { ailment, leases } = options;
+  const { sessionLimits, historyLimits, queueLimits } = options.memberLimits;
+  const limits = Object.entries(options.limits).map(([name, limit]) => `${name} ${limit}`);
+  const mix = Object.entries(options.mix).map(([name, share]) => `${name} ${Math.round(share * 100)} %`);
+  return [
+    ['seed', String(options.seed)],
+    ['nodes', String(options.nodes)],
+    ['virtual seconds', String(options.seconds)],
+    [
+      'clients',
+      `${options.clients}, ${options.clientsPerSession} in a session, an operation every ${span(options.thinkMs, 'ms')}`,
+    ],
+    [
+      'patience',
+      `${options.attemptMs} ms for an answer, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of messages astray`,
+    ],
+    ['operations', mix.join(', ')],
+    ['transactions', transactionWords(options)],
+    ['reads', `${options.readsAnywhere * 100} % put to any node`],
+    [
+      'leases',
+      leases === null
+        ? 'none'
+        : `${leases.leaseMs} ms, clocks run ${leases.clocksRunAlike ? 'alike' : 'oddly'}, ${leases.share * 100} % of reads by lease`,
+    ],
+    ['differences', describeSimConfigDifferences(options.differences)],
+    ['keys', `${options.keys}, values up to ${options.valueUnits} characters`],
+    ['latency', span(options.latencyMs, 'ms')],
+    ['sync', span(options.syncMs, 'ms')],
+    ['segment', `${options.segmentBytes} bytes`],
+    ['limits', `${limits.join(', ') || 'as usual'}, ${options.applySlice} entries applied at a time`],
+    [
+      'members',
+      `${sessionLimits.sessions} sessions of ${sessionLimits.sessionReplies} answers, ${historyLimits.changes} changes of history, ${queueLimits.proposalQueue} writes and ${queueLimits.readQueue} reads in the queue`,
+    ],
+    [
+      'snapshots',
+      `every ${options.snapshotEntries} entries or ${options.snapshotUnits} characters; ${options.logTail} entries or ${options.logTailUnits} characters kept behind them`,
+    ],
+    ['faults', `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`],
+    ['first start', firstStartWords(options.firstStart)],
+    ['lost disks', options.lostDisks === 'none' ? 'none' : `of a ${options.lostDisks}`],
+    ['member changes', String(options.memberChanges)],
+    ['storm', options.storm ?? 'none'],
+    ['left unhealed', ailment === null ? 'nothing' : describeUnhealedSimFault(ailment)],
+    ['last crash', options.lastCrash ? 'of the leader, when the load is over' : 'none'],
+  ];
+}

@@ -1,0 +1,365 @@
+/**
+ * Simulates a cluster for one seed: first with faults, then healed. Then checks that the cluster works and that all nodes are
+ * equal.
+ */
+import { assert } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { createSeededRandom } from '../../base/random.ts';
+import { LinearizabilityChecker } from '../../check/check.ts';
+import type { RaftMessage, RaftRole } from '../../store/raft/messages.ts';
+import type { InjectedSimClientBugs } from './clients/client-attempt.ts';
+import {
+  convertSimOperationsForChecker,
+  type SimClientRequest,
+  type SimHistoryOperation,
+  type SimOperationResult,
+} from './clients/history.ts';
+import { SimClientWorkload, type SimOperationOutcomeCounts } from './clients/workload.ts';
+import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
+import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
+import { SimFaultInjector } from './faults/injector.ts';
+import { generateSimFaultSchedule } from './faults/nemesis.ts';
+import { SimCluster } from './machine/cluster.ts';
+import type { SimNode } from './machine/node.ts';
+import type { SimOptions } from './options.ts';
+import { SimTrace, type SimTraceLine } from './trace.ts';
+
+export interface SimRunOptions {
+  readonly options: SimOptions;
+  /** Fault schedule for the simulation, instead of the one that the seed would draw. */
+  readonly schedule?: readonly ScheduledSimFault[];
+  readonly plants?: InjectedSimClientBugs;
+  readonly onTrace?: (line: SimTraceLine) => void;
+}
+
+/** The invariant violation that ended a simulation run. */
+export interface SimInvariantViolation {
+  /** Description of the invariant that the simulated cluster violated. */
+  readonly invariant: string;
+  readonly message: string;
+  readonly step: number;
+  readonly atMs: number;
+  readonly last: readonly SimTraceLine[];
+}
+
+export interface SimResult {
+  readonly options: SimOptions;
+  readonly schedule: readonly ScheduledSimFault[];
+  /** Hash of all events of the simulation run: equal for the same seed and code. */
+  readonly hash: string;
+  readonly failure: SimInvariantViolation | null;
+  readonly figures: SimStatistics;
+  readonly operations: readonly SimHistoryOperation[];
+}
+
+export interface SimStatistics {
+  readonly steps: number;
+  readonly virtualMs: number;
+  readonly faults: Readonly<Partial<Record<SimFaultKind, number>>>;
+  readonly operations: SimOperationOutcomeCounts;
+  readonly committed: number;
+  readonly elections: number;
+  readonly restarts: number;
+  /** Number of simulated nodes' logs that were found damaged, and number of those that were restored from other nodes. */
+  readonly repairs: { readonly begun: number; readonly done: number };
+  readonly snapshots: { readonly taken: number; readonly installed: number };
+  readonly messages: number;
+  /**
+   * Virtual milliseconds from the end of all faults until every simulated client had a new success; null if that never happened.
+   */
+  readonly progressMs: number | null;
+  /**
+   * Virtual milliseconds from the end of all client operations until all simulated nodes were equal; null if that never happened.
+   */
+  readonly convergenceMs: number | null;
+  /**
+   * Whether the linearizability check of the simulated run finished; false if its search budget was too small, null if it did not
+   * start.
+   */
+  readonly historyChecked: boolean | null;
+}
+
+/** Maximum virtual milliseconds until a healed simulated cluster has served every client, and again until all nodes are equal. */
+const PATIENCE_MS = 15_000;
+const SUPERVISOR_MS = 500;
+/**
+ * Virtual milliseconds after a new simulated fault in which an election is acceptable. In an equally long period after that,
+ * there must be none.
+ */
+const SETTLING_MS = 3_000;
+const LAST_LINES = 40;
+/**
+ * Maximum virtual milliseconds that a simulated leader needs for one log entry: it retries a refused entry after 100 ms, and
+ * committing it takes at most as long.
+ */
+const ENTRY_MS = 200;
+/** Maximum number of search states that the linearizability check of a simulated run may visit. */
+const SEARCH_BUDGET = 1_000_000;
+
+export function simulateCluster(setting: SimRunOptions): SimResult {
+  return new Simulation(setting).run();
+}
+
+class Simulation {
+  readonly #setting: SimRunOptions;
+  readonly #trace: SimTrace;
+  readonly #cluster: SimCluster;
+  readonly #injector: SimFaultInjector;
+  readonly #workload: SimClientWorkload;
+  readonly #schedule: readonly ScheduledSimFault[];
+  #progressMs: number | null = null;
+  #convergenceMs: number | null = null;
+  #historyChecked: boolean | null = null;
+  #halted = false;
+
+  constructor(setting: SimRunOptions) {
+    const { options, plants } = setting;
+    const random = createSeededRandom(options.seed);
+    const note = (who: string, what: string | RaftMessage): void => this.#trace.note(who, what);
+    this.#setting = setting;
+    this.#schedule = setting.schedule ?? generateSimFaultSchedule(options, random.fork('nemesis'));
+    const { nodes, latencyMs, syncMs, segmentBytes, leases, limits, memberLimits, applySlice } = options;
+    const onDown = (node: SimNode, byItself: boolean): void => {
+      if (byItself) this.#injector.restartLater(node, SUPERVISOR_MS);
+    };
+    const snapshotPolicy = {
+      entries: options.snapshotEntries,
+      logBytes: options.snapshotUnits,
+      share: 0,
+      tailEntries: options.logTail,
+      tailBytes: options.logTailUnits,
+      chunkBytes: 512,
+    };
+    const knobs = {
+      limits: { snapshotPieceBytes: 700, ...limits },
+      applySlice,
+      ...memberLimits,
+      ...(leases === null ? {} : { leaseMs: leases.leaseMs }),
+    };
+    const onRole = (id: NodeId, role: RaftRole): void => this.#injector.began(id, role);
+    const onTurn = (node: SimNode): void => this.#injector.turned(node);
+    const parts = { random, nodes, differences: options.differences, latencyMs, syncMs, segmentBytes, snapshotPolicy, knobs };
+    const cluster = new SimCluster({ ...parts, note, onDown, onRole, onTurn });
+    this.#cluster = cluster;
+    this.#trace = new SimTrace(() => cluster.queue.now, setting.onTrace ?? null);
+    this.#injector = new SimFaultInjector({ cluster, random: random.fork('injector'), note });
+    this.#workload = new SimClientWorkload(options, random.fork('workload'), {
+      queue: cluster.queue,
+      nodes: cluster.nodes,
+      latency: () => cluster.network.latency(),
+      referee: cluster.referee,
+      plants: plants ?? {},
+      onOperation: (operation) => note(operation.process, operationWords(operation)),
+    });
+  }
+
+  run(): SimResult {
+    let failure: SimInvariantViolation | null = null;
+    try {
+      const { firstStart, seconds } = this.#setting.options;
+      this.#cluster.start(firstStart);
+      // If no operator confirms that the simulated cluster is new, faults start only once every node has entries. Before its
+      // first entry a node cannot prove that its disk has lost nothing, and too many such nodes would stop the cluster.
+      if (!firstStart.isConfirmed)
+        this.#until('nodes find out by themselves that their cluster is new', () => this.#cluster.isFilled());
+      this.#injector.schedule(this.#schedule);
+      const end = this.#cluster.queue.now + seconds * 1_000;
+      while (this.#cluster.step(end));
+      this.#recover();
+      this.#checkEnd();
+    } catch (error) {
+      failure = this.#failureOf(error);
+    }
+    const { options } = this.#setting;
+    const figures = this.#figures();
+    const operations = this.#workload.operations;
+    return { options, schedule: this.#schedule, hash: this.#trace.hash(), failure, figures, operations };
+  }
+
+  /**
+   * Heals all faults of the simulation. Then every client must make progress and all nodes must become equal, each within bounded
+   * virtual time.
+   */
+  #recover(): void {
+    this.#injector.heal();
+    this.#cluster.correctLists();
+    this.#workload.calm();
+    this.#bearAilment();
+    const healedAt = this.#cluster.queue.now;
+    if (this.#setting.options.lostDisks === 'majority' && this.#checkHalt()) return;
+    // With shared sessions there are dozens of simulated clients. If the log accepts only one small entry at a time, it serves
+    // them in time only without large writes such as transactions.
+    this.#workload.allowTransactions(this.#setting.options.clientsPerSession === 1);
+    this.#workload.expectProgress();
+    this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
+    this.#progressMs = this.#cluster.queue.now - healedAt;
+    this.#workload.stop();
+    this.#until('what was begun comes to an end', () => this.#workload.isIdle);
+    // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
+    // announced it yet.
+    if (this.#setting.options.lastCrash) this.#crashLeader();
+    const quietAt = this.#cluster.queue.now;
+    this.#until('healed nodes become equal', () => this.#cluster.areEqual());
+    this.#convergenceMs = this.#cluster.queue.now - quietAt;
+    this.#waitForLeases();
+  }
+
+  /**
+   * Waits until all leases in the simulated cluster have expired, since no client keeps them alive. The leader may give each
+   * lease its full TTL once more before it replicates its end.
+   */
+  #waitForLeases(): void {
+    const { queue, referee } = this.#cluster;
+    const { leases } = referee.model;
+    if (leases.size === 0) return;
+    const since = queue.now;
+    // If the simulated log accepts few entries at a time, leases end one after the other.
+    const queueMs = this.#setting.options.limits.uncommittedEntries === undefined ? 0 : leases.size * ENTRY_MS;
+    const limitMs = Math.max(...leases.values()) + LIMITS.electionMs + queueMs;
+    // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time counts from the last one.
+    const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
+    this.#cluster.until(() => leases.size === 0 || isOver(), PATIENCE_MS);
+    assert(leases.size === 0, 'a lease outlives its time by an election and its TTL at most', () => ({
+      limitMs,
+      leases: [...leases],
+    }));
+    this.#until('healed nodes become equal', () => this.#cluster.areEqual());
+  }
+
+  /**
+   * Whether so many simulated disks are lost that acknowledged data may be gone. If so, checks that the cluster commits nothing.
+   */
+  #checkHalt(): boolean {
+    this.#cluster.until(() => false, SETTLING_MS);
+    if (!this.#cluster.mayHaveForgotten()) return false;
+    this.#halted = true;
+    this.#trace.note('sim', 'halted: the only copies may be lost');
+    const { commitIndex } = this.#cluster.referee;
+    this.#cluster.until(() => false, SETTLING_MS);
+    const isQuiet = this.#cluster.mayHaveForgotten() && this.#cluster.referee.commitIndex === commitIndex;
+    assert(isQuiet, 'a cluster that may have forgotten commits nothing', () => this.#cluster.standings());
+    this.#workload.stop();
+    this.#until('what was begun comes to an end', () => this.#workload.isIdle);
+    return true;
+  }
+
+  /**
+   * Injects one fault that stays into the simulated cluster. The other nodes must continue and keep a leader that a majority can
+   * reach.
+   */
+  #bearAilment(): void {
+    const { ailment } = this.#setting.options;
+    if (ailment === null) return;
+    // A requested removal may leave so few voters that none can fail.
+    this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS);
+    const cure = injectUnhealedSimFault(this.#cluster, ailment);
+    if (cure === null) return;
+    const { queue } = this.#cluster;
+    this.#trace.note('sim', `still ailing: ${ailment.kind}`);
+    const sinceMs = queue.now;
+    // Simulated clients may use transactions only if the cluster already does: the first transaction needs a confirmation from
+    // every member, also from the faulty one.
+    const nodes = [...this.#cluster.nodes.values()];
+    this.#workload.allowTransactions(nodes.some(({ replica }) => replica?.machine.usesTransactions === true));
+    this.#workload.expectProgress();
+    this.#until('a cluster with one ailing part makes progress', () => this.#workload.hasProgressed(sinceMs));
+    this.#cluster.until(() => false, SETTLING_MS);
+    // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
+    this.#until('a cluster with one ailing part is led', () => this.#cluster.isLed());
+    const { elections } = this.#cluster;
+    this.#cluster.until(() => false, SETTLING_MS);
+    assert(this.#cluster.elections === elections, 'a leader that a majority hears is not deposed', () => ({
+      ailment,
+      elections: this.#cluster.elections - elections,
+      nodes: this.#cluster.standings(),
+    }));
+    this.#trace.note('sim', 'cured');
+    cure();
+  }
+
+  #crashLeader(): void {
+    const leader = this.#cluster.leader();
+    if (leader === null) return;
+    leader.crash('killed when the load was over');
+    this.#injector.restartLater(leader, SUPERVISOR_MS);
+  }
+
+  #until(what: string, done: () => boolean): void {
+    const came = this.#cluster.until(done, PATIENCE_MS);
+    assert(came, what, () => ({ limitMs: PATIENCE_MS, nodes: this.#cluster.standings() }));
+  }
+
+  #checkEnd(): void {
+    const { members, referee } = this.#cluster;
+    if (!this.#halted) for (const node of members) referee.checkLast(node);
+    for (const { action, result } of this.#workload.operations) {
+      if (action.type === 'transaction') this.#checkUntaken(action, result);
+      if (action.type !== 'put' && action.type !== 'cas') continue;
+      if (result.outcome === 'failed' || (result.outcome === 'ok' && result.type === 'cas' && !result.swapped))
+        referee.checkNeverHappened(action.value);
+    }
+    this.#checkHistory();
+  }
+
+  /**
+   * Checks a simulated transaction: no put took effect from a list that was not executed. One of its two lists is executed; none
+   * if the transaction was refused.
+   */
+  #checkUntaken({ failure, success }: SimClientRequest & { type: 'transaction' }, result: SimOperationResult): void {
+    const succeeded = result.outcome === 'ok' && result.type === 'transaction' ? result.succeeded : null;
+    const untaken =
+      result.outcome === 'unknown' ? [] : [...(succeeded === true ? [] : success), ...(succeeded === false ? [] : failure)];
+    for (const operation of untaken) if (operation.type === 'put') this.#cluster.referee.checkNeverHappened(operation.value);
+  }
+
+  /** Checks that the history of all operations of simulated clients is linearizable. */
+  #checkHistory(): void {
+    const { leases, model } = this.#cluster.referee;
+    const history = convertSimOperationsForChecker(this.#workload.operations, leases.expired, (request) =>
+      model.revisionOf(request),
+    );
+    const check = new LinearizabilityChecker(history, { budget: SEARCH_BUDGET });
+    while (check.advance());
+    const { verdict, violations } = check.report();
+    assert(verdict !== 'not-linearizable', 'the history is linearizable', () => violations);
+    this.#historyChecked = verdict === 'linearizable';
+  }
+
+  #failureOf(error: unknown): SimInvariantViolation {
+    const message = error instanceof Error ? error.message : String(error);
+    const [invariant = message] = message.split(': {');
+    return {
+      invariant: invariant.split(': [')[0] ?? invariant,
+      message,
+      step: this.#trace.steps,
+      atMs: this.#cluster.queue.now,
+      last: this.#trace.last(LAST_LINES),
+    };
+  }
+
+  #figures(): SimStatistics {
+    return {
+      steps: this.#trace.steps,
+      virtualMs: this.#cluster.queue.now,
+      faults: Object.fromEntries(this.#injector.counts),
+      operations: this.#workload.counts(),
+      committed: this.#cluster.referee.commitIndex,
+      elections: this.#cluster.elections,
+      restarts: this.#cluster.ends,
+      repairs: this.#cluster.repairs,
+      snapshots: this.#cluster.snapshots,
+      messages: this.#cluster.network.sent,
+      progressMs: this.#progressMs,
+      convergenceMs: this.#convergenceMs,
+      historyChecked: this.#historyChecked,
+    };
+  }
+}
+
+function operationWords({ action, callMs, result }: SimHistoryOperation): string {
+  const key = 'key' in action ? ` ${action.key}` : '';
+  const value = 'value' in action ? ` ${action.value.slice(0, 12)}` : '';
+  const revision = result.outcome === 'ok' ? ` at revision ${result.revision}` : '';
+  return `${action.type}${key}${value} ${result.outcome}${revision}, begun ${callMs.toFixed(3)}`;
+}

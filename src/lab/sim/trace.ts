@@ -1,0 +1,83 @@
+/** The trace of a simulation run: hashes all events, and keeps the last ones as text for failure reports. */
+import { StateHasher } from '../../store/kv/state-hash.ts';
+import type { RaftMessage } from '../../store/raft/messages.ts';
+import { describeRaftMessage } from './machine/network.ts';
+
+export interface SimTraceLine {
+  readonly step: number;
+  /** Virtual time since the beginning of the simulation run, in milliseconds. */
+  readonly atMs: number;
+  /** Source of the traced event: a simulated node, a client, or the simulation itself. */
+  readonly who: string;
+  readonly what: string;
+}
+
+/** A line of the simulation's trace. A Raft message in it is converted to text only when the text is needed. */
+interface Noted extends Omit<SimTraceLine, 'what'> {
+  readonly what: string | RaftMessage;
+}
+
+const KEPT_LINES = 60;
+
+export class SimTrace {
+  readonly #hash = new StateHasher();
+  readonly #last: Noted[] = [];
+  readonly #now: () => number;
+  readonly #sink: ((line: SimTraceLine) => void) | null;
+  #steps = 0;
+
+  constructor(now: () => number, sink: ((line: SimTraceLine) => void) | null) {
+    this.#now = now;
+    this.#sink = sink;
+  }
+
+  get steps(): number {
+    return this.#steps;
+  }
+
+  /** Adds a line to the simulation's trace. `what` is text, or a Raft message that a node received. */
+  note(who: string, what: string | RaftMessage): void {
+    const line = { step: this.#steps, atMs: this.#now(), who, what };
+    this.#steps += 1;
+    this.#hash.number(Math.floor(line.atMs * 1_000));
+    this.#hash.text(who);
+    if (typeof what === 'string') this.#hash.text(what);
+    else this.#message(what);
+    this.#last[line.step % KEPT_LINES] = line;
+    this.#sink?.(told(line));
+  }
+
+  /** Hash of all events of the simulation run, as 14 hexadecimal digits. Equal runs have equal hashes. */
+  hash(): string {
+    return this.#hash.value().toString(16).padStart(14, '0');
+  }
+
+  /** The newest lines of the simulation's trace, oldest first; at most sixty. */
+  last(count: number): readonly SimTraceLine[] {
+    const kept = Math.min(count, this.#last.length);
+    return Array.from({ length: kept }, (_, i) => this.#last[(this.#steps - kept + i) % KEPT_LINES])
+      .filter((line) => line !== undefined)
+      .map(told);
+  }
+
+  /**
+   * Adds a Raft message to the hash of the simulation's trace. The two most frequent types are hashed by their numbers, since
+   * formatting them as text would take longer than simulating them.
+   */
+  #message(message: RaftMessage): void {
+    const hash = this.#hash;
+    if (message.type === 'append-request') {
+      const { from, term, previous, entries, commit, readRound } = message;
+      hash.text(from);
+      for (const number of [term, previous.index, previous.term, entries.length, commit, readRound]) hash.number(number);
+    } else if (message.type === 'append-reply') {
+      const { from, term, matched, hint, readRound } = message;
+      hash.text(from);
+      for (const number of [term, matched === null ? 0 : matched + 1, hint.index, hint.term, readRound]) hash.number(number);
+    } else hash.text(describeRaftMessage(message));
+  }
+}
+
+function told({ step, atMs, who, what }: Noted): SimTraceLine {
+  return { step, atMs, who, what: typeof what === 'string' ? what : describeRaftMessage(what) };
+}

@@ -1,0 +1,69 @@
+/**
+ * Checks whether a cluster has converged after the faults of a torture test were healed, and reads its keys for the final check.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
+
+/**
+ * The first reason why the cluster has not converged after a torture test's faults: a node is down, has different data, or has
+ * not applied `index`. Null if all nodes have converged.
+ */
+export function findConvergenceObstacle({ nodes, leader }: ClusterStatus, index: number): string | null {
+  if (leader === null) return 'nobody leads';
+  for (const { id, state, status } of nodes) {
+    if (state !== 'up') return `${id} is ${state}`;
+    if (status === null) return `${id} does not answer`;
+    if (status.repairing) return `${id} repairs its log`;
+    if (status.divergence) return `${id} has other data than ${status.divergence.from.join(', ')}`;
+    if (status.leader !== leader) return `${id} does not follow ${leader}`;
+    if (status.appliedIndex < index) return `${id} has applied ${status.appliedIndex} of ${index}`;
+  }
+  const members = nodes.find(({ id }) => id === leader)?.status?.configuration;
+  if (members !== undefined && members.outgoing.length > 0) return 'a change of the members is not complete';
+  const [learner] = members?.learners ?? [];
+  return learner === undefined ? null : `${learner} has no vote yet`;
+}
+
+/** The highest commit index that any node reports. All nodes must apply the log up to it. */
+export function highestNodeCommitIndex({ nodes }: ClusterStatus): number {
+  return Math.max(0, ...nodes.map(({ status }) => status?.commitIndex ?? 0));
+}
+
+/**
+ * Compares the state hashes of all nodes, and describes those that differ. Null while the nodes are not at the same log index, so
+ * it needs a cluster without load.
+ */
+export function findStateHashMismatches({ nodes }: ClusterStatus): readonly string[] | null {
+  const [first, ...others] = nodes.map(({ id, status }) => {
+    const applied = status?.appliedIndex ?? 0;
+    return { id, applied, hash: status?.checkpoints.find(({ index }) => index === applied)?.hash ?? null };
+  });
+  if (first === undefined || first.hash === null) return null;
+  if (others.some(({ applied, hash }) => applied !== first.applied || hash === null)) return null;
+  return others
+    .filter(({ hash }) => hash !== first.hash)
+    .map(({ id, hash }) => `at index ${first.applied} ${id} has state ${hash}, ${first.id} has ${first.hash}`);
+}
+
+const PAGE = 500;
+
+/**
+ * Reads all keys with a prefix, for the final check of a torture test: from the own state of `node`, or linearizably if `node` is
+ * null. Rejects with the RpcError of a node that does not respond.
+ */
+export async function readKeysWithPrefixFromNode(
+  driver: ClusterDriver,
+  node: NodeId | null,
+  prefix: string,
+): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
+  const options = node === null ? {} : { consistency: 'stale' as const, node };
+  let start = '';
+  for (;;) {
+    const { kvs, more } = await driver.kv.range({ prefix, start, limit: PAGE }, options);
+    for (const { key, value } of kvs) found.set(key, value);
+    const last = kvs.at(-1);
+    if (!more || last === undefined) return found;
+    start = `${last.key}\0`;
+  }
+}

@@ -1,0 +1,49 @@
+/** Checks at the end of a torture test that the store still holds the final values of all its epochs. */
+import type { RecordedOperation } from '../../check/history.ts';
+import { findLeaseKeysInOperationHistory, listPossibleWritesOfOperation } from '../../check/transactions.ts';
+
+/** A key of a torture test's epoch that has ended, and the values that the key may have from then on. */
+export interface AllowedTortureKeyValues {
+  readonly key: string;
+  /**
+   * The values that the key may have: first its final value, then those of writes with an unknown outcome. Null: the key may be
+   * absent.
+   */
+  readonly allowed: readonly (string | null)[];
+}
+
+/**
+ * Computes the values that each key of a torture test's epoch may still have. `final`: the values read after healing. A write
+ * with an unknown outcome may take effect later, so its value is allowed too.
+ */
+export function computeAllowedFinalTortureValues(
+  final: ReadonlyMap<string, string | null>,
+  operations: readonly RecordedOperation[],
+): readonly AllowedTortureKeyValues[] {
+  const late = new Map<string, (string | null)[]>();
+  const leases = findLeaseKeysInOperationHistory(operations);
+  for (const operation of operations) {
+    if (operation.outcome !== 'unknown') continue;
+    for (const { key, value } of listPossibleWritesOfOperation(operation, leases)) {
+      const values = late.get(key);
+      if (values === undefined) late.set(key, [value]);
+      else values.push(value);
+    }
+  }
+  return [...final].map(([key, value]) => ({ key, allowed: [value, ...(late.get(key) ?? [])] }));
+}
+
+/** Describes keys whose value at the end of the torture test is missing or unexpected; `found` has the existing keys. */
+export function describeUnexpectedTortureValues(
+  settled: readonly AllowedTortureKeyValues[],
+  found: ReadonlyMap<string, string>,
+): readonly string[] {
+  return settled.flatMap(({ key, allowed }) => {
+    const value = found.get(key) ?? null;
+    return allowed.includes(value) ? [] : [`${key} was ${shown(allowed[0] ?? null)} and is ${shown(value)} in the end`];
+  });
+}
+
+function shown(value: string | null): string {
+  return value === null ? 'absent' : JSON.stringify(value.length > 24 ? `${value.slice(0, 24)}…` : value);
+}

@@ -1,0 +1,63 @@
+/** The kinds of faults that a torture run draws from, and the names of their groups. */
+import { PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
+import { DISK_AND_CLOCK_FAULTS } from '../../store/fault/node-faults.ts';
+
+const FAULTS = { ...PROCESS_AND_LINK_FAULTS, ...DISK_AND_CLOCK_FAULTS };
+
+/** The variants of a fault that a torture test can inject, as defined by the fault's descriptor. */
+type DescribedKind<Kind extends keyof typeof FAULTS> = Extract<keyof (typeof FAULTS)[Kind]['torture'], string>;
+
+function tortureKindsOf<Kind extends keyof typeof FAULTS>(kind: Kind): readonly DescribedKind<Kind>[] {
+  return Object.keys(FAULTS[kind].torture) as DescribedKind<Kind>[];
+}
+
+export const TORTURE_FAULT_GROUPS = {
+  process: [...tortureKindsOf('kill'), ...tortureKindsOf('pause'), ...tortureKindsOf('stall')],
+  network: [...tortureKindsOf('isolate'), ...tortureKindsOf('partition'), ...tortureKindsOf('link')],
+  disk: [...tortureKindsOf('disk'), ...tortureKindsOf('rot')],
+  power: tortureKindsOf('power-loss'),
+  clock: tortureKindsOf('clock'),
+  people: ['transfer'],
+  members: ['add-node', 'remove-node', 'move-node'],
+} as const;
+
+type Group = keyof typeof TORTURE_FAULT_GROUPS;
+export type TortureFaultKind = (typeof TORTURE_FAULT_GROUPS)[Group][number];
+
+export const TORTURE_FAULT_KINDS: readonly TortureFaultKind[] = Object.values(TORTURE_FAULT_GROUPS).flat();
+
+/** Faults that make the leader lose its role. A torture test that injects one of them but sees no election is invalid. */
+export const LEADER_DEPOSING_TORTURE_FAULTS: readonly TortureFaultKind[] = [
+  'kill-leader',
+  'kill-all',
+  'isolate-leader',
+  'partition-leader',
+  'transfer',
+  'power-loss-all',
+];
+
+/**
+ * Faults that a torture test never combines with others. They may damage up to a third of the nodes permanently, which is safe
+ * only while the others are intact.
+ */
+export const EXCLUSIVE_TORTURE_FAULTS: readonly TortureFaultKind[] = ['rot', 'kill-all', 'power-loss-all'];
+
+/**
+ * Parses the faults for a torture test: a comma-separated list of fault kinds, groups, or first words of kind names (`kill`).
+ * Returns the first unknown word as `unknown`.
+ */
+export function parseTortureFaultKinds(
+  text: string,
+): { readonly kinds: readonly TortureFaultKind[] } | { readonly unknown: string } {
+  const kinds = new Set<TortureFaultKind>();
+  for (const word of text.split(',').map((each) => each.trim())) {
+    const found = TORTURE_FAULT_KINDS.filter((kind) => kind === word || groupOf(kind) === word || kind.startsWith(`${word}-`));
+    if (found.length === 0) return { unknown: word };
+    for (const kind of found) kinds.add(kind);
+  }
+  return { kinds: TORTURE_FAULT_KINDS.filter((kind) => kinds.has(kind)) };
+}
+
+function groupOf(wanted: TortureFaultKind): string | undefined {
+  return Object.entries(TORTURE_FAULT_GROUPS).find(([, kinds]) => kinds.some((kind) => kind === wanted))?.[0];
+}

@@ -1,0 +1,83 @@
+/**
+ * Grants leases during an epoch of a torture test and lets them expire. The history records each expiry at its earliest allowed
+ * time, so the linearizability checker detects keys that disappear too early.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LIMITS } from '../../base/limits.ts';
+import type { OperationRecorder } from '../../check/recorder.ts';
+import type { TransactionalKvClient } from '../../client/transactional-client.ts';
+import { readOperationHistoryClockUs, type TortureHistoryRecordingClient } from './recorded-kv.ts';
+
+export interface TortureLeaseHolderDependencies {
+  readonly client: TransactionalKvClient;
+  /** Client that the torture test uses for leased keys. It records its operations in the history. */
+  readonly kv: TortureHistoryRecordingClient;
+  readonly recorder: OperationRecorder;
+  /** Prefix of the keys that the torture test attaches to leases. */
+  readonly prefix: string;
+}
+
+const TTL_MS = LIMITS.leaseTtlLeastMs;
+const ROUND_MS = 150;
+const CALL_MS = 400;
+/**
+ * Highest rate that a torture test's clock fault gives a node's clock, relative to the others. Leases may expire earlier by this
+ * factor.
+ */
+const FASTEST_CLOCK = 2;
+/**
+ * Milliseconds after the last keep-alive by which a lease of the torture test has expired at the latest: its time to live, an
+ * election, and its time to live again.
+ */
+export const MAX_TORTURE_LEASE_EXPIRY_MS = 2 * TTL_MS + 2 * LIMITS.electionMs;
+
+export class TortureLeaseHolder {
+  readonly #parts: TortureLeaseHolderDependencies;
+  /** Names of all keys that the torture test has attached to a lease. */
+  readonly keys: string[] = [];
+  #stopped = false;
+  readonly #done: Promise<void>;
+
+  /** Starts to grant and renew leases for the torture test at once. */
+  constructor(parts: TortureLeaseHolderDependencies) {
+    this.#parts = parts;
+    this.#done = this.#work();
+  }
+
+  /** Stops renewing the torture test's leases. Resolves when all requests in flight have ended. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    await this.#done;
+  }
+
+  async #work(): Promise<void> {
+    while (!this.#stopped) {
+      const calledAt = readOperationHistoryClockUs();
+      const lease = await this.#parts.client.grantLease(TTL_MS, { deadlineMs: CALL_MS }).catch(() => null);
+      if (lease === null) await sleep(ROUND_MS);
+      else await this.#hold(lease.id, calledAt);
+    }
+  }
+
+  /**
+   * Renews a lease of the torture test until it has expired or the epoch ends, then records its expiry in the history. Times are
+   * in microseconds.
+   */
+  async #hold(lease: number, grantedAt: number): Promise<void> {
+    const { client, kv, prefix, recorder } = this.#parts;
+    const key = `${prefix}${this.keys.length}`;
+    this.keys.push(key);
+    let renewedAt = grantedAt;
+    let isAlive = (await kv.put(key, String(lease), lease)) !== null;
+    while (isAlive && !this.#stopped) {
+      const calledAt = readOperationHistoryClockUs();
+      const left = await client.keepLeasesAlive([lease], { deadlineMs: CALL_MS }).catch(() => undefined);
+      if (typeof left?.[0] === 'number') renewedAt = calledAt;
+      isAlive = left?.[0] !== null;
+      await kv.get(key);
+      await sleep(ROUND_MS);
+    }
+    const earliest = renewedAt + (TTL_MS * 1_000) / FASTEST_CLOCK;
+    recorder.unknown(recorder.call(`lease ${lease}`, earliest, { op: 'revoke', lease: String(lease) }));
+  }
+}

@@ -1,0 +1,165 @@
+/**
+ * Generates the load of one epoch of a torture test: each client sends one operation at a time, at a given rate, on keys that no
+ * other epoch uses.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { RandomSource } from '../../base/random.ts';
+import type { OperationRecorder } from '../../check/recorder.ts';
+import type { KvClient, Written } from '../../client/kv-client.ts';
+import { clientSupportsTransactions } from '../../client/transactional-client.ts';
+import { TortureLeaseHolder } from './lease-holder.ts';
+import type { TortureOperationRateMeter } from './meter.ts';
+import { TortureHistoryRecordingClient } from './recorded-kv.ts';
+
+/**
+ * Groups of keys in a torture test. Range reads and transactions stay within one group, which keeps the linearizability check
+ * small.
+ */
+const GROUPS = ['a', 'b', 'c'];
+const KEYS_OF_A_GROUP = 4;
+const LONE_KEYS = 4;
+/**
+ * Deadline of most clients of a torture test in milliseconds, long enough for an election. Every fourth gives up early, so that
+ * outcomes stay unknown.
+ */
+const PATIENT_MS = 2_000;
+const IMPATIENT_MS = 80;
+/** One of this many clients of a torture test also holds leases. */
+const CLIENTS_PER_LEASE_HOLDER = 8;
+/**
+ * Milliseconds that a client of a torture test waits after a request without success, so that immediate refusals do not cause a
+ * busy loop.
+ */
+const REFUSED_PAUSE_MS = 20;
+
+export interface TortureLoadOptions {
+  readonly clients: readonly KvClient[];
+  readonly recorder: OperationRecorder;
+  readonly meter: TortureOperationRateMeter;
+  readonly random: RandomSource;
+  /** Target rate of all clients of the torture test together, in operations per second. */
+  readonly perSecond: number;
+  readonly epoch: number;
+  /** Called after each put that the cluster has acknowledged to the torture test. */
+  readonly onWritten: (written: Written) => void;
+}
+
+const PREFIX = 'torture';
+
+/** All keys that the load of one epoch of a torture test uses, in byte order. */
+export function tortureEpochKeys(epoch: number): readonly string[] {
+  const group = (name: string): string[] =>
+    Array.from({ length: KEYS_OF_A_GROUP }, (_, at) => `${groupPrefix(epoch, name)}${at}`);
+  const lone = Array.from({ length: LONE_KEYS }, (_, at) => `${PREFIX}/${epoch}/lone${at}`);
+  return [...GROUPS.flatMap(group), ...lone];
+}
+
+function groupPrefix(epoch: number, name: string): string {
+  return `${PREFIX}/${epoch}/${name}/`;
+}
+
+export class TortureLoad {
+  readonly #parts: TortureLoadOptions;
+  readonly #keys: readonly string[];
+  readonly #workers: Promise<void>[];
+  readonly #leaseHolders: readonly TortureLeaseHolder[];
+  #stopped = false;
+  #values = 0;
+
+  /** Starts the load of a torture test's epoch at once. */
+  constructor(parts: TortureLoadOptions) {
+    this.#parts = parts;
+    this.#keys = tortureEpochKeys(parts.epoch);
+    this.#workers = parts.clients.map((client, at) => this.#work(client, at));
+    this.#leaseHolders = parts.clients.flatMap((client, at) => this.#holdLeases(client, at));
+  }
+
+  /** Stops the load of the torture test. Resolves when no request is in flight. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    await Promise.all([...this.#workers, ...this.#leaseHolders.map((holder) => holder.stop())]);
+  }
+
+  /** Keys that the torture test has attached to leases. They disappear when the leases expire. */
+  get leasedKeys(): readonly string[] {
+    return this.#leaseHolders.flatMap(({ keys }) => keys);
+  }
+
+  #holdLeases(client: KvClient, at: number): readonly TortureLeaseHolder[] {
+    if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !clientSupportsTransactions(client)) return [];
+    const { epoch, recorder } = this.#parts;
+    const kv = new TortureHistoryRecordingClient(client, recorder, `holder ${at}`, PATIENT_MS);
+    return [new TortureLeaseHolder({ client, kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
+  }
+
+  async #work(client: KvClient, at: number): Promise<void> {
+    const { meter, recorder, clients, perSecond, random, onWritten } = this.#parts;
+    const mine = random.fork(`client ${at}`);
+    const spacingMs = (1_000 * clients.length) / perSecond;
+    const kv = new TortureHistoryRecordingClient(client, recorder, `c${at}`, at % 4 === 3 ? IMPATIENT_MS : PATIENT_MS, {
+      onOutcome: (outcome) => {
+        if (outcome === 'ok') meter.ack(performance.now());
+        else meter[outcome] += 1;
+      },
+      onWritten,
+    });
+    const seen = new Map<string, string | null>();
+    let due = performance.now() + mine.next() * spacingMs;
+    while (!this.#stopped) {
+      const wait = due - performance.now();
+      if (wait > 0) await sleep(wait);
+      if (this.#stopped) return;
+      const answered = await this.#operation(kv, mine, seen);
+      // The torture test does not make up for missed operations: bursts after faults would change the load.
+      due = Math.max(due + spacingMs, performance.now() + (answered ? 0 : REFUSED_PAUSE_MS));
+    }
+  }
+
+  async #operation(kv: TortureHistoryRecordingClient, random: RandomSource, seen: Map<string, string | null>): Promise<boolean> {
+    const key = this.#keys[random.integer(0, this.#keys.length)] ?? '';
+    if (random.next() < 0.08) return this.#putBoth(kv, random, seen);
+    const choice = random.next();
+    if (choice < 0.3) {
+      const value = this.#freshValue(random);
+      seen.set(key, value);
+      return (await kv.put(key, value)) !== null;
+    }
+    if (choice < 0.65) {
+      const answer = await kv.get(key);
+      if (answer !== null) seen.set(key, answer.value ?? null);
+      return answer !== null;
+    }
+    if (choice < 0.82) {
+      const answer = await kv.cas(key, seen.get(key) ?? null, this.#freshValue(random));
+      if (answer?.current !== undefined) seen.set(key, answer.current);
+      return answer !== null;
+    }
+    if (choice < 0.9) {
+      seen.set(key, null);
+      return (await kv.delete(key)) !== null;
+    }
+    const prefix = groupPrefix(this.#parts.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
+    const limit = random.next() < 0.3 ? 2 : 0;
+    return (await kv.range({ prefix, limit, reverse: random.next() < 0.3 })) !== null;
+  }
+
+  /** Writes two keys of a group in one transaction, if the first still has the last value seen. */
+  async #putBoth(kv: TortureHistoryRecordingClient, random: RandomSource, seen: Map<string, string | null>): Promise<boolean> {
+    const prefix = groupPrefix(this.#parts.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
+    const first = random.integer(0, KEYS_OF_A_GROUP);
+    const keys = [`${prefix}${first}`, `${prefix}${(first + 1) % KEYS_OF_A_GROUP}`] as const;
+    const value = this.#freshValue(random);
+    const transaction = (await kv.putBoth(keys, seen.get(keys[0]) ?? null, value))?.transaction;
+    if (transaction === undefined) return false;
+    for (const [at, key] of keys.entries()) {
+      seen.set(key, transaction.succeeded ? value : (transaction.results[at]?.value ?? null));
+    }
+    return true;
+  }
+
+  /** Creates a value that is unique in the torture test. Lengths vary, so that log records end anywhere in a disk sector. */
+  #freshValue(random: RandomSource): string {
+    this.#values += 1;
+    return `${this.#parts.epoch}.${this.#values}`.padEnd(random.integer(4, 200), '.');
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * Starts a new cluster for one torture run, and stops it after the run. If this program dies, a guard process stops the nodes.
+ */
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { ClusterClient } from '../../client/client.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { readAccessToken } from '../../ops/cluster/files/directory.ts';
+import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
+import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
+
+export interface TortureCluster {
+  readonly driver: ClusterDriver;
+  readonly clients: readonly KvClient[];
+  /** Folder with the data and log files of the torture test's cluster. */
+  readonly home: string;
+  /** Stops the nodes of the torture test's cluster. Deletes their data unless `keep` is true. */
+  end(keep: boolean): Promise<void>;
+}
+
+const NAME = 'torture';
+/**
+ * Number of log entries between snapshots in a torture test: low enough that a load of some seconds causes snapshots and snapshot
+ * transfers.
+ */
+const SNAPSHOT_ENTRIES = 200;
+
+/**
+ * Starts a cluster for a torture test below `folder`. Rejects with a ClusterError if it does not start, or if an earlier run left
+ * its cluster there.
+ */
+export async function startTortureCluster(folder: string, nodes: number, clients: number): Promise<TortureCluster> {
+  const home = join(folder, 'cluster');
+  // The cluster of an earlier run is refused: the torture test would take its keys and values for violations.
+  if (existsSync(home))
+    throw new ClusterError(`${home} holds the cluster of an earlier run. Choose another folder, or delete it.`);
+  const options = { operationLog: true, snapshotEntries: SNAPSHOT_ENTRIES, detach: false };
+  const { dir, file, hold } = await startCluster({ home, name: NAME, count: nodes, ...options });
+  const driver = await openLocalCluster(NAME, { home, ...(hold ?? {}) });
+  const token = await readAccessToken(dir, 'client');
+  // Each client of the torture test has its own connection, like a separate program, so that a waiting client does not block the
+  // others.
+  const own = Array.from({ length: clients }, () => new ClusterClient({ endpoints: file.nodes, token }));
+  await driver.refresh(1_000);
+  return {
+    driver,
+    clients: own,
+    home,
+    end: async (keep) => {
+      for (const client of own) client.close();
+      await driver.close();
+      if (!keep) await rm(home, { recursive: true, force: true });
+    },
+  };
+}

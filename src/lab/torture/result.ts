@@ -1,0 +1,44 @@
+/** Options and result of a torture run. */
+import type { ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
+import type { TortureHistoryCheckResult } from './judge.ts';
+import type { TortureFaultKind } from './kinds.ts';
+import type { TortureEpochReport } from './progress.ts';
+
+export interface TortureOptions {
+  readonly seed: number;
+  readonly seconds: number;
+  readonly kinds: readonly TortureFaultKind[];
+  /**
+   * Target rate of all clients of the torture run, in operations per second. `minPerSecond` is the rate that must be acknowledged
+   * before and after each fault.
+   */
+  readonly perSecond: number;
+  readonly minPerSecond: number;
+}
+
+/** Measured results of a torture run. The report decides whether they are sufficient. */
+export interface TortureResult {
+  readonly options: TortureOptions;
+  readonly nodes: number;
+  readonly interrupted: boolean;
+  readonly elapsedMs: number;
+  readonly epochs: readonly TortureEpochReport[];
+  /** Descriptions of the invariants that the cluster violated in the torture run. */
+  readonly broken: readonly string[];
+  /**
+   * Descriptions of the requirements that the torture run did not meet: the rate was too low, or the cluster did not recover in
+   * time.
+   */
+  readonly failed: readonly string[];
+  readonly pictures: readonly TortureHistoryCheckResult[];
+  readonly acked: number;
+  readonly unknown: number;
+  readonly refused: number;
+  readonly leaderChanges: number;
+  readonly longestStallMs: number;
+  readonly snapshots: { readonly taken: number; readonly installed: number };
+  /** Results of checking the Raft invariants on the status reports of all nodes throughout the torture run. */
+  readonly promises: readonly InvariantCheckResult[];
+  readonly equalState: boolean;
+  readonly events: readonly ClusterEvent[];
+}

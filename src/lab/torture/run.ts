@@ -1,0 +1,396 @@
+import type { NodeId } from '../../base/brand.ts';
+import { createSeededRandom } from '../../base/random.ts';
+import type { RecordedOperation } from '../../check/history.ts';
+import { OperationRecorder } from '../../check/recorder.ts';
+import { type ClusterAction, isMembershipChangeAction } from '../../ops/cluster/driver.ts';
+import {
+  findConvergenceObstacle,
+  findStateHashMismatches,
+  highestNodeCommitIndex,
+  readKeysWithPrefixFromNode,
+} from './convergence.ts';
+import { resolvePlannedTortureFault } from './fault-actions.ts';
+import {
+  type AllowedTortureKeyValues,
+  computeAllowedFinalTortureValues,
+  describeUnexpectedTortureValues,
+} from './final-values.ts';
+import { TortureHistoryChecker, type TortureHistoryCheckResult } from './judge.ts';
+import { MAX_TORTURE_LEASE_EXPIRY_MS } from './lease-holder.ts';
+import { TortureLoad, tortureEpochKeys } from './load.ts';
+import { TortureOperationRateMeter } from './meter.ts';
+import { pauseUnlessAborted, pollUntilResult, TORTURE_POLL_MS } from './polling.ts';
+import type { TortureEpochReport, TortureFaultResult, TorturePhase } from './progress.ts';
+import { TortureHistoryRecordingClient } from './recorded-kv.ts';
+import type { TortureResult } from './result.ts';
+import type { TortureRunContext } from './run-context.ts';
+import { generateTortureEpochs, type TortureEpochFaultPlan } from './schedule.ts';
+import { TortureClusterObserver } from './watcher.ts';
+
+const RATE_WINDOW_MS = 1_000;
+const BACK_WINDOW_MS = 500;
+const RECOVERY_MS = 10_000;
+const CONVERGENCE_MS = 20_000;
+/** Milliseconds between a member change and the other fault of the same epoch in a torture test. */
+const MEMBER_CHANGE_LEAD_MS = 700;
+const REFRESH_MS = 1_000;
+/**
+ * Typical duration of an epoch of a torture test in milliseconds. No epoch starts if it would end after the planned end of the
+ * run.
+ */
+const EPOCH_MS = 5_000;
+const FINAL_READ_MS = 10_000;
+const PREFIX = 'torture/';
+
+export class TortureRunner {
+  readonly #parts: TortureRunContext;
+  readonly #judge = new TortureHistoryChecker();
+  readonly #meter = new TortureOperationRateMeter();
+  readonly #watcher: TortureClusterObserver;
+  readonly #recorder: OperationRecorder;
+  readonly #startedAt = performance.now();
+  /** Time (`performance.now()`) by which all leases of the torture test's completed epochs have expired. */
+  #leasesEndBy = 0;
+  readonly #epochs: TortureEpochReport[] = [];
+  readonly #broken: string[] = [];
+  readonly #failed: string[] = [];
+  readonly #pictures: TortureHistoryCheckResult[] = [];
+  readonly #settled: AllowedTortureKeyValues[] = [];
+  readonly #verdicts: Promise<void>[] = [];
+  readonly #rotten = new Set<NodeId>();
+  #operations: RecordedOperation[] = [];
+  #phase: TorturePhase = 'steady';
+  #epoch = 0;
+  #judged = 0;
+  #equalState = false;
+
+  constructor(parts: TortureRunContext) {
+    this.#parts = parts;
+    this.#watcher = new TortureClusterObserver(parts.driver);
+    this.#recorder = new OperationRecorder((operation) => {
+      this.#operations.push(operation);
+      parts.onOperation(operation);
+    });
+  }
+
+  /** Runs the torture test. Never rejects for failures of the cluster; always heals all faults at the end. */
+  async run(): Promise<TortureResult> {
+    const { options, driver } = this.#parts;
+    const ticking = setInterval(() => this.#tell(), 200);
+    try {
+      for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
+        await this.#runEpoch(planned);
+        const isLast = this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
+        // The torture test ends early if an invariant was violated or the cluster did not recover: further epochs would show
+        // nothing new.
+        if (isLast || this.#aborted || this.#broken.length > 0 || this.#failed.length > 0) break;
+      }
+      if (!this.#aborted) await this.#lookAtAll();
+    } finally {
+      await driver.act({ type: 'heal', fault: null }).catch(() => null);
+      this.#enter('judging');
+      await Promise.all(this.#verdicts);
+      await this.#judge.close();
+      this.#takeBroken();
+      this.#watcher.stop();
+      this.#enter('over');
+      clearInterval(ticking);
+    }
+    return this.#result();
+  }
+
+  get #aborted(): boolean {
+    return this.#parts.signal.aborted;
+  }
+
+  /**
+   * Whether the cluster has violated an invariant. The torture test then stops waiting for convergence, since a node with
+   * different data never catches up.
+   */
+  get #isViolated(): boolean {
+    return this.#watcher.broken.length > 0;
+  }
+
+  async #runEpoch(planned: TortureEpochFaultPlan): Promise<void> {
+    const { clients, options } = this.#parts;
+    const atMs = Math.round(this.#elapsed());
+    this.#epoch = planned.number;
+    this.#operations = [];
+    this.#enter('steady');
+    const random = createSeededRandom(options.seed).fork(`load ${planned.number}`);
+    const { recorder, meter } = { recorder: this.#recorder, meter: this.#meter };
+    const load = new TortureLoad({
+      clients,
+      recorder,
+      meter,
+      random,
+      perSecond: options.perSecond,
+      epoch: planned.number,
+      onWritten: (written) => this.#parts.driver.noteAcknowledged(written),
+    });
+    try {
+      const rateBefore = await this.#steady();
+      this.#enter('fault');
+      const injected = rateBefore === null ? [] : await this.#inject(planned);
+      const [ackedBefore, since] = [meter.acked, performance.now()];
+      await pauseUnlessAborted(this.#parts.signal, planned.holdMs);
+      const rateDuring = Math.round(((meter.acked - ackedBefore) * 1_000) / Math.max(1, performance.now() - since));
+      this.#enter('recovering');
+      const { recoveryMs, convergenceMs } = await this.#heal(planned.number, injected);
+      const faults = await Promise.all(injected);
+      this.#watcher.endExcuses();
+      this.#enter('reading');
+      await load.stop();
+      this.#leasesEndBy = performance.now() + MAX_TORTURE_LEASE_EXPIRY_MS;
+      await this.#settle(planned.number);
+      this.#settled.push(...load.leasedKeys.map((key) => ({ key, allowed: [null] })));
+      await this.#compareStates(`epoch ${planned.number}`);
+      const operations = this.#operations;
+      const unknown = operations.filter(({ outcome }) => outcome === 'unknown').length;
+      const report = { epoch: planned.number, atMs, faults, holdMs: planned.holdMs, rateBefore: rateBefore ?? 0, rateDuring };
+      this.#handToJudge(operations, { ...report, recoveryMs, convergenceMs, operations: operations.length, unknown });
+    } finally {
+      await load.stop();
+    }
+    this.#takeBroken();
+  }
+
+  /**
+   * Adds the violations, and the processes that ended without a fault, which the observer has seen to the torture test's result.
+   */
+  #takeBroken(): void {
+    const ended = this.#watcher.ended.splice(0).map((text) => `a node ended by itself: ${text}`);
+    const broken = this.#watcher.broken.filter((text) => !this.#broken.includes(text));
+    this.#broken.push(...ended, ...broken);
+  }
+
+  /**
+   * Waits before a fault until the cluster acknowledges the required rate of operations, and returns the rate; null if it is not
+   * reached in time.
+   */
+  async #steady(): Promise<number | null> {
+    const { minPerSecond } = this.#parts.options;
+    await pauseUnlessAborted(this.#parts.signal, RATE_WINDOW_MS);
+    const reached = await pollUntilResult(
+      this.#parts.signal,
+      () => (this.#rate(RATE_WINDOW_MS) >= minPerSecond ? true : null),
+      RECOVERY_MS,
+    );
+    const rate = Math.round(this.#rate(RATE_WINDOW_MS));
+    if (reached !== null || this.#aborted) return rate;
+    this.#failed.push(`epoch ${this.#epoch}: ${rate} acknowledged a second before the fault, not ${minPerSecond}`);
+    return null;
+  }
+
+  /**
+   * Injects the faults of a torture test's epoch and returns their results. A member change may continue until the others are
+   * healed.
+   */
+  async #inject({ faults }: TortureEpochFaultPlan): Promise<readonly Promise<TortureFaultResult>[]> {
+    const { driver } = this.#parts;
+    const done: Promise<TortureFaultResult>[] = [];
+    for (const fault of faults) {
+      if (this.#aborted) break;
+      const action = resolvePlannedTortureFault(fault, driver.picture(), this.#rotten);
+      const { kind } = fault;
+      if (action === null) {
+        done.push(Promise.resolve({ kind, text: 'not possible in this cluster', hit: false }));
+        continue;
+      }
+      this.#excuse(action);
+      const result = driver.act(action).then(
+        ({ text }): TortureFaultResult => ({ kind, text, hit: true }),
+        (error: Error): TortureFaultResult => ({ kind, text: error.message, hit: false }),
+      );
+      done.push(result);
+      // A member change in a torture test gets only a head start, so that the next fault happens while the new member is catching
+      // up.
+      await (isMembershipChangeAction(action)
+        ? Promise.race([result, pauseUnlessAborted(this.#parts.signal, MEMBER_CHANGE_LEAD_MS)])
+        : result);
+    }
+    return done;
+  }
+
+  #excuse(action: ClusterAction): void {
+    if (action.type === 'remove-member' || action.type === 'update-member') this.#watcher.excuse([action.node], false);
+    if (!('nodes' in action)) return;
+    if (action.type === 'rot') for (const node of action.nodes) this.#rotten.add(node);
+    const stalls = action.type === 'stall' || action.type === 'pause';
+    if (action.type !== 'isolate' && action.type !== 'clock') this.#watcher.excuse(action.nodes, stalls);
+  }
+
+  /**
+   * Heals all faults of the torture test, and waits until the required rate is reached and all nodes have converged. Returns both
+   * times.
+   */
+  async #heal(
+    epoch: number,
+    injected: readonly Promise<TortureFaultResult>[],
+  ): Promise<Pick<TortureEpochReport, 'recoveryMs' | 'convergenceMs'>> {
+    const { driver, options } = this.#parts;
+    const since = performance.now();
+    await driver.act({ type: 'heal', fault: null }).catch((error: Error) => this.#failed.push(`healing: ${error.message}`));
+    // Waits for the injected faults to complete before the nodes are compared: a member change may still be starting its new
+    // node.
+    const level = Promise.all(injected).then(() => this.#becomeLevel());
+    const isBack = (): true | null => (this.#rate(BACK_WINDOW_MS) >= options.minPerSecond ? true : null);
+    const recovered = await pollUntilResult(this.#parts.signal, isBack, RECOVERY_MS);
+    const recoveryMs = recovered === null ? null : Math.round(performance.now() - since);
+    if (recoveryMs === null && !this.#aborted) {
+      const rate = Math.round(this.#rate(BACK_WINDOW_MS));
+      this.#failed.push(
+        `epoch ${epoch}: ${rate} acknowledged a second ${RECOVERY_MS / 1_000} s after the healing, not ${options.minPerSecond}`,
+      );
+    }
+    const obstacle = await level;
+    const convergenceMs = obstacle === null ? Math.round(performance.now() - since) : null;
+    if (obstacle !== null && !this.#aborted && !this.#isViolated) {
+      this.#failed.push(`epoch ${epoch}: not whole ${CONVERGENCE_MS / 1_000} s after the healing: ${obstacle}`);
+    }
+    return { recoveryMs, convergenceMs };
+  }
+
+  /**
+   * Waits until all nodes have converged after the torture test's faults. Returns null then, or the remaining obstacle after a
+   * timeout.
+   */
+  async #becomeLevel(): Promise<string | null> {
+    const { driver } = this.#parts;
+    const giveUpAt = performance.now() + CONVERGENCE_MS;
+    let goal = 0;
+    for (;;) {
+      await this.#startEnded();
+      await driver.refresh(REFRESH_MS);
+      const picture = driver.picture();
+      if (goal === 0) goal = highestNodeCommitIndex(picture);
+      const obstacle = findConvergenceObstacle(picture, goal);
+      if (obstacle === null || this.#aborted || this.#isViolated || performance.now() > giveUpAt) return obstacle;
+      await pauseUnlessAborted(this.#parts.signal, TORTURE_POLL_MS);
+    }
+  }
+
+  /**
+   * Restarts nodes that are down after the torture test has healed its faults: a node may hit its failing disk just before the
+   * disk fault is healed.
+   */
+  async #startEnded(): Promise<void> {
+    const { driver } = this.#parts;
+    const down = driver.picture().nodes.filter(({ state }) => state === 'down');
+    if (down.length > 0) await driver.act({ type: 'restart', nodes: down.map(({ id }) => id) }).catch(() => null);
+  }
+
+  /**
+   * Reads each key of the torture test's epoch after the healing. The reads go into the history, where the linearizability
+   * checker finds lost writes.
+   */
+  async #settle(epoch: number): Promise<void> {
+    const reader = new TortureHistoryRecordingClient(this.#parts.driver.kv, this.#recorder, 'reader', FINAL_READ_MS);
+    const final = new Map<string, string | null>();
+    for (const key of tortureEpochKeys(epoch)) {
+      if (this.#aborted) return;
+      const answer = await reader.get(key);
+      if (answer === null) this.#failed.push(`epoch ${epoch}: ${key} could not be read after the healing`);
+      else final.set(key, answer.value ?? null);
+    }
+    this.#settled.push(...computeAllowedFinalTortureValues(final, this.#operations));
+  }
+
+  #handToJudge(operations: readonly RecordedOperation[], report: Omit<TortureEpochReport, 'verdict'>): void {
+    const verdict = this.#judge.judge(`epoch ${report.epoch}`, operations).then(
+      (judgement) => {
+        this.#judged += 1;
+        this.#epochs.push({ ...report, verdict: judgement.verdict });
+        if (judgement.verdict === 'linearizable') return;
+        if (judgement.verdict === 'gave-up') this.#failed.push(`epoch ${report.epoch}: its history was too hard to judge`);
+        this.#broken.push(...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`));
+        this.#pictures.push(judgement);
+      },
+      (error: Error) => void this.#failed.push(`epoch ${report.epoch} was not judged: ${error.message}`),
+    );
+    this.#verdicts.push(verdict);
+  }
+
+  /** Final check of the torture test: the values of all epochs still exist, and all nodes have the same state. */
+  async #lookAtAll(): Promise<void> {
+    const { driver } = this.#parts;
+    this.#enter('last look');
+    await pauseUnlessAborted(this.#parts.signal, this.#leasesEndBy - performance.now());
+    const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch((error: Error) => error);
+    if (found instanceof Error) this.#failed.push(`the last look failed: ${found.message}`);
+    else this.#broken.push(...describeUnexpectedTortureValues(this.#settled, found));
+    await this.#compareStates('the last look');
+  }
+
+  /**
+   * Compares the state hashes of all nodes after the torture test. Without load they reach the same index, where their states
+   * must be equal (Raft, State Machine Safety).
+   */
+  async #compareStates(when: string): Promise<void> {
+    const { driver } = this.#parts;
+    const unequal = await pollUntilResult(
+      this.#parts.signal,
+      async () => {
+        await driver.refresh(REFRESH_MS);
+        return findStateHashMismatches(driver.picture());
+      },
+      RECOVERY_MS,
+    );
+    this.#equalState = unequal?.length === 0;
+    if (this.#aborted) return;
+    if (unequal === null) this.#failed.push(`${when}: the nodes never stood at the same index`);
+    else this.#broken.push(...unequal.filter((text) => !this.#broken.includes(text)));
+  }
+
+  #elapsed(): number {
+    return performance.now() - this.#startedAt;
+  }
+
+  #rate(windowMs: number): number {
+    return this.#meter.rate(performance.now(), windowMs);
+  }
+
+  #enter(phase: TorturePhase): void {
+    this.#phase = phase;
+    this.#tell();
+  }
+
+  #tell(): void {
+    const { driver, options, onProgress } = this.#parts;
+    onProgress({
+      phase: this.#phase,
+      epoch: this.#epoch,
+      faults: driver.picture().faults.map(({ command }) => command),
+      opsPerSecond: Math.round(this.#rate(RATE_WINDOW_MS)),
+      acked: this.#meter.acked,
+      unknown: this.#meter.unknown,
+      leftMs: Math.max(0, options.seconds * 1_000 - this.#elapsed()),
+      leaderChanges: this.#watcher.leaderChanges,
+      judged: this.#judged,
+      toJudge: this.#judge.open,
+      violations: [...new Set([...this.#broken, ...this.#watcher.broken])],
+    });
+  }
+
+  #result(): TortureResult {
+    return {
+      options: this.#parts.options,
+      nodes: this.#parts.driver.picture().nodes.length,
+      interrupted: this.#aborted,
+      elapsedMs: Math.round(this.#elapsed()),
+      epochs: this.#epochs.toSorted((a, b) => a.epoch - b.epoch),
+      broken: this.#broken,
+      failed: this.#failed,
+      pictures: this.#pictures,
+      acked: this.#meter.acked,
+      unknown: this.#meter.unknown,
+      refused: this.#meter.failed,
+      leaderChanges: this.#watcher.leaderChanges,
+      longestStallMs: this.#watcher.longestStallMs,
+      snapshots: this.#watcher.snapshots,
+      promises: this.#watcher.promises,
+      equalState: this.#equalState,
+      events: this.#watcher.events,
+    };
+  }
+}

@@ -1,0 +1,97 @@
+/** Observes a cluster under torture: changes of leader, processes that ended without a fault, blocked event loops, snapshots. */
+import type { NodeId } from '../../base/brand.ts';
+import type { ClusterDriver, ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
+
+const REMEMBERED = 4_096;
+/**
+ * Milliseconds for which a node keeps reporting the longest time that its event loop was blocked. A blocking caused by a torture
+ * fault is ignored for this long.
+ */
+const STALL_WINDOW_MS = 21_000;
+
+export class TortureClusterObserver {
+  readonly events: ClusterEvent[] = [];
+  /** Descriptions of nodes whose process ended although no fault of the torture test could have caused it. */
+  readonly ended: string[] = [];
+  longestStallMs = 0;
+  leaderChanges = 0;
+  /** Number of snapshots taken and installed during the torture test, as reported by all nodes. */
+  readonly snapshots = { taken: 0, installed: 0 };
+  readonly #driver: ClusterDriver;
+  readonly #excused = new Set<NodeId>();
+  /** Time until which a blocked event loop counts as caused by a fault of the torture test, by node. */
+  readonly #stalled = new Map<NodeId, number>();
+  readonly #stop: readonly (() => void)[];
+  #leader: NodeId | null;
+  #term: number;
+
+  constructor(driver: ClusterDriver) {
+    this.#driver = driver;
+    const { leader, term } = driver.picture();
+    this.#leader = leader;
+    this.#term = term;
+    const past = Date.now();
+    this.#stop = [
+      driver.onPicture(() => this.#look()),
+      driver.onEvent((event) => {
+        if (event.time >= past) this.#heard(event);
+      }),
+    ];
+  }
+
+  /** Results of the cluster driver's invariant checks; empty if the driver has none. */
+  get promises(): readonly InvariantCheckResult[] {
+    return this.#driver.checks()?.promises ?? [];
+  }
+
+  /** Invariants that the cluster has violated, including violations found in the responses to the driver's own calls. */
+  get broken(): readonly string[] {
+    const checks = this.#driver.checks();
+    if (checks === null) return [];
+    const { promises, traffic } = checks;
+    const broken = promises.filter(({ state }) => state === 'broken').map(({ id, detail }) => `${id}: ${detail}`);
+    return traffic.verdict === 'not-linearizable' ? [...broken, `not linearizable: ${traffic.detail}`] : broken;
+  }
+
+  /**
+   * Announces a fault of the torture test that may end the processes of these nodes or, with `stalls`, block them. Neither then
+   * counts as a failure.
+   */
+  excuse(nodes: readonly NodeId[], stalls: boolean): void {
+    for (const node of nodes) {
+      this.#excused.add(node);
+      if (stalls) this.#stalled.set(node, performance.now() + STALL_WINDOW_MS);
+    }
+  }
+
+  /** Called after the torture test has healed its faults: from then on an ended process is a failure. */
+  endExcuses(): void {
+    this.#excused.clear();
+  }
+
+  stop(): void {
+    for (const end of this.#stop) end();
+  }
+
+  #look(): void {
+    const { leader, term, nodes } = this.#driver.picture();
+    if (leader !== null && (leader !== this.#leader || term !== this.#term)) {
+      if (this.#leader !== null) this.leaderChanges += 1;
+      this.#leader = leader;
+      this.#term = term;
+    }
+    const now = performance.now();
+    for (const { id, status } of nodes) {
+      if (status === null || (this.#stalled.get(id) ?? 0) > now) continue;
+      this.longestStallMs = Math.max(this.longestStallMs, status.loopDelay.maxMs);
+    }
+  }
+
+  #heard(event: ClusterEvent): void {
+    if (this.events.length < REMEMBERED) this.events.push(event);
+    const { raft } = event;
+    if (raft?.type === 'snapshot' && raft.state !== 'sending') this.snapshots[raft.state] += 1;
+    const unasked = event.kind === 'process' && event.severity === 'error' && event.node !== null;
+    if (unasked && event.node !== null && !this.#excused.has(event.node)) this.ended.push(`${event.node} ${event.text}`);
+  }
+}

@@ -1,0 +1,337 @@
+/**
+ * The interface through which the console and the commands use a cluster. They check a driver's capabilities, never
+ * which database engine it runs.
+ */
+import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
+import type { LinearizabilityReport } from '../../check/check.ts';
+import type { KvClient, Written } from '../../client/kv-client.ts';
+import type { ClusterFaultKind, FaultAction } from '../../store/fault/cluster-faults.ts';
+import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
+import type { RaftEvent } from '../../store/raft/messages.ts';
+import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+
+/**
+ * Optional features of a cluster driver. `power-loss` needs nodes that log their disk operations, so that a power loss
+ * can be simulated.
+ */
+export type ClusterDriverCapability =
+  | 'process-faults'
+  | 'link-faults'
+  | 'node-faults'
+  | 'power-loss'
+  | 'transfer-leadership'
+  | 'elections'
+  | 'member-changes'
+  /**
+   * The database engine deletes old revisions of keys on command. Defragmentation, a separate command, frees their space in the
+   * database files.
+   */
+  | 'compaction'
+  | 'defragmentation'
+  | 'alarms'
+  | 'leases'
+  /** A typed change of keys, members, the leader or the databases shows its effect first and waits for a yes. */
+  | 'confirmed-changes'
+  | 'stop-cluster'
+  | 'detach';
+
+export type NodeProcessState = 'up' | 'down' | 'paused';
+
+/**
+ * Size of a node's database file. `allocatedBytes` is its size on disk, which includes deleted data until the file is
+ * defragmented.
+ */
+export interface EtcdDatabaseSize {
+  readonly usedBytes: number;
+  readonly allocatedBytes: number;
+  /** Maximum size of the node's database in bytes, beyond which writes are refused; null if unknown. */
+  readonly quotaBytes: number | null;
+}
+
+/**
+ * Alarm of an etcd node. `no-space`: its database has reached the quota, and the cluster refuses writes until the alarm is
+ * disarmed.
+ */
+export type EtcdMemberAlarm = 'no-space' | 'corrupt';
+
+/** Load that this program causes by polling the status of nodes that send no events. */
+export interface StatusPollingLoad {
+  /** Requests per second that this program sends to one node: the highest rate of all nodes. */
+  readonly requestsPerSecond: number;
+  /** True: nodes respond slowly, so this program polls their status less often. */
+  readonly isSlowedDown: boolean;
+}
+
+/** A lease with a time to live. Its keys are deleted when it ends. */
+export interface LeaseStatus {
+  readonly id: string;
+  readonly ttlSeconds: number;
+  readonly remainingSeconds: number;
+  readonly keys: readonly string[];
+}
+
+/**
+ * A node of the cluster as this program sees it. `status` is its latest response, kept when the node is gone; `seenAt` tells its
+ * age.
+ */
+export interface ObservedNode {
+  readonly id: NodeId;
+  readonly url: string;
+  readonly pid: number | null;
+  readonly state: NodeProcessState;
+  /** The node was stopped by a command, so it is expected to be down. */
+  readonly isStopped?: boolean;
+  readonly status: MemberStatus | null;
+  /** When the newest data from the node arrived, as `performance.now()`; null if there never was any. */
+  readonly seenAt: number | null;
+  /** Size of the node's database file; absent if the database engine has none. */
+  readonly database?: EtcdDatabaseSize | undefined;
+  readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
+  /** Why the node does not respond, as a clause of a sentence. Set only if this program cannot see the node's process. */
+  readonly silence?: string | undefined;
+}
+
+/** An injected fault that is active until it is healed or expires. */
+export interface ActiveFault {
+  readonly id: number;
+  readonly kind: ClusterFaultKind;
+  /** The command that injects the fault, as a user would type it: `isolate n2`, `link n1 n5 --drop 1`. */
+  readonly command: string;
+  readonly nodes: readonly NodeId[];
+  /** When the fault was injected, in wall-clock milliseconds since 1970. */
+  readonly since: number;
+  readonly until: number | null;
+  /** Owner of the fault: `cli`, or the id of the console that injected it. A console's faults are healed when it ends. */
+  readonly owner: string;
+  /** The previous setting of a changed link fault, which `undo` restores. */
+  readonly former?: PreviousLinkFaultSetting | undefined;
+}
+
+/**
+ * The previous command of a changed link fault. `until` is when it expires, in wall-clock milliseconds since 1970; null: never.
+ */
+export interface PreviousLinkFaultSetting {
+  readonly command: string;
+  readonly until: number | null;
+}
+
+/** The latest known status of the whole cluster. A new object is created only when something has changed. */
+export interface ClusterStatus {
+  readonly name: string;
+  /** Folder of the cluster; null if it is known only by its URLs. */
+  readonly dir: string | null;
+  readonly nodes: readonly ObservedNode[];
+  /** The node that leads in the highest known term, if it is up; null if no such node is known. */
+  readonly leader: NodeId | null;
+  readonly term: Term;
+  readonly faults: readonly ActiveFault[];
+  readonly polling?: StatusPollingLoad | undefined;
+}
+
+/** A Raft invariant and the result of its checks so far. A violation is permanent. */
+export interface InvariantCheckResult extends ClusterInvariantDescription {
+  readonly state: 'holds' | 'broken' | 'not-yet';
+  /** How many comparisons have checked this Raft invariant so far. */
+  readonly checked: number;
+  /** When this Raft invariant was last checked, in wall-clock milliseconds since 1970; null if it never was. */
+  readonly lastAt: number | null;
+  /**
+   * Describes the first violation of this Raft invariant; null if there is none. May contain characters from peers: escape it
+   * before drawing.
+   */
+  readonly detail: string | null;
+}
+
+/**
+ * The range of log entries that was compared entry by entry between the nodes. Skipped entries are checked only through
+ * hashes of the state.
+ */
+export interface LogRangeComparedBetweenNodes {
+  readonly from: number;
+  readonly to: number;
+  /**
+   * Number of committed log entries that were not read for the comparison between the nodes yet, on the node where this backlog
+   * is largest.
+   */
+  readonly behind: number;
+  /** Number of log entries that were never compared between the nodes, since the log grew faster than it was read. */
+  readonly skipped: number;
+}
+
+/** Result of the linearizability check of this program's own reads and writes. */
+export interface LiveLinearizabilityCheckResult {
+  readonly verdict: 'none' | 'linearizable' | 'not-linearizable' | 'gave-up';
+  /** Number of operations that were checked for linearizability. */
+  readonly checked: number;
+  /** Number of recorded operations that wait for their linearizability check. */
+  readonly waiting: number;
+  /** Number of operations that are never checked for linearizability, since the buffer was full or the search gave up. */
+  readonly leftOut: number;
+  /** Number of this program's operations with an unknown outcome, for example since the response was lost. */
+  readonly unknown: number;
+  /** When the linearizability check last had a verdict, in wall-clock milliseconds since 1970; null if it never had one. */
+  readonly lastAt: number | null;
+  /** Describes the linearizability violation in one sentence; null if there is none. Contains unescaped keys and values. */
+  readonly detail: string | null;
+  /** A report on the operations that violate linearizability, for drawing; null if there are none. */
+  readonly culprit: LinearizabilityReport | null;
+  /** The drawn text of the linearizability report. Recordings hold only this text, not the report itself. */
+  readonly drawn?: readonly string[];
+}
+
+export interface ClusterSafetyCheckResults {
+  readonly promises: readonly InvariantCheckResult[];
+  readonly coverage: LogRangeComparedBetweenNodes;
+  readonly traffic: LiveLinearizabilityCheckResult;
+}
+
+export type ClusterEventKind = 'role' | 'election' | 'vote' | 'log' | 'process' | 'fault' | 'request' | 'command' | 'note';
+
+/** An event of the cluster, described in words. `text` may contain characters from peers and keys: escape it before drawing. */
+export interface ClusterEvent {
+  readonly seq: number;
+  /** When the event happened, in wall-clock milliseconds since 1970. */
+  readonly time: number;
+  readonly node: NodeId | null;
+  readonly kind: ClusterEventKind;
+  readonly severity: 'info' | 'warn' | 'error';
+  readonly text: string;
+  /** Id of the fault that this event reports, which the command `heal` accepts; null for other events. */
+  readonly fault: number | null;
+  /** The Raft event that `text` describes, if a node reported one. Longer explanations for the user are derived from it. */
+  readonly raft?: RaftEvent;
+}
+
+/** An operation on the cluster: faults, process control, leadership and member changes. */
+export type ClusterAction =
+  | FaultAction
+  | { readonly type: 'restart' | 'resume'; readonly nodes: readonly NodeId[] }
+  /** Heals the active fault with the id `fault`, or all active faults with null. */
+  | { readonly type: 'heal'; readonly fault: number | null }
+  /** Heals the newest active fault, or restores its previous setting if it is a changed link fault. */
+  | { readonly type: 'undo' }
+  | { readonly type: 'transfer'; readonly to: NodeId }
+  | { readonly type: 'campaign'; readonly node: NodeId }
+  /** Replaces a node's data: moves the old data folder aside and lets the leader fill the node again. */
+  | { readonly type: 'refill'; readonly node: NodeId }
+  | MembershipChangeAction
+  /** Deletes all revisions of keys older than `revision`; null keeps only the newest revision of each key. */
+  | { readonly type: 'compact'; readonly revision: number | null }
+  /** Defragments the database files of these nodes one after the other, the leader last. A node does not respond meanwhile. */
+  | { readonly type: 'defragment'; readonly nodes: readonly NodeId[] }
+  | { readonly type: 'disarm' }
+  | { readonly type: 'stop' };
+
+/** Address of a new member; null for a free port on this machine. */
+export type NewMemberAddress = { readonly host: string; readonly port: number } | null;
+
+/**
+ * A change of the cluster's members. `force` allows a change after which writes may stop. `out` is the operator's
+ * folder (written by `init`), in which the new member's folder is created.
+ */
+export type MembershipChangeAction =
+  /** Adds a member. `node` is its name; null selects the next free name. */
+  | {
+      readonly type: 'add-member';
+      readonly node: NodeId | null;
+      readonly address: NewMemberAddress;
+      readonly out: string | null;
+      readonly staysLearner: boolean;
+      readonly force: boolean;
+    }
+  | { readonly type: 'remove-member'; readonly node: NodeId; readonly force: boolean }
+  | { readonly type: 'promote-member'; readonly node: NodeId; readonly force: boolean }
+  | {
+      readonly type: 'update-member';
+      readonly node: NodeId;
+      readonly address: NewMemberAddress;
+      readonly out: string | null;
+      readonly force: boolean;
+    };
+
+export function isMembershipChangeAction(action: ClusterAction): action is MembershipChangeAction {
+  return action.type.endsWith('-member');
+}
+
+/**
+ * What an action on the cluster has done. `text` describes it in one line: `killed n2 (pid 4211)`. `fault` is the id of the fault
+ * that is active afterwards; null if there is none.
+ */
+export interface ClusterActionResult {
+  readonly text: string;
+  readonly fault: number | null;
+}
+
+/**
+ * How much is stored and written in one level of the key hierarchy, by prefix. Prefixes are user data: escape them before
+ * drawing.
+ */
+export interface KeyStorageUsageByPrefix {
+  readonly keys: number;
+  /** Keys, size and recent writes of each prefix, the largest prefix first. */
+  readonly rows: readonly {
+    readonly prefix: string;
+    readonly keys: number;
+    /**
+     * Size of the data below this key prefix, in bytes; null if the database engine would have to read all values to compute it.
+     */
+    readonly bytes: number | null;
+    readonly writes: number;
+    readonly writers: readonly { readonly session: number | null; readonly name: string | null; readonly writes: number }[];
+  }[];
+  readonly recentWrites: number;
+  /** Start of the period in which writes were counted: time of the oldest counted write, in milliseconds since 1970. */
+  readonly since: number | null;
+}
+
+/** Write protection of a cluster driver. While this gate is closed, the driver refuses all writes and actions. */
+export interface ClusterDriverWriteProtection {
+  readonly isOpen: boolean;
+  /** Why writes to this cluster cannot be enabled: its configuration makes it read-only. Null if they can be enabled. */
+  readonly pinned: string | null;
+  /** Enables or disables writes. Throws a ClusterError if the configuration forbids enabling them. */
+  setOpen(on: boolean): void;
+}
+
+export interface ClusterDriver {
+  /** Write protection of this driver; absent if changes are always allowed. */
+  readonly gate?: ClusterDriverWriteProtection;
+  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly kv: KvClient;
+  /** True while this program owns the cluster's nodes: it launched them and will stop them when the driver closes. */
+  readonly ownsNodes: boolean;
+  picture(): ClusterStatus;
+  /** Asks every node for its status once and resolves when all have answered or `timeoutMs` has passed. */
+  refresh(timeoutMs: number): Promise<void>;
+  /**
+   * Calls `listener` after changes of the cluster status, at most once per event-loop turn. Returns a function that ends this.
+   */
+  onPicture(listener: () => void): () => void;
+  /** Calls `listener` with each past event of the cluster in order, then with each new one. */
+  onEvent(listener: (event: ClusterEvent) => void): () => void;
+  /** Reads at most 256 rows of one node's log, starting at index `from`. */
+  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]>;
+  /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. Absent if no node can be asked. */
+  usage?(prefix: string): Promise<KeyStorageUsageByPrefix>;
+  /** Returns at most `limit` leases, and the total number of leases. Present only with the capability `leases`. */
+  leases?(limit: number): Promise<{ readonly leases: readonly LeaseStatus[]; readonly count: number }>;
+  /** Latest results of the checks of Raft's invariants and of linearizability; null if this driver checks nothing. */
+  checks(): ClusterSafetyCheckResults | null;
+  /**
+   * Calls `listener` when a check of Raft's invariants or of linearizability has a new verdict, not when only its counters grow.
+   */
+  onChecks(listener: () => void): () => void;
+  /**
+   * Reports a write that was acknowledged to another client than this driver, so that its log entry is checked like the
+   * driver's own writes.
+   */
+  noteAcknowledged(written: Written): void;
+  act(action: ClusterAction): Promise<ClusterActionResult>;
+  /** Makes the driver leave the nodes running when it closes, even if this program launched them. */
+  detach(): void;
+  /**
+   * Ends the use of the cluster: heals the faults that this driver injected, stops the nodes if this program owns them, and
+   * closes all connections.
+   */
+  close(): Promise<void>;
+}

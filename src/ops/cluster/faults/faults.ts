@@ -1,0 +1,351 @@
+/** Injects and heals faults. Each fault is written to a file before it is injected, so that any process can heal it. */
+
+import { randomInt } from 'node:crypto';
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { createSeededRandom } from '../../../base/random.ts';
+import {
+  buildFaultRules,
+  type ClusterFaultKind,
+  formatFaultCommand,
+  type LastingFaultAction,
+  listNodesAffectedByFault,
+} from '../../../store/fault/cluster-faults.ts';
+import {
+  type ActiveFaultRules,
+  MAX_DISK_OR_CLOCK_FAULT_RULES,
+  MAX_LINK_FAULT_RULES,
+  NO_ACTIVE_FAULT_RULES,
+} from '../../../store/fault/plan.ts';
+import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
+import type { ClusterActionResult, NodeProcessState } from '../driver.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
+import { readClusterConfig } from '../files/directory.ts';
+import { findMemberProcesses } from '../files/find-cluster.ts';
+import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
+import { findNodeProcess, killNode, pauseNode, resumeNode, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import {
+  type ActiveFaultLedger,
+  type ActiveFaultLedgerEntry,
+  addFaultToLedger,
+  addOrReplaceLinkFault,
+  combineActiveFaultRules,
+  readActiveFaultLedger,
+  removeFaultsFromLedger,
+  removeNodesFromActiveFaultLedger,
+  restorePreviousLinkFault,
+  writeActiveFaultLedger,
+} from './ledger.ts';
+import { MAX_ACTIVE_FAULTS } from './ledger-limits.ts';
+import { corruptNodeLog, maxCorruptibleNodes } from './log-corruption.ts';
+import { readDiskOperationLog, simulatePowerLossOnStoppedNode } from './power-loss.ts';
+
+type RuleAction = Exclude<LastingFaultAction, ProcessFaultAction | PowerLossFaultAction>;
+
+/** Kinds of fault that keep a node's process down until they are healed. */
+const DOWN_KINDS: readonly ClusterFaultKind[] = ['kill', 'power-loss'];
+
+/** Sends a fault plan to a running node; resolves once the node has applied it. */
+export type ActiveFaultRulesSender = (node: NodeId, plan: ActiveFaultRules) => Promise<void>;
+
+export interface ClusterFaultControllerOptions {
+  readonly dir: string;
+  /** Ids of the cluster's members when this fault controller is created. Later changes are read from `cluster.json`. */
+  readonly nodes: readonly NodeId[];
+  /** Owner of the faults that this controller injects: `cli`, or a console's id. */
+  readonly owner: string;
+  readonly push: ActiveFaultRulesSender;
+}
+
+export class ClusterFaultController {
+  readonly #options: ClusterFaultControllerOptions;
+  #nodes: readonly NodeId[];
+
+  constructor(options: ClusterFaultControllerOptions) {
+    this.#options = options;
+    this.#nodes = options.nodes;
+  }
+
+  /** Injects a fault into the cluster. Rejects with a ClusterError that gives the reason if this is not possible. */
+  set(action: LastingFaultAction): Promise<ClusterActionResult> {
+    return this.#changing(async (ledger) => {
+      if (ledger.faults.length >= MAX_ACTIVE_FAULTS)
+        throw new ClusterError(`${MAX_ACTIVE_FAULTS} faults are active: heal some first.`);
+      switch (action.type) {
+        case 'kill':
+          return this.#kill(ledger, action);
+        case 'power-loss':
+          return this.#losePower(ledger, action);
+        case 'pause':
+          return this.#pause(ledger, action);
+        default:
+          return this.#setRules(ledger, action);
+      }
+    });
+  }
+
+  /**
+   * Restarts nodes: starts those that are down, and stops and starts the others. Ends their kill, power-loss and pause faults.
+   */
+  restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
+    return this.#changing(async (ledger) => {
+      await refuseToJoinCopy(this.#options.dir);
+      await writeActiveFaultLedger(this.#options.dir, removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
+      const pids = await Promise.all(
+        nodes.map(async (node) => {
+          await stopNode(this.#options.dir, node);
+          return (await spawnNodeProcess(this.#options.dir, node)).pid;
+        }),
+      );
+      return { text: `restarted ${withPids(nodes, pids)}`, fault: null };
+    });
+  }
+
+  /** Resumes paused nodes and ends their pause faults. */
+  resume(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
+    return this.#changing(async (ledger) => {
+      const states = await this.#states(nodes);
+      const paused = nodes.filter((node) => states.get(node) === 'paused');
+      if (paused.length === 0) throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
+      const left = removeNodesFromActiveFaultLedger(ledger, nodes, ['pause']);
+      await writeActiveFaultLedger(this.#options.dir, left);
+      await Promise.all(paused.map((node) => resumeNode(this.#options.dir, node)));
+      await this.#pushTo(paused, left);
+      return { text: `resumed ${paused.join(', ')}`, fault: null };
+    });
+  }
+
+  /** Heals the fault with this id, or all faults with null. */
+  heal(id: number | null): Promise<ClusterActionResult> {
+    return this.#changing(async (ledger) => {
+      if (id !== null && !ledger.faults.some((fault) => fault.id === id)) {
+        const active = ledger.faults.map((fault) => fault.id).join(', ');
+        throw new ClusterError(`There is no active fault ${id}${active === '' ? '' : `; active are ${active}`}.`);
+      }
+      return this.#end(ledger, (fault) => id === null || fault.id === id);
+    });
+  }
+
+  /** Heals the newest fault of the cluster, or restores its previous setting if it is a changed link fault. */
+  undo(): Promise<ClusterActionResult> {
+    return this.#changing(async (ledger) => {
+      const newest = ledger.faults.at(-1);
+      if (newest === undefined) throw new ClusterError('No fault is active: there is nothing to undo.');
+      return (await this.#takeBack(ledger, newest)) ?? this.#end(ledger, (fault) => fault === newest);
+    });
+  }
+
+  /** Restores the previous setting of a changed link fault. Returns null if there is none, or if that setting has expired. */
+  async #takeBack(ledger: ActiveFaultLedger, newest: ActiveFaultLedgerEntry): Promise<ClusterActionResult | null> {
+    const former = restorePreviousLinkFault(ledger, newest, Date.now());
+    if (former === null) return null;
+    await writeActiveFaultLedger(this.#options.dir, former.ledger);
+    const unreached = await this.#push(former.ledger);
+    const text = `undid ${newest.command}: back to ${former.ledger.faults.at(-1)?.command}`;
+    return { text: unreached === '' ? text : `${text} (${unreached})`, fault: former.id };
+  }
+
+  /** Heals all faults that `owner`, a console that has ended, has injected. */
+  endOwner(owner: string): Promise<ClusterActionResult> {
+    return this.#changing((ledger) => this.#end(ledger, (fault) => fault.owner === owner));
+  }
+
+  /**
+   * Heals the faults that have expired at `now` (wall-clock milliseconds). If none has, only the file with the active faults is
+   * read.
+   */
+  async expire(now: number): Promise<ClusterActionResult | null> {
+    const due = (fault: ActiveFaultLedgerEntry): boolean => fault.until !== null && fault.until <= now;
+    const { faults } = await readActiveFaultLedger(this.#options.dir);
+    return faults.some(due) ? this.#changing((ledger) => this.#end(ledger, due)) : null;
+  }
+
+  async #changing<T>(work: (ledger: ActiveFaultLedger) => Promise<T>): Promise<T> {
+    const { dir } = this.#options;
+    return withClusterFolderLock(dir, async () => {
+      const file = await readClusterConfig(dir);
+      if (file !== null) this.#nodes = file.nodes.map(({ id }) => asNodeId(id));
+      return work(await readActiveFaultLedger(dir));
+    });
+  }
+
+  async #kill(ledger: ActiveFaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
+    const states = await this.#states(action.nodes);
+    const alive = action.nodes.filter((node) => states.get(node) !== 'down');
+    if (alive.length === 0) throw new ClusterError(`${describe(action.nodes, states)} already.`);
+    const fault = this.#record('kill', `kill ${alive.join(',')}`, alive, action.forMs);
+    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, alive, ['pause']), fault);
+    await writeActiveFaultLedger(this.#options.dir, next.ledger);
+    const pids = await Promise.all(alive.map((node) => killNode(this.#options.dir, node)));
+    return { text: `killed ${withPids(alive, pids)}`, fault: next.id };
+  }
+
+  /**
+   * Simulates a power loss. All nodes are killed before any disk is changed, so that no node runs on after another has
+   * lost power.
+   */
+  async #losePower(ledger: ActiveFaultLedger, { nodes, seed, forMs }: PowerLossFaultAction): Promise<ClusterActionResult> {
+    const { dir } = this.#options;
+    for (const node of nodes) await readDiskOperationLog(dir, node);
+    const fault = this.#record('power-loss', `power-loss ${nodes.join(',')}`, nodes, forMs);
+    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']), fault);
+    await writeActiveFaultLedger(dir, next.ledger);
+    await Promise.all(nodes.map((node) => killNode(dir, node)));
+    const random = createSeededRandom(seed ?? randomInt(2 ** 32));
+    const words: string[] = [];
+    for (const node of nodes)
+      words.push(`${node} (${await simulatePowerLossOnStoppedNode(dir, node, random.fork(node))} changes not synced)`);
+    return { text: `power lost on ${words.join(', ')}`, fault: next.id };
+  }
+
+  /**
+   * Simulates disk corruption: flips bits in the logs of nodes and restarts these nodes, which then detect the damage. This fault
+   * cannot be healed by command; the cluster may repair the logs.
+   */
+  rot(action: LogCorruptionFaultAction): Promise<ClusterActionResult> {
+    return this.#changing(async (ledger) => {
+      const { dir } = this.#options;
+      await refuseToJoinCopy(dir);
+      const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
+      refuseMajority(rotten, this.#nodes.length, action.force);
+      await writeActiveFaultLedger(dir, {
+        ...removeNodesFromActiveFaultLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
+        rotten,
+      });
+      const random = createSeededRandom(action.seed ?? randomInt(2 ** 32));
+      const words: string[] = [];
+      for (const node of action.nodes) {
+        await killNode(dir, node);
+        words.push(`${node} (${await corruptNodeLog(dir, node, random.fork(node))})`);
+        await spawnNodeProcess(dir, node);
+      }
+      return { text: `damaged ${words.join(', ')}`, fault: null };
+    });
+  }
+
+  async #pause(ledger: ActiveFaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
+    const states = await this.#states(action.nodes);
+    const up = action.nodes.filter((node) => states.get(node) === 'up');
+    if (up.length === 0) throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
+    const next = addFaultToLedger(ledger, this.#record('pause', `pause ${up.join(',')}`, up, action.forMs));
+    await writeActiveFaultLedger(this.#options.dir, next.ledger);
+    const pids = await Promise.all(up.map((node) => pauseNode(this.#options.dir, node)));
+    return { text: `paused ${withPids(up, pids)}`, fault: next.id };
+  }
+
+  async #setRules(ledger: ActiveFaultLedger, action: RuleAction): Promise<ClusterActionResult> {
+    const command = formatFaultCommand(action);
+    const record = this.#record(action.type, command, listNodesAffectedByFault(action), action.forMs);
+    const whole = { ...record, ...buildFaultRules(action, this.#nodes, record.until) };
+    const changes = action.type === 'link' && action.instead === true;
+    const next = changes ? addOrReplaceLinkFault(ledger, whole) : addFaultToLedger(ledger, whole);
+    refuseTooMany(combineActiveFaultRules(next.ledger));
+    await writeActiveFaultLedger(this.#options.dir, next.ledger);
+    const unreached = await this.#push(next.ledger);
+    return { text: unreached === '' ? command : `${command} (${unreached})`, fault: next.id };
+  }
+
+  #record(
+    kind: ActiveFaultLedgerEntry['kind'],
+    command: string,
+    nodes: readonly NodeId[],
+    forMs: number | null,
+  ): Omit<ActiveFaultLedgerEntry, 'id'> {
+    const since = Date.now();
+    const until = forMs === null ? null : since + forMs;
+    return { kind, command, nodes: [...nodes], ...NO_ACTIVE_FAULT_RULES, since, until, owner: this.#options.owner };
+  }
+
+  /**
+   * Ends the faults for which `ended` returns true, and undoes their effects. Paused nodes are resumed first, since they cannot
+   * receive a new fault plan.
+   */
+  async #end(ledger: ActiveFaultLedger, ended: (fault: ActiveFaultLedgerEntry) => boolean): Promise<ClusterActionResult> {
+    const { dir } = this.#options;
+    const over = ledger.faults.filter(ended);
+    if (over.length === 0) return { text: 'no fault is active', fault: null };
+    const left = removeFaultsFromLedger(ledger, ended);
+    const still = (node: NodeId, kinds: readonly ClusterFaultKind[]): boolean =>
+      left.faults.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
+    const affected = (kinds: readonly ClusterFaultKind[], holding: readonly ClusterFaultKind[]): readonly NodeId[] =>
+      [...new Set(over.filter(({ kind }) => kinds.includes(kind)).flatMap(({ nodes }) => nodes))].filter(
+        (node) => !still(node, holding),
+      );
+    const resumed = affected(['pause'], ['pause']);
+    await Promise.all(resumed.map((node) => resumeNode(dir, node)));
+    await writeActiveFaultLedger(dir, left);
+    const ruled = over.some(({ links, disks, clocks }) => links.length + disks.length + clocks.length > 0);
+    const unreached = ruled ? await this.#push(left) : await this.#pushTo(resumed, left);
+    // Healing a fault also restarts the nodes that are down because of it. Disk faults are included, since a node stops by itself
+    // when its disk fails.
+    const states = await this.#states(affected([...DOWN_KINDS, 'disk'], DOWN_KINDS));
+    const down = [...states].flatMap(([node, state]) => (state === 'down' ? [node] : []));
+    if (down.length > 0) await refuseToJoinCopy(dir);
+    await Promise.all(down.map((node) => spawnNodeProcess(dir, node)));
+    const text = `healed ${over.map((fault) => fault.command).join(', ')}`;
+    return { text: unreached === '' ? text : `${text} (${unreached})`, fault: null };
+  }
+
+  /** Sends the fault plan to all running nodes. Returns a description of the nodes that did not receive it; empty if all did. */
+  async #push(ledger: ActiveFaultLedger): Promise<string> {
+    const states = await this.#states(this.#nodes);
+    return this.#pushTo(
+      this.#nodes.filter((node) => states.get(node) === 'up'),
+      ledger,
+    );
+  }
+
+  async #pushTo(nodes: readonly NodeId[], ledger: ActiveFaultLedger): Promise<string> {
+    const plan = combineActiveFaultRules(ledger);
+    const results = await Promise.all(
+      nodes.map((node) =>
+        this.#options.push(node, plan).then(
+          () => null,
+          (error: unknown) => `${node} could not be told: ${errorMessageOf(error)}`,
+        ),
+      ),
+    );
+    return results.filter((result) => result !== null).join('; ');
+  }
+
+  async #states(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, NodeProcessState>> {
+    const found = await Promise.all(nodes.map((node) => findNodeProcess(this.#options.dir, node)));
+    return new Map(nodes.map((node, place) => [node, found[place]?.state ?? 'down']));
+  }
+}
+
+/**
+ * Throws while another copy of this cluster runs: a node started from `dir` would join that copy, since both have the same ports
+ * and tokens.
+ */
+async function refuseToJoinCopy(dir: string): Promise<void> {
+  const file = await readClusterConfig(dir);
+  if (file !== null) await assertNoRunningClusterCopy(dir, file, await findMemberProcesses(dir, file));
+}
+
+function refuseMajority(rotten: readonly NodeId[], count: number, force: boolean): void {
+  if (force || rotten.length <= maxCorruptibleNodes(count)) return;
+  throw new ClusterError(
+    `With ${rotten.join(', ')} a majority of ${count} would have been damaged, and acknowledged writes could be lost. Damage a node a second time, or add --force.`,
+  );
+}
+
+function refuseTooMany({ links, disks, clocks }: ActiveFaultRules): void {
+  if (
+    links.length <= MAX_LINK_FAULT_RULES &&
+    disks.length <= MAX_DISK_OR_CLOCK_FAULT_RULES &&
+    clocks.length <= MAX_DISK_OR_CLOCK_FAULT_RULES
+  )
+    return;
+  throw new ClusterError(
+    `All faults together may have ${MAX_LINK_FAULT_RULES} rules for links and ${MAX_DISK_OR_CLOCK_FAULT_RULES} each for disks and clocks: heal some first.`,
+  );
+}
+
+function withPids(nodes: readonly NodeId[], pids: readonly (number | null)[]): string {
+  return nodes.map((node, place) => (pids[place] == null ? node : `${node} (pid ${pids[place]})`)).join(', ');
+}
+
+function describe(nodes: readonly NodeId[], states: ReadonlyMap<NodeId, NodeProcessState>): string {
+  return nodes.map((node) => `${node} is ${states.get(node) ?? 'unknown'}`).join(', ');
+}

@@ -1,0 +1,31 @@
+/** The cleanup that a guard performs after its console has died. */
+import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { stopAllNodes } from '../launch/lifecycle.ts';
+import { withClusterFaultController } from './fault-admin.ts';
+import { readActiveFaultLedger } from './ledger.ts';
+
+/** Heals the faults of a console that has ended. With `stopNodes`, stops all nodes, which also ends all faults. */
+export async function cleanUpClusterAfterConsole(dir: string, owner: string, stopNodes: boolean): Promise<void> {
+  await withClusterFaultController(dir, owner, async (faults) => {
+    // Stopping the nodes also resumes paused ones and ends all faults. Healing the faults first would restart killed
+    // nodes for nothing.
+    if (stopNodes) await stopAllNodes(dir);
+    else await faults.endOwner(owner);
+  });
+}
+
+/** True while the fault is in the fault ledger; false also if the cluster does not exist. */
+export async function isFaultActive(dir: string, fault: number): Promise<boolean> {
+  const { faults } = await readActiveFaultLedger(dir).catch(() => ({ faults: [] }));
+  return faults.some(({ id }) => id === fault);
+}
+
+/**
+ * Heals the cluster's faults that have expired at `now` (wall-clock milliseconds). Writes an error to stderr instead of
+ * rejecting.
+ */
+export async function healExpiredFaults(dir: string, now: number): Promise<void> {
+  await withClusterFaultController(dir, 'guard', (faults) => faults.expire(now)).catch((error: unknown) => {
+    process.stderr.write(`${errorMessageOf(error)}\n`);
+  });
+}

@@ -1,0 +1,158 @@
+/** `faults.json`: the active faults of a cluster, from all owners. */
+import { rm } from 'node:fs/promises';
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
+import type { ActiveFaultRules } from '../../../store/fault/plan.ts';
+import type { ActiveFault } from '../driver.ts';
+import { clusterFilePaths } from '../files/directory.ts';
+import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
+import { MAX_LINK_FAULT_UNDO_STEPS } from './ledger-limits.ts';
+
+const LEDGER_BYTES = 1_048_576;
+/** The previous setting of a changed link fault, which `undo` restores. */
+type ReplacedFault = Pick<ActiveFaultLedgerEntry, 'command' | 'links' | 'until'>;
+
+/**
+ * An active fault in the fault ledger, with the rules that the nodes apply. Faults that only affect processes, such as `kill`,
+ * have no rules.
+ */
+export interface ActiveFaultLedgerEntry extends ActiveFault, ActiveFaultRules {
+  /** Previous settings of this changed link fault, newest last. `undo` restores them one by one. */
+  readonly replaced?: readonly ReplacedFault[] | undefined;
+}
+
+export interface ActiveFaultLedger {
+  readonly nextId: number;
+  /**
+   * All nodes whose logs were ever damaged by a fault. Together they must stay a minority, or acknowledged writes could be lost.
+   */
+  readonly rotten: readonly NodeId[];
+  /** The active faults of a cluster, in the order of injection. */
+  readonly faults: readonly ActiveFaultLedgerEntry[];
+}
+
+export const EMPTY_ACTIVE_FAULT_LEDGER: ActiveFaultLedger = { nextId: 1, rotten: [], faults: [] };
+
+/** Reads and validates the fault ledger. Returns an empty one if the file is missing, or empty or torn after a power failure. */
+export async function readActiveFaultLedger(dir: string): Promise<ActiveFaultLedger> {
+  const text = await readPrivateFile(clusterFilePaths.faults(dir), LEDGER_BYTES);
+  if (text === null) return EMPTY_ACTIVE_FAULT_LEDGER;
+  const { activeFaultLedgerSchema, parseJsonFileTextOrNull } = await import('../files/file-schemas.ts');
+  const whole = parseJsonFileTextOrNull(activeFaultLedgerSchema(), text);
+  if (whole === null) return EMPTY_ACTIVE_FAULT_LEDGER;
+  const { nextId, rotten, faults } = whole;
+  return {
+    nextId,
+    rotten: rotten.map(asNodeId),
+    faults: faults.map((fault) => ({ ...fault, nodes: fault.nodes.map(asNodeId) })),
+  };
+}
+
+/**
+ * Writes the fault ledger, and the fault plan that nodes read when they start. The caller must hold the cluster's lock.
+ *
+ * Active faults end with a power failure, but damaged logs must be remembered: otherwise the logs of a majority could
+ * be damaged one after the other. So the ledger is synced to disk only if it names damaged logs.
+ */
+export async function writeActiveFaultLedger(dir: string, ledger: ActiveFaultLedger): Promise<void> {
+  const durable = ledger.rotten.length > 0;
+  await Promise.all([
+    replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(combineActiveFaultRules(ledger))}\n`, { durable: false }),
+    replacePrivateFile(clusterFilePaths.faults(dir), `${JSON.stringify(ledger, null, 2)}\n`, { durable }),
+  ]);
+}
+
+/** Removes all active faults from the ledger. The caller must undo their effects on processes and links. */
+export async function clearActiveFaultLedger(dir: string): Promise<void> {
+  const ledger = await readActiveFaultLedger(dir);
+  if (ledger.faults.length > 0) await writeActiveFaultLedger(dir, { ...ledger, faults: [] });
+  // No fault is active, so a fault plan that is left over is deleted: nodes would apply its rules at their next start, and no
+  // command could heal them.
+  else await rm(clusterFilePaths.plan(dir), { force: true });
+}
+
+/** Converts an active fault from the fault ledger for the cluster status, which does not show the rules that the nodes apply. */
+export function convertLedgerEntryToActiveFault({
+  links: _,
+  disks: _disks,
+  clocks: _clocks,
+  replaced = [],
+  ...fault
+}: ActiveFaultLedgerEntry): ActiveFault {
+  const former = replaced.at(-1);
+  return former === undefined ? fault : { ...fault, former: { command: former.command, until: former.until } };
+}
+
+/** Combines the rules of all active faults into the fault plan, which the nodes apply. */
+export function combineActiveFaultRules({ faults }: ActiveFaultLedger): ActiveFaultRules {
+  return {
+    links: faults.flatMap(({ links }) => links),
+    disks: faults.flatMap(({ disks }) => disks),
+    clocks: faults.flatMap(({ clocks }) => clocks),
+  };
+}
+
+export function addFaultToLedger(
+  ledger: ActiveFaultLedger,
+  fault: Omit<ActiveFaultLedgerEntry, 'id'>,
+): { readonly ledger: ActiveFaultLedger; readonly id: number } {
+  const id = ledger.nextId;
+  return { ledger: { ...ledger, nextId: id + 1, faults: [...ledger.faults, { id, ...fault }] }, id };
+}
+
+/** Adds a link fault to the ledger. It replaces the newest fault on the same link, whose setting is kept for `undo`. */
+export function addOrReplaceLinkFault(
+  ledger: ActiveFaultLedger,
+  fault: Omit<ActiveFaultLedgerEntry, 'id'>,
+): { readonly ledger: ActiveFaultLedger; readonly id: number } {
+  const rules = (links: ActiveFaultLedgerEntry['links']): string => links.map(({ from, to }) => `${from}>${to}`).join(' ');
+  const old = ledger.faults.findLast(({ kind, links }) => kind === 'link' && rules(links) === rules(fault.links));
+  if (old === undefined) return addFaultToLedger(ledger, fault);
+  const { command, links, until } = old;
+  const replaced = [...(old.replaced ?? []), { command, links, until }].slice(-MAX_LINK_FAULT_UNDO_STEPS);
+  return addFaultToLedger(
+    removeFaultsFromLedger(ledger, (each) => each === old),
+    { ...fault, replaced },
+  );
+}
+
+/**
+ * Returns the ledger with the previous setting of a changed link fault; null if it was not changed, or if that setting has
+ * expired.
+ */
+export function restorePreviousLinkFault(
+  ledger: ActiveFaultLedger,
+  changed: ActiveFaultLedgerEntry,
+  now: number,
+): { ledger: ActiveFaultLedger; id: number } | null {
+  const { id: _, replaced = [], ...rest } = changed;
+  const former = replaced.at(-1);
+  if (former === undefined || (former.until !== null && former.until <= now)) return null;
+  const left = removeFaultsFromLedger(ledger, (each) => each === changed);
+  return addFaultToLedger(left, { ...rest, ...former, since: now, replaced: replaced.slice(0, -1) });
+}
+
+/** Returns the fault ledger without the faults for which `ended` returns true. */
+export function removeFaultsFromLedger(
+  ledger: ActiveFaultLedger,
+  ended: (fault: ActiveFaultLedgerEntry) => boolean,
+): ActiveFaultLedger {
+  return { ...ledger, faults: ledger.faults.filter((fault) => !ended(fault)) };
+}
+
+/**
+ * Removes `nodes` from the active faults of these `kinds`, and removes faults that have no node left. The commands of the other
+ * faults then name only the remaining nodes.
+ */
+export function removeNodesFromActiveFaultLedger(
+  ledger: ActiveFaultLedger,
+  nodes: readonly NodeId[],
+  kinds: readonly ClusterFaultKind[],
+): ActiveFaultLedger {
+  const faults = ledger.faults.flatMap((fault) => {
+    if (!kinds.includes(fault.kind) || !fault.nodes.some((node) => nodes.includes(node))) return [fault];
+    const left = fault.nodes.filter((node) => !nodes.includes(node));
+    return left.length === 0 ? [] : [{ ...fault, nodes: left, command: `${fault.kind} ${left.join(',')}` }];
+  });
+  return { ...ledger, faults };
+}

@@ -1,0 +1,42 @@
+/** Simulates disk corruption: flips bits in the log of a stopped node. */
+import { open, readdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import { stripTrailingZeroBytes } from '../../../store/node/faults/trailing-zeros.ts';
+import { parseLogSegmentNumber } from '../../../store/storage/wal/segment.ts';
+import { clusterFilePaths } from '../files/directory.ts';
+
+const MAX_BITS = 8;
+
+/**
+ * Maximum number of nodes whose logs a fault may damage, so that a majority of `count` nodes still has all acknowledged entries.
+ */
+export function maxCorruptibleNodes(count: number): number {
+  return Math.floor((count - 1) / 2);
+}
+
+/** Flips 1 to 8 bits in the used part of one log segment and describes where. Rejects with a ClusterError if the log is empty. */
+export async function corruptNodeLog(dir: string, id: string, random: RandomSource): Promise<string> {
+  const folder = join(clusterFilePaths.data(dir, id), 'wal');
+  const names = (await readdir(folder)).filter((name) => parseLogSegmentNumber(name) !== null);
+  const name = names[random.integer(0, Math.max(1, names.length))];
+  if (name === undefined) throw new ClusterError(`${id} has no log yet.`);
+  const path = join(folder, name);
+  const used = stripTrailingZeroBytes(await readFile(path));
+  const bits = random.integer(1, MAX_BITS + 1);
+  const file = await open(path, 'r+');
+  try {
+    for (let bit = 0; bit < bits; bit += 1) {
+      const at = random.integer(0, used.length);
+      used[at] = (used[at] ?? 0) ^ (1 << random.integer(0, 8));
+      await file.write(used, at, 1, at);
+    }
+  } finally {
+    await file.close();
+  }
+  // The log of disk operations is deleted, since replaying it would undo the flipped bits. The node starts a new one with a copy
+  // of its current files.
+  await rm(clusterFilePaths.operations(dir, id), { force: true });
+  return `${bits} bit${bits === 1 ? '' : 's'} of wal/${name}`;
+}

@@ -1,0 +1,151 @@
+/** Replays a node's log of disk operations on the simulator's disk model, which determines what data a power loss may leave. */
+import { assert } from '../../../base/assert.ts';
+import {
+  type DiskOperation,
+  type DiskOperationRecord,
+  restoreZerosOmittedFromDiskLog,
+} from '../../../store/node/faults/operation-records.ts';
+import type { DiskFile, ErrorFirstResultCallback } from '../../../store/storage/disk.ts';
+import { CrashableMemoryDisk } from '../../../store/storage/memory/memory-disk.ts';
+
+export interface ReplayedDisk {
+  readonly disk: CrashableMemoryDisk;
+  /** Number of file changes that no completed sync covers. The simulated power loss may lose any of them. */
+  readonly unsynced: number;
+}
+
+/** Replays all recorded disk operations of a node on a simulated disk. Throws if the records contradict each other. */
+export function replayDiskOperations(records: readonly DiskOperationRecord[]): ReplayedDisk {
+  const replay = new Replay(endedSyncs(records));
+  for (const record of records) replay.step(record);
+  return { disk: replay.disk, unsynced: replay.unsynced };
+}
+
+/**
+ * Ids of the disk syncs that completed, as `life/id`. `life` counts the starts of the node, since ids restart with each process.
+ */
+function endedSyncs(records: readonly DiskOperationRecord[]): ReadonlySet<string> {
+  const ended = new Set<string>();
+  let life = 0;
+  for (const { operation } of records) {
+    if (operation.op === 'start') life += 1;
+    if (operation.op === 'synced') ended.add(`${life}/${operation.id}`);
+  }
+  return ended;
+}
+
+class Replay {
+  readonly disk = new CrashableMemoryDisk();
+  readonly #ended: ReadonlySet<string>;
+  #life = 0;
+  #files = new Map<number, DiskFile>();
+  /** Number of changes since the last disk sync, by path of the file, or of the directory for renames. */
+  readonly #changes = new Map<string, number>();
+
+  constructor(ended: ReadonlySet<string>) {
+    this.#ended = ended;
+    this.disk.keepsTrace = false;
+  }
+
+  get unsynced(): number {
+    return [...this.#changes.values()].reduce((sum, count) => sum + count, 0);
+  }
+
+  step({ operation, bytes }: DiskOperationRecord): void {
+    switch (operation.op) {
+      case 'start':
+        this.#life += 1;
+        this.#files = new Map();
+        break;
+      case 'found':
+        this.disk.put(at(operation.path), Buffer.from(restoreZerosOmittedFromDiskLog(bytes, operation.size)));
+        break;
+      case 'makeDir':
+        this.disk.makeDir(at(operation.path), failIf);
+        break;
+      case 'create':
+        this.disk.create(at(operation.path), this.#opened(operation.file));
+        this.#changed(dirOf(operation.path));
+        break;
+      case 'open':
+        this.disk.open(at(operation.path), this.#opened(operation.file));
+        break;
+      case 'rename':
+        this.disk.rename(at(operation.from), at(operation.to), failIf);
+        this.#changed(dirOf(operation.to));
+        break;
+      case 'unlink':
+        this.disk.unlink(at(operation.path), failIf);
+        this.#changed(dirOf(operation.path));
+        break;
+      default:
+        this.#stepInFile(operation, bytes);
+    }
+    this.disk.run();
+  }
+
+  #stepInFile(
+    operation: Extract<DiskOperation, { readonly op: 'write' | 'truncate' | 'sync' | 'syncDir' | 'synced' }>,
+    bytes: Buffer,
+  ): void {
+    switch (operation.op) {
+      case 'write':
+        this.#file(operation.file).write(restoreZerosOmittedFromDiskLog(bytes, operation.size), operation.at, failIf);
+        this.#changed(this.#file(operation.file).path);
+        break;
+      case 'truncate':
+        this.#file(operation.file).truncate(operation.size, failIf);
+        this.#changed(this.#file(operation.file).path);
+        break;
+      case 'sync':
+        // A disk sync that never completed guarantees nothing. A completed one covers only the writes before its start, so it
+        // takes effect at the record of its start.
+        if (!this.#hasEnded(operation.id)) break;
+        this.#file(operation.file).sync(failIf);
+        this.#changes.delete(this.#file(operation.file).path);
+        break;
+      case 'syncDir':
+        if (!this.#hasEnded(operation.id)) break;
+        this.disk.syncDir(at(operation.path), failIf);
+        this.#changes.delete(at(operation.path));
+        break;
+      case 'synced':
+        break;
+    }
+  }
+
+  #hasEnded(id: number): boolean {
+    return this.#ended.has(`${this.#life}/${id}`);
+  }
+
+  #changed(place: string): void {
+    this.#changes.set(place, (this.#changes.get(place) ?? 0) + 1);
+  }
+
+  #opened(number: number): ErrorFirstResultCallback<DiskFile> {
+    return (error, file) => {
+      if (error !== null) throw error;
+      this.#files.set(number, file);
+    };
+  }
+
+  #file(number: number): DiskFile {
+    const file = this.#files.get(number);
+    assert(file !== undefined, 'an operation log opens a file before it uses it', () => ({ number }));
+    return file;
+  }
+}
+
+/** Converts a path relative to the node's data folder to one on the simulated disk, whose paths begin with `/`. */
+function at(path: string): string {
+  assert(!path.split('/').includes('..'), 'a path stays in its directory', () => ({ path }));
+  return path === '' ? '' : `/${path}`;
+}
+
+function dirOf(path: string): string {
+  return at(path.slice(0, Math.max(0, path.lastIndexOf('/'))));
+}
+
+function failIf(error: Error | null): void {
+  if (error !== null) throw error;
+}

@@ -1,0 +1,46 @@
+/** Simulates a power loss on a killed node: replaces its data folder with what the disk may have kept. */
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import { decodeDiskOperations } from '../../../store/node/faults/operation-records.ts';
+import { clusterFilePaths } from '../files/directory.ts';
+import { replayDiskOperations } from './operation-replay.ts';
+
+/**
+ * Simulates a power loss on the disk of a stopped node. Synced data are kept; `random` decides which other changes
+ * survive, torn at sector boundaries. Returns the number of unsynced changes. Rejects with a ClusterError if the node
+ * has no log of disk operations.
+ */
+export async function simulatePowerLossOnStoppedNode(dir: string, id: string, random: RandomSource): Promise<number> {
+  const { disk, unsynced } = replayDiskOperations(decodeDiskOperations(await readDiskOperationLog(dir, id)).records);
+  const left = disk.afterPowerLoss(random);
+  const data = clusterFilePaths.data(dir, id);
+  const draft = `${data}.kept`;
+  await rm(draft, { recursive: true, force: true });
+  await mkdir(draft, { recursive: true, mode: 0o700 });
+  for (const path of left.paths()) {
+    await mkdir(dirname(join(draft, path)), { recursive: true, mode: 0o700 });
+    await writeFile(join(draft, path), left.peek(path), { mode: 0o600 });
+  }
+  // The log of disk operations is deleted after the simulated power loss. The node's next one begins with a copy of the remaining
+  // files, which then count as durable.
+  await rm(clusterFilePaths.operations(dir, id));
+  const old = `${data}.lost`;
+  await rename(data, old);
+  await rename(draft, data);
+  await rm(old, { recursive: true });
+  return unsynced;
+}
+
+/** Reads a node's log of disk operations. Throws a ClusterError if there is none. */
+export async function readDiskOperationLog(dir: string, id: string): Promise<Buffer> {
+  try {
+    return await readFile(clusterFilePaths.operations(dir, id));
+  } catch (error) {
+    if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
+    throw new ClusterError(
+      `${id} keeps no log of its disk's operations, which the replay of a power loss needs. Start a cluster with: raftkv-tui start --operation-log; or restart ${id}, if its log grew too long.`,
+    );
+  }
+}

@@ -1,0 +1,224 @@
+/** Creates, reads and deletes the folder of a local cluster. Everything read from the folder is validated. */
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readdir, rename, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
+import type { NodeConfig } from '../../../store/node/config.ts';
+import { formatEtcdConfig } from './etcd-config.ts';
+import type { ClusterConfig } from './file-schemas.ts';
+import { cliCommandForCluster, clusterDirPath, isClusterName } from './home.ts';
+import {
+  assertPrivateDir,
+  createPrivateDir,
+  createPrivateFile,
+  ensureClustersHome,
+  fsyncDir,
+  fsyncFile,
+  readPrivateFile,
+  replacePrivateFile,
+} from './private-files.ts';
+
+export type AccessTokenRole = 'client' | 'admin' | 'peer';
+const ROLES: readonly AccessTokenRole[] = ['client', 'admin', 'peer'];
+const FILE_BYTES = 65_536;
+const TOKEN = /^[0-9a-f]{64}$/;
+
+/** Paths of the files in a cluster's folder. */
+export const clusterFilePaths = {
+  cluster: (dir: string) => join(dir, 'cluster.json'),
+  token: (dir: string, role: AccessTokenRole) => join(dir, `${role}.token`),
+  faults: (dir: string) => join(dir, 'faults.json'),
+  plan: (dir: string) => join(dir, 'plan.json'),
+  guardLog: (dir: string) => join(dir, 'guard.log'),
+  node: (dir: string, id: string) => join(dir, id),
+  /** Path of the node's log of disk operations, which is outside of its data folder. */
+  operations: (dir: string, id: string) => join(dir, id, 'operations.log'),
+  config: (dir: string, id: string) => join(dir, id, 'node.json'),
+  /** Path of the configuration file of an etcd member. */
+  etcdConfig: (dir: string, id: string) => join(dir, id, 'etcd.json'),
+  log: (dir: string, id: string) => join(dir, id, 'node.log'),
+  process: (dir: string, id: string) => join(dir, id, 'pid.json'),
+  data: (dir: string, id: string) => join(dir, id, 'data'),
+} as const;
+
+/**
+ * Creates the folder of a new cluster with new tokens, atomically. Throws if the name is taken. The folder survives a
+ * power failure only after `fsyncClusterDir`.
+ */
+export async function createClusterDir(home: string, file: ClusterConfig): Promise<string> {
+  await ensureClustersHome(home);
+  const dir = clusterDirPath(home, file.name);
+  const draft = join(home, `.new-${file.name}-${randomBytes(6).toString('hex')}`);
+  await createPrivateDir(draft);
+  try {
+    await Promise.all([
+      ...ROLES.map((role) => createPrivateFile(clusterFilePaths.token(draft, role), createAccessToken())),
+      createPrivateFile(clusterFilePaths.cluster(draft), textOf(file)),
+      ...file.nodes.map(async ({ id }) => {
+        await createPrivateDir(clusterFilePaths.node(draft, id));
+        await createPrivateDir(clusterFilePaths.data(draft, id));
+      }),
+    ]);
+    // Gives the new cluster's folder its final name. A folder cannot be renamed onto one that contains files, so only one of two
+    // concurrent creations succeeds.
+    await rename(draft, dir);
+  } catch (error) {
+    await rm(draft, { recursive: true, force: true });
+    if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') {
+      throw new ClusterError(`A cluster named '${file.name}' exists already in ${home}.`);
+    }
+    throw error;
+  }
+  return dir;
+}
+
+/** Creates a random access token as the content of a token file: 64 hexadecimal digits and a line break. */
+export const createAccessToken = (): string => `${randomBytes(32).toString('hex')}\n`;
+
+/**
+ * Syncs the tokens, configurations and folder names, without which the nodes' data are useless. Nodes may start before it
+ * resolves.
+ */
+export async function fsyncClusterDir(dir: string, ids: readonly string[]): Promise<void> {
+  await Promise.all(
+    ids.map(async (id) => {
+      const etcdConfig = clusterFilePaths.etcdConfig(dir, id);
+      await fsyncFile(existsSync(etcdConfig) ? etcdConfig : clusterFilePaths.config(dir, id));
+      await fsyncDir(clusterFilePaths.node(dir, id));
+    }),
+  );
+  await fsyncDir(dir);
+  await fsyncDir(dirname(dir));
+}
+
+/**
+ * Reads and validates cluster.json; null if there is no such cluster. Throws if the file is damaged or accessible to other users.
+ * `written` is the configuration that this program has written itself: if the file still holds it, it is not validated again.
+ */
+export async function readClusterConfig(dir: string, written: ClusterConfig | null = null): Promise<ClusterConfig | null> {
+  try {
+    await assertPrivateDir(dir);
+  } catch (error) {
+    if (systemErrorCodeOf(error) === 'ENOENT') return null;
+    throw error;
+  }
+  const path = clusterFilePaths.cluster(dir);
+  const text = await readPrivateFile(path, FILE_BYTES);
+  if (text === null) return null;
+  if (written !== null && text === textOf(written)) return written;
+  const { ClusterConfig, parseJsonFileOrThrow } = await import('./file-schemas.ts');
+  const next = `Its data is kept. Make this folder a cluster of its own with: ${cliCommandForCluster(dir, 'separate')}`;
+  const file = parseJsonFileOrThrow(ClusterConfig, text, path, next);
+  if (file.name !== basename(dir)) throw new ClusterError(`${path} says '${file.name}', not '${basename(dir)}'. ${next}`);
+  return file;
+}
+
+/** Reads cluster.json without checking its name, which differs in a copy. Null if it is damaged. */
+export async function readUncheckedClusterConfig(dir: string): Promise<ClusterConfig | null> {
+  const { ClusterConfig, parseJsonFileTextOrNull } = await import('./file-schemas.ts');
+  return parseJsonFileTextOrNull(ClusterConfig, (await readPrivateFile(clusterFilePaths.cluster(dir), FILE_BYTES)) ?? '');
+}
+
+/** Lists the nodes with a subfolder in the cluster's folder, without reading its configuration; null when there is no cluster. */
+export async function listNodeFolders(dir: string): Promise<readonly string[] | null> {
+  try {
+    await assertPrivateDir(dir);
+    const names = await readdir(dir);
+    return names.includes(basename(clusterFilePaths.cluster(dir)))
+      ? names.filter((name) => /^n[1-9]\d{0,3}$/.test(name)).sort(byNumber)
+      : null;
+  } catch (error) {
+    if (systemErrorCodeOf(error) === 'ENOENT') return null;
+    throw error;
+  }
+}
+
+const byNumber = (one: string, other: string): number => one.localeCompare(other, 'en', { numeric: true });
+
+/** Replaces a cluster's configuration and tokens. This locks out all clients that have the old tokens. */
+export async function replaceClusterConfigAndTokens(dir: string, file: ClusterConfig): Promise<void> {
+  await Promise.all(
+    ROLES.map((role) => replacePrivateFile(clusterFilePaths.token(dir, role), createAccessToken(), { durable: true })),
+  );
+  await writeClusterConfig(dir, file);
+}
+
+const textOf = (file: ClusterConfig): string => `${JSON.stringify(file, null, 2)}\n`;
+
+export async function writeClusterConfig(dir: string, file: ClusterConfig): Promise<void> {
+  await replacePrivateFile(clusterFilePaths.cluster(dir), textOf(file), { durable: true });
+}
+
+/**
+ * Reads the bearer token of one role, such as `admin`, from the cluster's folder. Throws a ClusterError if it is missing or
+ * invalid.
+ */
+export async function readAccessToken(dir: string, role: AccessTokenRole): Promise<string> {
+  const path = clusterFilePaths.token(dir, role);
+  const text = await readPrivateFile(path, MAX_TOKEN_FILE_BYTES);
+  const token = parseFirstAccessToken(text ?? '');
+  if (text === null) throw new ClusterError(`${path} is missing.`);
+  if (!TOKEN.test(token)) throw new ClusterError(`${path} does not hold a token.`);
+  return token;
+}
+
+/** Writes the configuration file of each node in `ids`. Done before every start, since ports may have changed. */
+export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: readonly string[]): Promise<void> {
+  if (file.engine === 'etcd') {
+    const write = (id: string): Promise<void> =>
+      replacePrivateFile(clusterFilePaths.etcdConfig(dir, id), formatEtcdConfig(file, id), { durable: false });
+    await Promise.all(ids.map(write));
+    return;
+  }
+  const members = file.nodes.map(({ id, url }) => ({ id, url }));
+  const { basePort: _, operationLog, ...timing } = file.options;
+  const chosen = file.nodes.filter(({ id }) => ids.includes(id));
+  await Promise.all(
+    chosen.map(async ({ id, joins, port }) => {
+      const config: NodeConfig = {
+        id,
+        clusterId: file.clusterId,
+        ...(file.dataId === undefined ? {} : { dataClusterId: file.dataId }),
+        clusterName: file.name,
+        listen: { host: '127.0.0.1', port },
+        members,
+        ...(joins === true ? { joins } : {}),
+        dataDir: 'data',
+        tokens: { client: '../client.token', admin: '../admin.token', peer: '../peer.token' },
+        faults: { enabled: true, planFile: '../plan.json', ...(operationLog === true ? { operationLog: 'operations.log' } : {}) },
+        ...timing,
+      };
+      const text = `${JSON.stringify(config, null, 2)}\n`;
+      const path = clusterFilePaths.config(dir, id);
+      // An unchanged configuration file of a node is not rewritten: a full disk has no space for that.
+      if ((await readPrivateFile(path, FILE_BYTES).catch(() => null)) === text) return;
+      await replacePrivateFile(path, text, { durable: false });
+    }),
+  );
+}
+
+/**
+ * The names of all clusters in the folder `home`, sorted. Symbolic links are included, so that `ls` can report what is
+ * wrong with them.
+ */
+export async function listClusterNames(home: string): Promise<readonly string[]> {
+  try {
+    const entries = await readdir(home, { withFileTypes: true });
+    return entries
+      .filter((entry) => (entry.isDirectory() || entry.isSymbolicLink()) && isClusterName(entry.name))
+      .map((entry) => entry.name)
+      .sort();
+  } catch (error) {
+    if (systemErrorCodeOf(error) === 'ENOENT') return [];
+    throw error;
+  }
+}
+
+/** Deletes a cluster's folder. It is renamed first, so that no command finds it half deleted. */
+export async function deleteClusterDir(dir: string): Promise<void> {
+  const doomed = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
+  await rename(dir, doomed);
+  await rm(doomed, { recursive: true, force: true });
+}

@@ -1,0 +1,132 @@
+/**
+ * Schemas of the files in a cluster's folder. Only this module imports the schema library, so creating a cluster does not load
+ * it.
+ */
+
+import { z } from 'zod';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { findJsonSyntaxProblem } from '../../../base/json-problem.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { lazyValue } from '../../../base/once.ts';
+import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
+import { MAX_DISK_OR_CLOCK_FAULT_RULES, MAX_LINK_FAULT_RULES } from '../../../store/fault/plan.ts';
+import { clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/wire/fault-schema.ts';
+import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/ledger-limits.ts';
+import { isClusterName } from './home.ts';
+
+/** A node's name, `n1` to `n9999`. Names are never reused, so the number can exceed the number of nodes. */
+const nodeName = z.string().regex(/^n[1-9]\d{0,3}$/);
+
+/** `cluster.json`: the members of a local cluster, their addresses and the options of the nodes. */
+export const ClusterConfig = z.strictObject({
+  name: z.string().refine(isClusterName),
+  clusterId: z.string().regex(/^[0-9a-f]{32}$/),
+  /**
+   * The cluster id in the nodes' data files. It differs from `clusterId` if the cluster is a copy that was given an id
+   * of its own. Default: `clusterId`.
+   */
+  dataId: z
+    .string()
+    .regex(/^[0-9a-f]{32}$/)
+    .optional(),
+  /** When the cluster was created, in wall-clock milliseconds since 1970. */
+  createdAt: z.int().min(0),
+  /** The database program that the cluster's nodes run. Absent: the store of raftkv-tui. */
+  engine: z.literal('etcd').optional(),
+  nodes: z
+    .array(
+      z.strictObject({
+        id: nodeName,
+        url: z.url({ protocol: /^(?:ws|http)$/ }),
+        port: z.int().min(1).max(65_535),
+        /** Port on which an etcd member accepts connections from the other members. */
+        peerPort: z.int().min(1).max(65_535).optional(),
+        /** True if the member was added to a running cluster: its node joins that cluster instead of forming a new one. */
+        joins: z.boolean().optional(),
+      }),
+    )
+    .min(1)
+    .max(LIMITS.maxNodes),
+  options: z.strictObject({
+    /** First of the consecutive node ports that the user requested; null: free ports were chosen. */
+    basePort: z.int().min(1).max(65_535).nullable(),
+    heartbeatMs: z.int().min(LIMITS.minHeartbeatMs).max(LIMITS.maxHeartbeatMs).optional(),
+    electionMs: z.int().min(LIMITS.minElectionMs).max(LIMITS.maxElectionMs).optional(),
+    /** True if the cluster's leader may serve reads under its leader lease, without asking the other nodes. */
+    leaseReads: z.boolean().optional(),
+    snapshotEntries: z.int().min(1).optional(),
+    historyChanges: z.int().min(0).optional(),
+    quotaBytes: z.int().min(1).optional(),
+    /** True if the cluster's nodes log their disk operations, so that a power loss can be simulated. */
+    operationLog: z.boolean().optional(),
+  }),
+});
+export type ClusterConfig = z.infer<typeof ClusterConfig>;
+
+/** Schema of `pid.json`, which identifies the process that was last started for a node. */
+export const NodeProcessRecord = z.strictObject({ pid: z.int().min(2), started: z.string().min(1).max(128) });
+export type NodeProcessRecord = z.infer<typeof NodeProcessRecord>;
+
+/** Schema of `faults.json`, the active faults of a cluster. */
+export const activeFaultLedgerSchema = lazyValue(() =>
+  z.strictObject({
+    nextId: z.int().min(1),
+    rotten: z.array(nodeName).max(LIMITS.maxNodes),
+    faults: z
+      .array(
+        z.strictObject({
+          id: z.int().min(1),
+          kind: z.enum(CLUSTER_FAULT_KINDS),
+          command: z.string().max(512),
+          nodes: z.array(nodeName).max(64),
+          links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES),
+          disks: z.array(diskFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES),
+          clocks: z.array(clockFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES),
+          since: z.int().min(0),
+          until: z.int().min(0).nullable(),
+          owner: z.string().max(128),
+          replaced: z
+            .array(
+              z.strictObject({
+                command: z.string().max(512),
+                links: z.array(linkFaultSchema()).max(2),
+                until: z.int().min(0).nullable(),
+              }),
+            )
+            .max(MAX_LINK_FAULT_UNDO_STEPS)
+            .optional(),
+        }),
+      )
+      .max(MAX_ACTIVE_FAULTS),
+  }),
+);
+
+/**
+ * Parses and validates the text of a JSON file that raftkv-tui can do without. Returns null if the text is empty, torn or
+ * invalid.
+ */
+export function parseJsonFileTextOrNull<T>(schema: z.ZodType<T>, text: string): T | null {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Parses and validates a JSON file of this program. Throws a ClusterError with the file's path, the first problem, and
+ * the advice `next`.
+ */
+export function parseJsonFileOrThrow<T>(schema: z.ZodType<T>, text: string, path: string, next: string): T {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    const found = findJsonSyntaxProblem(text);
+    throw new ClusterError(`${path} is ${text === '' ? 'empty' : `not JSON: line ${found?.line}: ${found?.problem}`}. ${next}`);
+  }
+  const checked = schema.safeParse(value);
+  if (checked.success) return checked.data;
+  const issue = checked.error.issues[0];
+  throw new ClusterError(`${path} is damaged at '${issue?.path.join('.') ?? ''}': ${issue?.message ?? 'unknown'}. ${next}`);
+}

@@ -1,0 +1,64 @@
+/** Finds a cluster of this machine by its name. */
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
+import { listClusterNames, listNodeFolders, readClusterConfig } from './directory.ts';
+import type { ClusterConfig } from './file-schemas.ts';
+import { clusterDirPath, defaultClustersHome } from './home.ts';
+
+export const DEFAULT_CLUSTER_NAME = 'default';
+
+export interface ClusterSelector {
+  /** Folder that contains all clusters of this machine. Default: `$RAFTKV_HOME` or the platform's data folder. */
+  readonly home?: string;
+  /** Name of the cluster. Default: `default`. */
+  readonly name?: string;
+}
+
+export function resolveClustersHome(which: ClusterSelector): string {
+  return which.home ?? defaultClustersHome();
+}
+
+export function resolveClusterDir(which: ClusterSelector): string {
+  return clusterDirPath(resolveClustersHome(which), which.name ?? DEFAULT_CLUSTER_NAME);
+}
+
+/**
+ * Finds an existing cluster and reads its configuration. `written` is passed to `readClusterConfig`. Throws a
+ * ClusterError that tells how to create the cluster.
+ */
+export async function findCluster(
+  which: ClusterSelector,
+  written: ClusterConfig | null = null,
+): Promise<{ readonly dir: string; readonly file: ClusterConfig }> {
+  const dir = resolveClusterDir(which);
+  const file = await readClusterConfig(dir, written);
+  if (file === null) throw new ClusterError(await unknownCluster(which));
+  return { dir, file };
+}
+
+/** Finds the folder of a cluster and the names of its nodes, even if its files are damaged. */
+export async function findClusterFolder(
+  which: ClusterSelector,
+): Promise<{ readonly dir: string; readonly ids: readonly string[] }> {
+  const dir = resolveClusterDir(which);
+  const ids = await listNodeFolders(dir);
+  if (ids === null) throw new ClusterError(await unknownCluster(which));
+  return { dir, ids };
+}
+
+const MAX_NAMED = 5;
+
+async function unknownCluster(which: ClusterSelector): Promise<string> {
+  const name = which.name ?? DEFAULT_CLUSTER_NAME;
+  // The error message for an unknown cluster lists other names. It lists none if the folder with all clusters cannot be read.
+  const others = await listClusterNames(resolveClustersHome(which)).catch(() => []);
+  const more = others.length > MAX_NAMED ? ', …' : '';
+  const here = others.length === 0 ? '' : ` Here are: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
+  return `There is no cluster '${name}'.${here} Start one with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}`;
+}
+
+export type MemberWithProcess = ClusterConfig['nodes'][number] & ClusterNodeProcess;
+
+export function findMemberProcesses(dir: string, file: ClusterConfig): Promise<readonly MemberWithProcess[]> {
+  return Promise.all(file.nodes.map(async (node) => ({ ...node, ...(await findNodeProcess(dir, node.id)) })));
+}

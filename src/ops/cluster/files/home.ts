@@ -1,0 +1,46 @@
+/** Paths of the folder that contains this machine's clusters. */
+import { homedir } from 'node:os';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { ClusterError } from '../../../base/cluster-error.ts';
+
+const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
+
+/** The default folder for clusters: `$RAFTKV_HOME`, else the platform's folder for application data. */
+export function defaultClustersHome(): string {
+  const { RAFTKV_HOME, XDG_DATA_HOME } = process.env;
+  if (RAFTKV_HOME) return resolve(RAFTKV_HOME);
+  if (process.platform === 'darwin') return join(homedir(), 'Library', 'Application Support', 'raftkv-tui');
+  // A relative path in `$XDG_DATA_HOME` is ignored, as the XDG base directory specification demands.
+  const data = XDG_DATA_HOME && isAbsolute(XDG_DATA_HOME) ? XDG_DATA_HOME : join(homedir(), '.local', 'share');
+  return join(data, 'raftkv-tui');
+}
+
+/**
+ * True for a valid cluster name, which is also safe as a folder name: lower-case letters, digits, `_` and `-`. The
+ * first character is a letter or digit.
+ */
+export function isClusterName(name: string): boolean {
+  return NAME.test(name);
+}
+
+/**
+ * True if the text is the path of an operator's folder, like `./prod`, and not the name of a cluster. Names never
+ * contain these characters.
+ */
+export const isPathRatherThanClusterName = (text: string): boolean => /[/\\.~]/.test(text);
+
+/** Returns the folder of the cluster `name`. Throws if the name is not valid. */
+export function clusterDirPath(home: string, name: string): string {
+  if (!isClusterName(name)) {
+    throw new ClusterError(
+      `'${name}' is no cluster name: use 1 to 64 lower-case letters, digits, '_' or '-', starting with a letter or digit.`,
+    );
+  }
+  return join(home, name);
+}
+
+/** Returns the command line that runs `command` on the cluster in `dir`, whatever cluster the user's preferences select. */
+export function cliCommandForCluster(dir: string, command: string): string {
+  const home = dirname(resolve(dir));
+  return `raftkv-tui ${command} --cluster ${basename(dir)}${home === defaultClustersHome() ? '' : ` --home '${home}'`}`;
+}

@@ -1,0 +1,71 @@
+/**
+ * Reads and updates the operator's folder: what `init` writes for a cluster on several machines. `--cluster ./prod`
+ * selects it.
+ *
+ *     prod/access.json  prod/{client,admin,peer}.token  prod/ca.crt  prod/ca.key
+ *     prod/n1/          one folder for each machine, to be copied there; see machine-folders.ts
+ */
+import { join, resolve } from 'node:path';
+import { z } from 'zod';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { AccessTokenRole } from './directory.ts';
+import { parseJsonFileOrThrow } from './file-schemas.ts';
+import { readPrivateFile, replacePrivateFile } from './private-files.ts';
+
+/** Settings that all nodes of a cluster share; each has a default. */
+const SharedNodeSettings = z.strictObject({
+  heartbeatMs: z.int().optional(),
+  electionMs: z.int().optional(),
+  leaseReads: z.boolean().optional(),
+  snapshotEntries: z.int().optional(),
+  historyChanges: z.int().optional(),
+  quotaBytes: z.int().optional(),
+});
+export type SharedNodeSettings = z.infer<typeof SharedNodeSettings>;
+
+/** `access.json`: the members' URLs, which the operator's commands use, and the settings for new nodes. */
+const ClusterConnectionConfig = z.strictObject({
+  clusterName: z.string().min(1).max(64),
+  clusterId: z.string().regex(/^[0-9a-f]{32}$/),
+  members: z
+    .array(z.strictObject({ id: z.string().min(1), url: z.url({ protocol: /^wss$/ }) }))
+    .min(1)
+    .max(LIMITS.maxNodes),
+  settings: SharedNodeSettings,
+});
+export type ClusterConnectionConfig = z.infer<typeof ClusterConnectionConfig>;
+
+const FILE_BYTES = 65_536;
+
+/** Paths of the files in the operator's folder. */
+export const operatorFolderPaths = {
+  access: (dir: string) => join(dir, 'access.json'),
+  token: (dir: string, role: AccessTokenRole) => join(dir, `${role}.token`),
+  authority: (dir: string) => join(dir, 'ca.crt'),
+  authorityKey: (dir: string) => join(dir, 'ca.key'),
+  node: (dir: string, id: string) => join(dir, id),
+  config: (dir: string, id: string) => join(dir, id, 'node.json'),
+  data: (dir: string, id: string) => join(dir, id, 'data'),
+} as const;
+
+/** Reads `access.json` from the operator's folder `dir`. Rejects with a ClusterError if `init` has not written this folder. */
+export async function readClusterConnectionConfig(dir: string): Promise<ClusterConnectionConfig> {
+  const path = operatorFolderPaths.access(resolve(dir));
+  const text = await readPrivateFile(path, FILE_BYTES);
+  if (text === null) throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init has written.`);
+  return parseJsonFileOrThrow(ClusterConnectionConfig, text, path, 'Correct it, or name the nodes with --url.');
+}
+
+export const encodeClusterConnectionConfig = (access: ClusterConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
+
+/** Updates `access.json` in the operator's folder after a membership change, or after `recover` has created a new cluster. */
+export async function updateClusterConnectionFile(
+  dir: string,
+  change: Partial<Pick<ClusterConnectionConfig, 'clusterId' | 'members'>>,
+): Promise<void> {
+  const access = await readClusterConnectionConfig(dir);
+  await replacePrivateFile(operatorFolderPaths.access(dir), encodeClusterConnectionConfig({ ...access, ...change }), {
+    durable: true,
+  });
+}

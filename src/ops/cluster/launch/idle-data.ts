@@ -1,0 +1,44 @@
+import { basename } from 'node:path';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
+import { type DirectoryLock, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
+import { clusterFilePaths } from '../files/directory.ts';
+import { cliCommandForCluster } from '../files/home.ts';
+import { findNodeProcess } from '../processes/processes.ts';
+
+/**
+ * Runs `work` while this program holds the data locks of the nodes `ids`, so that none of them can start. Rejects if
+ * one of them runs.
+ */
+export async function withNodeDataLocked<T>(dir: string, ids: readonly string[], work: () => Promise<T>): Promise<T> {
+  const processes = await Promise.all(ids.map((id) => findNodeProcess(dir, id)));
+  refuseRunning(
+    dir,
+    ids.filter((_, place) => processes[place]?.state !== 'down'),
+  );
+  const locks = await Promise.allSettled(ids.map((id) => acquireDataDirLock(clusterFilePaths.data(dir, id))));
+  try {
+    refuseRunning(
+      dir,
+      ids.filter((_, place) => isHeld(locks[place])),
+    );
+    return await work();
+  } finally {
+    await Promise.all(locks.map((lock) => (lock.status === 'fulfilled' ? lock.value.release() : null)));
+  }
+}
+
+/**
+ * True if a node's data lock could not be taken since another process holds it. Any other error means that there are no data to
+ * serve.
+ */
+function isHeld(lock: PromiseSettledResult<DirectoryLock> | undefined): boolean {
+  return lock?.status === 'rejected' && lock.reason instanceof DirectoryLockHeldError;
+}
+
+function refuseRunning(dir: string, running: readonly string[]): void {
+  if (running.length === 0) return;
+  throw new ClusterError(
+    `${running.join(', ')} of '${basename(dir)}' still run. Stop them first: ${cliCommandForCluster(dir, 'stop')}`,
+  );
+}

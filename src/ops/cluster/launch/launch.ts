@@ -1,0 +1,214 @@
+/** Starts the nodes of a cluster that are down. The caller holds the cluster's lock. */
+import { readdir } from 'node:fs/promises';
+import { asNodeId } from '../../../base/brand.ts';
+import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { type ClusterCleanupGuardPipe, createConsoleOwnerId, spawnFaultCleanupGuard } from '../faults/guard-process.ts';
+import {
+  clearActiveFaultLedger,
+  readActiveFaultLedger,
+  removeNodesFromActiveFaultLedger,
+  writeActiveFaultLedger,
+} from '../faults/ledger.ts';
+import { clusterFilePaths, writeNodeConfigs } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { type ClusterSelector, findCluster, findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
+import { cliCommandForCluster } from '../files/home.ts';
+import { type SpawnNodeOptions, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import { assertNoRunningClusterCopy } from './other-copy.ts';
+import { assertMajorityAvailable, type UnavailableNode } from './unavailable-nodes.ts';
+import { replaceOccupiedNodePorts } from './usable-ports.ts';
+import type { ClusterLeaderInfo, LeaderWaitOptions } from './wait-for-leader.ts';
+
+export interface StartClusterOptions extends ClusterSelector {
+  /** Number of nodes of a new cluster, 1 to 9; default 5. An existing cluster keeps its number. */
+  readonly count?: number;
+  /**
+   * First of the consecutive ports for the cluster's nodes. Default: free ports, which are stored in the cluster's configuration.
+   */
+  readonly basePort?: number;
+  readonly heartbeatMs?: number;
+  readonly electionMs?: number;
+  /** Leaders of a new cluster may serve reads under their leader lease, without asking the other nodes. Default false. */
+  readonly leaseReads?: boolean;
+  /** Number of log entries after which each node of a new cluster takes a snapshot. Default: see base/limits.ts. */
+  readonly snapshotEntries?: number;
+  /** Number of old revisions of keys that each node of a new cluster keeps. Default: see base/limits.ts. */
+  readonly historyChanges?: number;
+  /** Maximum size in bytes of the data in each node's memory, for a new cluster. Default: no limit. */
+  readonly quotaBytes?: number;
+  /** The nodes of a new cluster log their disk operations, which the fault `power-loss` needs. Default false. */
+  readonly operationLog?: boolean;
+  /** The database program that the cluster's nodes run. Default: the store of raftkv-tui. */
+  readonly engine?: LocalClusterEngine;
+  /**
+   * False if a console will own the cluster: a guard process, which cleans up after the console, then starts together
+   * with the nodes. Default true.
+   */
+  readonly detach?: boolean;
+  /** Aborts the start of the cluster: the nodes that it has launched are stopped, and the returned promise rejects. */
+  readonly signal?: AbortSignal;
+}
+
+/** A database program that the nodes of a local cluster run instead of the store of raftkv-tui. */
+export interface LocalClusterEngine {
+  readonly name: 'etcd';
+  /** Waits for a leader after the nodes were launched. Resolves when the cluster has one that serves requests. */
+  readonly waitForLeader: (dir: string, file: ClusterConfig, options: LeaderWaitOptions) => Promise<ClusterLeaderInfo>;
+}
+
+/** What a console needs to take over a cluster that was started for it: `openLocalCluster` receives these values. */
+export interface ConsoleClusterHandover {
+  readonly owner: string;
+  readonly guard: ClusterCleanupGuardPipe;
+  /**
+   * True if this console stops the nodes when it ends. False if some nodes were already running before it started the cluster.
+   */
+  readonly ownsNodes: boolean;
+}
+
+/** Progress events of a cluster start. */
+export type ClusterStartProgress =
+  | { readonly type: 'created'; readonly dir: string; readonly nodes: number }
+  | { readonly type: 'resumed'; readonly dir: string; readonly nodes: number }
+  | { readonly type: 'spawned'; readonly node: string; readonly pid: number }
+  /** A node that was just started is loading its data; `text` describes its progress. */
+  | { readonly type: 'loading'; readonly node: string; readonly text: string }
+  | { readonly type: 'leader'; readonly node: string; readonly term: number };
+
+export interface ClusterLaunchResult {
+  readonly file: ClusterConfig;
+  /** The nodes that this start of the cluster has launched; empty if all were already running. */
+  readonly launched: readonly string[];
+  /** Nodes that this start could not launch. The cluster can serve nevertheless if a majority runs. */
+  readonly problems: readonly UnavailableNode[];
+  /** True if no node of the cluster was running before this start. */
+  readonly wasDown: boolean;
+}
+
+/**
+ * Launches those nodes of a cluster that are down. `created` is the configuration if this start has just created the
+ * cluster; null otherwise.
+ */
+export async function launchClusterNodes(
+  dir: string,
+  options: StartClusterOptions,
+  created: ClusterConfig | null,
+  onProgress: (progress: ClusterStartProgress) => void,
+): Promise<ClusterLaunchResult & { readonly hold: ConsoleClusterHandover | null }> {
+  options.signal?.throwIfAborted();
+  const launched = await launchMissing(dir, options, created, onProgress);
+  if (options.detach !== false) return { ...launched, hold: null };
+  const owner = createConsoleOwnerId();
+  const ownsNodes = launched.wasDown;
+  try {
+    return { ...launched, hold: { owner, ownsNodes, guard: await spawnFaultCleanupGuard(dir, owner, { stopNodes: ownsNodes }) } };
+  } catch (error) {
+    await stopNodes(dir, launched.launched);
+    throw error;
+  }
+}
+
+async function launchMissing(
+  dir: string,
+  options: StartClusterOptions,
+  created: ClusterConfig | null,
+  onProgress: (progress: ClusterStartProgress) => void,
+): Promise<ClusterLaunchResult> {
+  const { file: found } = await findCluster(options, created);
+  if (created === null) refuseOtherShape(dir, found, options);
+  onProgress({ type: created === null ? 'resumed' : 'created', dir, nodes: found.nodes.length });
+  const processes = await findMemberProcesses(dir, found);
+  refuseUnseen(processes);
+  const missing = processes.filter(({ state }) => state === 'down').map(({ id }) => id);
+  if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false };
+  const wasDown = missing.length === found.nodes.length;
+  if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
+  const { file, blocked } =
+    created !== null
+      ? { file: found, blocked: [] }
+      : await replaceOccupiedNodePorts(dir, found, missing, options.basePort ?? null);
+  const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
+  // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it could keep the cluster from
+  // starting.
+  if (wasDown) await clearActiveFaultLedger(dir);
+  else
+    await writeActiveFaultLedger(
+      dir,
+      removeNodesFromActiveFaultLedger(await readActiveFaultLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']),
+    );
+  const failed = await launchNodes(dir, file, free, { isNewCluster: created !== null && wasDown }, onProgress);
+  const problems = [...blocked, ...failed];
+  const launched = free.filter((id) => failed.every(({ node }) => node !== id));
+  try {
+    assertMajorityAvailable(file.name, file.nodes.length, problems);
+  } catch (error) {
+    await stopNodes(dir, launched);
+    throw error;
+  }
+  return { file, launched, problems, wasDown };
+}
+
+/**
+ * Launches the processes of the nodes `ids`, and returns those that could not be launched. A failure does not affect the other
+ * nodes.
+ */
+async function launchNodes(
+  dir: string,
+  file: ClusterConfig,
+  ids: readonly string[],
+  options: SpawnNodeOptions,
+  onProgress: (progress: ClusterStartProgress) => void,
+): Promise<readonly UnavailableNode[]> {
+  const problems = await Promise.all(
+    ids.map(async (id) => {
+      try {
+        await refuseUnmounted(clusterFilePaths.node(dir, id));
+        await writeNodeConfigs(dir, file, [id]);
+        const { pid } = await spawnNodeProcess(dir, id, options);
+        onProgress({ type: 'spawned', node: id, pid });
+        return null;
+      } catch (error) {
+        return { node: id, reason: `cannot start: ${launchError(error, clusterFilePaths.node(dir, id))}` };
+      }
+    }),
+  );
+  return problems.filter((problem) => problem !== null);
+}
+
+/**
+ * Throws if a node's folder is empty. The node has had data since the cluster was created, so its disk is probably not mounted.
+ */
+async function refuseUnmounted(folder: string): Promise<void> {
+  const names = await readdir(folder);
+  if (names.includes('data') || names.includes('node.json')) return;
+  throw new ClusterError(`${folder} is empty. Mount its disk, or begin with a new one: mkdir -m 700 '${folder}/data'`);
+}
+
+function launchError(error: unknown, folder: string): string {
+  return systemErrorCodeOf(error) === 'ENOENT' ? `${folder} is missing. Is its disk mounted?` : errorMessageOf(error);
+}
+
+/** Stops the nodes `ids` of the cluster in `dir`. Errors are ignored. */
+export async function stopNodes(dir: string, ids: readonly string[]): Promise<void> {
+  await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
+}
+
+function refuseUnseen(processes: readonly MemberWithProcess[]): void {
+  const unseen = processes.filter(({ state, pid }) => state !== 'down' && pid === null).map(({ id }) => id);
+  if (unseen.length === 0) return;
+  throw new ClusterError(
+    `The data of ${unseen.join(', ')} is in use by a process that cannot be seen from here: it is paused, or in another container. Stop it there first.`,
+  );
+}
+
+function refuseOtherShape(dir: string, file: ClusterConfig, options: StartClusterOptions): void {
+  if (file.engine !== options.engine?.name) {
+    const kind = file.engine === 'etcd' ? 'an etcd cluster' : 'a cluster of this store, not of etcd';
+    throw new ClusterError(`'${file.name}' exists and is ${kind}. Begin another with --cluster NAME.`);
+  }
+  if (options.count === undefined || options.count === file.nodes.length) return;
+  throw new ClusterError(
+    `'${file.name}' has ${file.nodes.length} nodes, not ${options.count}. Resume it with: ${cliCommandForCluster(dir, `start ${file.nodes.length}`)};` +
+      ` or begin another with --cluster NAME; or delete it with: ${cliCommandForCluster(dir, 'rm')}`,
+  );
+}

@@ -1,0 +1,236 @@
+/** Creates, starts, stops, lists and removes local clusters. */
+import { randomBytes } from 'node:crypto';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { clearActiveFaultLedger } from '../faults/ledger.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
+import {
+  createClusterDir,
+  deleteClusterDir,
+  fsyncClusterDir,
+  listClusterNames,
+  listNodeFolders,
+  readClusterConfig,
+} from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import {
+  type ClusterSelector,
+  DEFAULT_CLUSTER_NAME,
+  findCluster,
+  findClusterFolder,
+  findMemberProcesses,
+  type MemberWithProcess,
+  resolveClusterDir,
+  resolveClustersHome,
+} from '../files/find-cluster.ts';
+import { clusterDirPath, defaultClustersHome } from '../files/home.ts';
+import { findFreePorts } from '../files/ports.ts';
+import { removeNodeProcessRecord, stopNode } from '../processes/processes.ts';
+import { withNodeDataLocked } from './idle-data.ts';
+import {
+  type ClusterLaunchResult,
+  type ClusterStartProgress,
+  type ConsoleClusterHandover,
+  launchClusterNodes,
+  type StartClusterOptions,
+  stopNodes,
+} from './launch.ts';
+import type { UnavailableNode } from './unavailable-nodes.ts';
+import {
+  assertNoOccupiedPorts,
+  consecutivePorts,
+  createEtcdMemberConfig,
+  createLocalClusterMemberConfig,
+  findNodesWithOccupiedPorts,
+} from './usable-ports.ts';
+import type { ClusterLeaderInfo } from './wait-for-leader.ts';
+
+export type { ClusterStartProgress, StartClusterOptions } from './launch.ts';
+export { findCluster, findClusterFolder };
+
+const DEFAULT_COUNT = 5;
+
+export interface StartedCluster {
+  readonly dir: string;
+  readonly file: ClusterConfig;
+  /** True if this start created the cluster; false if the cluster existed. */
+  readonly created: boolean;
+  /** The nodes that this start of the cluster launched; empty if all were already running. */
+  readonly launched: readonly string[];
+  /** Nodes that do not run, with the reasons. The cluster serves nevertheless, since a majority runs. */
+  readonly problems: readonly UnavailableNode[];
+  readonly leader: string;
+  readonly term: number;
+  readonly tookMs: number;
+  /** What the console that opens the cluster needs to take it over; null after a detached start. */
+  readonly hold: ConsoleClusterHandover | null;
+}
+
+export interface ClusterSummary {
+  readonly name: string;
+  readonly dir: string;
+  readonly nodes: readonly MemberWithProcess[];
+  readonly createdAt: number;
+  /**
+   * Why the cluster's folder cannot be read, for example since a file is damaged; null if it can. With a problem, `nodes` is
+   * empty.
+   */
+  readonly problem: string | null;
+}
+
+/** Creates the folder of a new cluster without starting nodes. Throws a ClusterError if the name is taken. */
+export async function createClusterFolder(
+  options: StartClusterOptions,
+): Promise<{ readonly dir: string; readonly file: ClusterConfig }> {
+  const count = checkCount(options.count ?? DEFAULT_COUNT);
+  const isEtcd = options.engine?.name === 'etcd';
+  const portCount = isEtcd ? 2 * count : count;
+  const ports = options.basePort === undefined ? await findFreePorts(portCount) : consecutivePorts(options.basePort, portCount);
+  const nodes = ports
+    .slice(0, count)
+    .map((port, place) =>
+      isEtcd
+        ? createEtcdMemberConfig(`n${place + 1}`, port, ports[count + place] ?? 0)
+        : createLocalClusterMemberConfig(`n${place + 1}`, port),
+    );
+  if (options.basePort !== undefined) assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
+  const { heartbeatMs, electionMs, leaseReads, snapshotEntries, historyChanges, operationLog, quotaBytes } = options;
+  const file: ClusterConfig = {
+    name: options.name ?? DEFAULT_CLUSTER_NAME,
+    clusterId: randomBytes(16).toString('hex'),
+    createdAt: Date.now(),
+    ...(isEtcd ? { engine: 'etcd' as const } : {}),
+    nodes,
+    options: {
+      basePort: options.basePort ?? null,
+      ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
+      ...(electionMs === undefined ? {} : { electionMs }),
+      ...(leaseReads === true ? { leaseReads } : {}),
+      ...(snapshotEntries === undefined ? {} : { snapshotEntries }),
+      ...(historyChanges === undefined ? {} : { historyChanges }),
+      ...(quotaBytes === undefined ? {} : { quotaBytes }),
+      ...(operationLog === true ? { operationLog } : {}),
+    },
+  };
+  return { dir: await createClusterDir(resolveClustersHome(options), file), file };
+}
+
+/**
+ * Creates or resumes a cluster. Resolves when a leader serves, even if some nodes have failed: see `problems`. Of two
+ * concurrent starts, one launches the nodes and the other finds them running. Rejects with a ClusterError that lists
+ * all reasons if no majority can serve.
+ */
+export async function startCluster(
+  options: StartClusterOptions,
+  onProgress: (progress: ClusterStartProgress) => void = () => {},
+): Promise<StartedCluster> {
+  const startedAt = performance.now();
+  const { dir, created } = await createOrFind(options);
+  const launched = await withClusterFolderLock(dir, () => launchClusterNodes(dir, options, created, onProgress));
+  const { file, hold } = launched;
+  try {
+    // The cluster's files are synced to disk while the nodes start, instead of before, so that the start takes less time.
+    const [serving] = await Promise.all([
+      waitUntilServing(dir, launched, created !== null, options, onProgress),
+      fsyncClusterDir(
+        dir,
+        file.nodes.map(({ id }) => id).filter((id) => launched.problems.every(({ node }) => node !== id)),
+      ),
+    ]);
+    const { leader, term, problems } = serving;
+    onProgress({ type: 'leader', node: leader, term });
+    const tookMs = performance.now() - startedAt;
+    return { dir, file, created: created !== null, launched: launched.launched, problems, leader, term, tookMs, hold };
+  } catch (error) {
+    // The start of the cluster has failed. The launched nodes are stopped, since they cannot serve without a majority.
+    await withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
+    hold?.guard.release();
+    throw error;
+  }
+}
+
+async function waitUntilServing(
+  dir: string,
+  { file, launched, problems, wasDown }: ClusterLaunchResult,
+  isNewCluster: boolean,
+  { engine, signal }: Pick<StartClusterOptions, 'engine' | 'signal'>,
+  onProgress: (progress: ClusterStartProgress) => void,
+): Promise<ClusterLeaderInfo> {
+  // The module that waits for a leader is loaded while the nodes start, since loading takes about as long as their start.
+  const { waitForLeader } = engine ?? (await import('./wait-for-leader.ts'));
+  return waitForLeader(dir, file, {
+    launched,
+    problems,
+    // Asks a node to start an election at once when an existing cluster starts again. The first node of a new cluster does so by
+    // itself.
+    startsElection: wasDown && !isNewCluster,
+    onLoading: (node, text) => onProgress({ type: 'loading', node, text }),
+    signal,
+  });
+}
+
+/** Stops all nodes, including paused ones, and ends all faults. Returns the names of the nodes that were running. */
+export async function stopCluster(which: ClusterSelector): Promise<readonly string[]> {
+  return stopAllNodes((await findClusterFolder(which)).dir);
+}
+
+export async function stopAllNodes(dir: string): Promise<readonly string[]> {
+  return withClusterFolderLock(dir, async () => {
+    const ids = (await listNodeFolders(dir)) ?? [];
+    const results = await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
+    await clearActiveFaultLedger(dir);
+    await Promise.all(ids.map((id, place) => (results[place]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null)));
+    const failure = results.find(({ status }) => status === 'rejected');
+    if (failure?.status === 'rejected') throw failure.reason;
+    return ids.filter((_, place) => results[place]?.status === 'fulfilled' && results[place].value);
+  });
+}
+
+/** Deletes a cluster with all its data. Rejects while one of its nodes runs, even if the node's pid file is missing. */
+export async function removeCluster(which: ClusterSelector): Promise<string> {
+  const { dir, ids } = await findClusterFolder(which);
+  await withClusterFolderLock(dir, () => withNodeDataLocked(dir, ids, () => deleteClusterDir(dir)));
+  return dir;
+}
+
+/** Lists all clusters in the folder `home` by name. Damaged ones are listed with their problem. */
+export async function listClusters(home: string = defaultClustersHome()): Promise<readonly ClusterSummary[]> {
+  const names = await listClusterNames(home);
+  const found = await Promise.all(names.map((name) => summarise(home, name)));
+  return found.filter((summary) => summary !== null);
+}
+
+async function summarise(home: string, name: string): Promise<ClusterSummary | null> {
+  const dir = clusterDirPath(home, name);
+  try {
+    const file = await readClusterConfig(dir);
+    if (file === null) return null;
+    return { name, dir, nodes: await findMemberProcesses(dir, file), createdAt: file.createdAt, problem: null };
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return { name, dir, nodes: [], createdAt: 0, problem: error.message };
+  }
+}
+
+/**
+ * Finds the cluster, or creates its folder without starting it. `created` is its configuration if this call has created it; null
+ * otherwise.
+ */
+async function createOrFind(
+  options: StartClusterOptions,
+): Promise<{ readonly dir: string; readonly created: ClusterConfig | null }> {
+  const dir = resolveClusterDir(options);
+  if ((await readClusterConfig(dir)) !== null) return { dir, created: null };
+  try {
+    return { dir, created: (await createClusterFolder(options)).file };
+  } catch (error) {
+    // If creating the cluster failed, a concurrent start may have created it. This start then resumes it.
+    if (error instanceof ClusterError && (await readClusterConfig(dir)) !== null) return { dir, created: null };
+    throw error;
+  }
+}
+
+function checkCount(count: number): number {
+  if (Number.isInteger(count) && count >= 1 && count <= LIMITS.maxNodes) return count;
+  throw new ClusterError(`A cluster has 1 to ${LIMITS.maxNodes} nodes, not ${count}.`);
+}

@@ -1,0 +1,47 @@
+/** Detects running copies of a cluster. Copies share id, ports and tokens, so their nodes would join each other. */
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { readAccessToken } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import type { MemberWithProcess } from '../files/find-cluster.ts';
+import { cliCommandForCluster } from '../files/home.ts';
+import { isNodeRunningFromFolderCopy } from '../processes/processes.ts';
+import { findNodesWithOccupiedPorts } from './usable-ports.ts';
+
+const ASK_MS = 500;
+
+/**
+ * Rejects with a ClusterError while nodes of another copy of this cluster run. `processes` are the nodes of the copy in `dir`.
+ */
+export async function assertNoRunningClusterCopy(
+  dir: string,
+  file: ClusterConfig,
+  processes: readonly MemberWithProcess[],
+): Promise<void> {
+  const down = processes.filter(({ state }) => state === 'down');
+  const recorded = await Promise.all(down.map(async (node) => ((await isNodeRunningFromFolderCopy(dir, node.id)) ? node : null)));
+  const [found] = recorded.filter((node) => node !== null);
+  const other = found ?? (await answering(dir, await findNodesWithOccupiedPorts(down)));
+  if (other === null) return;
+  throw new ClusterError(
+    `Another copy of '${file.name}' runs: its ${other.id} has port ${other.port}. Both have the same id, ports and tokens, so they must not` +
+      ` run side by side. Stop the other one, or make this one a cluster of its own: ${cliCommandForCluster(dir, 'separate')}`,
+  );
+}
+
+/**
+ * Returns the first of `nodes` whose port accepts this cluster's token; null if there is none. Such a port belongs to a running
+ * copy of the cluster.
+ */
+async function answering(dir: string, nodes: readonly MemberWithProcess[]): Promise<MemberWithProcess | null> {
+  if (nodes.length === 0) return null;
+  const [token, { dialNode }] = await Promise.all([readAccessToken(dir, 'client'), import('../../../client/dial.ts')]);
+  const answers = await Promise.all(
+    nodes.map(async (node) => {
+      const request = { url: node.url, token, ca: null, timeoutMs: ASK_MS, onNotification: () => {}, onClose: () => {} };
+      const connection = await dialNode(request).catch(() => null);
+      connection?.close();
+      return connection === null ? null : node;
+    }),
+  );
+  return answers.find((node) => node !== null) ?? null;
+}

@@ -1,0 +1,135 @@
+/** Replaces a node's data: moves the data folder aside and lets the leader fill an empty one. */
+import { rename, rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeId } from '../../../base/brand.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
+import type { ClusterActionResult } from '../driver.ts';
+import { readActiveFaultLedger, removeNodesFromActiveFaultLedger, writeActiveFaultLedger } from '../faults/ledger.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
+import { clusterFilePaths } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { createPrivateDir, fsyncDir } from '../files/private-files.ts';
+import { readNodeExitReason, readNodeStartupProgress } from '../processes/node-log-file.ts';
+import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import {
+  computeStartupProgressFingerprint,
+  NODE_PROGRESS_TIMEOUT_MS,
+  ProgressDeadline,
+  readNodeStatuses,
+} from './wait-for-leader.ts';
+
+/**
+ * Milliseconds that the other nodes have to store all committed entries, before a node's data are moved aside to be replaced by
+ * the leader's.
+ */
+const OTHERS_READY_TIMEOUT_MS = 5_000;
+const POLL_MS = 50;
+const STATUS_TIMEOUT_MS = 1_000;
+
+export interface RefillNodeDependencies {
+  readonly dir: string;
+  readonly file: ClusterConfig;
+  readonly client: ClusterClient;
+}
+
+/**
+ * Replaces a node's data with the leader's. Resolves when the node has the leader's state.
+ *
+ * Rejects with a ClusterError. If the other nodes still need this node's data, nothing is changed. After a later
+ * failure, the error names the folder with the old data.
+ */
+export async function refillNodeFromLeader(parts: RefillNodeDependencies, node: NodeId): Promise<ClusterActionResult> {
+  const { dir } = parts;
+  await waitUntilSpared(parts, node);
+  const kept = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
+  await withClusterFolderLock(dir, async () => {
+    await writeActiveFaultLedger(
+      dir,
+      removeNodesFromActiveFaultLedger(await readActiveFaultLedger(dir), [node], ['kill', 'power-loss', 'pause']),
+    );
+    await stopNode(dir, node);
+    await rename(clusterFilePaths.data(dir, node), kept);
+    // The node's log of disk operations describes the old data folder, which was moved aside, so the log is deleted.
+    await rm(clusterFilePaths.operations(dir, node), { force: true });
+    await createPrivateDir(clusterFilePaths.data(dir, node));
+    await fsyncDir(clusterFilePaths.node(dir, node));
+    await spawnNodeProcess(dir, node);
+  });
+  const leader = await waitUntilEqual(parts, node, kept);
+  return { text: `filled ${node} again from ${leader}; its old data are in ${kept}`, fault: null };
+}
+
+/**
+ * Waits until a majority of the cluster has all committed entries without counting this node, which is about to lose
+ * its data. In a cluster of two, the other node must have them.
+ */
+async function waitUntilSpared({ file, client }: RefillNodeDependencies, node: NodeId): Promise<void> {
+  const count = file.nodes.length;
+  const needed = Math.min(count - 1, Math.floor(count / 2) + 1);
+  const giveUpAt = performance.now() + OTHERS_READY_TIMEOUT_MS;
+  for (;;) {
+    const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
+    const leader = leaderOf(statuses);
+    const level = leader === null ? [] : statuses.filter((status) => status.id !== node && isLevel(status, leader));
+    if (level.length >= needed) return;
+    if (performance.now() > giveUpAt) {
+      const have =
+        level.length === 0 ? 'none has' : `only ${level.map(({ id }) => id).join(', ')} ${level.length === 1 ? 'has' : 'have'}`;
+      throw new ClusterError(
+        `Nothing was changed: ${needed} nodes other than ${node} must run and have all that is committed, and ${have}. See status, and start the others.`,
+      );
+    }
+    await sleep(POLL_MS);
+  }
+}
+
+function isLevel({ id, repairing, divergence }: MemberStatus, leader: MemberStatus): boolean {
+  if (repairing || divergence?.stopped === true) return false;
+  const match = id === leader.id ? leader.durableIndex : (leader.peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
+  return match >= leader.commitIndex;
+}
+
+/**
+ * Waits until a node that was emptied has the leader's state again. Returns that leader. `kept` is the folder with the node's old
+ * data.
+ */
+async function waitUntilEqual({ dir, file, client }: RefillNodeDependencies, node: NodeId, kept: string): Promise<NodeId> {
+  const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
+  while (!deadline.hasPassed) {
+    const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
+    const [own, leader] = [statuses.find(({ id }) => id === node), leaderOf(statuses)];
+    if (own !== undefined && leader !== null && leader.id !== node && hasSameState(own, leader)) return leader.id;
+    if (own !== undefined && leader !== null && !own.repairing && own.divergence?.from.includes(leader.id) === true) {
+      // The refilled node has applied the leader's whole log from the beginning, so its state is correct. If it differs from the
+      // leader's state, the leader's must be damaged.
+      throw new ClusterError(
+        `${node} is filled from the log of ${leader.id} and still has other data: those of ${leader.id} are damaged. Let ${node} lead (transfer ${node}), then refill ${leader.id}. The old data of ${node} are in ${kept}`,
+      );
+    }
+    if (own === undefined && (await findNodeProcess(dir, node)).state === 'down') {
+      const reason = await readNodeExitReason(dir, node);
+      throw new ClusterError(`${node} ended while it was filled: ${reason}. Its old data are in ${kept}`);
+    }
+    deadline.update(
+      own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : computeStartupProgressFingerprint(own),
+    );
+    await sleep(POLL_MS);
+  }
+  throw new ClusterError(
+    `${node} runs with an empty folder and is not filled yet; status tells how far it is. Its old data are in ${kept}`,
+  );
+}
+
+function hasSameState(own: MemberStatus, leader: MemberStatus): boolean {
+  if (own.repairing) return false;
+  return own.checkpoints.some(({ index, hash }) =>
+    leader.checkpoints.some((other) => other.index === index && other.hash === hash),
+  );
+}
+
+function leaderOf(statuses: readonly MemberStatus[]): MemberStatus | null {
+  const leaders = statuses.filter(({ role }) => role === 'leader');
+  return leaders.toSorted((one, other) => other.term - one.term)[0] ?? null;
+}

@@ -1,0 +1,62 @@
+/** Turns a copy of a cluster into a separate cluster that keeps its data. See docs/decisions/0009-copies.md. */
+import { randomBytes } from 'node:crypto';
+import { readFile, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { HARD_STATE_FILE_NAMES, readHardStateClusterId } from '../../../store/storage/hard-state.ts';
+import { clearActiveFaultLedger } from '../faults/ledger.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
+import { clusterFilePaths, readUncheckedClusterConfig, replaceClusterConfigAndTokens } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { type ClusterSelector, findClusterFolder } from '../files/find-cluster.ts';
+import { cliCommandForCluster } from '../files/home.ts';
+import { findFreePorts } from '../files/ports.ts';
+import { withNodeDataLocked } from './idle-data.ts';
+import { createLocalClusterMemberConfig } from './usable-ports.ts';
+
+export interface ClusterWithNewIdentity {
+  readonly dir: string;
+  readonly file: ClusterConfig;
+}
+
+/**
+ * Gives a stopped cluster a new id, new ports and new tokens. This also repairs a cluster whose folder was renamed, or
+ * whose cluster.json or tokens are lost. Rejects with a ClusterError while one of its nodes runs.
+ */
+export async function assignNewClusterIdentity(which: ClusterSelector): Promise<ClusterWithNewIdentity> {
+  const { dir, ids } = await findClusterFolder(which);
+  return withClusterFolderLock(dir, () =>
+    withNodeDataLocked(dir, ids, async () => {
+      const former = await readUncheckedClusterConfig(dir);
+      const members = former?.nodes.map(({ id }) => id) ?? ids;
+      const ports = await findFreePorts(members.length);
+      const file: ClusterConfig = {
+        name: basename(dir),
+        clusterId: randomBytes(16).toString('hex'),
+        dataId: former?.dataId ?? former?.clusterId ?? (await clusterOfData(dir, ids)),
+        createdAt: former?.createdAt ?? Date.now(),
+        nodes: members.map((id, place) => createLocalClusterMemberConfig(id, ports[place] ?? 0)),
+        options: { ...former?.options, basePort: null },
+      };
+      await replaceClusterConfigAndTokens(dir, file);
+      await clearActiveFaultLedger(dir);
+      await Promise.all(ids.map((id) => rm(clusterFilePaths.process(dir, id), { force: true })));
+      return { dir, file };
+    }),
+  );
+}
+
+/** Reads the cluster id from the nodes' data files, since cluster.json may be lost. */
+async function clusterOfData(dir: string, ids: readonly string[]): Promise<string> {
+  for (const id of ids) {
+    for (const name of HARD_STATE_FILE_NAMES) {
+      const cluster = readHardStateClusterId(
+        await readFile(join(clusterFilePaths.data(dir, id), name)).catch(() => Buffer.alloc(0)),
+      );
+      if (cluster !== null) return cluster;
+    }
+  }
+  throw new ClusterError(
+    `No node in ${dir} has data that could be kept. Delete the folder with: ${cliCommandForCluster(dir, 'rm')}`,
+  );
+}

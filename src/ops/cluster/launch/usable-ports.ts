@@ -1,0 +1,93 @@
+/** Chooses ports when a stopped cluster starts again, since another program may use one of the old ones. */
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { writeClusterConfig } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { findFreePorts, isPortFree } from '../files/ports.ts';
+import type { UnavailableNode } from './unavailable-nodes.ts';
+
+const HOST = '127.0.0.1';
+
+export interface NodePortReplacementResult {
+  readonly file: ClusterConfig;
+  /** Nodes that cannot start, since their ports are in use by other programs and cannot be replaced. */
+  readonly blocked: readonly UnavailableNode[];
+}
+
+/**
+ * Replaces ports that other programs use, unless the user chose them or running nodes rely on them. `missing` are the
+ * nodes that are down.
+ */
+export async function replaceOccupiedNodePorts(
+  dir: string,
+  file: ClusterConfig,
+  missing: readonly string[],
+  wanted: number | null,
+): Promise<NodePortReplacementResult> {
+  const allDown = missing.length === file.nodes.length;
+  const basePort = wanted ?? file.options.basePort;
+  const moved = wanted !== null && wanted !== file.options.basePort;
+  if (moved && !allDown)
+    throw new ClusterError(`'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`);
+  const nodes = moved
+    ? consecutivePorts(wanted, file.nodes.length).map((port, place) => createLocalClusterMemberConfig(`n${place + 1}`, port))
+    : file.nodes;
+  const taken = await findNodesWithOccupiedPorts(nodes.filter(({ id }) => missing.includes(id)));
+  if (moved) assertNoOccupiedPorts(taken);
+  // Each member of an etcd cluster stores the ports of all members in its data, so this program cannot replace occupied ports.
+  if (moved && file.engine === 'etcd')
+    throw new ClusterError(`The ports of '${file.name}' cannot be changed: it is an etcd cluster.`);
+  const isFixed = basePort !== null || !allDown || file.engine === 'etcd';
+  if (taken.length > 0 && isFixed) return { file, blocked: taken.map((node) => portProblem(node, basePort !== null)) };
+  if (taken.length === 0 && !moved) return { file, blocked: [] };
+  const fresh = await findFreePorts(taken.length);
+  const replacement = new Map(taken.map(({ id }, place) => [id, fresh[place]]));
+  const changed: ClusterConfig = {
+    ...file,
+    nodes: nodes.map(({ id, port }) => createLocalClusterMemberConfig(id, replacement.get(id) ?? port)),
+    options: { ...file.options, basePort },
+  };
+  await writeClusterConfig(dir, changed);
+  return { file: changed, blocked: [] };
+}
+
+type Member = ClusterConfig['nodes'][number];
+
+/** Returns the nodes whose port is used by another program. */
+export async function findNodesWithOccupiedPorts<Node extends Member>(nodes: readonly Node[]): Promise<readonly Node[]> {
+  const isFree = await Promise.all(nodes.map(({ port }) => isPortFree(port)));
+  return nodes.filter((_, place) => isFree[place] === false);
+}
+
+/** Throws a ClusterError that suggests another --base-port if `taken` is not empty. */
+export function assertNoOccupiedPorts(taken: readonly Member[]): void {
+  if (taken.length === 0) return;
+  const ports = taken.map(({ port }) => port).join(', ');
+  throw new ClusterError(`Port ${ports} is in use by another program. Choose another --base-port.`);
+}
+
+function portProblem({ id, port }: Member, isChosen: boolean): UnavailableNode {
+  const next = isChosen ? 'choose another --base-port' : 'start it again for other ports';
+  return {
+    node: id,
+    reason: `cannot start: port ${port} is in use by another program. End that program, or stop the whole cluster and ${next}.`,
+  };
+}
+
+/** Returns `count` consecutive ports, the first one being `basePort`. Throws a ClusterError if this exceeds the valid ports. */
+export function consecutivePorts(basePort: number, count: number): readonly number[] {
+  if (!Number.isInteger(basePort) || basePort < 1 || basePort + count - 1 > 65_535) {
+    throw new ClusterError(
+      `There are no ${count} ports from ${basePort} on: choose a --base-port between 1024 and ${65_536 - count}.`,
+    );
+  }
+  return Array.from({ length: count }, (_, place) => basePort + place);
+}
+
+/** Creates the configuration of an etcd member, which needs two ports: one for clients and one for its peers. */
+export function createEtcdMemberConfig(id: string, port: number, peerPort: number): Member {
+  return { id, url: `http://${HOST}:${port}`, port, peerPort };
+}
+
+export function createLocalClusterMemberConfig(id: string, port: number): Member {
+  return { id, url: `ws://${HOST}:${port}`, port };
+}

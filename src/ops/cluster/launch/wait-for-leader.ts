@@ -1,0 +1,219 @@
+/** Waits until a started cluster has a leader that serves, or explains why it has none. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
+import { readActiveFaultLedger } from '../faults/ledger.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { cliCommandForCluster } from '../files/home.ts';
+import { createLocalClusterClient } from '../local-client.ts';
+import { sendMemberAddressesToLeader } from '../members/correct-addresses.ts';
+import { readNodeStartupProgress } from '../processes/node-log-file.ts';
+import { assertMajorityAvailable, findEndedNodes, requiredMajority, type UnavailableNode } from './unavailable-nodes.ts';
+
+/** Milliseconds without progress of any node after which the start of a cluster, or the replacement of a node's data, fails. */
+export const NODE_PROGRESS_TIMEOUT_MS = 15_000;
+const POLL_MS = 20;
+const STATUS_TIMEOUT_MS = 400;
+/**
+ * Milliseconds for which the start of a cluster waits for the remaining nodes after a leader serves. They may be reading a large
+ * store.
+ */
+const SETTLE_MS = 1_000;
+/**
+ * Interval in milliseconds at which a start asks a node to campaign. An election takes about a round trip and two disk writes,
+ * which another campaign would disturb.
+ */
+const CAMPAIGN_INTERVAL_MS = 250;
+/** Minimum number of unapplied log entries that is displayed while a cluster starts; smaller backlogs disappear too quickly. */
+const MIN_SHOWN_BACKLOG = 10_000;
+
+export interface LeaderWaitOptions {
+  /** The nodes that this start has launched and now waits for. Nodes that could not be launched are in `problems`. */
+  readonly launched: readonly string[];
+  readonly problems: readonly UnavailableNode[];
+  /** True: ask a node to start an election as soon as a majority responds, instead of waiting for the first election timeout. */
+  readonly startsElection: boolean;
+  /** Called when a node that is starting has read more of its store or applied more of its log. */
+  readonly onLoading: (node: string, text: string) => void;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ClusterLeaderInfo {
+  readonly leader: string;
+  readonly term: number;
+  /** Nodes that do not run, with the reasons. The cluster serves nevertheless, since a majority runs. */
+  readonly problems: readonly UnavailableNode[];
+}
+
+/**
+ * Resolves when a leader serves and each launched node has responded or ended. Rejects with a ClusterError if too few
+ * nodes are left for a majority, or if no node makes progress. If the signal is aborted, rejects with its reason.
+ */
+export async function waitForLeader(dir: string, file: ClusterConfig, options: LeaderWaitOptions): Promise<ClusterLeaderInfo> {
+  const [client, admin] = await Promise.all([
+    createLocalClusterClient(dir, file, 'client'),
+    createLocalClusterClient(dir, file, 'admin'),
+  ]);
+  const nodes = new StartingNodes(dir, options);
+  const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
+  let settledAt = Number.POSITIVE_INFINITY;
+  let campaignedAt = Number.NEGATIVE_INFINITY;
+  try {
+    for (;;) {
+      options.signal?.throwIfAborted();
+      const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
+      const progress = await nodes.update(statuses);
+      const leader = statuses.find(isServingLeader);
+      if (leader !== undefined) settledAt = Math.min(settledAt, performance.now() + SETTLE_MS);
+      if (leader !== undefined && (nodes.silent.length === 0 || performance.now() >= settledAt)) {
+        await sendMemberAddressesToLeader(admin, file, leader.id);
+        return { leader: leader.id, term: leader.term, problems: nodes.problems };
+      }
+      assertMajorityAvailable(file.name, file.nodes.length, nodes.problems);
+      deadline.update(progress);
+      if (deadline.hasPassed) throw new ClusterError(await explainMissingLeader(dir, file, statuses, nodes.problems));
+      const candidate = options.startsElection ? findBestElectionCandidate(statuses, file.nodes.length) : null;
+      if (candidate !== null && performance.now() >= campaignedAt + CAMPAIGN_INTERVAL_MS) {
+        campaignedAt = performance.now();
+        await admin.admin(candidate, 'cluster.campaign', {}, { deadlineMs: STATUS_TIMEOUT_MS, retry: false }).catch(() => null);
+      }
+      await sleep(POLL_MS);
+    }
+  } finally {
+    client.close();
+    admin.close();
+  }
+}
+
+/** A deadline for the start of a cluster or node, which is extended whenever there is progress. */
+export class ProgressDeadline {
+  readonly #timeoutMs: number;
+  #progress = '';
+  #progressAt = performance.now();
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
+  }
+
+  get hasPassed(): boolean {
+    return performance.now() >= this.#progressAt + this.#timeoutMs;
+  }
+
+  /** Extends the deadline if `progress` differs from the last call. This text must change only when there is progress. */
+  update(progress: string): void {
+    if (progress === this.#progress) return;
+    this.#progress = progress;
+    this.#progressAt = performance.now();
+  }
+}
+
+/**
+ * Tracks the launched nodes: which of them have neither responded nor ended, and how far they have loaded their data
+ * and applied their logs.
+ */
+class StartingNodes {
+  readonly #dir: string;
+  readonly #options: LeaderWaitOptions;
+  readonly #shown = new Map<string, string>();
+  silent: readonly string[] = [];
+  problems: readonly UnavailableNode[];
+
+  constructor(dir: string, options: LeaderWaitOptions) {
+    this.#dir = dir;
+    this.#options = options;
+    this.problems = options.problems;
+  }
+
+  /** Reads the startup progress of the launched nodes. Returns a text that changes whenever one of them makes progress. */
+  async update(statuses: readonly MemberStatus[]): Promise<string> {
+    const answering = new Set<string>(statuses.map(({ id }) => id));
+    const hasEnded = (id: string): boolean => this.problems.some(({ node }) => node === id);
+    const open = this.#options.launched.filter((id) => !answering.has(id) && !hasEnded(id));
+    this.problems = [...this.problems, ...(await findEndedNodes(this.#dir, open))];
+    this.silent = open.filter((id) => !hasEnded(id));
+    for (const status of statuses) this.#show(status.id, describeApplyBacklog(status));
+    for (const id of this.silent) this.#show(id, await readNodeStartupProgress(this.#dir, id));
+    return [...statuses.map(computeStartupProgressFingerprint), ...this.#shown.values()].join();
+  }
+
+  #show(node: string, text: string | null): void {
+    if (text === null || this.#shown.get(node) === text) return;
+    this.#shown.set(node, text);
+    this.#options.onLoading(node, text);
+  }
+}
+
+/** Reads the status of all nodes. Nodes that do not respond within `deadlineMs` are left out. */
+export async function readNodeStatuses(
+  client: ClusterClient,
+  { nodes }: ClusterConfig,
+  deadlineMs: number,
+): Promise<readonly MemberStatus[]> {
+  const answers = await Promise.all(
+    nodes.map(({ id }) => client.status(asNodeId(id), { deadlineMs, retry: false }).catch(() => null)),
+  );
+  return answers.filter((status) => status !== null);
+}
+
+/**
+ * Returns the node that would win an election now: its log is at least as new as those of a majority (Raft §5.4.1), and
+ * it is connected to a majority. Of several, it is the one with the fewest entries left to apply, which can serve
+ * first. Null while there is a leader or a candidate; pre-candidates do not matter.
+ */
+export function findBestElectionCandidate(statuses: readonly MemberStatus[], members: number): NodeId | null {
+  const needed = requiredMajority(members);
+  const isIdle = ({ role, leader }: MemberStatus): boolean =>
+    leader === null && (role === 'follower' || role === 'pre-candidate');
+  if (statuses.length < needed || !statuses.every(isIdle)) return null;
+  const [best] = statuses
+    .filter(({ divergence, repairing }) => !repairing && !divergence?.stopped)
+    .sort(
+      (one, other) => other.lastTerm - one.lastTerm || other.lastIndex - one.lastIndex || other.appliedIndex - one.appliedIndex,
+    );
+  const reaches = best === undefined ? 0 : 1 + best.links.filter(({ connected }) => connected).length;
+  return best !== undefined && reaches >= needed ? best.id : null;
+}
+
+/** A leader answers reads and writes once it has committed and applied an entry of its own term (Raft §8). */
+export function isServingLeader({ role, tail, term, commitIndex, appliedIndex }: MemberStatus): boolean {
+  if (role !== 'leader') return false;
+  return tail.terms[commitIndex - tail.first] === term && tail.terms[appliedIndex - tail.first] === term;
+}
+
+/**
+ * Returns a text that changes when the node's log grows or is applied, or when its connections change. Terms are left
+ * out, since failing elections raise them without progress.
+ */
+export function computeStartupProgressFingerprint({ id, lastIndex, commitIndex, appliedIndex, links }: MemberStatus): string {
+  return [id, lastIndex, commitIndex, appliedIndex, links.filter(({ connected }) => connected).length].join(' ');
+}
+
+/** Describes how many committed log entries a node still has to apply; null if there are few. */
+export function describeApplyBacklog({
+  commitIndex,
+  appliedIndex,
+}: Pick<MemberStatus, 'commitIndex' | 'appliedIndex'>): string | null {
+  const left = Math.ceil((commitIndex - appliedIndex) / MIN_SHOWN_BACKLOG) * MIN_SHOWN_BACKLOG;
+  return left > MIN_SHOWN_BACKLOG ? `applies its log, ${left.toLocaleString('en')} entries left` : null;
+}
+
+async function explainMissingLeader(
+  dir: string,
+  { name }: ClusterConfig,
+  statuses: readonly MemberStatus[],
+  problems: readonly UnavailableNode[],
+): Promise<string> {
+  const repairing = statuses.filter((status) => status.repairing);
+  const waits = new Set(repairing.flatMap(({ waitsFor }) => waitsFor ?? []));
+  const damaged = repairing.filter(({ waitsFor }) => waitsFor === undefined).map(({ id }) => id);
+  const lost =
+    damaged.length === 0 ? [] : [`Logs without a vote until others have given back what was lost: ${damaged.join(', ')}`];
+  const damage = [...waits, ...lost].map((reason) => ` ${reason}.`).join('');
+  const { faults } = await readActiveFaultLedger(dir);
+  const active = faults.map((fault) => fault.command).join(', ');
+  const hint = active === '' ? '' : ` Active faults: ${active}. End them with: ${cliCommandForCluster(dir, 'fault heal')}`;
+  const reasons = problems.map(({ node, reason }) => `\n  ${node} ${reason}`).join('');
+  return `No leader of '${name}' serves, and no node has made progress for ${NODE_PROGRESS_TIMEOUT_MS / 1_000} s.${damage}${hint}${reasons}`;
+}

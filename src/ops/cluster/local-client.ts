@@ -1,0 +1,44 @@
+/** Creates clients for a local cluster, given its folder. */
+import { RpcError } from '../../base/errors.ts';
+import { type ClientOptions, ClusterClient } from '../../client/client.ts';
+import type { NodeDialer } from '../../client/connection.ts';
+import { dialNode } from '../../client/dial.ts';
+import { readAccessToken } from './files/directory.ts';
+import type { ClusterConfig } from './files/file-schemas.ts';
+import { findNodeProcess } from './processes/processes.ts';
+
+/**
+ * Creates a client that connects only to nodes that serve the data in `dir`. Role `admin` may call administration
+ * methods. Opens no connection yet.
+ */
+export async function createLocalClusterClient(
+  dir: string,
+  file: ClusterConfig,
+  role: 'client' | 'admin',
+): Promise<ClusterClient> {
+  return new ClusterClient(await loadLocalClusterClientOptions(dir, file, role));
+}
+
+/** The options of a client that reaches only nodes that serve the data in `dir`. */
+export async function loadLocalClusterClientOptions(
+  dir: string,
+  file: ClusterConfig,
+  role: 'client' | 'admin',
+): Promise<ClientOptions> {
+  return { endpoints: file.nodes, token: await readAccessToken(dir, role), dial: dialOwn(dir, file) };
+}
+
+/**
+ * Connects only to nodes whose process serves the data in `dir`. Another copy of the cluster has the same ports and
+ * tokens, and would receive the writes.
+ */
+function dialOwn(dir: string, file: ClusterConfig): NodeDialer {
+  const ids = new Map(file.nodes.map(({ id, url }) => [new URL(url).host, id]));
+  return async (request) => {
+    const id = ids.get(new URL(request.url).host);
+    if (id !== undefined && (await findNodeProcess(dir, id)).state === 'down') {
+      throw new RpcError('NO_QUORUM', { detail: `${id} does not run` });
+    }
+    return dialNode(request);
+  };
+}

@@ -1,0 +1,219 @@
+/** Adds, removes and moves members of a local cluster. Each change also starts, stops or restarts a node process. */
+import { rename } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
+import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
+import { readActiveFaultLedger, removeNodesFromActiveFaultLedger, writeActiveFaultLedger } from '../faults/ledger.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
+import {
+  clusterFilePaths,
+  fsyncClusterDir,
+  readClusterConfig,
+  writeClusterConfig,
+  writeNodeConfigs,
+} from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { findFreePorts, isPortFree } from '../files/ports.ts';
+import { createPrivateDir } from '../files/private-files.ts';
+import { createLocalClusterMemberConfig } from '../launch/usable-ports.ts';
+import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import { requestMembershipChange } from './request-change.ts';
+
+/**
+ * Milliseconds for which adding a member waits until the new member has caught up. After that, it continues to catch up in the
+ * background.
+ */
+const CATCH_UP_MS = 30_000;
+const POLL_MS = 50;
+const ASK_MS = 1_000;
+/**
+ * Milliseconds to wait for a membership change while holding the cluster's lock. Other commands wait longer for the
+ * lock, so they can still heal a fault that blocks the change.
+ */
+const CHANGE_PATIENCE_MS = 8_000;
+
+type Member = ClusterConfig['nodes'][number];
+type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
+
+export interface LocalMemberChangeDependencies {
+  readonly dir: string;
+  readonly admin: ClusterClient;
+}
+
+export async function changeLocalClusterMembers(
+  control: LocalMemberChangeDependencies,
+  action: MembershipChangeAction,
+): Promise<ClusterActionResult> {
+  switch (action.type) {
+    case 'add-member':
+      return addLocalMember(control, action);
+    case 'remove-member':
+      return removeLocalMember(control, action);
+    case 'promote-member':
+      await request(control, await readNodes(control.dir), 'cluster.promoteMember', action);
+      return { text: `${action.node} has a vote`, fault: null };
+    case 'update-member':
+      return moveLocalMember(control, action);
+  }
+}
+
+async function addLocalMember(
+  control: LocalMemberChangeDependencies,
+  action: Change<'add-member'>,
+): Promise<ClusterActionResult> {
+  const { dir, admin } = control;
+  const added = await withClusterFolderLock(dir, async () => {
+    const file = await readFile(dir);
+    const port = await choosePort(action.address);
+    const member = await join(control, file, action, port);
+    const next: ClusterConfig = { ...file, nodes: [...file.nodes, { ...member, joins: true }] };
+    await createPrivateDir(clusterFilePaths.node(dir, member.id));
+    await createPrivateDir(clusterFilePaths.data(dir, member.id));
+    await writeMembers(dir, next);
+    admin.replaceMembers(next.nodes);
+    await spawnNodeProcess(dir, member.id);
+    return member;
+  });
+  const where = `${added.id} runs at ${added.url}`;
+  if (action.staysLearner) return { text: `${where}; it is a learner without a vote`, fault: null };
+  const hasVote = await waitUntilVoter(admin, asNodeId(added.id));
+  const vote = hasVote ? 'has caught up and has a vote' : 'gets its vote once it has caught up; member ls tells';
+  return { text: `${where}; it ${vote}`, fault: null };
+}
+
+/**
+ * Adds a member to the cluster's configuration. If `node` is null, names of former members are skipped.
+ *
+ * If the cluster already has this member but it has no process here, an interrupted command has left it. This call then
+ * completes that command.
+ */
+async function join(
+  control: LocalMemberChangeDependencies,
+  file: ClusterConfig,
+  { force, node, staysLearner }: Change<'add-member'>,
+  port: number,
+): Promise<Member> {
+  const numbers = file.nodes.map(({ id }) => Number(id.slice(1)));
+  for (let number = Math.max(...numbers) + 1; ; number += 1) {
+    const member = createLocalClusterMemberConfig(node ?? `n${number}`, port);
+    try {
+      await request(
+        control,
+        file.nodes,
+        'cluster.addMember',
+        { node: asNodeId(member.id), force },
+        {
+          url: member.url,
+          learner: staysLearner,
+        },
+      );
+      return member;
+    } catch (error) {
+      if (isRefusedAs(error, 'already-member') && !file.nodes.some(({ id }) => id === member.id)) {
+        await request(control, file.nodes, 'cluster.updateMember', { node: asNodeId(member.id), force }, { url: member.url });
+        return member;
+      }
+      if (node !== null || !isRefusedAs(error, 'former-member')) throw error;
+    }
+  }
+}
+
+async function removeLocalMember(
+  control: LocalMemberChangeDependencies,
+  action: Change<'remove-member'>,
+): Promise<ClusterActionResult> {
+  const { dir, admin } = control;
+  const { node } = action;
+  return withClusterFolderLock(dir, async () => {
+    const file = await readFile(dir);
+    await request(control, file.nodes, 'cluster.removeMember', action).catch((error: unknown) => {
+      // The error 'unknown-member' is ignored: an interrupted command has already removed the member from the cluster, but not
+      // its process.
+      if (!isRefusedAs(error, 'unknown-member')) throw error;
+    });
+    const next = { ...file, nodes: file.nodes.filter(({ id }) => id !== node) };
+    await writeActiveFaultLedger(
+      dir,
+      removeNodesFromActiveFaultLedger(await readActiveFaultLedger(dir), [node], ['kill', 'power-loss', 'pause']),
+    );
+    await stopNode(dir, node);
+    await writeMembers(dir, next);
+    admin.replaceMembers(next.nodes);
+    const kept = `${clusterFilePaths.node(dir, node)}-removed`;
+    await rename(clusterFilePaths.node(dir, node), kept);
+    return { text: `${node} is no member and has stopped; its data are kept in ${kept} until you delete them`, fault: null };
+  });
+}
+
+async function moveLocalMember(
+  control: LocalMemberChangeDependencies,
+  action: Change<'update-member'>,
+): Promise<ClusterActionResult> {
+  const { dir, admin } = control;
+  const { node } = action;
+  return withClusterFolderLock(dir, async () => {
+    const file = await readFile(dir);
+    const member = createLocalClusterMemberConfig(node, await choosePort(action.address));
+    await request(control, file.nodes, 'cluster.updateMember', action, { url: member.url });
+    const next = { ...file, nodes: file.nodes.map((each) => (each.id === node ? { ...each, ...member } : each)) };
+    const wasUp = (await findNodeProcess(dir, node)).state !== 'down';
+    await stopNode(dir, node);
+    await writeMembers(dir, next);
+    admin.replaceMembers(next.nodes);
+    if (wasUp) await spawnNodeProcess(dir, node);
+    return { text: `${node} ${wasUp ? 'runs' : 'will run'} at ${member.url}`, fault: null };
+  });
+}
+
+/** Writes the member list into every node's folder. A node that loses its data needs this list to rejoin. */
+async function writeMembers(dir: string, file: ClusterConfig): Promise<void> {
+  const ids = file.nodes.map(({ id }) => id);
+  await writeClusterConfig(dir, file);
+  await writeNodeConfigs(dir, file, ids);
+  await fsyncClusterDir(dir, ids);
+}
+
+function request(
+  { admin }: LocalMemberChangeDependencies,
+  nodes: readonly Member[],
+  method: Parameters<typeof requestMembershipChange>[1],
+  { node, force }: { readonly node: NodeId; readonly force: boolean },
+  more: { readonly url?: string; readonly learner?: boolean } = {},
+): Promise<void> {
+  const requester = { admin, nodes: () => nodes.map(({ id }) => asNodeId(id)), patienceMs: CHANGE_PATIENCE_MS };
+  return requestMembershipChange(requester, method, { id: node, force, ...more });
+}
+
+function isRefusedAs(error: unknown, reason: MembershipRefusalReason): boolean {
+  return error instanceof RpcError && error.data.reason === reason;
+}
+
+async function waitUntilVoter(admin: ClusterClient, node: NodeId): Promise<boolean> {
+  const giveUpAt = performance.now() + CATCH_UP_MS;
+  while (performance.now() < giveUpAt) {
+    const members = await admin.members(node, { deadlineMs: ASK_MS, retry: false }).catch(() => []);
+    if (members.some(({ id, role }) => id === node && role === 'voter')) return true;
+    await sleep(POLL_MS);
+  }
+  return false;
+}
+
+async function choosePort(address: NewMemberAddress): Promise<number> {
+  if (address === null) return (await findFreePorts(1))[0] ?? 0;
+  if (address.host !== '127.0.0.1' && address.host !== 'localhost')
+    throw new ClusterError('The nodes of this cluster run on this machine. Leave the address out, or write 127.0.0.1:PORT.');
+  if (await isPortFree(address.port)) return address.port;
+  throw new ClusterError(`Port ${address.port} is in use by another program. Choose another one.`);
+}
+
+async function readFile(dir: string): Promise<ClusterConfig> {
+  const file = await readClusterConfig(dir);
+  if (file === null) throw new ClusterError(`There is no cluster in ${dir} any more.`);
+  return file;
+}
+
+const readNodes = async (dir: string): Promise<readonly Member[]> => (await readFile(dir)).nodes;

@@ -1,0 +1,110 @@
+/** Sends a membership change to the leader, and again to a new leader if the leader changes. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeId } from '../../../base/brand.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
+import type { MembershipRpcMethod } from '../../../client/admin-results.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
+import { listMemberIds } from '../../../store/raft/quorum.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
+
+/**
+ * Maximum duration of a membership change in milliseconds, including the wait for an election or for another membership change.
+ */
+const PATIENCE_MS = 15_000;
+/**
+ * Timeout in milliseconds for one attempt to request a membership change. A leader that has not responded by then may have been
+ * replaced.
+ */
+const ATTEMPT_MS = 3_000;
+const RETRY_MS = 50;
+const ASK_MS = 1_000;
+
+export interface MembershipRequestDependencies {
+  readonly admin: Pick<ClusterClient, 'admin' | 'status'>;
+  /** Returns the ids of all known members, among which the leader for the membership change is searched. */
+  readonly nodes: () => readonly NodeId[];
+  /** Timeout in milliseconds for the whole membership change. Default: 15,000. */
+  readonly patienceMs?: number;
+}
+
+/**
+ * The reason with which a leader refuses to repeat a membership change that an earlier attempt has completed; null if it does not
+ * refuse.
+ */
+const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalReason | null>> = {
+  'cluster.addMember': 'already-member',
+  'cluster.promoteMember': 'already-member',
+  'cluster.removeMember': 'unknown-member',
+  'cluster.updateMember': null,
+};
+
+/**
+ * Resolves when the membership change is complete, even if the response of an earlier leader was lost. Rejects with the
+ * leader's RpcError, or with a ClusterError if there is no leader.
+ */
+export async function requestMembershipChange(
+  { admin, nodes, patienceMs = PATIENCE_MS }: MembershipRequestDependencies,
+  method: MembershipRpcMethod,
+  params: { readonly id: string; readonly url?: string; readonly learner?: boolean; readonly force: boolean },
+): Promise<void> {
+  const giveUpAt = performance.now() + patienceMs;
+  let wasDone: boolean | null = null;
+  let mayBeDone = false;
+  for (;;) {
+    const leader = await findLeader(admin, nodes());
+    const isLast = performance.now() > giveUpAt;
+    if (leader === null) {
+      if (isLast && mayBeDone) throw unknownOutcome();
+      if (isLast) throw new ClusterError('No node leads now, so nothing was changed. See status.');
+      await sleep(RETRY_MS);
+      continue;
+    }
+    wasDone ??= isChangeDone(method, params.id, leader);
+    try {
+      const deadlineMs = Math.min(ATTEMPT_MS, patienceMs);
+      await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + ASK_MS, retry: false });
+      return;
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      if (error.kind === 'METHOD_NOT_FOUND')
+        throw new ClusterError(`${leader.id} leads and runs release c33900a, which cannot change members: update it first.`);
+      if (!wasDone && error.data.reason !== undefined && error.data.reason === REFUSAL_WHEN_DONE[method]) return;
+      if (!mayPass(error)) throw error;
+      mayBeDone ||= isUncertain(error);
+      if (isLast) throw mayBeDone ? unknownOutcome() : error;
+    }
+    await sleep(RETRY_MS);
+  }
+}
+
+const unknownOutcome = (): RpcError =>
+  new RpcError('UNKNOWN_OUTCOME', {
+    detail: 'No leader has answered in time. The change may have been made: see member ls, and repeat the command.',
+  });
+
+/** True if the same membership change may succeed shortly: with another leader, or after the membership change in progress. */
+function mayPass({ data, kind }: RpcError): boolean {
+  if (kind === 'MEMBERSHIP_REFUSED') return data.reason === 'change-under-way';
+  return kind === 'NOT_LEADER' || kind === 'SHUTTING_DOWN' || kind === 'NO_QUORUM' || kind === 'UNKNOWN_OUTCOME';
+}
+
+/**
+ * True if a leader may have received the membership change although no response came. This includes NO_QUORUM, which the client
+ * also reports for a node that stops responding.
+ */
+const isUncertain = ({ kind }: RpcError): boolean => kind === 'UNKNOWN_OUTCOME' || kind === 'NO_QUORUM';
+
+function isChangeDone(method: MembershipRpcMethod, id: string, { configuration }: MemberStatus): boolean {
+  const names: readonly string[] = method === 'cluster.promoteMember' ? configuration.voters : listMemberIds(configuration);
+  return names.includes(id) === (method !== 'cluster.removeMember');
+}
+
+async function findLeader(admin: MembershipRequestDependencies['admin'], nodes: readonly NodeId[]): Promise<MemberStatus | null> {
+  const answers = await Promise.all(
+    nodes.map((node) => admin.status(node, { deadlineMs: ASK_MS, retry: false }).catch(() => null)),
+  );
+  const leaders = answers.flatMap((status) => (status?.role === 'leader' ? [status] : []));
+  return leaders.toSorted((one, other) => other.term - one.term)[0] ?? null;
+}

@@ -1,0 +1,391 @@
+/**
+ * The driver for clusters of real node processes. The console and the commands control such a cluster through this one object.
+ */
+import { assertUnreachable } from '../../base/assert.ts';
+import type { LogIndex, NodeId } from '../../base/brand.ts';
+import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { ClusterClient } from '../../client/client.ts';
+import type { KvClient, Written } from '../../client/kv-client.ts';
+import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import type { LogRow } from '../../store/replica/status.ts';
+import {
+  type ClusterAction,
+  type ClusterActionResult,
+  type ClusterDriver,
+  type ClusterDriverCapability,
+  type ClusterEvent,
+  type ClusterSafetyCheckResults,
+  type ClusterStatus,
+  isMembershipChangeAction,
+  type KeyStorageUsageByPrefix,
+} from './driver.ts';
+import type { ClusterFaultController } from './faults/faults.ts';
+import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
+import type { ClusterConfig } from './files/file-schemas.ts';
+import { stopAllNodes } from './launch/lifecycle.ts';
+import { refillNodeFromLeader } from './launch/refill.ts';
+import { changeLocalClusterMembers } from './members/local-members.ts';
+import { changeRemoteClusterMembers } from './members/remote-members.ts';
+import { findNodeProcess } from './processes/processes.ts';
+import { ClusterMonitor } from './watch/cluster-watch.ts';
+import { LiveClusterChecks } from './watch/live-checks.ts';
+import { ClusterMemberListTracker } from './watch/member-follower.ts';
+import { type ClusterNameAndNodes, ClusterStatusStore, isReachableByPeer } from './watch/status-store.ts';
+
+/** What a cluster driver needs to control a cluster whose folder is on this machine. */
+export interface LocalClusterDriverDependencies {
+  readonly dir: string;
+  readonly file: ClusterConfig;
+  readonly admin: ClusterClient;
+  readonly faults: ClusterFaultController;
+  /** Owner of the faults that this driver injects: `cli`, or the id of a console. */
+  readonly owner: string;
+  readonly guard: ClusterCleanupGuard | null;
+}
+
+/** What a cluster driver needs to change a cluster that is known only by its URLs. */
+export interface RemoteClusterDriverDependencies {
+  /** Client for administration calls. Nodes refuse these calls if it has only a client token. */
+  readonly admin: ClusterClient;
+  /** The operator's folder, which `init` has written; null if only the URLs of the nodes are known. */
+  readonly operatorDir: string | null;
+}
+
+export interface RaftkvClusterDriverDependencies {
+  readonly start: ClusterNameAndNodes;
+  readonly client: ClusterClient;
+  readonly local: LocalClusterDriverDependencies | null;
+  /** Access for administration by URL. Without it, a cluster that has no folder on this machine cannot be administered. */
+  readonly remote?: RemoteClusterDriverDependencies | null;
+  /**
+   * True: the driver keeps the cluster status up to date by itself, and reports events. False: only calls such as `refresh`
+   * update it.
+   */
+  readonly watch: boolean;
+  readonly ownsNodes: boolean;
+}
+
+const LOCAL: readonly ClusterDriverCapability[] = [
+  'process-faults',
+  'link-faults',
+  'node-faults',
+  'transfer-leadership',
+  'elections',
+  'member-changes',
+  'stop-cluster',
+  'detach',
+];
+
+/** Capabilities of a cluster driver that has an admin token but only the URLs of the nodes, not their folder. */
+const REMOTE: readonly ClusterDriverCapability[] = ['transfer-leadership', 'elections', 'member-changes'];
+
+const NO_DATABASE_FILE =
+  'This store keeps its data in memory: there is no database file to compact, to defragment or to fill up.';
+
+export class RaftkvClusterDriver implements ClusterDriver {
+  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly kv: KvClient;
+  readonly #client: ClusterClient;
+  readonly #checks: LiveClusterChecks;
+  readonly #keeper: ClusterStatusStore;
+  readonly #watch: ClusterMonitor;
+  readonly #local: LocalClusterDriverDependencies | null;
+  readonly #remote: RemoteClusterDriverDependencies | null;
+  readonly #members: ClusterMemberListTracker;
+  readonly #watches: boolean;
+  #ownsNodes: boolean;
+  #closing: Promise<void> | null = null;
+
+  constructor({ start, client, local, remote = null, watch, ownsNodes }: RaftkvClusterDriverDependencies) {
+    this.#client = client;
+    this.#checks = new LiveClusterChecks({
+      logRows: (node, from, limit) => this.logRows(node, from, limit),
+      onBreach: (text) => this.#watch.breach(text),
+    });
+    this.kv = watch ? this.#checks.watched(client) : client;
+    this.capabilities = new Set(local !== null ? capabilitiesOf(local.file) : remote === null ? [] : REMOTE);
+    this.#local = local;
+    this.#remote = remote;
+    this.#watches = watch;
+    this.#ownsNodes = ownsNodes;
+    this.#keeper = new ClusterStatusStore(start);
+    const admin = local?.admin ?? remote?.admin;
+    const clients = admin === undefined ? [client] : [client, admin];
+    this.#members = new ClusterMemberListTracker({ clients, keeper: this.#keeper, local });
+    const options = { client, keeper: this.#keeper, members: this.#members, dir: start.dir, checks: this.#checks };
+    this.#watch = new ClusterMonitor({ ...options, onLook: () => void this.#endDueFaults() });
+    if (watch) this.#watch.start();
+  }
+
+  get ownsNodes(): boolean {
+    return this.#ownsNodes;
+  }
+
+  picture(): ClusterStatus {
+    return this.#keeper.picture;
+  }
+
+  /** Reads the process states and the active faults on this machine. Sends no request to a node. */
+  look(): Promise<void> {
+    return this.#watch.look();
+  }
+
+  /** Requests the status of all nodes. Never rejects: a node that does not respond keeps its old status. */
+  async refresh(timeoutMs: number): Promise<void> {
+    await this.#watch.look();
+    await this.#askAll(timeoutMs);
+    const { leader } = this.#keeper.picture;
+    const status = this.#keeper.picture.nodes.find(({ id }) => id === leader)?.status ?? null;
+    if (status !== null && (await this.#members.hear(status))) await this.#askAll(timeoutMs);
+  }
+
+  async #askAll(timeoutMs: number): Promise<void> {
+    await Promise.all(
+      this.#keeper.picture.nodes.map(async ({ id, state }) => {
+        if (this.#local !== null && state !== 'up') return;
+        try {
+          const status = await this.#client.status(id, { deadlineMs: timeoutMs, retry: false });
+          this.#keeper.updateNode(id, { status, seenAt: performance.now(), ...(this.#local === null ? { state: 'up' } : {}) });
+        } catch {
+          if (this.#local === null) this.#keeper.updateNode(id, { state: 'down', status: null });
+        }
+      }),
+    );
+    if (this.#local !== null) return;
+    const { nodes } = this.#keeper.picture;
+    for (const { id, state } of nodes)
+      if (state === 'down' && isReachableByPeer(id, nodes)) this.#keeper.updateNode(id, { state: 'up' });
+  }
+
+  onPicture(listener: () => void): () => void {
+    return this.#keeper.onChange(listener);
+  }
+
+  onEvent(listener: (event: ClusterEvent) => void): () => void {
+    return this.#watch.onEvent(listener);
+  }
+
+  checks(): ClusterSafetyCheckResults | null {
+    return this.#watches ? this.#checks.picture() : null;
+  }
+
+  onChecks(listener: () => void): () => void {
+    return this.#checks.onChange(listener);
+  }
+
+  noteAcknowledged(written: Written): void {
+    if (this.#watches) this.#checks.acknowledged(written);
+  }
+
+  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
+    return this.#client.logRows(node, from, limit, { retry: false });
+  }
+
+  /**
+   * Reads how much is stored and written below `prefix`. The leader is asked, since it knows the names of the clients that write.
+   */
+  async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
+    return this.#client.usage(await this.#findLeader(), prefix);
+  }
+
+  /**
+   * Carries out an action on the cluster, such as a fault. Rejects with a ClusterError, or with an RpcError from a node, that
+   * gives the reason.
+   */
+  async act(action: ClusterAction): Promise<ClusterActionResult> {
+    const local = this.#local;
+    const known = new Set(this.#keeper.picture.nodes.map(({ id }) => id));
+    const stranger = nodesNamed(action).find((node) => !known.has(node));
+    if (stranger !== undefined) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
+    const result = await (local === null ? this.#actRemotely(action) : this.#carryOut(local, action));
+    await this.#watch.look();
+    return result;
+  }
+
+  detach(): void {
+    this.#ownsNodes = false;
+    this.#local?.guard?.keepNodes();
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  #carryOut(local: LocalClusterDriverDependencies, action: ClusterAction): Promise<ClusterActionResult> {
+    if (isLastingFaultAction(action)) return this.#setFault(local, action);
+    switch (action.type) {
+      case 'rot':
+        return this.#rot(local, action);
+      case 'stall':
+        return this.#stall(local, action.nodes, action.stallMs);
+      case 'restart':
+        return local.faults.restart(action.nodes);
+      case 'resume':
+        return local.faults.resume(action.nodes);
+      case 'heal':
+        return local.faults.heal(action.fault);
+      case 'undo':
+        return local.faults.undo();
+      case 'transfer':
+        return this.#transfer(local.admin, action.to);
+      case 'campaign':
+        return this.#campaign(local.admin, action.node);
+      case 'refill':
+        return refillNodeFromLeader({ ...local, file: this.#members.file ?? local.file, client: this.#client }, action.node);
+      case 'add-member':
+      case 'remove-member':
+      case 'promote-member':
+      case 'update-member':
+        return changeLocalClusterMembers(local, action);
+      case 'compact':
+      case 'defragment':
+      case 'disarm':
+        throw new ClusterError(NO_DATABASE_FILE);
+      case 'stop':
+        return stop(local);
+      default:
+        return assertUnreachable(action);
+    }
+  }
+
+  /** Carries out the actions that need only an admin token: leadership transfers, elections and member changes. */
+  async #actRemotely(action: ClusterAction): Promise<ClusterActionResult> {
+    const remote = this.#remote;
+    if (remote === null || (action.type !== 'transfer' && action.type !== 'campaign' && !isMembershipChangeAction(action)))
+      throw new ClusterError('This cluster is known by its urls only: faults and control need its folder.');
+    try {
+      if (action.type === 'transfer') return await this.#transfer(remote.admin, action.to);
+      if (action.type === 'campaign') return await this.#campaign(remote.admin, action.node);
+      return await changeRemoteClusterMembers({ ...remote, nodes: () => this.#keeper.picture.nodes }, action);
+    } catch (error) {
+      if (error instanceof RpcError && error.kind === 'FORBIDDEN')
+        throw new ClusterError('This needs the admin token: give --token-file admin.token.');
+      throw error;
+    }
+  }
+
+  async #setFault(local: LocalClusterDriverDependencies, action: LastingFaultAction): Promise<ClusterActionResult> {
+    await local.guard?.stand();
+    const result = await local.faults.set(action);
+    // A fault with a time limit must be healed when it expires. A driver that watches the cluster does that itself; otherwise a
+    // separate guard process does.
+    if (result.fault !== null && action.forMs !== null && !this.#watches) {
+      await spawnFaultExpiryGuard(local.dir, result.fault, Date.now() + action.forMs);
+    }
+    return result;
+  }
+
+  async #rot(
+    local: LocalClusterDriverDependencies,
+    action: Extract<ClusterAction, { readonly type: 'rot' }>,
+  ): Promise<ClusterActionResult> {
+    await local.guard?.stand();
+    const result = await local.faults.rot(action);
+    this.#watch.tellFault(`rot ${action.nodes.join(',')}`);
+    return result;
+  }
+
+  async #stall(local: LocalClusterDriverDependencies, nodes: readonly NodeId[], ms: number): Promise<ClusterActionResult> {
+    await Promise.all(nodes.map((node) => local.admin.admin(node, 'fault.stall', { ms }, { retry: false })));
+    const text = `stall ${nodes.join(',')} ${ms}ms`;
+    this.#watch.tellFault(text);
+    return { text, fault: null };
+  }
+
+  async #transfer(admin: ClusterClient, to: NodeId): Promise<ClusterActionResult> {
+    const leader = await this.#findLeader();
+    if (leader === to) throw new ClusterError(`${to} is already the leader.`);
+    if (!(await this.#runs(to))) throw new ClusterError(`${to} is not running: it cannot become leader.`);
+    await admin.admin(leader, 'cluster.transferLeadership', { to }, { retry: false });
+    return { text: `asked ${leader} to transfer leadership to ${to}`, fault: null };
+  }
+
+  async #campaign(admin: ClusterClient, node: NodeId): Promise<ClusterActionResult> {
+    if (!(await this.#runs(node))) throw new ClusterError(`${node} is not running: it cannot start an election.`);
+    await admin.admin(node, 'cluster.campaign', {}, { retry: false });
+    return { text: `asked ${node} to start an election`, fault: null };
+  }
+
+  async #runs(node: NodeId): Promise<boolean> {
+    if (this.#local !== null) return (await findNodeProcess(this.#local.dir, node)).state === 'up';
+    return this.#keeper.node(node)?.state === 'up';
+  }
+
+  async #findLeader(): Promise<NodeId> {
+    if (!this.#watches || this.#keeper.picture.leader === null) await this.refresh(1_000);
+    const { leader } = this.#keeper.picture;
+    if (leader === null) throw new ClusterError('There is no leader now.');
+    return leader;
+  }
+
+  /**
+   * Heals faults whose time limit has passed. Only a long-lived driver does this; for a one-shot command, a guard process does.
+   */
+  async #endDueFaults(): Promise<void> {
+    if (this.#local === null || this.#closing !== null) return;
+    const now = Date.now();
+    if (!this.#keeper.picture.faults.some(({ until }) => until !== null && until <= now)) return;
+    await this.#local.faults.expire(now).catch(() => null);
+    await this.#watch.look();
+  }
+
+  async #close(): Promise<void> {
+    this.#watch.stop();
+    const local = this.#local;
+    this.#checks.stop();
+    this.#client.close();
+    this.#remote?.admin.close();
+    if (local === null) return;
+    try {
+      if (this.#ownsNodes) await stopAllNodes(local.dir);
+      else if (local.owner !== 'cli') await local.faults.endOwner(local.owner);
+      // If stopping the nodes or healing the faults fails, the guard process is not released: it cleans up when this program
+      // ends.
+      local.guard?.release();
+    } catch (error) {
+      // ENOENT while the driver closes: another command has removed the cluster, so there is no node to stop and no fault to
+      // heal.
+      if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
+      local.guard?.release();
+    } finally {
+      local.admin.close();
+    }
+  }
+}
+
+function capabilitiesOf({ options }: ClusterConfig): readonly ClusterDriverCapability[] {
+  return options.operationLog === true ? [...LOCAL, 'power-loss'] : LOCAL;
+}
+
+async function stop(local: LocalClusterDriverDependencies): Promise<ClusterActionResult> {
+  const stopped = await stopAllNodes(local.dir);
+  return { text: stopped.length === 0 ? 'no node was running' : `stopped ${stopped.join(', ')}`, fault: null };
+}
+
+function nodesNamed(action: ClusterAction): readonly NodeId[] {
+  switch (action.type) {
+    case 'partition':
+      return action.groups.flat();
+    case 'link':
+      return [action.from, action.to];
+    case 'transfer':
+      return [action.to];
+    case 'campaign':
+    case 'refill':
+    case 'remove-member':
+    case 'promote-member':
+    case 'update-member':
+      return [action.node];
+    case 'add-member':
+    case 'heal':
+    case 'undo':
+    case 'compact':
+    case 'disarm':
+    case 'stop':
+      return [];
+    default:
+      return action.nodes;
+  }
+}

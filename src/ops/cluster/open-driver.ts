@@ -1,0 +1,182 @@
+/** Opens a cluster: by the name of a local cluster, by the operator's folder, or by the URLs of its nodes. */
+
+import { readFile } from 'node:fs/promises';
+import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import { ClusterClient } from '../../client/client.ts';
+import { dialNode } from '../../client/dial.ts';
+import { isSafeTokenDestination } from '../../client/leader-finder.ts';
+import type { MemberAddress } from '../../store/net/api/service.ts';
+import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
+import { parseRpcResult } from '../../store/wire/check.ts';
+import { createClusterFaultController } from './faults/fault-admin.ts';
+import {
+  type ClusterCleanupGuard,
+  createConsoleOwnerId,
+  LazyClusterCleanupGuard,
+  spawnFaultCleanupGuard,
+} from './faults/guard-process.ts';
+import { findCluster } from './files/find-cluster.ts';
+import { operatorFolderPaths, readClusterConnectionConfig } from './files/operator-folder.ts';
+import { readPrivateFile } from './files/private-files.ts';
+import { createLocalClusterClient } from './local-client.ts';
+import { RaftkvClusterDriver } from './native-driver.ts';
+
+export interface OpenLocalClusterOptions {
+  /** Folder that contains all clusters of this machine. Default: `$RAFTKV_HOME` or the platform's data folder. */
+  readonly home?: string;
+  /** False for a single command: the driver subscribes to no events and connects only when it has to. Default true. */
+  readonly watch?: boolean;
+  /**
+   * Owner of the faults that the driver injects. Default: `cli` without `watch`; otherwise a new console id, whose
+   * faults are healed when the driver closes.
+   */
+  readonly owner?: string;
+  /** True: this program owns the nodes and stops them when the driver closes. Default false. */
+  readonly ownsNodes?: boolean;
+  /** The guard process that `startCluster` launched with the nodes. Default: a new one if the owner is a console. */
+  readonly guard?: ClusterCleanupGuard | null;
+}
+
+/** Opens a cluster on this machine. Rejects with a ClusterError if no cluster has this name. */
+export async function openLocalCluster(name: string, options: OpenLocalClusterOptions = {}): Promise<RaftkvClusterDriver> {
+  const { watch = true, ownsNodes = false } = options;
+  const { dir, file } = await findCluster({ name, ...(options.home === undefined ? {} : { home: options.home }) });
+  const owner = options.owner ?? (watch ? createConsoleOwnerId() : 'cli');
+  const guard = options.guard !== undefined ? options.guard : owner === 'cli' ? null : await guardFor(dir, owner, ownsNodes);
+  const nodes = file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url }));
+  const [client, admin] = await Promise.all([
+    createLocalClusterClient(dir, file, 'client'),
+    createLocalClusterClient(dir, file, 'admin'),
+  ]);
+  const local = { dir, file, admin, faults: createClusterFaultController(dir, file, owner, admin), owner, guard };
+  const driver = new RaftkvClusterDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
+  // Reads which node processes run. Without this call, the first cluster status would not show it.
+  await driver.look();
+  return driver;
+}
+
+async function guardFor(dir: string, owner: string, ownsNodes: boolean): Promise<ClusterCleanupGuard> {
+  const guard = new LazyClusterCleanupGuard(() => spawnFaultCleanupGuard(dir, owner, { stopNodes: ownsNodes }));
+  if (ownsNodes) await guard.stand();
+  return guard;
+}
+
+const ATTACH_MS = 3_000;
+
+export interface ConnectByUrlsOptions {
+  readonly watch?: boolean;
+  /** Path of a file with the PEM text of the certificate authorities to trust for `wss://` URLs. */
+  readonly caFile?: string;
+  /** File with the token for administration calls. Default: `tokenFile`, which must then hold an admin token. */
+  readonly adminTokenFile?: string;
+  /** The operator's folder, written by `init`. Folders of new nodes are created in it. */
+  readonly operatorDir?: string;
+  /** Timeout in milliseconds for the nodes behind the URLs to identify themselves. Default 3,000. */
+  readonly timeoutMs?: number;
+}
+
+/** Opens a cluster on several machines with the URLs and tokens in the operator's folder, which `init` has written. */
+export async function connectRemoteClusterByFolder(
+  dir: string,
+  options: { readonly watch: boolean },
+): Promise<RaftkvClusterDriver> {
+  const { members } = await readClusterConnectionConfig(dir);
+  return connectClusterByUrls(
+    members.map(({ url }) => url),
+    operatorFolderPaths.token(dir, 'client'),
+    {
+      ...options,
+      caFile: operatorFolderPaths.authority(dir),
+      adminTokenFile: operatorFolderPaths.token(dir, 'admin'),
+      operatorDir: dir,
+    },
+  );
+}
+
+/**
+ * Opens a cluster by the urls of some or all of its nodes; those that do not answer are left out. `tokenFile` must be
+ * readable by its owner alone. Rejects with a ClusterError when no node answers.
+ */
+export async function connectClusterByUrls(
+  urls: readonly string[],
+  tokenFile: string,
+  options: ConnectByUrlsOptions = {},
+): Promise<RaftkvClusterDriver> {
+  const token = await readTokenFile(tokenFile);
+  const ca = options.caFile === undefined ? null : await readFile(options.caFile, 'utf8');
+  const tls = ca === null ? {} : { tls: { ca } };
+  const timeoutMs = options.timeoutMs ?? ATTACH_MS;
+  const answers = await Promise.all(urls.map((url) => identify({ url, token, ca, timeoutMs })));
+  const found = answers.filter((answer) => 'id' in answer);
+  const [first] = found;
+  if (first === undefined) {
+    const reasons = answers.flatMap((answer) => ('id' in answer ? [] : [`${answer.url}: ${answer.reason}`]));
+    throw new ClusterError(`None of these nodes answers: ${reasons.join('; ')}`);
+  }
+  const nodes = withOthers(found);
+  const client = new ClusterClient({ endpoints: nodes, token, ...tls });
+  const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
+  const admin = new ClusterClient({ endpoints: nodes, token: adminToken, ...tls });
+  return new RaftkvClusterDriver({
+    start: { name: first.cluster, dir: null, nodes },
+    client,
+    local: null,
+    remote: { admin, operatorDir: options.operatorDir ?? null },
+    watch: options.watch ?? true,
+    ownsNodes: false,
+  });
+}
+
+async function readTokenFile(path: string): Promise<string> {
+  const token = parseFirstAccessToken((await readPrivateFile(path, MAX_TOKEN_FILE_BYTES)) ?? '');
+  if (token === '') throw new ClusterError(`There is no token in ${path}.`);
+  return token;
+}
+
+interface Identified {
+  readonly id: NodeId;
+  readonly url: string;
+  readonly cluster: string;
+  /** The cluster's members as this node reports them. A node of release c33900a reports only itself. */
+  readonly members: readonly MemberAddress[];
+}
+
+/**
+ * Returns the nodes that responded and the other members that they reported. Members are left out if their URLs are no safe
+ * destination for the access token.
+ */
+function withOthers(found: readonly Identified[]): readonly MemberAddress[] {
+  const asked = found.map(({ id, url }) => ({ id, url }));
+  const others = found
+    .flatMap(({ url, members }) => members.filter((member) => isSafeTokenDestination(member.url, url)))
+    .filter(({ id }, place, all) => asked.every((each) => each.id !== id) && all.findIndex((each) => each.id === id) === place);
+  return [...asked, ...others].sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
+}
+
+/** Asks the node behind a URL for its id, its cluster and the other members, or returns why that failed. */
+async function identify(to: {
+  readonly url: string;
+  readonly token: string;
+  readonly ca: string | null;
+  readonly timeoutMs: number;
+}): Promise<Identified | { readonly url: string; readonly reason: string }> {
+  try {
+    const connection = await dialNode({ ...to, onNotification: () => {}, onClose: () => {} });
+    try {
+      const status = parseRpcResult('node.status', await connection.request('node.status', {}, to.timeoutMs));
+      const members = await connection
+        .request('cluster.members', {}, to.timeoutMs)
+        .then((answer) => parseRpcResult('cluster.members', answer).members)
+        .catch(() => []);
+      return { id: status.id, url: to.url, cluster: status.cluster, members };
+    } finally {
+      connection.close();
+    }
+  } catch (error) {
+    const detail = error instanceof RpcError ? error.data.detail : undefined;
+    const reason = (detail ?? errorMessageOf(error)).replace(`cannot reach ${to.url}: `, '').replace(`${to.url} `, '');
+    return { url: to.url, reason };
+  }
+}

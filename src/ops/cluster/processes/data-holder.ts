@@ -1,0 +1,45 @@
+/** Finds the process that serves a node's data directory, through the directory's lock. */
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { acquireDirectoryLock, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
+import { hasProcessFileOpen } from './process-table.ts';
+
+export interface NodeDataLockHolder {
+  /**
+   * Id of the process that holds the lock of a node's data; null if it cannot be determined, since the process is paused or runs
+   * in another container.
+   */
+  readonly pid: number | null;
+}
+
+const RETRY_MS = 20;
+/**
+ * Timeout in milliseconds for identifying the process that holds the lock of a node's data. One that exceeds it is paused, or
+ * runs in another container.
+ */
+const PATIENCE_MS = 500;
+
+/**
+ * Finds the process that serves the data directory `data`; null if there is none.
+ *
+ * This check itself holds the lock for an instant. A lock holder therefore counts as a node only if it has the data
+ * files open: it may be another command that is checking. The check is repeated, since a node that has just started
+ * opens its files a moment later, and one that is ending does not identify itself.
+ */
+export async function findNodeDataLockHolder(data: string): Promise<NodeDataLockHolder | null> {
+  const giveUpAt = performance.now() + PATIENCE_MS;
+  do {
+    try {
+      await (await acquireDirectoryLock(data, 'node')).release();
+      return null;
+    } catch (error) {
+      // Any error but a held lock means that the data directory is missing or unreadable, so no node serves it.
+      if (!(error instanceof DirectoryLockHeldError)) return null;
+      const { HARD_STATE_FILE_NAMES } = await import('../../../store/storage/hard-state.ts');
+      if (error.pid !== null && (await hasProcessFileOpen(error.pid, join(data, HARD_STATE_FILE_NAMES[0]))))
+        return { pid: error.pid };
+    }
+    await sleep(RETRY_MS);
+  } while (performance.now() < giveUpAt);
+  return { pid: null };
+}

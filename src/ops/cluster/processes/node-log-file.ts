@@ -1,0 +1,59 @@
+/** Reads the last lines of a node's log file, to report the node's startup progress or why it ended. */
+import { type FileHandle, open } from 'node:fs/promises';
+import { z } from 'zod';
+import { STARTUP_LOG_PREFIX } from '../../../store/node/node-log.ts';
+import { clusterFilePaths } from '../files/directory.ts';
+
+const MAX_BYTES = 16_384;
+const EXIT_REASON_LINES = 20;
+const LogLine = z.looseObject({ level: z.string(), message: z.string(), error: z.string().optional() });
+
+/** Returns the error message with which the node ended, or after a crash the log line that names the cause. */
+export async function readNodeExitReason(dir: string, id: string): Promise<string> {
+  const lines = await readLastLogFileLines(dir, id, EXIT_REASON_LINES);
+  const last = parseLogLine(lines.at(-1));
+  if (last === null) return findCrashReasonLine(lines) ?? 'its log is empty';
+  return last.level === 'error' && last.error !== undefined ? last.error : `${clusterFilePaths.log(dir, id)} does not say why`;
+}
+
+/** Startup progress of a node: `loading snapshot 40 %`. Null when its latest log line is about something else. */
+export async function readNodeStartupProgress(dir: string, id: string): Promise<string | null> {
+  const message = parseLogLine((await readLastLogFileLines(dir, id, 1))[0])?.message;
+  const prefix = `${STARTUP_LOG_PREFIX}: `;
+  return message?.startsWith(prefix) === true ? message.slice(prefix.length) : null;
+}
+
+/** Returns the last `count` lines of a node's log file that are not empty. */
+export async function readLastLogFileLines(dir: string, id: string, count: number): Promise<readonly string[]> {
+  let file: FileHandle;
+  try {
+    file = await open(clusterFilePaths.log(dir, id), 'r');
+  } catch {
+    return [];
+  }
+  try {
+    const { size } = await file.stat();
+    const length = Math.min(size, MAX_BYTES);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, size - length);
+    const lines = buffer.toString('utf8', 0, bytesRead).split('\n');
+    return lines.filter((line) => line.trim() !== '').slice(-count);
+  } finally {
+    await file.close();
+  }
+}
+
+function parseLogLine(line: string | undefined): z.infer<typeof LogLine> | null {
+  try {
+    return LogLine.parse(JSON.parse(line ?? ''));
+  } catch {
+    return null;
+  }
+}
+
+/** Finds the message of an uncaught exception, without its stack and the Node version that follows. */
+export function findCrashReasonLine(lines: readonly string[]): string | undefined {
+  const versionLine = lines.findLastIndex((line) => /^Node\.js v\d/.test(line));
+  if (versionLine < 0 || versionLine < lines.length - 1) return lines.at(-1);
+  const thrown = lines.findLast((line) => /^(?:\w*Error\b|Error \[)/.test(line));
+  return thrown ?? lines.findLast((line, i) => i < versionLine && !/^\s/.test(line)) ?? lines.at(-1);
+}

@@ -1,0 +1,204 @@
+/** Finds, starts and signals the node processes of a local cluster. A signal is sent only if the process id still belongs to the node. */
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import type { NodeProcessState } from '../driver.ts';
+import { clusterFilePaths } from '../files/directory.ts';
+import type { NodeProcessRecord } from '../files/file-schemas.ts';
+import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
+import { findNodeDataLockHolder } from './data-holder.ts';
+import { inspectOsProcess, isProcessWorkingDirectory, type OsProcessInfo } from './process-table.ts';
+import { spawnDetachedCli, spawnDetachedProgram } from './program.ts';
+
+export interface ClusterNodeProcess {
+  readonly state: NodeProcessState;
+  /** Id of the node's process; null if the node is down, or if this program cannot see the process. */
+  readonly pid: number | null;
+  /** True if a command stopped the node; false or absent if it runs, has crashed or was killed. */
+  readonly isStopped?: boolean;
+}
+
+const DOWN: ClusterNodeProcess = { state: 'down', pid: null };
+const STOPPED: ClusterNodeProcess = { ...DOWN, isStopped: true };
+/** Milliseconds that a node has to end after SIGTERM. Then it is killed with SIGKILL. */
+const STOP_PATIENCE_MS = 3_000;
+const POLL_MS = 10;
+
+/**
+ * Finds the process that serves the data of node `id`.
+ *
+ * The lock of the data folder decides. `pid.json` only gives the first guess: it may be lost, or it may be a copy that
+ * names the process of the original cluster.
+ */
+export async function findNodeProcess(dir: string, id: string): Promise<ClusterNodeProcess> {
+  const record = await readRecord(dir, id);
+  const recorded = record === null ? DOWN : await inspectRecord(record);
+  if (recorded.pid !== null && (await isProcessWorkingDirectory(recorded.pid, clusterFilePaths.node(dir, id))) !== false)
+    return recorded;
+  const holder = await findNodeDataLockHolder(clusterFilePaths.data(dir, id));
+  if (holder === null) return record === null && (await isForgotten(dir, id)) ? STOPPED : DOWN;
+  if (holder.pid === null) return recorded.pid === null ? { state: 'up', pid: null } : recorded;
+  const facts = await inspectOsProcess(holder.pid);
+  return facts === null || facts.state === 'ended' ? DOWN : { state: stateOf(facts), pid: holder.pid };
+}
+
+/**
+ * For a node that is down: true if the process in its `pid.json` still runs. That process then serves another copy of
+ * this folder.
+ */
+export async function isNodeRunningFromFolderCopy(dir: string, id: string): Promise<boolean> {
+  const record = await readRecord(dir, id);
+  return record !== null && (await inspectRecord(record)).pid !== null;
+}
+
+export interface SpawnNodeOptions {
+  /** True if the caller has just created this cluster, so that its nodes may vote although they have no data. Default false. */
+  readonly isNewCluster?: boolean;
+}
+
+/**
+ * Starts node `id` in a session of its own: signals of this terminal do not reach it, and its output goes only to its
+ * log file. Resolves as soon as the process exists. Throws if the node is already running.
+ */
+export async function spawnNodeProcess(dir: string, id: string, options: SpawnNodeOptions = {}): Promise<NodeProcessRecord> {
+  const running = await findNodeProcess(dir, id);
+  if (running.state !== 'down') throw new ClusterError(`${id} is already running (pid ${running.pid}).`);
+  await forgetOldOperations(dir, id);
+  const settings = {
+    logFile: clusterFilePaths.log(dir, id),
+    // The node's folder is the working directory of its process, which is recognised by it, even after the folder was moved.
+    folder: clusterFilePaths.node(dir, id),
+  };
+  const etcdConfig = resolve(clusterFilePaths.etcdConfig(dir, id));
+  const { pid } = existsSync(etcdConfig)
+    ? await spawnDetachedProgram('etcd', ['--config-file', etcdConfig], settings)
+    : await spawnDetachedCli(launchArguments(resolve(clusterFilePaths.config(dir, id)), options.isNewCluster === true), settings);
+  const facts = await inspectOsProcess(pid);
+  const record = { pid, started: facts?.started ?? 'unknown' };
+  // The process record `pid.json` may be missing: if the disk is full, the node runs without it and is found by the lock of its
+  // data.
+  await replacePrivateFile(clusterFilePaths.process(dir, id), `${JSON.stringify(record)}\n`, { durable: false }).catch(
+    () => undefined,
+  );
+  return record;
+}
+
+/**
+ * Deletes the node's log of disk operations if the machine has restarted since. That log is written without syncs, so it may lack
+ * operations that the disk has, and simulating a power loss would undo them. The node starts a new log with a copy of its data.
+ */
+async function forgetOldOperations(dir: string, id: string): Promise<void> {
+  const [record, self] = await Promise.all([readRecord(dir, id), inspectOsProcess(process.pid)]);
+  const bootOf = (started: string | undefined): string | undefined => started?.split('/')[0];
+  const isOfThisBoot = process.platform !== 'linux' || (record !== null && bootOf(record.started) === bootOf(self?.started));
+  if (!isOfThisBoot) await rm(clusterFilePaths.operations(dir, id), { force: true });
+}
+
+/** Flags for the nodes of a new cluster. They let a node without data vote before it has asked all other members. */
+const NEW_CLUSTER_FLAGS: readonly string[] = ['--new-cluster'];
+
+function launchArguments(config: string, isNewCluster: boolean): readonly string[] {
+  return ['node', '--config', config, ...(isNewCluster ? NEW_CLUSTER_FLAGS : [])];
+}
+
+/** Kills the node with SIGKILL and waits until its process is gone. Returns its pid, or null if the node was already down. */
+export async function killNode(dir: string, id: string): Promise<number | null> {
+  const pid = await signalNode(dir, id, 'SIGKILL');
+  if (pid !== null) await waitUntilDown(dir, id, STOP_PATIENCE_MS);
+  return pid;
+}
+
+/** Stops the node with SIGTERM, and with SIGKILL if it still runs 3 s later. Returns false if the node was already down. */
+export async function stopNode(dir: string, id: string): Promise<boolean> {
+  // A paused process handles SIGTERM only after SIGCONT, so both signals are sent.
+  const pid = await signalNode(dir, id, 'SIGTERM');
+  if (pid === null) return false;
+  await signalNode(dir, id, 'SIGCONT');
+  if (await waitUntilDown(dir, id, STOP_PATIENCE_MS)) return true;
+  await killNode(dir, id);
+  return true;
+}
+
+/**
+ * Deletes the node's `pid.json`, which marks the node as stopped on purpose. A node that is down but still has this
+ * file has crashed or was killed.
+ */
+export async function removeNodeProcessRecord(dir: string, id: string): Promise<void> {
+  await rm(clusterFilePaths.process(dir, id), { force: true });
+}
+
+async function isForgotten(dir: string, id: string): Promise<boolean> {
+  return (await readPrivateFile(clusterFilePaths.process(dir, id), 4_096)) === null;
+}
+
+/** Pauses the node with SIGSTOP; its connections stay open. Returns its pid, or null if the node is down. */
+export async function pauseNode(dir: string, id: string): Promise<number | null> {
+  const pid = await signalNode(dir, id, 'SIGSTOP');
+  if (pid !== null) await waitForState(dir, id, 'paused');
+  return pid;
+}
+
+/** Resumes a paused node with SIGCONT. Returns its pid, or null if the node is down. */
+export async function resumeNode(dir: string, id: string): Promise<number | null> {
+  const pid = await signalNode(dir, id, 'SIGCONT');
+  if (pid !== null) await waitForState(dir, id, 'up');
+  return pid;
+}
+
+async function signalNode(dir: string, id: string, signal: NodeJS.Signals): Promise<number | null> {
+  const { state, pid } = await findNodeProcess(dir, id);
+  if (state === 'down') return null;
+  if (pid === null) {
+    throw new ClusterError(
+      `${id} runs, but its process cannot be seen from here: it is paused, or in another container. Stop it there first.`,
+    );
+  }
+  try {
+    process.kill(pid, signal);
+  } catch (error) {
+    if (systemErrorCodeOf(error) === 'ESRCH') return null;
+    throw error;
+  }
+  return pid;
+}
+
+async function waitUntilDown(dir: string, id: string, patienceMs: number): Promise<boolean> {
+  const giveUpAt = performance.now() + patienceMs;
+  while ((await findNodeProcess(dir, id)).state !== 'down') {
+    if (performance.now() > giveUpAt) return false;
+    await sleep(POLL_MS);
+  }
+  return true;
+}
+
+/** Waits until a signal has paused, resumed or ended the node's process, so that the next status shows it. */
+async function waitForState(dir: string, id: string, wanted: NodeProcessState): Promise<void> {
+  for (let attempt = 0; attempt < 50; attempt += 1) {
+    const { state } = await findNodeProcess(dir, id);
+    if (state === wanted || state === 'down') return;
+    await sleep(2);
+  }
+}
+
+async function inspectRecord(record: NodeProcessRecord): Promise<ClusterNodeProcess> {
+  const facts = await inspectOsProcess(record.pid);
+  if (facts === null || facts.state === 'ended' || facts.started !== record.started) return DOWN;
+  return { state: stateOf(facts), pid: record.pid };
+}
+
+function stateOf({ state }: OsProcessInfo): NodeProcessState {
+  return state === 'stopped' ? 'paused' : 'up';
+}
+
+/**
+ * Reads a node's `pid.json`. Returns null if the file is missing, or empty or torn after a power failure: it is written
+ * without a sync.
+ */
+async function readRecord(dir: string, id: string): Promise<NodeProcessRecord | null> {
+  const text = await readPrivateFile(clusterFilePaths.process(dir, id), 4_096);
+  if (text === null) return null;
+  const { parseJsonFileTextOrNull, NodeProcessRecord } = await import('../files/file-schemas.ts');
+  return parseJsonFileTextOrNull(NodeProcessRecord, text);
+}

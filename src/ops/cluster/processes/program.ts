@@ -1,0 +1,88 @@
+/** Starts raftkv-tui or another program as a separate process that keeps running when this one ends. */
+import { spawn } from 'node:child_process';
+import { constants } from 'node:fs';
+import { type FileHandle, open, rename } from 'node:fs/promises';
+import type { Writable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { packageFileUrl } from '../../../base/package-files.ts';
+import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/ready-descriptor.ts';
+
+const LOG_FLAGS = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;
+/**
+ * Size limit of a program's log file in bytes. A larger file is renamed to `.1` at the next start, replacing the previous one.
+ */
+const LOG_TURNOVER_BYTES = 8 * 1_024 * 1_024;
+
+export interface DetachedCliProcess {
+  readonly pid: number;
+  /** Pipe to the standard input of the started process; null unless `piped` was set. */
+  readonly input: Writable | null;
+}
+
+export interface DetachedCliOptions {
+  readonly logFile: string;
+  /** Working directory of the program to start. Default: that of this process. */
+  readonly folder?: string;
+  /** True: the standard input of the started process is a pipe from this program. */
+  readonly piped?: boolean;
+}
+
+/** The built entry file of raftkv-tui, also when this module runs from its TypeScript source. */
+const PROGRAM_FILE = fileURLToPath(packageFileUrl('dist/cli/main.js'));
+
+/**
+ * Starts `raftkv-tui ARGS` in a session of its own: signals of this terminal do not reach it, its output goes only to
+ * `logFile`, and it may outlive this program. Resolves as soon as the process exists.
+ */
+export async function spawnDetachedCli(args: readonly string[], options: DetachedCliOptions): Promise<DetachedCliProcess> {
+  return spawnDetachedProgram(process.execPath, [PROGRAM_FILE, ...args], options);
+}
+
+/** Starts a program that keeps running when this one ends. Rejects with ENOENT if the program is not on the PATH. */
+export async function spawnDetachedProgram(
+  program: string,
+  args: readonly string[],
+  options: DetachedCliOptions,
+): Promise<DetachedCliProcess> {
+  const log = await openLog(options.logFile);
+  try {
+    return await spawnDetached(program, args, log.fd, options);
+  } finally {
+    await log.close();
+  }
+}
+
+function spawnDetached(
+  program: string,
+  args: readonly string[],
+  logFd: number,
+  { folder, piped = false }: DetachedCliOptions,
+): Promise<DetachedCliProcess> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, {
+      detached: true,
+      cwd: folder,
+      stdio: [piped ? 'pipe' : 'ignore', logFd, logFd],
+      // The new process does not get this program's readiness descriptor, so the variable with its number is removed.
+      env: { ...process.env, NODE_ENV: 'production', [NODE_READY_FD_ENV_VARIABLE]: undefined },
+    });
+    child.once('error', reject);
+    child.once('spawn', () => {
+      child.unref();
+      const { pid, stdin } = child;
+      // Without this, the open pipe to the started process would keep this program from ending.
+      if (stdin !== null && 'unref' in stdin && typeof stdin.unref === 'function') stdin.unref();
+      if (pid === undefined) reject(new ClusterError('The operating system gave no process id.'));
+      else resolve({ pid, input: stdin });
+    });
+  });
+}
+
+async function openLog(path: string): Promise<FileHandle> {
+  const file = await open(path, LOG_FLAGS, 0o600);
+  if ((await file.stat()).size < LOG_TURNOVER_BYTES) return file;
+  await file.close();
+  await rename(path, `${path}.1`);
+  return open(path, LOG_FLAGS, 0o600);
+}

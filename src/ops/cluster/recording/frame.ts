@@ -1,0 +1,143 @@
+/**
+ * Encodes the lines of a recording of a cluster. Each line has the changes of the cluster status since the previous line, and the
+ * events between them. Pure.
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
+import type {
+  ActiveFault,
+  ClusterEvent,
+  ClusterStatus,
+  EtcdDatabaseSize,
+  EtcdMemberAlarm,
+  NodeProcessState,
+  ObservedNode,
+} from '../driver.ts';
+import type { RecordedSafetyCheckResults } from './recorded-checks.ts';
+
+/**
+ * A frame of a recording, with the fields of the cluster status that changed. A key frame holds all fields, so reading can start
+ * there.
+ */
+export interface ClusterRecordingFrame {
+  /** When this frame of the recording was written, in wall-clock milliseconds since 1970. */
+  readonly time: number;
+  readonly key?: true | undefined;
+  readonly cluster?:
+    | {
+        readonly name: string;
+        readonly dir: string | null;
+        readonly leader: NodeId | null;
+        readonly term: ClusterStatus['term'];
+        readonly order: readonly NodeId[];
+      }
+    | undefined;
+  readonly nodes?: readonly RecordedNodeChange[] | undefined;
+  readonly faults?: readonly ActiveFault[] | undefined;
+  readonly events?: readonly ClusterEvent[] | undefined;
+  readonly checks?: RecordedSafetyCheckResults | undefined;
+}
+
+export interface RecordedNodeChange {
+  readonly id: NodeId;
+  readonly url?: string | undefined;
+  readonly pid?: number | null | undefined;
+  readonly state?: NodeProcessState | undefined;
+  /**
+   * When the newest data from the node arrived, as wall-clock time: monotonic times are meaningless to the process that reads the
+   * recording.
+   */
+  readonly seen?: number | null | undefined;
+  /** The fields of the node's status that changed since the previous frame of the recording; null if its status is unknown. */
+  readonly status?: object | null | undefined;
+  /**
+   * Size of the node's database file, if it changed since the previous frame of the recording. Null: the node has no such file,
+   * or none is known.
+   */
+  readonly database?: EtcdDatabaseSize | null | undefined;
+  readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
+  readonly silence?: string | null | undefined;
+}
+
+/** Creates frames of a recording. Remembers the last recorded values, so that a frame holds only changes. */
+export class ClusterRecordingDeltaEncoder {
+  #last: ClusterStatus | null = null;
+  /** The last recorded status fields of each node, by name; lists and objects as JSON text. */
+  readonly #fields = new Map<NodeId, Map<string, unknown>>();
+
+  /**
+   * Returns the changes of the cluster status since the last call; null if nothing has changed and there are no events. `now` and
+   * `wall` are the monotonic and the wall-clock time of the same moment. With `key`, all fields are written.
+   */
+  write(
+    picture: ClusterStatus,
+    events: readonly ClusterEvent[],
+    now: number,
+    wall: number,
+    key: boolean,
+  ): ClusterRecordingFrame | null {
+    const last = key ? null : this.#last;
+    if (key) this.#fields.clear();
+    this.#last = picture;
+    const nodes = picture.nodes.flatMap((node) => this.#change(node, last, wall - now));
+    const cluster = last !== null && isSameCluster(last, picture) ? undefined : clusterOf(picture);
+    const faults = last?.faults === picture.faults ? undefined : picture.faults;
+    if (cluster === undefined && nodes.length === 0 && faults === undefined && events.length === 0) return null;
+    return {
+      time: wall,
+      ...(key ? { key: true } : {}),
+      ...(cluster === undefined ? {} : { cluster }),
+      ...(nodes.length === 0 ? {} : { nodes }),
+      ...(faults === undefined ? {} : { faults }),
+      ...(events.length === 0 ? {} : { events }),
+    };
+  }
+
+  #change(node: ObservedNode, last: ClusterStatus | null, toWall: number): readonly RecordedNodeChange[] {
+    const old = last?.nodes.find(({ id }) => id === node.id) ?? null;
+    if (old === node) return [];
+    // If the node or its status was missing in the last frame of the recording, its whole status must be written again.
+    if (old?.status == null) this.#fields.delete(node.id);
+    const seen = node.seenAt === null ? null : Math.round(node.seenAt + toWall);
+    const status = node.status === old?.status ? undefined : this.#statusChange(node.id, node.status);
+    return [
+      {
+        id: node.id,
+        ...(old?.url === node.url ? {} : { url: node.url }),
+        ...(old?.pid === node.pid ? {} : { pid: node.pid }),
+        ...(old?.state === node.state ? {} : { state: node.state }),
+        ...(old !== null && old.seenAt === node.seenAt ? {} : { seen }),
+        ...(status === undefined ? {} : { status }),
+        ...(isSameValue(old?.database, node.database) ? {} : { database: node.database ?? null }),
+        ...(isSameValue(old?.alarms, node.alarms) ? {} : { alarms: node.alarms ?? [] }),
+        ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
+      },
+    ];
+  }
+
+  #statusChange(id: NodeId, status: MemberStatus | null): object | null {
+    if (status === null) return null;
+    const known = this.#fields.get(id) ?? new Map<string, unknown>();
+    this.#fields.set(id, known);
+    const changed: Record<string, unknown> = {};
+    for (const [name, value] of Object.entries(status)) {
+      const kept = typeof value === 'object' ? JSON.stringify(value) : value;
+      if (known.get(name) === kept && known.has(name)) continue;
+      known.set(name, kept);
+      changed[name] = value;
+    }
+    return changed;
+  }
+}
+
+const isSameValue = (one: object | undefined, other: object | undefined): boolean =>
+  one === other || JSON.stringify(one) === JSON.stringify(other);
+
+function clusterOf({ name, dir, leader, term, nodes }: ClusterStatus): NonNullable<ClusterRecordingFrame['cluster']> {
+  return { name, dir, leader, term, order: nodes.map(({ id }) => id) };
+}
+
+function isSameCluster(a: ClusterStatus, b: ClusterStatus): boolean {
+  const sameNodes = a.nodes.length === b.nodes.length && a.nodes.every(({ id }, i) => id === b.nodes[i]?.id);
+  return sameNodes && a.name === b.name && a.dir === b.dir && a.leader === b.leader && a.term === b.term;
+}

@@ -1,0 +1,76 @@
+/** A read-only cluster driver for a recorded moment: users can inspect the cluster and get explanations, but change nothing. */
+
+import type { KvClient } from '../../../client/kv-client.ts';
+import type { LogRow } from '../../../store/replica/status.ts';
+import type { ClusterActionResult, ClusterDriver, ClusterDriverCapability, ClusterEvent, ClusterStatus } from '../driver.ts';
+import { createRejectingReadClient, type KvReadClient } from './past-keys.ts';
+
+const NO_KEYS = 'A recording holds no keys and values: they can be read in the present only.';
+const NO_WATCH = 'The past does not change any more: watch works in the present, and history KEY tells what became of a key.';
+const NO_CHANGE = 'This is the past: nothing in it can be changed.';
+
+const refuse = (message: string) => (): Promise<never> => Promise.reject(new Error(message));
+
+export class RecordedClusterDriver implements ClusterDriver {
+  readonly capabilities: ReadonlySet<ClusterDriverCapability> = new Set();
+  readonly ownsNodes = false;
+  readonly kv: KvClient;
+  readonly #picture: ClusterStatus;
+  readonly #events: readonly ClusterEvent[];
+
+  /**
+   * `reads` serves reads of keys as they were at the recorded moment. By default such reads are rejected, since a recording holds
+   * no keys.
+   */
+  constructor(picture: ClusterStatus, events: readonly ClusterEvent[], reads: KvReadClient = createRejectingReadClient(NO_KEYS)) {
+    this.#picture = picture;
+    this.#events = events;
+    this.kv = {
+      put: refuse(NO_CHANGE),
+      delete: refuse(NO_CHANGE),
+      cas: refuse(NO_CHANGE),
+      retryUnknown: refuse(NO_CHANGE),
+      watch: () => {
+        throw new Error(NO_WATCH);
+      },
+      ...reads,
+    };
+  }
+
+  picture(): ClusterStatus {
+    return this.#picture;
+  }
+
+  onEvent(listener: (event: ClusterEvent) => void): () => void {
+    for (const event of this.#events) listener(event);
+    return () => {};
+  }
+
+  onPicture(): () => void {
+    return () => {};
+  }
+
+  checks(): null {
+    return null;
+  }
+
+  onChecks(): () => void {
+    return () => {};
+  }
+
+  noteAcknowledged(): void {}
+
+  async refresh(): Promise<void> {}
+
+  async logRows(): Promise<readonly LogRow[]> {
+    return [];
+  }
+
+  async act(): Promise<ClusterActionResult> {
+    throw new Error(NO_CHANGE);
+  }
+
+  detach(): void {}
+
+  async close(): Promise<void> {}
+}

@@ -1,0 +1,131 @@
+/** Restores cluster statuses from recorded lines. Recordings are untrusted: every line is validated. */
+import { z } from 'zod';
+import { LIMITS } from '../../../base/limits.ts';
+import { lazyValue } from '../../../base/once.ts';
+import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
+import { nodeIdSchema, nonNegativeIntSchema, raftTermSchema, shortTextSchema } from '../../../store/wire/fields.ts';
+import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
+import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
+import type { ClusterRecordingFrame, RecordedNodeChange } from './frame.ts';
+import { recordedSafetyCheckResultsSchema } from './recorded-checks.ts';
+
+const time = z.number();
+const words = z.string().max(16_384);
+/** The kind of a recorded fault may be any short text: kinds that only newer versions know are shown by their command. */
+const faultKind = z.custom<ClusterFaultKind>((value) => typeof value === 'string' && value.length <= 32);
+
+const activeFault = lazyValue(
+  () =>
+    z.object({
+      id: nonNegativeIntSchema,
+      kind: faultKind,
+      command: words,
+      nodes: z.array(nodeIdSchema).max(64),
+      since: time,
+      until: time.nullable(),
+      owner: shortTextSchema,
+      former: z.object({ command: words, until: time.nullable() }).optional(),
+    }) satisfies z.ZodType<ActiveFault>,
+);
+
+const event = lazyValue(() =>
+  z
+    .object({
+      seq: z.int(),
+      time,
+      node: nodeIdSchema.nullable(),
+      kind: z.enum(['role', 'election', 'vote', 'log', 'process', 'fault', 'request', 'command', 'note']),
+      severity: z.enum(['info', 'warn', 'error']),
+      text: words,
+      fault: nonNegativeIntSchema.nullable(),
+      raft: raftEventSchema().optional(),
+    })
+    .transform(({ raft, ...told }): ClusterEvent => (raft === undefined ? told : { ...told, raft })),
+);
+
+const nodeChange = lazyValue(
+  () =>
+    z.object({
+      id: nodeIdSchema,
+      url: shortTextSchema.optional(),
+      pid: z.int().nullable().optional(),
+      state: z.enum(['up', 'down', 'paused']).optional(),
+      seen: time.nullable().optional(),
+      status: z.looseObject({}).nullable().optional(),
+      database: z
+        .object({ usedBytes: nonNegativeIntSchema, allocatedBytes: nonNegativeIntSchema, quotaBytes: z.number().nullable() })
+        .nullable()
+        .optional(),
+      alarms: z
+        .array(z.enum(['no-space', 'corrupt']))
+        .max(8)
+        .optional(),
+      silence: words.nullable().optional(),
+    }) satisfies z.ZodType<RecordedNodeChange>,
+);
+
+const frame = lazyValue(
+  () =>
+    z.object({
+      time,
+      key: z.literal(true).optional(),
+      cluster: z
+        .object({
+          name: shortTextSchema,
+          dir: shortTextSchema.nullable(),
+          leader: nodeIdSchema.nullable(),
+          term: raftTermSchema,
+          order: z.array(nodeIdSchema).max(64),
+        })
+        .optional(),
+      nodes: z.array(nodeChange()).max(64).optional(),
+      faults: z.array(activeFault()).max(1_024).optional(),
+      events: z.array(event()).max(LIMITS.eventRing).optional(),
+      checks: recordedSafetyCheckResultsSchema().optional(),
+    }) satisfies z.ZodType<ClusterRecordingFrame>,
+);
+
+/** Parses one frame of a recording. Throws a SyntaxError or a ZodError if the line is not a frame. */
+export function parseClusterRecordingFrame(line: string): ClusterRecordingFrame {
+  return frame().parse(JSON.parse(line));
+}
+
+/**
+ * Returns the cluster status after a frame of a recording. `before` is the status before it, or null for a key frame. `seenAt` of
+ * the result is wall-clock time, in milliseconds since 1970. Throws a ZodError if a node's status is incomplete.
+ */
+export function applyClusterRecordingFrame(
+  before: ClusterStatus | null,
+  { cluster, nodes = [], faults }: ClusterRecordingFrame,
+): ClusterStatus {
+  const known = new Map<string, ObservedNode>((before?.nodes ?? []).map((node) => [node.id, node]));
+  for (const change of nodes) known.set(change.id, changed(known.get(change.id) ?? null, change));
+  const order = cluster?.order ?? before?.nodes.map(({ id }) => id) ?? [];
+  return {
+    name: cluster?.name ?? before?.name ?? '',
+    dir: cluster === undefined ? (before?.dir ?? null) : cluster.dir,
+    leader: cluster === undefined ? (before?.leader ?? null) : cluster.leader,
+    term: cluster?.term ?? before?.term ?? NO_TERM,
+    nodes: order.flatMap((id) => known.get(id) ?? []),
+    faults: faults ?? before?.faults ?? [],
+  };
+}
+
+const NO_TERM = raftTermSchema.parse(0);
+
+function changed(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
+  const { id, url, pid, state, seen, status } = change;
+  const { alarms = old?.alarms, database = old?.database, silence = old?.silence } = change;
+  const merged = status === undefined ? (old?.status ?? null) : status === null ? null : { ...old?.status, ...status };
+  return {
+    id,
+    url: url ?? old?.url ?? '',
+    pid: pid === undefined ? (old?.pid ?? null) : pid,
+    state: state ?? old?.state ?? 'down',
+    seenAt: seen === undefined ? (old?.seenAt ?? null) : seen,
+    status: status === undefined ? (old?.status ?? null) : merged === null ? null : memberStatusSchema().parse(merged),
+    ...(database == null ? {} : { database }),
+    ...(alarms === undefined ? {} : { alarms }),
+    ...(silence == null ? {} : { silence }),
+  };
+}

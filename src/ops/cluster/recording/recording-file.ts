@@ -1,0 +1,99 @@
+/** Saves recordings to files and loads them: a header line, then one frame per line. */
+import { open, rm } from 'node:fs/promises';
+import { z } from 'zod';
+import { LIMITS } from '../../../base/limits.ts';
+import { lazyValue } from '../../../base/once.ts';
+import type { ClusterStatus } from '../driver.ts';
+import { ClusterRecording } from './recording.ts';
+
+const FORMAT = 1;
+const header = lazyValue(() =>
+  z.object({ raftkvRecording: z.literal(FORMAT), cluster: z.string().max(4_096), saved: z.number() }),
+);
+
+/** A file that is not a valid recording. The message names the position of the problem. */
+export class InvalidRecordingError extends Error {
+  override readonly name = 'RecordingError';
+}
+
+/**
+ * Saves a recording in a new file that only its owner can read, since it may hold keys and values from commands.
+ * Rejects if the file exists. If writing fails, the incomplete file is deleted.
+ */
+export async function saveClusterRecording(
+  recording: ClusterRecording,
+  file: string,
+  cluster: string,
+  saved: number,
+): Promise<void> {
+  const handle = await open(file, 'wx', 0o600);
+  try {
+    await handle.writeFile(`${JSON.stringify({ raftkvRecording: FORMAT, cluster, saved })}\n`);
+    for (const line of recording.lines()) await handle.writeFile(`${line}\n`);
+    await handle.sync();
+  } catch (error) {
+    await rm(file, { force: true });
+    throw error;
+  } finally {
+    await handle.close();
+  }
+}
+
+/**
+ * Receives each cluster status of a recording with its time, oldest first, while the file is loaded. Callers thus need
+ * not decode all frames again.
+ */
+type OnPicture = (picture: ClusterStatus, time: number) => void;
+
+/** Loads a recording. Rejects with an InvalidRecordingError, or with the system's error if the file cannot be read. */
+export async function loadClusterRecording(file: string, onPicture: OnPicture = () => {}): Promise<ClusterRecording> {
+  const handle = await open(file, 'r');
+  try {
+    const { size } = await handle.stat();
+    if (size > LIMITS.recordingFileBytes)
+      throw new InvalidRecordingError(`the file has ${size} bytes; at most ${LIMITS.recordingFileBytes} are read`);
+    return parseClusterRecording((await handle.readFile()).toString('utf8'), onPicture);
+  } finally {
+    await handle.close();
+  }
+}
+
+/**
+ * Parses the text of a recording. Throws an InvalidRecordingError that names the line. An incomplete last line, as
+ * after a full disk, is ignored.
+ */
+export function parseClusterRecording(text: string, onPicture: OnPicture = () => {}): ClusterRecording {
+  const [first = '', ...lines] = text.split('\n');
+  if (!header().safeParse(parsedJson(first)).success) throw new InvalidRecordingError('line 1 is not the header of a recording');
+  const torn = lines.pop() ?? '';
+  const recording = new ClusterRecording(LIMITS.recordingFileBytes);
+  for (const [i, line] of lines.entries()) readLine(recording, line, i + 2, onPicture);
+  if (torn !== '' && lines.length === 0) readLine(recording, torn, 2, onPicture);
+  if (recording.span === null) throw new InvalidRecordingError('the recording holds no frame');
+  return recording;
+}
+
+function readLine(recording: ClusterRecording, line: string, number: number, onPicture: OnPicture): void {
+  if (line.length > LIMITS.recordingLineBytes)
+    throw new InvalidRecordingError(`line ${number} is over ${LIMITS.recordingLineBytes} bytes`);
+  try {
+    const picture = recording.read(line);
+    onPicture(picture, recording.span?.to ?? 0);
+  } catch (error) {
+    throw new InvalidRecordingError(`line ${number} is not a frame: ${whatIsWrong(error)}`);
+  }
+}
+
+function whatIsWrong(error: unknown): string {
+  if (!(error instanceof z.ZodError)) return error instanceof Error ? error.message.slice(0, 200) : String(error);
+  const [issue] = error.issues;
+  return issue === undefined ? 'it does not fit' : `${issue.path.join('.')}: ${issue.message}`.slice(0, 200);
+}
+
+function parsedJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,151 @@
+/** A recording of the cluster status and events, bounded in bytes. Any recorded moment can be restored. */
+import { LIMITS } from '../../../base/limits.ts';
+import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../driver.ts';
+import { ClusterRecordingDeltaEncoder, type ClusterRecordingFrame } from './frame.ts';
+import { applyClusterRecordingFrame, parseClusterRecordingFrame } from './read-frame.ts';
+import { decodeRecordedSafetyCheckResults, SafetyCheckResultsRecorder } from './recorded-checks.ts';
+
+/** Number of frames from one key frame of a recording to the next: at most this many frames are read to restore a moment. */
+const KEY_EVERY = 64;
+
+interface Kept {
+  readonly time: number;
+  readonly line: string;
+  readonly key: boolean;
+  /** True if this recorded frame contains results of the cluster's checks. */
+  readonly checks: boolean;
+  readonly events: readonly ClusterEvent[];
+}
+
+/**
+ * An event of the cluster with the number of the recording's frame that holds it. Frames are numbered from the first one ever
+ * recorded.
+ */
+export interface RecordedClusterEvent {
+  readonly event: ClusterEvent;
+  readonly frame: number;
+}
+
+export class ClusterRecording {
+  readonly #limitBytes: number;
+  readonly #writer = new ClusterRecordingDeltaEncoder();
+  readonly #checks = new SafetyCheckResultsRecorder();
+  #kept: Kept[] = [];
+  /** Number of the oldest frame that the recording still holds. Older ones were discarded to limit its size. */
+  #first = 0;
+  #bytes = 0;
+  #sinceKey = KEY_EVERY;
+  #events: readonly RecordedClusterEvent[] | null = null;
+  #decoded: { readonly frame: number; readonly picture: ClusterStatus } | null = null;
+
+  constructor(limitBytes: number = LIMITS.recordingBytes) {
+    this.#limitBytes = limitBytes;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Wall-clock times of the recording's oldest and newest frame; null if it has no frames. */
+  get span(): { readonly from: number; readonly to: number } | null {
+    const first = this.#kept[0];
+    const last = this.#kept.at(-1);
+    return first === undefined || last === undefined ? null : { from: first.time, to: last.time };
+  }
+
+  /**
+   * Records the changes of the cluster status since the last call, and the new events. If the size limit is exceeded, the oldest
+   * frames are discarded.
+   */
+  append(
+    picture: ClusterStatus,
+    events: readonly ClusterEvent[],
+    now: number,
+    wall: number,
+    checked: ClusterSafetyCheckResults | null = null,
+  ): void {
+    const key = this.#sinceKey >= KEY_EVERY;
+    const changes = this.#writer.write(picture, events, now, wall, key);
+    const checks = this.#checks.write(checked, wall, { key, rides: changes !== null });
+    if (changes === null && checks === null) return;
+    this.#sinceKey = key ? 1 : this.#sinceKey + 1;
+    const frame: ClusterRecordingFrame = { time: wall, ...changes, ...(checks === null ? {} : { checks }) };
+    this.#keep({ time: wall, line: JSON.stringify(frame), key, events, checks: checks !== null });
+  }
+
+  /**
+   * Adds one line of a recording file and returns the cluster status at that frame. Throws if the line is not a frame,
+   * or does not fit the previous ones.
+   */
+  read(line: string): ClusterStatus {
+    const frame = parseClusterRecordingFrame(line);
+    const last = this.#kept.at(-1);
+    if (last === undefined && frame.key !== true) throw new SyntaxError('a recording begins with a key frame');
+    const before = frame.key === true || last === undefined ? null : this.pictureAt(this.#first + this.#kept.length - 1);
+    const picture = applyClusterRecordingFrame(before, frame);
+    const { time, key = false, events = [], checks } = frame;
+    this.#keep({ time, line, key, events, checks: checks !== undefined });
+    this.#decoded = { frame: this.#first + this.#kept.length - 1, picture };
+    return picture;
+  }
+
+  #keep(kept: Kept): void {
+    this.#kept.push(kept);
+    this.#bytes += kept.line.length;
+    if (kept.events.length > 0) this.#events = null;
+    while (this.#bytes > this.#limitBytes && this.#kept.some(({ key }, i) => key && i > 0)) this.#forget();
+  }
+
+  /** Discards the recording's oldest frames up to the next key frame, since the frames before that one depend on each other. */
+  #forget(): void {
+    const next = this.#kept.findIndex(({ key }, i) => key && i > 0);
+    for (const { line } of this.#kept.slice(0, next)) this.#bytes -= line.length;
+    this.#kept = this.#kept.slice(next);
+    this.#first += next;
+    this.#events = null;
+  }
+
+  /** All events in the recording, sorted by time. Events from before the recording began belong to its first frame. */
+  events(): readonly RecordedClusterEvent[] {
+    this.#events ??= this.#kept
+      .flatMap(({ events }, i) => events.map((event) => ({ event, frame: this.#first + i })))
+      .sort((a, b) => a.event.time - b.event.time || a.frame - b.frame);
+    return this.#events;
+  }
+
+  /** Returns the number of the recording's newest frame that is not after `time`, or of the oldest frame if all are later. */
+  frameAt(time: number): number {
+    const found = this.#kept.findLastIndex((kept) => kept.time <= time);
+    return this.#first + Math.max(0, found);
+  }
+
+  /**
+   * Returns the recorded cluster status at a frame, with times in milliseconds since 1970. For a discarded frame, returns the
+   * status at the oldest remaining one.
+   */
+  pictureAt(frame: number): ClusterStatus {
+    const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
+    const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
+    const known = this.#decoded !== null ? this.#decoded.frame - this.#first : -1;
+    const reuse = this.#decoded !== null && known >= key && known <= at;
+    let picture = reuse ? (this.#decoded?.picture ?? null) : null;
+    for (const { line } of this.#kept.slice(reuse ? known + 1 : key, at + 1))
+      picture = applyClusterRecordingFrame(picture, parseClusterRecordingFrame(line));
+    if (picture === null) throw new RangeError('the recording is empty');
+    this.#decoded = { frame: this.#first + at, picture };
+    return picture;
+  }
+
+  /** Results of the cluster's checks at a frame of the recording; null if none were recorded. */
+  checksAt(frame: number): ClusterSafetyCheckResults | null {
+    const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
+    const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
+    const told = this.#kept.findLast((kept, i) => kept.checks && i <= at && i >= key);
+    const checks = told === undefined ? undefined : parseClusterRecordingFrame(told.line).checks;
+    return checks === undefined ? null : decodeRecordedSafetyCheckResults(checks);
+  }
+
+  lines(): readonly string[] {
+    return this.#kept.map(({ line }) => line);
+  }
+}

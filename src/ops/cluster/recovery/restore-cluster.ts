@@ -1,0 +1,59 @@
+/** Creates a new local cluster from the state in a backup. */
+import { randomBytes } from 'node:crypto';
+import { rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { clusterFilePaths, fsyncClusterDir, listNodeFolders, writeNodeConfigs } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { type ClusterSelector, resolveClusterDir, resolveClustersHome } from '../files/find-cluster.ts';
+import { cliCommandForCluster } from '../files/home.ts';
+import { fsyncDir } from '../files/private-files.ts';
+import { createClusterFolder, removeCluster } from '../launch/lifecycle.ts';
+import { type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
+
+export interface RestoreClusterOptions extends ClusterSelector {
+  readonly count: number;
+  /** True: an existing cluster with the name of the restored one is deleted, once the new one is complete. */
+  readonly replaces: boolean;
+}
+
+/** Rejects with a ClusterError if the name of the cluster is taken. */
+export async function assertClusterNameFree(which: ClusterSelector): Promise<void> {
+  const dir = resolveClusterDir(which);
+  if ((await listNodeFolders(dir)) === null) return;
+  throw new ClusterError(
+    `There is a cluster in ${dir} already. Restore into another with --cluster NAME, or replace it: add --yes.`,
+  );
+}
+
+/**
+ * Creates a new local cluster from a backup, without starting it. The folder appears under its final name only when it is
+ * complete.
+ */
+export async function createClusterFromBackup(
+  options: RestoreClusterOptions,
+  seed: RestoredClusterInitialData,
+): Promise<{ readonly dir: string; readonly file: ClusterConfig }> {
+  const { replaces, ...which } = options;
+  const home = resolveClustersHome(which);
+  const dir = resolveClusterDir(which);
+  if (!replaces) await assertClusterNameFree(which);
+  const draftHome = join(home, `.restore-${randomBytes(6).toString('hex')}`);
+  try {
+    const draft = await createClusterFolder({ ...which, home: draftHome });
+    const ids = draft.file.nodes.map(({ id }) => id);
+    for (const id of ids) {
+      await writeInitialNodeData({ id, dataDir: clusterFilePaths.data(draft.dir, id) }, draft.file.clusterId, ids, seed);
+    }
+    await writeNodeConfigs(draft.dir, draft.file, ids);
+    await fsyncClusterDir(draft.dir, ids);
+    if (replaces && (await listNodeFolders(dir)) !== null) await removeCluster(which);
+    await rename(draft.dir, dir).catch(() => {
+      throw new ClusterError(`${dir} appeared meanwhile. Look at it with: ${cliCommandForCluster(dir, 'status')}`);
+    });
+    await fsyncDir(home);
+    return { dir, file: draft.file };
+  } finally {
+    await rm(draftHome, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Chooses the surviving disk with the most complete data, and determines what may be lost with the other disks.
+ * Reasons: docs/decisions/0013-recovery.md.
+ */
+import type { LogIndex, Term, WallClockTime } from '../../../base/brand.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { KvStateMachine } from '../../../store/kv/machine.ts';
+import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
+import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
+
+/** The data that a node still has on its disk. */
+export interface SurvivingNodeData {
+  readonly id: string;
+  /**
+   * `whole`: nothing is missing. `damaged`: log entries or the vote are lost. `empty`: nothing was ever written.
+   * `lost`: the data cannot be read.
+   */
+  readonly state: 'whole' | 'damaged' | 'empty' | 'lost';
+  readonly last: LogEntryId | null;
+  readonly term: number;
+  /** Why the node's data cannot be read; null if they can. */
+  readonly problem: string | null;
+}
+
+export interface ClusterRecoveryPlan {
+  readonly nodes: readonly SurvivingNodeData[];
+  /** The data of the node with the most complete log. */
+  readonly best: DataDirectoryInspection;
+  /** The voting members of the cluster, according to the most complete log. */
+  readonly voters: readonly string[];
+  /** When the last entry of the most complete surviving log was created, in wall-clock milliseconds since 1970. */
+  readonly lastTime: WallClockTime;
+  /** True if every acknowledged write is on a surviving disk, so that the recovery loses nothing. */
+  readonly losesNothing: boolean;
+}
+
+export const majorityVoterCount = (voters: readonly string[]): number => Math.floor(voters.length / 2) + 1;
+
+/**
+ * Chooses the most complete surviving disk, from which a new cluster starts. `members` are the original members. Throws
+ * a ClusterError if a node is running, if no disk survived, or if a majority survived: that cluster needs no recovery.
+ */
+export async function planClusterRecoveryFromSurvivor(
+  dirs: ReadonlyMap<string, string>,
+  members: readonly string[],
+): Promise<ClusterRecoveryPlan> {
+  const nodes: SurvivingNodeData[] = [];
+  let best: DataDirectoryInspection | null = null;
+  for (const [id, dir] of dirs) {
+    // The surviving disks are inspected one after the other, since each inspection may need as much memory as a node.
+    const { remains, found } = await lookAt(id, dir);
+    nodes.push(remains);
+    if (found !== null && remains.state !== 'empty' && (best === null || hasMore(found, best))) best = found;
+  }
+  if (best === null) {
+    const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`\n  ${problem}`]));
+    throw new ClusterError(`No disk has anything left. Only a backup helps: raftkv-tui restore FILE${problems.join('')}`);
+  }
+  const voters = best.configuration?.voters ?? members;
+  const whole = nodes.filter(({ id, state }) => state === 'whole' && voters.some((voter) => voter === id));
+  if (whole.length >= majorityVoterCount(voters)) {
+    const names = whole.map(({ id }) => id).join(', ');
+    throw new ClusterError(`Nothing was changed: ${names} are whole, and a majority. The cluster needs no recovery: start it.`);
+  }
+  const isJoint = (best.configuration?.outgoing.length ?? 0) > 0;
+  const losesNothing = !isJoint && whole.length > voters.length - majorityVoterCount(voters);
+  return { nodes, best, voters, lastTime: lastTimeOf(best), losesNothing };
+}
+
+async function lookAt(
+  id: string,
+  dir: string,
+): Promise<{ readonly remains: SurvivingNodeData; readonly found: DataDirectoryInspection | null }> {
+  try {
+    const found = await readStoppedNodeData(dir);
+    const term = found.hardState?.term ?? found.last.term;
+    const isEmpty = found.last.index === 0 && term === 0;
+    const state = isEmpty ? 'empty' : found.isWhole ? 'whole' : 'damaged';
+    return { remains: { id, state, last: found.last, term, problem: null }, found };
+  } catch (error) {
+    if (error instanceof NodeStillRunningError) throw error;
+    return { remains: { id, state: 'lost', last: null, term: 0, problem: errorMessageOf(error) }, found: null };
+  }
+}
+
+/**
+ * True if log `one` is more complete than `other`. Entries known to be committed count first, then term and index of
+ * the last entry, as in an election (Raft §5.4.1).
+ */
+function hasMore(one: DataDirectoryInspection, other: DataDirectoryInspection): boolean {
+  if (!holdsCommitted(one, other)) return false;
+  if (!holdsCommitted(other, one)) return true;
+  const [a, b] = [one.last, other.last];
+  return a.term > b.term || (a.term === b.term && a.index > b.index);
+}
+
+/** Whether the surviving log `log` contains every entry that the node of `other` knows to be committed. */
+function holdsCommitted(log: DataDirectoryInspection, other: DataDirectoryInspection): boolean {
+  const { commitIndex } = other;
+  // The entry is contained if it is covered by the log's snapshot: everything in a snapshot is committed, and so the same on all
+  // nodes.
+  if (commitIndex <= (log.snapshot?.snapshot.last.index ?? 0)) return true;
+  return log.last.index >= commitIndex && termAt(log, commitIndex) === termAt(other, commitIndex);
+}
+
+function termAt({ entries, last, offset }: DataDirectoryInspection, index: LogIndex): Term | null {
+  if (index === last.index) return last.term;
+  if (index === offset.index) return offset.term;
+  for (const entry of entries) if (entry.index === index) return entry.term;
+  return null;
+}
+
+function lastTimeOf({ entries, snapshot }: DataDirectoryInspection): WallClockTime {
+  let time = snapshot?.snapshot.time ?? (0 as WallClockTime);
+  for (const entry of entries) time = entry.time;
+  return time;
+}
+
+/** Returns the state after applying all entries of a log, including entries that may not be committed. */
+export function replayLogWithUncommittedEntries({ entries, snapshot }: DataDirectoryInspection): KvStateMachine {
+  const machine = snapshot?.machine ?? new KvStateMachine();
+  const from = snapshot?.snapshot.last.index ?? 0;
+  for (const { index, kind, data, time } of entries) if (index > from && kind === 'command') machine.apply(index, data, time);
+  return machine;
+}

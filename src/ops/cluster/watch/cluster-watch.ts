@@ -1,0 +1,311 @@
+/** Combines node reports, process states and the fault ledger into cluster statuses and events. */
+import type { NodeId } from '../../../base/brand.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import type { RaftEvent } from '../../../store/raft/messages.ts';
+import { describeStateDivergence, type StateDivergence } from '../../../store/replica/divergence.ts';
+import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
+import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
+import { convertLedgerEntryToActiveFault, readActiveFaultLedger } from '../faults/ledger.ts';
+import { findCrashReasonLine, readLastLogFileLines } from '../processes/node-log-file.ts';
+import { findNodeProcess } from '../processes/processes.ts';
+import { RaftEventFormatter } from './event-formatter.ts';
+import { ClusterFolderWatcher } from './folder-watch.ts';
+import type { LiveClusterChecks } from './live-checks.ts';
+import type { ClusterMemberListTracker } from './member-follower.ts';
+import { ClientNodeEventSubscription } from './node-watch.ts';
+import { type ClusterStatusStore, isReachableByPeer } from './status-store.ts';
+
+/**
+ * Interval in milliseconds at which node processes and faults are read, if the system has no file notifications or a fault
+ * expires by itself.
+ */
+const LOOK_EVERY_MS = 500;
+/**
+ * Number of lines read from the end of the log of a node that has ended: enough to find an exception's message above its stack.
+ */
+const LOG_LINES = 40;
+/**
+ * Interval in milliseconds at which node processes and faults are read although changes are normally reported: by file
+ * notifications, closed connections, or missing heartbeats.
+ */
+const LOOK_SELDOM_MS = 10_000;
+/**
+ * Milliseconds without a status after which a node counts as silent, so that its process is checked. Nodes send their status
+ * every second.
+ */
+const SILENT_MS = 1_400;
+
+const REMEMBERED_EVENTS = 512;
+
+export interface ClusterMonitorDependencies {
+  readonly client: ClusterClient;
+  readonly keeper: ClusterStatusStore;
+  readonly members: Pick<ClusterMemberListTracker, 'look' | 'hear'>;
+  /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
+  readonly dir: string | null;
+  /** Receives the statuses and events of the nodes, to check Raft's invariants. */
+  readonly checks: Pick<LiveClusterChecks, 'status' | 'event' | 'lost'>;
+  /** Called after each check of the node processes, for periodic work such as healing expired faults. */
+  readonly onLook: () => void;
+}
+
+export class ClusterMonitor {
+  readonly #options: ClusterMonitorDependencies;
+  readonly #words = new RaftEventFormatter();
+  readonly #listeners = new Set<(event: ClusterEvent) => void>();
+  readonly #nodes = new Map<NodeId, ClientNodeEventSubscription>();
+  #folder: ClusterFolderWatcher | null = null;
+  #timer: NodeJS.Timeout | null = null;
+  #looking: Promise<void> | null = null;
+  #lookedAt = Number.NEGATIVE_INFINITY;
+  #started = false;
+  #stopped = false;
+  #lookedOnce = false;
+  #seq = 0;
+  #past: ClusterEvent[] = [];
+
+  constructor(options: ClusterMonitorDependencies) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#started = true;
+    this.#followNodes();
+    if (this.#options.dir !== null) this.#wind();
+  }
+
+  /** Subscribes to the events of all current members of the cluster, and unsubscribes from all former ones. */
+  #followNodes(): void {
+    if (!this.#started || this.#stopped) return;
+    const { client, keeper, dir } = this.#options;
+    const ids = keeper.picture.nodes.map(({ id }) => id);
+    for (const [id, node] of this.#nodes) {
+      if (ids.includes(id)) continue;
+      node.stop();
+      this.#nodes.delete(id);
+    }
+    for (const id of ids) {
+      if (this.#nodes.has(id)) continue;
+      const onConnected = (connected: boolean): void => this.#connection(id, connected);
+      const onEvent = (event: NodeEvent): void => this.#received(event);
+      this.#nodes.set(id, new ClientNodeEventSubscription({ client, node: id, onEvent, onConnected }));
+    }
+    this.#folder?.stop();
+    if (dir !== null) this.#folder = new ClusterFolderWatcher(dir, ids, () => void this.#lookAnew());
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#folder?.stop();
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    for (const node of this.#nodes.values()) node.stop();
+    this.#listeners.clear();
+  }
+
+  /**
+   * Calls `listener` with the past events of the cluster, sorted by time and not by the order in which nodes reported them, then
+   * with each new one.
+   */
+  onEvent(listener: (event: ClusterEvent) => void): () => void {
+    for (const event of this.#past.toSorted((a, b) => a.time - b.time || a.seq - b.seq)) listener(event);
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Reports the violation of a Raft invariant or of linearizability as an event of the cluster. */
+  breach(text: string): void {
+    this.#emit(null, 'note', 'error', text);
+  }
+
+  /**
+   * Reads the state of all node processes and the active faults. Never rejects: after an error, the next call reads them again.
+   */
+  look(): Promise<void> {
+    this.#looking ??= this.#lookAtAll()
+      .catch((error: unknown) => this.#emit(null, 'note', 'warn', `cannot look at the cluster: ${String(error)}`))
+      .finally(() => {
+        this.#looking = null;
+      });
+    return this.#looking;
+  }
+
+  /** Reads the node processes and active faults again, after a read that is still running has ended. */
+  async #lookAnew(): Promise<void> {
+    await this.#looking;
+    await this.look();
+  }
+
+  #wind(): void {
+    if (this.#stopped) return;
+    const isTold = this.#folder?.works === true && this.#options.keeper.picture.faults.every(({ until }) => until === null);
+    const due = async (): Promise<void> => {
+      await this.look();
+      this.#options.onLook();
+      this.#wind();
+    };
+    this.#timer = setTimeout(() => void due(), isTold ? LOOK_SELDOM_MS : LOOK_EVERY_MS);
+  }
+
+  /**
+   * Checks the node processes if a message from node `id` contradicts the known cluster status: the message proves that this node
+   * runs, and other nodes may have become silent.
+   */
+  #notice(id: NodeId): void {
+    const now = performance.now();
+    if (now - this.#lookedAt < LOOK_EVERY_MS) return;
+    const isStrange = ({ id: other, state, seenAt }: ObservedNode): boolean =>
+      other === id ? state !== 'up' : state === 'up' && seenAt !== null && now - seenAt > SILENT_MS;
+    if (this.#options.keeper.picture.nodes.some(isStrange)) void this.look();
+  }
+
+  /** Reports an event for a fault that ends immediately, and so is not in the fault ledger. */
+  tellFault(text: string): void {
+    this.#emit(null, 'fault', 'warn', text);
+  }
+
+  async #lookAtAll(): Promise<void> {
+    const { dir, keeper } = this.#options;
+    if (dir === null) return;
+    this.#lookedAt = performance.now();
+    if (await this.#options.members.look()) this.#followNodes();
+    const first = !this.#lookedOnce;
+    const [{ faults }, ...found] = await Promise.all([
+      readActiveFaultLedger(dir),
+      ...keeper.picture.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
+    ]);
+    this.#lookedOnce = true;
+    if (!first) this.#tellFaults(keeper.picture.faults, faults);
+    // The cluster status is updated with faults before processes: faults tell why a process has ended.
+    keeper.updateFaults(faults.map(convertLedgerEntryToActiveFault));
+    for (const { id, state, pid, isStopped = false } of found) {
+      const old = keeper.node(id);
+      if (old === null) continue;
+      keeper.updateProcess(id, { state, pid, isStopped }, this.#nodes.get(id)?.connected ?? false);
+      if (!first) await this.#tellProcess(old, { state, pid });
+      if (state === 'up') this.#nodes.get(id)?.hurry();
+    }
+  }
+
+  #tellFaults(old: readonly ActiveFault[], now: readonly ActiveFault[]): void {
+    for (const fault of now) {
+      // The event for a new fault has the time of injection: effects of the fault may be reported before the ledger is read.
+      if (!old.some(({ id }) => id === fault.id)) this.#emit(null, 'fault', 'warn', fault.command, fault.id, fault.since);
+    }
+    for (const fault of old) {
+      if (now.some(({ id }) => id === fault.id)) continue;
+      const word = now.some((each) => takesPlaceOf(each, fault)) ? 'replaced' : 'healed';
+      this.#emit(null, 'fault', 'info', `${word}: ${fault.command}`, fault.id);
+    }
+  }
+
+  async #tellProcess(old: ObservedNode, { state, pid }: Pick<ObservedNode, 'state' | 'pid'>): Promise<void> {
+    const { id } = old;
+    if (state === old.state && pid === old.pid) return;
+    if (state === 'down' || (old.pid !== null && pid !== old.pid)) {
+      this.#words.forget(id);
+      await this.#tellEnd(id, old.pid);
+    }
+    if (state === 'down') return;
+    if (pid !== old.pid) this.#emit(id, 'process', 'info', `started (pid ${pid})`);
+    if (state === 'paused') this.#emit(id, 'process', 'warn', `paused (pid ${pid})`);
+    if (state === 'up' && old.state === 'paused') this.#emit(id, 'process', 'info', `resumed (pid ${pid})`);
+  }
+
+  async #tellEnd(id: NodeId, pid: number | null): Promise<void> {
+    const { dir, keeper } = this.#options;
+    const killed = keeper.picture.faults.findLast(
+      ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
+    );
+    if (killed !== undefined || dir === null) {
+      return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, null, killed?.since);
+    }
+    const last = findCrashReasonLine(await readLastLogFileLines(dir, id, LOG_LINES));
+    this.#emit(id, 'process', 'error', `ended (pid ${pid})${last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`}`);
+  }
+
+  #connection(id: NodeId, connected: boolean): void {
+    if (!connected) this.#options.checks.lost(id);
+    if (this.#options.dir !== null) {
+      if (!connected) void this.look();
+      return;
+    }
+    this.#options.keeper.updateNode(id, { state: connected ? 'up' : 'down' });
+    this.#emit(id, 'process', connected ? 'info' : 'warn', connected ? 'connected' : 'not reachable');
+  }
+
+  /**
+   * Processes the status that node `speaker` of a remote cluster has sent. It also tells whether nodes that this program cannot
+   * reach are up.
+   */
+  #hear(speaker: NodeId, status: MemberStatus): void {
+    const { keeper, members } = this.#options;
+    void members.hear(status).then((isOther) => {
+      if (isOther) this.#followNodes();
+    });
+    for (const { id } of keeper.picture.nodes) {
+      if (id === speaker || this.#nodes.get(id)?.connected === true) continue;
+      keeper.updateNode(id, { state: isReachableByPeer(id, keeper.picture.nodes) ? 'up' : 'down', status: null });
+    }
+  }
+
+  #received(event: NodeEvent): void {
+    const { keeper, dir } = this.#options;
+    switch (event.topic) {
+      case 'status':
+        this.#tellDivergence(event.node, keeper.node(event.node)?.status?.divergence, event.status.divergence);
+        keeper.updateNode(event.node, { status: event.status, seenAt: performance.now() });
+        if (dir !== null) this.#notice(event.node);
+        else this.#hear(event.node, event.status);
+        this.#options.checks.status(event.status);
+        return;
+      case 'raft': {
+        this.#options.checks.event(event.node, event.event);
+        const voters = keeper.node(event.node)?.status?.configuration.voters.length ?? keeper.picture.nodes.length;
+        const words = this.#words.describe(event.node, event.time, event.event, voters);
+        if (words !== null) this.#emit(event.node, words.kind, words.severity, words.text, null, event.time, event.event);
+        return;
+      }
+      case 'fault':
+        // A node reports that a fault affects it. For a local cluster this is ignored: the fault ledger reports the fault once,
+        // with its command.
+        if (dir === null) this.#emit(event.node, 'fault', 'info', event.text, null, event.time);
+    }
+  }
+
+  #tellDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {
+    if (now?.stopped === before?.stopped) return;
+    if (now === undefined) this.#emit(node, 'note', 'info', 'has the same data as the others again');
+    else this.#emit(node, 'note', 'error', describeStateDivergence(node, now));
+  }
+
+  #emit(
+    node: NodeId | null,
+    kind: ClusterEvent['kind'],
+    severity: ClusterEvent['severity'],
+    text: string,
+    fault: number | null = null,
+    time: number = Date.now(),
+    raft?: RaftEvent,
+  ): void {
+    this.#seq += 1;
+    const event: ClusterEvent = {
+      seq: this.#seq,
+      time,
+      node,
+      kind,
+      severity,
+      text,
+      fault,
+      ...(raft === undefined ? {} : { raft }),
+    };
+    this.#past.push(event);
+    if (this.#past.length > 2 * REMEMBERED_EVENTS) this.#past = this.#past.slice(-REMEMBERED_EVENTS);
+    for (const listener of [...this.#listeners]) listener(event);
+  }
+}
+
+/** Whether a link fault replaces another one on the same link. */
+function takesPlaceOf(fresh: ActiveFault, old: ActiveFault): boolean {
+  const ends = ({ command }: ActiveFault): string => command.split(' ').slice(0, 3).join(' ');
+  return fresh.id > old.id && fresh.kind === 'link' && old.kind === 'link' && ends(fresh) === ends(old);
+}

@@ -1,0 +1,148 @@
+/** Describes Raft events in words. Remembers candidates and leaders, to describe how an election ended. */
+
+import type { NodeId, Term } from '../../../base/brand.ts';
+import { formatElectionReasonForScreen } from '../../../base/text/released-wording.ts';
+import type { RaftEvent, VoteRefusalReason } from '../../../store/raft/messages.ts';
+import type { ClusterEvent } from '../driver.ts';
+
+export type ClusterEventDescription = Pick<ClusterEvent, 'kind' | 'severity' | 'text'>;
+
+interface Candidacy {
+  readonly term: Term;
+  readonly since: number;
+  readonly votes: Set<NodeId>;
+}
+
+const REFUSALS: Readonly<Record<VoteRefusalReason, string>> = {
+  'older-term': 'it knows a newer term',
+  'leader-is-alive': 'leader is alive',
+  'lease-may-hold': 'a lease may still hold',
+  'already-voted': 'it voted for another candidate',
+  repairing: 'it is repairing its log',
+  'log-behind': 'its log is newer',
+  'storage-stalled': 'its disk is stalled',
+};
+
+export class RaftEventFormatter {
+  readonly #candidacies = new Map<NodeId, Candidacy>();
+  readonly #leaders = new Set<NodeId>();
+
+  /**
+   * Describes an event of `node` at `time` (milliseconds) in words; null if another event describes the same better.
+   * `voters` is the number of voting members; null if unknown.
+   */
+  describe(node: NodeId, time: number, event: RaftEvent, voters: number | null): ClusterEventDescription | null {
+    switch (event.type) {
+      case 'role':
+        return this.#role(node, time, event, voters);
+      case 'election':
+        return this.#election(node, time, event);
+      case 'vote-received':
+        return this.#vote(node, event);
+      case 'vote-cast':
+        // A cast vote is not described: the candidate reports the same vote when the reply arrives.
+        return null;
+      case 'truncated':
+        return info('log', truncation(event), 'warn');
+      case 'snapshot':
+        return info('log', SNAPSHOTS[event.state](event.index, event.peer));
+      case 'transfer':
+        return info('election', TRANSFERS[event.state](event.to), event.state === 'aborted' ? 'warn' : 'info');
+      case 'repair':
+        return REPAIR[event.state];
+      default:
+        // An event of an unknown type, from a node with a later release, is not described.
+        return null;
+    }
+  }
+
+  /** Forgets the role of `node`, whose process has ended, so that the events of its next process are described correctly. */
+  forget(node: NodeId): void {
+    this.#candidacies.delete(node);
+    this.#leaders.delete(node);
+  }
+
+  #role(
+    node: NodeId,
+    time: number,
+    event: RaftEvent & { readonly type: 'role' },
+    voters: number | null,
+  ): ClusterEventDescription | null {
+    const { role, term, leader, reason } = event;
+    const led = this.#leaders.delete(node);
+    switch (role) {
+      case 'leader':
+        this.#leaders.add(node);
+        return info('role', this.#victory(node, time, term, voters));
+      case 'follower': {
+        const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
+        return led ? info('role', `steps down and ${what}${because(reason)}`, 'warn') : info('role', `${what}${because(reason)}`);
+      }
+      case 'learner':
+        return info('role', `is a learner, without a vote, in term ${term}`);
+      case 'pre-candidate':
+      case 'candidate':
+        return led ? info('role', `steps down in term ${term}${because(reason)}`, 'warn') : null;
+      default:
+        return info('role', `is now ${role satisfies never} in term ${term}${because(reason)}`);
+    }
+  }
+
+  #election(node: NodeId, time: number, event: RaftEvent & { readonly type: 'election' }): ClusterEventDescription {
+    const { term, preVote, reason } = event;
+    if (preVote) return info('election', `asks for pre-votes for term ${term}${because(reason)}`);
+    this.#candidacies.set(node, { term, since: time, votes: new Set([node]) });
+    return info('election', `starts an election for term ${term}${because(reason)}`);
+  }
+
+  #vote(node: NodeId, event: RaftEvent & { readonly type: 'vote-received' }): ClusterEventDescription {
+    const { from, term, preVote, granted, refusal } = event;
+    if (granted && !preVote) this.#candidacies.get(node)?.votes.add(from);
+    const what = preVote ? `pre-vote for term ${term}` : `vote for term ${term}`;
+    if (granted) return info('vote', `${what}: granted by ${from}`);
+    return info('vote', `${what}: refused by ${from}${refusal === null ? '' : ` (${REFUSALS[refusal]})`}`);
+  }
+
+  #victory(node: NodeId, time: number, term: Term, voters: number | null): string {
+    const candidacy = this.#candidacies.get(node);
+    this.#candidacies.delete(node);
+    if (candidacy === undefined || candidacy.term !== term) return `leads in term ${term}`;
+    const of = voters === null ? '' : ` of ${voters}`;
+    return `won term ${term} with ${candidacy.votes.size}${of} in ${Math.max(0, Math.round(time - candidacy.since))} ms`;
+  }
+}
+
+const TRANSFERS = {
+  started: (to: NodeId) => `starts to transfer leadership to ${to}`,
+  sent: (to: NodeId) => `tells ${to} to start an election now`,
+  aborted: (to: NodeId) => `could not transfer leadership to ${to}`,
+} as const;
+
+const REPAIR = {
+  begun: info('log', 'has damaged log entries: no vote until a leader has restored them', 'warn'),
+  done: info('log', 'has restored its log, and votes again'),
+} as const;
+
+const SNAPSHOTS = {
+  taken: (index: number) => `took a snapshot up to entry ${index}`,
+  sending: (index: number, peer: NodeId | null) => `sends ${peer ?? 'a follower'} its snapshot up to entry ${index}`,
+  installed: (index: number, peer: NodeId | null) => `installed ${peer ?? 'a leader'}'s snapshot up to entry ${index}`,
+} as const;
+
+function truncation({ from, to, leader }: RaftEvent & { readonly type: 'truncated' }): string {
+  return from === to
+    ? `deletes entry ${from}: it conflicts with the log of leader ${leader}`
+    : `deletes entries ${from} to ${to}: they conflict with the log of leader ${leader}`;
+}
+
+function because(reason: string): string {
+  return reason === '' ? '' : ` (${formatElectionReasonForScreen(reason)})`;
+}
+
+function info(
+  kind: ClusterEventDescription['kind'],
+  text: string,
+  severity: ClusterEventDescription['severity'] = 'info',
+): ClusterEventDescription {
+  return { kind, text, severity };
+}

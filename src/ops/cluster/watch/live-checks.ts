@@ -1,0 +1,95 @@
+/** All checks of a running cluster in one result: Raft's invariants, and the linearizability of this program's calls. */
+import type { LogIndex, NodeId } from '../../../base/brand.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
+import { clientSupportsTransactions } from '../../../client/transactional-client.ts';
+import type { RaftEvent } from '../../../store/raft/messages.ts';
+import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
+import type { ClusterSafetyCheckResults } from '../driver.ts';
+import { LiveInvariantMonitor } from './live-invariants.ts';
+import { ObservedTransactionalKvClient } from './observed-transactions.ts';
+import { ObservedKvClient } from './recorded-kv.ts';
+import { LiveLinearizabilityMonitor } from './traffic.ts';
+import { LinearizabilityCheckWorker } from './traffic-judge.ts';
+
+export interface LiveClusterChecksOptions {
+  readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
+  /** Called once for each violated Raft invariant, and once for a linearizability violation. */
+  readonly onBreach: (text: string) => void;
+}
+
+export class LiveClusterChecks {
+  readonly #invariants: LiveInvariantMonitor;
+  readonly #judge = new LinearizabilityCheckWorker();
+  readonly #traffic: LiveLinearizabilityMonitor;
+  readonly #onBreach: (text: string) => void;
+  readonly #listeners = new Set<() => void>();
+  #toldTraffic = false;
+
+  constructor({ logRows, onBreach }: LiveClusterChecksOptions) {
+    this.#onBreach = onBreach;
+    this.#invariants = new LiveInvariantMonitor({
+      logRows,
+      onBroken: ({ id, detail }) => {
+        onBreach(`${id} is broken: ${detail}`);
+        this.#announce();
+      },
+    });
+    this.#traffic = new LiveLinearizabilityMonitor({
+      judge: (operations) => this.#judge.judge(operations),
+      onVerdict: () => this.#verdict(),
+    });
+  }
+
+  /** Wraps a key-value client so that the results of its calls are checked for linearizability. */
+  watched(kv: KvClient): KvClient {
+    const observer = { traffic: this.#traffic, acknowledged: (at: LogEntryId): void => this.acknowledged(at) };
+    return clientSupportsTransactions(kv) ? new ObservedTransactionalKvClient(kv, observer) : new ObservedKvClient(kv, observer);
+  }
+
+  acknowledged(at: LogEntryId): void {
+    this.#invariants.acknowledged(at);
+  }
+
+  picture(): ClusterSafetyCheckResults {
+    const { promises, coverage } = { promises: this.#invariants.promises(), coverage: this.#invariants.coverage() };
+    return { promises, coverage, traffic: this.#traffic.picture() };
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  status(status: MemberStatus): void {
+    this.#invariants.status(status);
+  }
+
+  event(node: NodeId, event: RaftEvent): void {
+    this.#invariants.event(node, event);
+  }
+
+  lost(node: NodeId): void {
+    this.#invariants.lost(node);
+  }
+
+  stop(): void {
+    this.#invariants.stop();
+    this.#traffic.stop();
+    this.#judge.stop();
+    this.#listeners.clear();
+  }
+
+  #verdict(): void {
+    const { verdict, detail } = this.#traffic.picture();
+    if (verdict === 'not-linearizable' && !this.#toldTraffic) {
+      this.#toldTraffic = true;
+      this.#onBreach(`what this console saw is not linearizable: ${detail}`);
+    }
+    this.#announce();
+  }
+
+  #announce(): void {
+    for (const listener of [...this.#listeners]) listener();
+  }
+}

@@ -1,0 +1,231 @@
+/**
+ * Checks Raft's invariants on a running cluster, using only what its nodes report anyway:
+ * - statuses with terms and state hashes, five to ten times a second
+ * - elections and votes
+ * - pages of committed log entries, read slowly
+ * - responses to this program's own writes
+ */
+import { type LogIndex, logIndexAfter, type NodeId, type Term } from '../../../base/brand.ts';
+import {
+  CLUSTER_INVARIANTS,
+  type ClusterInvariantId,
+  type ClusterInvariantViolation,
+} from '../../../store/raft/invariants/invariant-list.ts';
+import { ClusterInvariantChecker } from '../../../store/raft/invariants/invariants.ts';
+import type { KnownLogRange, LogEntryForInvariantCheck } from '../../../store/raft/invariants/observed-member.ts';
+import type { RaftEvent } from '../../../store/raft/messages.ts';
+import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
+import type { InvariantCheckResult, LogRangeComparedBetweenNodes } from '../driver.ts';
+import { LogPageReadScheduler, RemoteCommittedLogReader } from './committed-reader.ts';
+import { DistinctWritesInLogRangeCounter } from './write-count.ts';
+
+/**
+ * Number of log indexes below the newest commit index for which entries, state hashes and acknowledgements are kept, to compare
+ * nodes.
+ */
+const KEPT_ENTRIES = 8_192;
+const FORGET_STEP = 1_024;
+const KEPT_TERMS = 1_024;
+
+export interface LiveInvariantMonitorCallbacks {
+  readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
+  /** Called when a Raft invariant is violated for the first time. */
+  readonly onBroken: (broken: InvariantCheckResult) => void;
+}
+
+interface Vote {
+  readonly term: Term;
+  readonly candidate: NodeId;
+}
+
+interface Verdict {
+  checked: number;
+  lastAt: number | null;
+  detail: string | null;
+}
+
+export class LiveInvariantMonitor {
+  readonly #options: LiveInvariantMonitorCallbacks;
+  readonly #checker = new ClusterInvariantChecker((broken) => this.#broken(broken));
+  readonly #writes = new DistinctWritesInLogRangeCounter(({ from, to, writes }) => {
+    const grown = to.revision - from.revision;
+    const holds = grown >= 0 && grown <= writes;
+    this.#checker.noted('exactly-once', holds, 'the revision grows by one for each write, not for its retries', () => ({
+      from,
+      to,
+      writes,
+    }));
+  });
+  readonly #verdicts = new Map<ClusterInvariantId, Verdict>(
+    CLUSTER_INVARIANTS.map(({ id }) => [id, { checked: 0, lastAt: null, detail: null }] as const),
+  );
+  readonly #readers = new Map<NodeId, RemoteCommittedLogReader>();
+  readonly #turns = new LogPageReadScheduler();
+  /** Newest vote of each node, as reported by candidates. A node must still have it after a restart. */
+  readonly #votes = new Map<NodeId, Vote>();
+  /** Disconnected nodes with their last known vote. They may have restarted, so the vote is checked when they reconnect. */
+  readonly #lost = new Map<NodeId, Vote | null>();
+  #forgotten = 0;
+  #newestCommit = 0;
+  #newestTerm = 0;
+  #readFrom: number | null = null;
+
+  constructor(options: LiveInvariantMonitorCallbacks) {
+    this.#options = options;
+  }
+
+  promises(): readonly InvariantCheckResult[] {
+    return CLUSTER_INVARIANTS.map((promise) => {
+      const { checked, lastAt, detail } = this.#verdicts.get(promise.id) ?? { checked: 0, lastAt: null, detail: null };
+      return { ...promise, state: detail !== null ? 'broken' : checked === 0 ? 'not-yet' : 'holds', checked, lastAt, detail };
+    });
+  }
+
+  coverage(): LogRangeComparedBetweenNodes {
+    const readers = [...this.#readers.values()];
+    return {
+      from: this.#readFrom ?? 0,
+      to: Math.max(0, ...readers.map(({ upTo }) => upTo ?? 0)),
+      behind: Math.max(0, ...readers.map(({ behind }) => behind)),
+      skipped: Math.max(0, ...readers.map(({ skipped }) => skipped)),
+    };
+  }
+
+  status(status: MemberStatus): void {
+    const { id, commitIndex, appliedIndex, revision } = status;
+    if (status.waitsFor !== undefined) this.#diskLost(id);
+    const vote = this.#lost.get(id) ?? null;
+    if (this.#lost.delete(id)) this.#checker.restarted(id);
+    if (vote !== null) this.#checkKept(vote, status);
+    this.#checker.observe({ status, ...tailOf(status) });
+    for (const { index, hash } of status.checkpoints) this.#checker.applied(id, index, hash);
+    this.#writes.applied(appliedIndex, revision);
+    this.#reader(id).update(status);
+    this.#newestCommit = Math.max(this.#newestCommit, commitIndex);
+    this.#newestTerm = Math.max(this.#newestTerm, status.term);
+    this.#forget();
+    this.#count();
+  }
+
+  /**
+   * Checks a Raft event that `node` reported. Votes count once the candidate has received them: the voter cannot take them back.
+   */
+  event(node: NodeId, event: RaftEvent): void {
+    if (event.type === 'role' && event.role === 'leader') this.#checker.leads(node, event.term);
+    else if (event.type === 'vote-received' && event.granted && !event.preVote) {
+      this.#voted(event.from, { term: event.term, candidate: node });
+      this.#voted(node, { term: event.term, candidate: node });
+    } else if (event.type === 'repair' && event.state === 'begun') this.#diskLost(node);
+    else return;
+    this.#count();
+  }
+
+  /**
+   * Notes that the connection to a node has ended. The node may have restarted, so its last vote is checked when it reconnects.
+   */
+  lost(node: NodeId): void {
+    this.#lost.set(node, this.#votes.get(node) ?? null);
+    this.#readers.get(node)?.pause();
+  }
+
+  /** Records that the write at log position `at` was acknowledged, so that its loss is reported as a violation. */
+  acknowledged(at: LogEntryId): void {
+    this.#checker.acknowledged(at);
+    this.#count();
+  }
+
+  stop(): void {
+    for (const reader of this.#readers.values()) reader.stop();
+  }
+
+  /**
+   * Resets the invariant checks for a node that has lost all or part of its disk, and thus the state that it reported
+   * (docs/decisions/0005-repair.md).
+   */
+  #diskLost(id: NodeId): void {
+    this.#checker.diskLost(id);
+    this.#votes.delete(id);
+    if (this.#lost.has(id)) this.#lost.set(id, null);
+  }
+
+  #voted(voter: NodeId, vote: Vote): void {
+    this.#checker.voted(voter, vote.term, vote.candidate);
+    if (vote.term > (this.#votes.get(voter)?.term ?? 0)) this.#votes.set(voter, vote);
+  }
+
+  /**
+   * Checks that a node still has its last vote after a reconnection. A node syncs its vote to disk before it sends it,
+   * so no crash may undo it.
+   *
+   * Terms are not compared, since a status may report a term that is not durable yet. Votes are not compared while a
+   * connection lasts, since a status may then be older than the vote.
+   */
+  #checkKept({ term, candidate }: Vote, { id, term: now, votedFor }: MemberStatus): void {
+    const kept = now > term || (now === term && votedFor === candidate);
+    this.#checker.noted('one-vote', kept, 'a vote that was told is kept', () => ({ id, term, candidate, now, votedFor }));
+  }
+
+  #reader(id: NodeId): RemoteCommittedLogReader {
+    const known = this.#readers.get(id);
+    if (known !== undefined) return known;
+    const reader = new RemoteCommittedLogReader({
+      read: (from, limit) => this.#options.logRows(id, from, limit),
+      onRows: (status, previous, rows) => this.#read(status, previous, rows),
+      turn: () => this.#turns.take(performance.now()),
+    });
+    this.#readers.set(id, reader);
+    return reader;
+  }
+
+  #read(status: MemberStatus, previous: Term | null, rows: readonly LogRow[]): void {
+    this.#readFrom ??= rows[0]?.index ?? null;
+    const entries = rows.map(({ index, term, kind, text }) => ({ index, term, kind, data: text }));
+    this.#checker.readCommitted(status, previous, entries);
+    this.#writes.rows(rows);
+    this.#count();
+  }
+
+  #forget(): void {
+    const upTo = this.#newestCommit - KEPT_ENTRIES;
+    if (upTo < this.#forgotten + FORGET_STEP) return;
+    this.#forgotten = upTo;
+    this.#checker.forget(upTo, this.#newestTerm - KEPT_TERMS);
+  }
+
+  #count(): void {
+    const now = Date.now();
+    for (const [id, verdict] of this.#verdicts) {
+      const checked = this.#checker.checked(id);
+      if (checked === verdict.checked) continue;
+      verdict.checked = checked;
+      verdict.lastAt = now;
+    }
+  }
+
+  #broken({ promise, message }: ClusterInvariantViolation): void {
+    const verdict = this.#verdicts.get(promise);
+    if (verdict === undefined || verdict.detail !== null) return;
+    verdict.detail = message;
+    this.#count();
+    const told = this.promises().find(({ id }) => id === promise);
+    if (told !== undefined) this.#options.onBroken(told);
+  }
+}
+
+/** Returns the newest entries of a node's log, as its status reports them. */
+function tailOf({ tail, lastIndex }: MemberStatus): {
+  readonly entries: (from: LogIndex, limit: number) => readonly LogEntryForInvariantCheck[];
+  readonly known: KnownLogRange;
+} {
+  const { first, terms } = tail;
+  return {
+    known: { first, last: lastIndex, exact: true },
+    entries: (from, limit) => {
+      const start = Math.max(0, from - first);
+      return terms
+        .slice(start, start + limit)
+        .map((term, place) => ({ index: logIndexAfter(first, start + place), term, kind: null, data: null }));
+    },
+  };
+}

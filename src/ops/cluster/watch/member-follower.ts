@@ -1,0 +1,75 @@
+/** Updates the list of nodes when members join, leave or move: from the cluster's folder, or from node statuses. */
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import { listMemberIds } from '../../../store/raft/quorum.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
+import { readClusterConfig } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import type { ClusterStatusStore } from './status-store.ts';
+
+export interface ClusterMemberListTrackerDependencies {
+  readonly clients: readonly ClusterClient[];
+  readonly keeper: ClusterStatusStore;
+  /** Folder and configuration of a local cluster; null for a cluster that is known only by its URLs. */
+  readonly local: { readonly dir: string; readonly file: ClusterConfig } | null;
+}
+
+const ASK_MS = 1_000;
+
+export class ClusterMemberListTracker {
+  readonly #options: ClusterMemberListTrackerDependencies;
+  /**
+   * The last read content of `cluster.json`, the configuration of a local cluster; null for a cluster that is known only by its
+   * URLs.
+   */
+  #file: ClusterConfig | null;
+  #asking = false;
+
+  constructor(options: ClusterMemberListTrackerDependencies) {
+    this.#options = options;
+    this.#file = options.local?.file ?? null;
+  }
+
+  get file(): ClusterConfig | null {
+    return this.#file;
+  }
+
+  /** Reads the local cluster's configuration file again. Returns true if its list of nodes has changed. */
+  async look(): Promise<boolean> {
+    const { local } = this.#options;
+    if (local === null) return false;
+    const file = await readClusterConfig(local.dir, this.#file);
+    if (file === null || file === this.#file) return false;
+    this.#file = file;
+    return this.#replace(file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url })));
+  }
+
+  /**
+   * Processes a node's status. Returns true if the list of nodes has changed. Only the leader's status counts, since
+   * the leader has the newest configuration.
+   */
+  async hear({ configuration, id, role }: MemberStatus): Promise<boolean> {
+    const { clients, keeper, local } = this.#options;
+    if (local !== null || role !== 'leader' || this.#asking) return false;
+    const members = listMemberIds(configuration);
+    const known = keeper.picture.nodes;
+    if (members.length === known.length && known.every((node) => members.includes(node.id))) return false;
+    this.#asking = true;
+    try {
+      const present = (await clients[0]?.members(id, { deadlineMs: ASK_MS, retry: false })) ?? [];
+      return this.#replace(present.map((member) => ({ id: member.id, url: member.url || (keeper.node(member.id)?.url ?? '') })));
+    } catch {
+      // A failed request for the list of members is ignored: the next status of the leader triggers it again.
+      return false;
+    } finally {
+      this.#asking = false;
+    }
+  }
+
+  #replace(nodes: readonly { readonly id: NodeId; readonly url: string }[]): boolean {
+    const { clients, keeper } = this.#options;
+    if (!keeper.replaceNodes(nodes)) return false;
+    for (const client of clients) client.replaceMembers(nodes);
+    return true;
+  }
+}

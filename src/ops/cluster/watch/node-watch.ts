@@ -1,0 +1,106 @@
+/** Subscribes to one node's events, and again after its connection was lost. */
+import type { NodeId } from '../../../base/brand.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import type { NodeEvent } from '../../../store/replica/status.ts';
+
+const TOPICS = ['raft', 'status', 'fault'] as const;
+const FIRST_PAUSE_MS = 50;
+const LONGEST_PAUSE_MS = 1_000;
+const SUBSCRIBE_MS = 2_000;
+
+export interface ClientNodeEventSubscriptionOptions {
+  readonly client: ClusterClient;
+  readonly node: NodeId;
+  readonly onEvent: (event: NodeEvent) => void;
+  readonly onConnected: (connected: boolean) => void;
+}
+
+export class ClientNodeEventSubscription {
+  readonly #options: ClientNodeEventSubscriptionOptions;
+  #timer: NodeJS.Timeout | null = null;
+  #pauseMs = FIRST_PAUSE_MS;
+  #connecting = false;
+  #connected = false;
+  #lost = false;
+  #stopped = false;
+  /**
+   * The newest event received from the node. A new subscription repeats earlier events, which are skipped. Time is compared too,
+   * since sequence numbers restart with each process.
+   */
+  #newest = { time: 0, seq: 0 };
+
+  constructor(options: ClientNodeEventSubscriptionOptions) {
+    this.#options = options;
+    void this.#connect();
+  }
+
+  get connected(): boolean {
+    return this.#connected;
+  }
+
+  /** Reconnects to the node immediately instead of after the pause between attempts, since its process has probably started. */
+  hurry(): void {
+    this.#pauseMs = FIRST_PAUSE_MS;
+    if (this.#timer === null) return;
+    clearTimeout(this.#timer);
+    this.#timer = null;
+    void this.#connect();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+  }
+
+  async #connect(): Promise<void> {
+    if (this.#stopped || this.#connecting || this.#connected) return;
+    this.#connecting = true;
+    this.#lost = false;
+    const { client, node } = this.#options;
+    try {
+      await client.subscribe(
+        node,
+        TOPICS,
+        { onEvent: (event) => this.#received(event), onEnd: () => this.#ended() },
+        { deadlineMs: SUBSCRIBE_MS, retry: false },
+      );
+      this.#connecting = false;
+      // The connection to the node may have closed before the response to the subscription was processed. It is then opened again
+      // later.
+      if (this.#lost) return this.#later();
+      this.#pauseMs = FIRST_PAUSE_MS;
+      this.#connected = true;
+      this.#options.onConnected(true);
+    } catch {
+      this.#connecting = false;
+      this.#later();
+    }
+  }
+
+  #received(event: NodeEvent): void {
+    if (this.#stopped) return;
+    if (event.topic !== 'status') {
+      if (event.time <= this.#newest.time && event.seq <= this.#newest.seq) return;
+      this.#newest = { time: event.time, seq: event.seq };
+    }
+    this.#options.onEvent(event);
+  }
+
+  #ended(): void {
+    this.#lost = true;
+    if (this.#stopped) return;
+    const wasConnected = this.#connected;
+    this.#connected = false;
+    if (wasConnected) this.#options.onConnected(false);
+    this.#later();
+  }
+
+  #later(): void {
+    if (this.#stopped || this.#timer !== null) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = null;
+      void this.#connect();
+    }, this.#pauseMs);
+    this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
+  }
+}

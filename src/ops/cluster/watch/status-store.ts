@@ -1,0 +1,137 @@
+/** Stores the latest status of a cluster. Unchanged parts stay the same objects; listeners are called once per turn. */
+import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
+import type { ActiveFault, ClusterStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
+
+export interface ClusterNameAndNodes {
+  readonly name: string;
+  readonly dir: string | null;
+  readonly nodes: readonly { readonly id: NodeId; readonly url: string }[];
+}
+
+export class ClusterStatusStore {
+  readonly #listeners = new Set<() => void>();
+  #picture: ClusterStatus;
+  #announced = false;
+
+  constructor({ name, dir, nodes }: ClusterNameAndNodes) {
+    const views = nodes.map(({ id, url }) => unseenNode(id, url));
+    this.#picture = { name, dir, nodes: views, leader: null, term: asTerm(0), faults: [] };
+  }
+
+  get picture(): ClusterStatus {
+    return this.#picture;
+  }
+
+  node(id: NodeId): ObservedNode | null {
+    return this.#picture.nodes.find((node) => node.id === id) ?? null;
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Replaces the list of the cluster's nodes and keeps the status of those that remain. Returns false if nothing has changed. */
+  replaceNodes(nodes: ClusterNameAndNodes['nodes']): boolean {
+    const old = this.#picture.nodes;
+    if (nodes.length === old.length && nodes.every(({ id, url }, place) => old[place]?.id === id && old[place]?.url === url))
+      return false;
+    const views = nodes.map(({ id, url }): ObservedNode => ({ ...(this.node(id) ?? unseenNode(id, url)), url }));
+    this.#picture = { ...this.#picture, nodes: views, leader: leaderOf(views) };
+    this.#announce();
+    return true;
+  }
+
+  updateNode(id: NodeId, change: Partial<ObservedNode>): void {
+    const old = this.node(id);
+    if (old === null || isSame(old, change)) return;
+    const nodes = this.#picture.nodes.map((node) => (node === old ? { ...node, ...change } : node));
+    this.#picture = { ...this.#picture, nodes, leader: leaderOf(nodes), term: termOf(nodes) };
+    this.#announce();
+  }
+
+  /**
+   * Updates the process of a node. A new process clears the status of the former one, unless it has already reported
+   * its own (`told`).
+   */
+  updateProcess(id: NodeId, process: Pick<ObservedNode, 'state' | 'pid' | 'isStopped'>, told: boolean): void {
+    const { state, pid, isStopped = false } = process;
+    const isNew = pid !== null && pid !== this.node(id)?.pid && !told;
+    this.updateNode(id, { state, pid, isStopped, ...(isNew ? { status: null, seenAt: null } : {}) });
+  }
+
+  updateFaults(faults: readonly ActiveFault[]): void {
+    const old = this.#picture.faults;
+    const unchanged = faults.length === old.length && faults.every(({ id }, place) => id === old[place]?.id);
+    // The list of active faults is unchanged if ids and commands are equal: only the nodes of an active fault can change, and
+    // `command` contains them.
+    if (unchanged && faults.every(({ command }, place) => command === old[place]?.command)) return;
+    this.#picture = { ...this.#picture, faults };
+    this.#announce();
+  }
+
+  updatePolling(polling: StatusPollingLoad): void {
+    const old = this.#picture.polling;
+    if (old?.requestsPerSecond === polling.requestsPerSecond && old.isSlowedDown === polling.isSlowedDown) return;
+    this.#picture = { ...this.#picture, polling };
+    this.#announce();
+  }
+
+  #announce(): void {
+    if (this.#announced) return;
+    this.#announced = true;
+    setImmediate(() => {
+      this.#announced = false;
+      for (const listener of [...this.#listeners]) listener();
+    });
+  }
+}
+
+const unseenNode = (id: NodeId, url: string): ObservedNode => ({ id, url, pid: null, state: 'down', status: null, seenAt: null });
+
+function isSame(view: ObservedNode, change: Partial<ObservedNode>): boolean {
+  const { id = view.id, url = view.url, pid = view.pid, state = view.state, status = view.status, seenAt = view.seenAt } = change;
+  const same = id === view.id && url === view.url && pid === view.pid && (change.isStopped ?? view.isStopped) === view.isStopped;
+  const { alarms = view.alarms, database = view.database } = change;
+  const isSilent = 'silence' in change ? change.silence : view.silence;
+  return (
+    same &&
+    state === view.state &&
+    status === view.status &&
+    seenAt === view.seenAt &&
+    alarms === view.alarms &&
+    database === view.database &&
+    isSilent === view.silence
+  );
+}
+
+/**
+ * Returns the leader with the highest term: a replaced leader may still report itself, with an older term. If this
+ * program cannot reach the leader, its followers name it.
+ */
+function leaderOf(nodes: readonly ObservedNode[]): NodeId | null {
+  let leader: ObservedNode | null = null;
+  for (const node of nodes) {
+    if (node.state !== 'up' || node.status?.role !== 'leader') continue;
+    if (leader === null || node.status.term > (leader.status?.term ?? 0)) leader = node;
+  }
+  return leader?.id ?? namedLeader(nodes);
+}
+
+function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
+  const told = nodes.filter(({ state, status }) => state === 'up' && status !== null);
+  const newest = told.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0];
+  const named = nodes.find(({ id }) => id === newest?.status?.leader);
+  return named?.state === 'up' && named.status === null ? named.id : null;
+}
+
+/** True if a node that this program cannot reach is connected to one that it can reach. */
+export function isReachableByPeer(id: NodeId, nodes: readonly ObservedNode[]): boolean {
+  return nodes.some(
+    ({ state, status }) => state === 'up' && status?.links.some(({ peer, connected }) => peer === id && connected) === true,
+  );
+}
+
+function termOf(nodes: readonly ObservedNode[]): Term {
+  return asTerm(Math.max(0, ...nodes.map((node) => node.status?.term ?? 0)));
+}

@@ -1,0 +1,207 @@
+/**
+ * Checks whether the responses to this program's calls are linearizable. Revisions are compared with real time immediately; the
+ * full check runs on batches. Memory is bounded: under high load some operations are left out and counted.
+ */
+import type { RecordedOperation } from '../../../check/history.ts';
+import { describeRecordedOperation } from '../../../check/operation-description.ts';
+import { OperationRecorder, type RecordedOperationRequest, type RecordedOperationResponse } from '../../../check/recorder.ts';
+import type { WindowedLinearizabilityVerdict } from '../../../check/windows.ts';
+import { StateHasher } from '../../../store/kv/state-hash.ts';
+import type { LiveLinearizabilityCheckResult } from '../driver.ts';
+
+/** Number of waiting operations at which their linearizability check starts at once, instead of after a pause in the calls. */
+const SLICE = 1_024;
+/**
+ * Maximum number of operations that wait while others are checked for linearizability. At the limit, the older ones are left out.
+ */
+const MAX_WAITING = 4_096;
+const PAUSE_MS = 200;
+/**
+ * Maximum length of a value that is recorded in full for the linearizability check. Longer values are shortened and told apart by
+ * a checksum.
+ */
+const SHORT_VALUE = 48;
+/** Maximum number of rows of a range response that are recorded for the linearizability check. Further rows are left out. */
+const MAX_ROWS = 64;
+
+export interface LiveLinearizabilityMonitorCallbacks {
+  /** Checks operations for linearizability. Resolves with null if no verdict was possible. */
+  readonly judge: (operations: readonly RecordedOperation[]) => Promise<WindowedLinearizabilityVerdict | null>;
+  readonly onVerdict: () => void;
+}
+
+/** A call of this program to the store that has not returned yet, as the linearizability check sees it. */
+export interface InFlightKvOperation {
+  readonly id: number;
+  readonly slot: number;
+  /** Highest revision that any response had reported before this call began. A response with a lower revision is out of date. */
+  readonly floor: number;
+}
+
+export class LiveLinearizabilityMonitor {
+  readonly #options: LiveLinearizabilityMonitorCallbacks;
+  readonly #recorder = new OperationRecorder((operation) => this.#add(operation));
+  readonly #freeSlots: number[] = [];
+  #slots = 0;
+  #waiting: RecordedOperation[] = [];
+  #judging = false;
+  #timer: NodeJS.Timeout | null = null;
+  #floor = 0;
+  #newest: RecordedOperation | null = null;
+  #picture: LiveLinearizabilityCheckResult = {
+    verdict: 'none',
+    checked: 0,
+    waiting: 0,
+    leftOut: 0,
+    unknown: 0,
+    lastAt: null,
+    detail: null,
+    culprit: null,
+  };
+
+  constructor(options: LiveLinearizabilityMonitorCallbacks) {
+    this.#options = options;
+  }
+
+  picture(): LiveLinearizabilityCheckResult {
+    return { ...this.#picture, waiting: this.#waiting.length };
+  }
+
+  called(request: RecordedOperationRequest): InFlightKvOperation {
+    const slot = this.#freeSlots.pop() ?? this.#slots++;
+    const id = this.#recorder.call(`c${slot + 1}`, now(), shortened(request));
+    return { id, slot, floor: this.#floor };
+  }
+
+  answered(call: InFlightKvOperation, answer: RecordedOperationResponse, changed: boolean): void {
+    this.#recorder.ok(call.id, now(), shortAnswer(answer));
+    this.#freeSlots.push(call.slot);
+    const { revision } = answer;
+    if (revision === undefined) return;
+    if (revision < call.floor + (changed ? 1 : 0)) this.#tooOld(call.floor);
+    this.#floor = Math.max(this.#floor, revision);
+  }
+
+  failed(call: InFlightKvOperation): void {
+    this.#recorder.failed(call.id, now());
+    this.#freeSlots.push(call.slot);
+  }
+
+  unknown(call: InFlightKvOperation): void {
+    this.#recorder.unknown(call.id);
+    this.#freeSlots.push(call.slot);
+    this.#picture = { ...this.#picture, unknown: this.#picture.unknown + 1 };
+  }
+
+  stop(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+  }
+
+  #add(operation: RecordedOperation): void {
+    this.#newest = operation;
+    if (operation.outcome !== 'ok') return;
+    if (this.#waiting.length >= MAX_WAITING) {
+      this.#leaveOut(this.#waiting.length - SLICE);
+      this.#waiting = this.#waiting.slice(-SLICE);
+    }
+    this.#waiting.push(operation);
+    if (this.#judging) return;
+    if (this.#waiting.length >= SLICE) this.#judge();
+    else if (this.#timer === null) this.#wait();
+    else this.#timer.refresh();
+  }
+
+  #wait(): void {
+    this.#timer = setTimeout(() => this.#judge(), PAUSE_MS);
+    this.#timer.unref();
+  }
+
+  #judge(): void {
+    this.stop();
+    if (this.#waiting.length === 0) return;
+    const slice = this.#waiting;
+    this.#waiting = [];
+    this.#judging = true;
+    void this.#options.judge(slice).then((verdict) => {
+      this.#judging = false;
+      if (verdict === null) this.#leaveOut(slice.length);
+      else this.#judged(verdict);
+      if (this.#waiting.length > 0 && this.#timer === null) this.#wait();
+    });
+  }
+
+  #judged({ linearizable, gaveUp, culprit }: WindowedLinearizabilityVerdict): void {
+    this.#leaveOut(gaveUp);
+    const checked = this.#picture.checked + linearizable;
+    this.#picture = { ...this.#picture, checked, lastAt: Date.now() };
+    if (culprit !== null) this.#breach(culprit.violations[0]?.text ?? 'no order explains the answers', culprit);
+    else if (this.#picture.verdict !== 'not-linearizable') {
+      this.#picture = { ...this.#picture, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
+    }
+    this.#options.onVerdict();
+  }
+
+  #tooOld(floor: number): void {
+    const words = this.#newest === null ? '' : describeRecordedOperation(this.#newest);
+    this.#breach(`${words}: an answer that came before it was called had told revision ${floor}`, null);
+    this.#options.onVerdict();
+  }
+
+  /** Records a linearizability violation. Only the first one is kept. */
+  #breach(detail: string, culprit: LiveLinearizabilityCheckResult['culprit']): void {
+    if (this.#picture.verdict === 'not-linearizable') return;
+    this.#picture = { ...this.#picture, verdict: 'not-linearizable', lastAt: Date.now(), detail, culprit };
+  }
+
+  #leaveOut(operations: number): void {
+    this.#picture = { ...this.#picture, leftOut: this.#picture.leftOut + operations };
+  }
+}
+
+/** Returns monotonic time in whole microseconds, with which recorded operations are ordered. */
+function now(): number {
+  return Math.floor(performance.now() * 1_000);
+}
+
+function shortened(request: RecordedOperationRequest): RecordedOperationRequest {
+  switch (request.op) {
+    case 'put':
+      return { ...request, value: short(request.value) };
+    case 'cas':
+      return { ...request, value: short(request.value), expect: request.expect === null ? null : short(request.expect) };
+    default:
+      return request;
+  }
+}
+
+function shortAnswer({ value, current, range, ...rest }: RecordedOperationResponse): RecordedOperationResponse {
+  const orNull = (text: string | null): string | null => (text === null ? null : short(text));
+  return {
+    ...rest,
+    ...(value === undefined ? {} : { value: orNull(value) }),
+    ...(current === undefined ? {} : { current: orNull(current) }),
+    ...(range === undefined ? {} : { range: shortRange(range) }),
+  };
+}
+
+function shortRange({
+  kvs,
+  count,
+  more,
+}: NonNullable<RecordedOperationResponse['range']>): NonNullable<RecordedOperationResponse['range']> {
+  const kept = kvs.slice(0, MAX_ROWS).map(({ key, value }) => ({ key, value: short(value) }));
+  return { kvs: kept, count, more: more === true || kvs.length > MAX_ROWS };
+}
+
+/**
+ * Shortens a long value for the linearizability check. Two different values get the same short form only with a probability of 1
+ * in 2^53.
+ */
+function short(value: string): string {
+  if (value.length <= SHORT_VALUE) return value;
+  const hash = new StateHasher();
+  hash.text(value);
+  const begin = value.slice(0, SHORT_VALUE / 2);
+  return `${begin.isWellFormed() ? begin : begin.slice(0, -1)}… ${value.length} ${hash.value().toString(36)}`;
+}

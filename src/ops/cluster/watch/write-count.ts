@@ -1,0 +1,132 @@
+/**
+ * Checks from outside that each write is applied exactly once: between two applied indexes, the revision may grow at
+ * most by the number of distinct writes in the log between them. A retry has the session and sequence number of the
+ * first attempt, so it is not a distinct write.
+ */
+import type { LogRow } from '../../../store/replica/status.ts';
+import { SequenceNumberSet } from './sequence-set.ts';
+
+const KEPT = 8_192;
+const MAX_WAITING = 256;
+
+interface Point {
+  readonly index: number;
+  readonly revision: number;
+}
+
+export interface DistinctWritesInLogRange {
+  readonly from: Point;
+  readonly to: Point;
+  /**
+   * Number of distinct client writes in the log between `from` and `to`. Retries are not counted. The revision may not grow by
+   * more.
+   */
+  readonly writes: number;
+}
+
+export class DistinctWritesInLogRangeCounter {
+  readonly #judge: (count: DistinctWritesInLogRange) => void;
+  /**
+   * Sequence numbers of the counted writes, by client session, to recognise retries. When this map is full, it replaces
+   * `#olderNames`, whose content is dropped.
+   */
+  #names = new Map<number, SequenceNumberSet>();
+  #olderNames = new Map<number, SequenceNumberSet>();
+  #room = 0;
+  /**
+   * Start of the counted part of the log: `#counts[i]` is the number of distinct writes up to and including log index `#base +
+   * i`.
+   */
+  #base = 0;
+  #counts: number[] = [0];
+  #reference: Point | null = null;
+  #waiting: Point[] = [];
+
+  constructor(judge: (count: DistinctWritesInLogRange) => void) {
+    this.#judge = judge;
+  }
+
+  /**
+   * Adds committed log rows, in log order, from any node. Known rows are skipped. After a gap in the log, counting starts again.
+   */
+  rows(rows: readonly LogRow[]): void {
+    for (const row of rows) {
+      const next = this.#base + this.#counts.length;
+      if (row.index < next) continue;
+      if (row.index > next) this.#beginAt(row.index - 1);
+      this.#counts.push((this.#counts.at(-1) ?? 0) + (this.#isNew(row) ? 1 : 0));
+    }
+    if (this.#counts.length > 2 * KEPT) this.#trim();
+    this.#judgeWaiting();
+  }
+
+  /**
+   * Reports that a node has this revision after applying all log entries up to `index`, to compare it with the number of distinct
+   * writes.
+   */
+  applied(index: number, revision: number): void {
+    if (index <= (this.#waiting.at(-1)?.index ?? this.#reference?.index ?? -1)) return;
+    if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ index, revision });
+    this.#judgeWaiting();
+  }
+
+  #judgeWaiting(): void {
+    const end = this.#base + this.#counts.length - 1;
+    const ready = this.#waiting.filter(({ index }) => index <= end);
+    if (ready.length === 0) return;
+    this.#waiting = this.#waiting.slice(ready.length);
+    for (const point of ready) {
+      const from = this.#reference;
+      if (point.index < this.#base) continue;
+      this.#reference = point;
+      if (from === null || from.index < this.#base) continue;
+      this.#judge({ from, to: point, writes: this.#countAt(point.index) - this.#countAt(from.index) });
+    }
+  }
+
+  #countAt(index: number): number {
+    return this.#counts[index - this.#base] ?? 0;
+  }
+
+  /**
+   * True if the write was not counted yet, so it is no retry. A write that was dropped from memory counts as new, so the check
+   * may miss a violation but never reports a false one.
+   */
+  #isNew({ kind, request }: LogRow): boolean {
+    if (kind !== 'command') return false;
+    if (request === null) return true;
+    const { session, sequence } = request;
+    if (this.#olderNames.get(session)?.has(sequence)) return false;
+    const known = this.#names.get(session);
+    if (known === undefined) {
+      this.#names.set(session, new SequenceNumberSet(sequence));
+      this.#grow(1);
+      return true;
+    }
+    const apart = known.apart;
+    if (!known.add(sequence)) return false;
+    this.#grow(known.apart - apart);
+    return true;
+  }
+
+  /** Adds `by` to the number of stored sequence numbers of writes. At the limit, the older map of them is dropped. */
+  #grow(by: number): void {
+    this.#room += by;
+    if (this.#room < KEPT) return;
+    this.#olderNames = this.#names;
+    this.#names = new Map();
+    this.#room = 0;
+  }
+
+  #beginAt(base: number): void {
+    this.#base = base;
+    this.#counts = [0];
+    this.#reference = null;
+  }
+
+  #trim(): void {
+    const gone = this.#counts.length - KEPT;
+    this.#counts = this.#counts.slice(gone);
+    this.#base += gone;
+  }
+}

@@ -1,0 +1,107 @@
+/** The `member` command: lists the members of the running cluster, adds, removes, promotes and moves them. */
+import { asNodeId } from '../../../base/brand.ts';
+import { alignTextColumns } from '../../../base/text/columns.ts';
+import { didYouMean } from '../../../base/text/suggest.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { ClusterStatus, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
+import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
+import { listVoters, majorityNodeCount } from '../../explain/connectivity.ts';
+import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
+import { getTextFlag, nodeSelectionContextFromCommand } from '../flags.ts';
+import { parseSingleNodeId } from '../node-set.ts';
+
+const REFRESH_MS = 1_000;
+const CHANGES = ['ls', 'add', 'remove', 'promote', 'update'] as const;
+type Change = (typeof CHANGES)[number];
+
+export const MEMBER_COMMAND: CommandSpec = {
+  name: 'member',
+  aliases: ['members'],
+  group: 'cluster',
+  summary: 'List the members, or change them while the cluster runs.',
+  params: [
+    {
+      name: 'change',
+      kind: 'choice',
+      summary: 'ls (default), add, remove, promote (give a learner its vote), update (move to another address)',
+      required: false,
+      choices: CHANGES,
+    },
+    { name: 'node', kind: 'text', summary: 'a node: n4; on another machine n4=host4:7000', required: false },
+  ],
+  flags: [
+    { name: 'out', value: 'file', summary: 'the folder that init has written, for the folder of the new machine' },
+    { name: 'learner', value: null, summary: 'the new node never votes' },
+    { name: 'force', value: null, summary: 'even if writes stop' },
+  ],
+  examples: ['member', 'member add', 'member add n4=host4:7000 --out prod', 'member remove n1', 'member update n2=host9:7000'],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: 'member-changes',
+  needsOnlyToken: true,
+  action: memberActionOf,
+  run: ({ driver }) => listMembers(driver),
+};
+
+/** The member change that the arguments of `member` ask for; null for `ls`, which changes nothing. */
+function memberActionOf(context: CommandContext, args: ParsedCommandArguments): MembershipChangeAction | null {
+  const typed = args.values.get('change') ?? 'ls';
+  // The word `list` is accepted for `ls`, since etcdctl uses it.
+  const change = typed === 'list' ? 'ls' : typed;
+  if (!isChange(change))
+    throw new UsageError(`member cannot "${change}"`, { next: didYouMean(change, CHANGES) ?? CHANGES.join(', ') });
+  if (change === 'ls') return null;
+  const [name, address] = parseNode(args.values.get('node') ?? null, change);
+  const force = args.flags.has('force');
+  const out = getTextFlag(args, 'out');
+  if (change === 'add') {
+    const node = name === null ? null : asNodeId(name);
+    return { type: 'add-member', node, address, out, staysLearner: args.flags.has('learner'), force };
+  }
+  if (name === null) throw new UsageError(`which node?`, { next: `member ${change} n2` });
+  const node = parseSingleNodeId(name, nodeSelectionContextFromCommand(context));
+  if (change === 'update') return { type: 'update-member', node, address, out, force };
+  return { type: change === 'remove' ? 'remove-member' : 'promote-member', node, force };
+}
+
+const isChange = (text: string): text is Change => CHANGES.some((change) => change === text);
+
+function parseNode(text: string | null, change: Change): readonly [string | null, NewMemberAddress] {
+  if (text === null || !text.includes('=')) return [text, null];
+  if (change !== 'add' && change !== 'update')
+    throw new UsageError(`member ${change} needs no address`, { next: `member ${change} ${text.split('=')[0]}` });
+  const [machine] = parseMachineAddresses([text]);
+  return machine === undefined ? [null, null] : [machine.id, { host: machine.host, port: machine.port }];
+}
+
+async function listMembers(driver: CommandContext['driver']): Promise<CommandResult> {
+  await driver.refresh(REFRESH_MS);
+  const picture = driver.picture();
+  const voters = listVoters(picture);
+  const nodes = picture.nodes.map((node) => ({
+    id: node.id,
+    role: roleOf(picture, node),
+    state: node.state,
+    pid: node.pid,
+    version: node.status?.version ?? null,
+    url: node.url,
+  }));
+  const quorum = majorityNodeCount(voters.length);
+  const spare = voters.length - quorum;
+  const rows = nodes.map(({ id, role, state, version, url }) => [id, role, state, version ?? '-', url]);
+  return {
+    lines: [
+      ...alignTextColumns([['MEMBER', 'ROLE', 'STATE', 'VERSION', 'URL'], ...rows]),
+      `${formatCountWithNoun(voters.length, 'voter')}, quorum ${quorum}: ${spare === 0 ? 'none' : spare} may fail`,
+    ],
+    json: { nodes, quorum, mayFail: spare },
+    exit: 0,
+  };
+}
+
+/** Role of a node in the leader's member configuration. */
+function roleOf({ leader, nodes }: ClusterStatus, { id }: ObservedNode): 'voter' | 'learner' | 'leaving' {
+  const configuration = nodes.find((node) => node.id === leader)?.status?.configuration;
+  if (configuration === undefined || configuration.voters.includes(id)) return 'voter';
+  return configuration.learners.includes(id) ? 'learner' : 'leaving';
+}

@@ -1,0 +1,78 @@
+/** Finds the data that only one node has and that would be lost if the node were refilled from the leader. */
+import type { NodeId } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
+import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
+import { readRangePages } from '../../../client/range-pages.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
+import { compareKeys } from '../../../store/kv/key-order.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+
+/**
+ * A key whose value on the examined node differs from the leader's. `leader`: the leader's version, null if it does not
+ * have the key.
+ */
+export interface DivergentKey {
+  readonly key: string;
+  readonly value: string;
+  readonly revision: number;
+  readonly leader: { readonly value: string; readonly revision: number } | null;
+}
+
+export interface NodeDataDifference {
+  readonly keys: readonly DivergentKey[];
+  /** Number of keys that the leader has and the compared node does not have. */
+  readonly missing: number;
+  /** The newest store revision on the node that is compared with the leader. */
+  readonly revision: number;
+}
+
+/**
+ * Compares a node's keys with the leader's at the same revision, so that writes not yet replicated do not count as differences.
+ * If the leader does not have that revision, or has compacted it, its newest revision is used.
+ */
+export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId): Promise<NodeDataDifference> {
+  const { kv } = driver;
+  const isStopped = driver.picture().nodes.some(({ id, status }) => id === node && status?.divergence?.stopped === true);
+  const there: ReadOptions = { node, consistency: 'stale', ...(isStopped ? { diverged: true } : {}) };
+  const { revision } = await kv.range({ countOnly: true }, there);
+  const onLeader = await leaderAt(kv, revision);
+  const [own, others] = [rows(kv, { ...there, revision }), rows(kv, { revision: onLeader })];
+  const keys: DivergentKey[] = [];
+  let missing = 0;
+  let [mine, theirs] = [await own.next(), await others.next()];
+  while (mine.done !== true || theirs.done !== true) {
+    const order = mine.done === true ? 1 : theirs.done === true ? -1 : compareKeys(mine.value.key, theirs.value.key);
+    if (mine.done !== true && order <= 0) {
+      const { key, value, modRevision } = mine.value;
+      const leader = theirs.done !== true && order === 0 ? theirs.value : null;
+      if (leader?.value !== value) {
+        const has = leader === null ? null : { value: leader.value, revision: leader.modRevision };
+        keys.push({ key, value, revision: modRevision, leader: has });
+      }
+    }
+    if (order > 0) missing += 1;
+    if (order >= 0) theirs = await others.next();
+    if (order <= 0) mine = await own.next();
+  }
+  return { keys, missing, revision };
+}
+
+/**
+ * Finds the leader's revision with which a node's data are compared: `wanted`, or the newest if `wanted` is compacted or does not
+ * exist yet.
+ */
+async function leaderAt(kv: KvClient, wanted: number): Promise<number> {
+  const { revision: newest } = await kv.range({ countOnly: true });
+  if (wanted >= newest) return newest;
+  try {
+    await kv.range({ countOnly: true }, { revision: wanted });
+    return wanted;
+  } catch (error) {
+    if (error instanceof RpcError && error.kind === 'COMPACTED') return newest;
+    throw error;
+  }
+}
+
+async function* rows(kv: KvClient, options: ReadOptions): AsyncGenerator<KeyValue, undefined> {
+  for await (const { kvs } of readRangePages(kv, {}, options)) yield* kvs;
+}

@@ -1,0 +1,111 @@
+/**
+ * The `refill` command: copies all data of a node anew from the leader. Shows first what only this node has, and keeps the node's
+ * old data.
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { predictActionConsequence } from '../../explain/consequence.ts';
+import type { CommandContext, CommandResult, CommandSpec } from '../command.ts';
+import { getRequiredArgument, nodeSelectionContextFromCommand } from '../flags.ts';
+import { parseSingleNodeId } from '../node-set.ts';
+import { compareDataWithLeader, type DivergentKey, type NodeDataDifference } from './own-data.ts';
+
+const REFRESH_MS = 1_000;
+const MAX_LISTED = 10;
+const MAX_UNITS = 60;
+
+export const REFILL_NODE_COMMAND: CommandSpec = {
+  name: 'refill',
+  aliases: [],
+  group: 'cluster',
+  summary: 'Copy all data of a node again from the leader: shows what only this node has, asks, keeps its old data.',
+  params: [{ name: 'node', kind: 'node', summary: 'a node: n2', required: true }],
+  flags: [{ name: 'yes', value: null, summary: 'do not ask' }],
+  examples: ['refill n2', 'refill n2 --yes'],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  changesStore: () => true,
+  run: async (context, args) => {
+    const { driver } = context;
+    await driver.refresh(REFRESH_MS);
+    const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeSelectionContextFromCommand(context));
+    const { leader, nodes } = driver.picture();
+    if (leader === null) throw new UsageError('there is no leader to copy the data from', { next: 'see status' });
+    if (leader === node)
+      throw new UsageError(`${node} is the leader: its data are the ones to copy`, {
+        next: 'transfer makes another node leader',
+      });
+    const isUp = nodes.some(({ id, state }) => id === node && state === 'up');
+    const own = isUp ? await compareDataWithLeader(driver, node) : null;
+    const report =
+      own === null ? [`${node} is not running: what only ${node} has cannot be shown.`] : ownLines(node, leader, own);
+    const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null };
+    if (!driver.capabilities.has('process-faults')) return elsewhere(node, report, json);
+    return fill(context, node, report, json, args.flags.has('yes'));
+  },
+};
+
+async function fill(
+  context: CommandContext,
+  node: NodeId,
+  report: readonly string[],
+  json: object,
+  isAgreed: boolean,
+): Promise<CommandResult> {
+  const { confirm, driver } = context;
+  if (!isAgreed) {
+    const question = predictActionConsequence(driver.picture(), { type: 'refill', node });
+    const isConfirmed = (await confirm?.(report, question)) ?? false;
+    if (!isConfirmed) {
+      const next = `Nothing was changed. refill ${node} --yes copies the data: ${question.text}.`;
+      return { lines: [...(confirm === undefined ? report : []), next], json: { ...json, refilled: false }, exit: 1 };
+    }
+  }
+  const { text } = await driver.act({ type: 'refill', node });
+  return { lines: [...(isAgreed ? report : []), text], json: { ...json, refilled: true, done: text }, exit: 0 };
+}
+
+/** Lists the manual steps to refill a node, for clusters whose node processes this program cannot control. */
+function elsewhere(node: NodeId, report: readonly string[], json: object): CommandResult {
+  const steps = [
+    `stop ${node} on its machine`,
+    'rename its data folder (dataDir in its configuration); do not delete it',
+    'start it again with the same configuration: the leader fills the new, empty folder',
+  ];
+  const lines = [
+    ...report,
+    `This cluster is known by its urls only, so do this by hand, while all other nodes run:`,
+    ...steps.map((step, i) => `  ${i + 1}. ${step}`),
+  ];
+  return { lines, json: { ...json, refilled: false, steps }, exit: 1 };
+}
+
+function ownLines(
+  node: NodeId,
+  leader: ClusterStatus['leader'],
+  { keys, missing, revision }: NodeDataDifference,
+): readonly string[] {
+  const lacks =
+    missing === 0
+      ? []
+      : [`${formatCountWithNoun(missing, 'key')} of ${leader} ${missing === 1 ? 'is' : 'are'} missing on ${node}.`];
+  if (keys.length === 0) return [`Every key and value of ${node} is on ${leader} as well.`, ...lacks];
+  const rest = keys.length - MAX_LISTED;
+  return [
+    `${formatCountWithNoun(keys.length, 'key')} ${keys.length === 1 ? 'has a value' : 'have values'} that only ${node} has, up to its revision ${revision}:`,
+    ...keys.slice(0, MAX_LISTED).map((own) => `  ${keyLine(own, String(leader))}`),
+    ...(rest > 0 ? [`  and ${formatCountWithNoun(rest, 'more', 'more')}; --json lists all`] : []),
+    ...lacks,
+  ];
+}
+
+function keyLine({ key, value, revision, leader }: DivergentKey, name: string): string {
+  const there = leader === null ? `not on ${name}` : `on ${name} ${short(leader.value)}, revision ${leader.revision}`;
+  return `${short(key)} = ${short(value)}  revision ${revision}; ${there}`;
+}
+
+function short(text: string): string {
+  return JSON.stringify(text.length > MAX_UNITS ? `${text.slice(0, MAX_UNITS)}…` : text);
+}

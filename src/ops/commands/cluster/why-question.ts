@@ -1,0 +1,64 @@
+/** Parses the question given to the `why` command, and selects the explanation that answers it. */
+import { UsageError } from '../../../base/usage-error.ts';
+import type { ExplanationContext } from '../../explain/explanation-context.ts';
+import { findLessonFaqEntries, type LessonFaqEntry } from '../../explain/lesson-topics.ts';
+import { explainLogEntry } from '../../explain/why-entry.ts';
+import { explainLeadership } from '../../explain/why-leader.ts';
+import { explainNodeState } from '../../explain/why-node.ts';
+import { explainRefusedRequest } from '../../explain/why-refused.ts';
+import type { CommandContext } from '../command.ts';
+import { NODE_SELECTOR_KEYWORDS, parseSingleNodeId } from '../node-set.ts';
+import { formatNodeResourceWarnings } from '../status-report.ts';
+
+const MAX_LESSONS = 2;
+/** Maximum age in milliseconds of a failed command that `why` without a question explains. */
+const RECENT_MS = 60_000;
+
+/**
+ * Answers the question of the `why` command, one sentence per line. `about`: `leader`, `refused`, a node, or a log index; null
+ * explains the most serious current problem.
+ */
+export function answerWhyQuestion(
+  story: ExplanationContext,
+  about: string | null,
+  scope: Pick<CommandContext, 'marked' | 'cursor'>,
+): readonly string[] {
+  const fullDisks = formatNodeResourceWarnings(story.picture.nodes);
+  if (about === null) return [...whyNow(story), ...fullDisks];
+  if (about === 'leader' || about === 'election') return [...explainLeadership(story), ...fullDisks];
+  if (about === 'refused' || about === 'request') return [...explainRefusedRequest(story), ...fullDisks];
+  if (/^\d+$/.test(about)) {
+    const index = Number(about);
+    if (index < 1 || !Number.isSafeInteger(index)) throw new UsageError('entries count from 1', { next: 'write why 1286' });
+    return explainLogEntry(story, index);
+  }
+  const lessons = isNodeName(about, story) ? [] : findLessonFaqEntries(about);
+  if (lessons.length > 0) return lessons.slice(0, MAX_LESSONS).flatMap(lessonLines);
+  const id = parseSingleNodeId(about, { picture: story.picture, ...scope, random: () => 0 });
+  return [...explainNodeState(story, id), ...formatNodeResourceWarnings(story.picture.nodes.filter((node) => node.id === id))];
+}
+
+/** Whether the question of `why` selects nodes, by id or keyword. All other texts are matched with the questions of lessons. */
+function isNodeName(about: string, { picture }: ExplanationContext): boolean {
+  const name = about.toLowerCase();
+  return (
+    NODE_SELECTOR_KEYWORDS.has(name) || name === 'marked' || picture.nodes.some(({ id }) => id === about || id === `n${about}`)
+  );
+}
+
+const lessonLines = ({ lesson, question }: LessonFaqEntry): readonly string[] => [
+  `The lesson ${lesson} answers: ${question.en}`,
+  `To start it: :lesson ${lesson} in the console, or raftkv-tui learn ${lesson}`,
+];
+
+function whyNow(story: ExplanationContext): readonly string[] {
+  const { failure, wall, picture } = story;
+  if (failure !== null && wall - failure.time < RECENT_MS) return explainRefusedRequest(story);
+  const troubled = picture.nodes.filter(
+    ({ state, status }) => state !== 'up' || status?.role === 'candidate' || status?.role === 'pre-candidate',
+  );
+  return [
+    ...explainLeadership(story),
+    ...(picture.leader === null ? [] : troubled.flatMap(({ id }) => explainNodeState(story, id))),
+  ];
+}

@@ -1,0 +1,125 @@
+/** Converts errors to command results: whether the request took effect, what to do next, and the exit code. */
+import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
+import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import type { CommandResult } from './command.ts';
+
+/** The JSON object that a failed command prints on stdout with `--json`. */
+export interface CommandErrorJson {
+  readonly error: {
+    readonly kind: ErrorKind | 'USAGE' | 'FAILED';
+    readonly outcome: 'definite' | 'unknown';
+    readonly message: string;
+    readonly next: string | null;
+  };
+}
+
+const NEXT: Partial<Record<ErrorKind, string>> = {
+  NO_QUORUM: 'see status; a majority of nodes must run and reach each other',
+  NOT_LEADER: 'see status, or try again in a moment',
+  OVERLOADED: 'send less at once, or try again in a moment',
+  UNAUTHENTICATED: 'check the token file of the cluster',
+  FORBIDDEN: 'this needs the admin token of the cluster',
+  STORAGE_FULL: 'free space on the disk of the leader: writes then continue',
+  COMPACTED: 'ask for a newer revision; history KEY lists the versions that the nodes keep',
+  SHUTTING_DOWN: 'try again in a moment',
+  LEASE_NOT_FOUND: 'lease ls lists the leases',
+  UPGRADE_NEEDED: 'member shows the version of each node',
+};
+
+/**
+ * Advice for the user by the specific reason of a failed command. It takes precedence over the advice for the error kind; null:
+ * no advice.
+ */
+const NEXT_BY_REASON: Readonly<Record<string, string | null>> = {
+  'over-limit': 'delete keys, or give the nodes more: quotaBytes in node.json, or memory',
+  'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
+  'read-only': null,
+};
+
+/** Advice to the user after a write with unknown outcome. A store without client sessions would apply a repeated write twice. */
+const READ_FIRST = 'read the key before you repeat the write';
+
+/**
+ * Converts the error of a failed command to its result. `changes`: whether the command could change anything; if not, its outcome
+ * is never reported as unknown.
+ */
+export function commandResultFromError(error: unknown, changes: boolean): CommandResult {
+  if (error instanceof UsageError) return failure('USAGE', 'definite', error.message, error.next, 2);
+  if (!(error instanceof RpcError)) {
+    return failure('FAILED', 'definite', error instanceof Error ? error.message : String(error), null, 1);
+  }
+  if (error.outcome === 'unknown' && changes) {
+    const told = said(error);
+    const message = told.includes('may have been applied') ? told : `${told} It may have been applied, or may be yet.`;
+    return failure(
+      error.kind,
+      'unknown',
+      message,
+      error.data.reason === 'no-session'
+        ? READ_FIRST
+        : `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`,
+      4,
+    );
+  }
+  const outcome = changes ? error.outcome : 'definite';
+  const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : said(error);
+  const reason = error.data.reason ?? '';
+  const next = Object.hasOwn(NEXT_BY_REASON, reason) ? (NEXT_BY_REASON[reason] ?? null) : (NEXT[error.kind] ?? null);
+  return failure(error.kind, outcome, message, next, exitCodeForErrorKind(error.kind));
+}
+
+export function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {
+  if (RPC_ERRORS[kind].outcome === 'unknown' || kind === 'NO_QUORUM' || kind === 'NOT_LEADER') return 4;
+  if (kind === 'INVALID_PARAMS' || kind === 'TOO_LARGE') return 2;
+  return kind === 'LEASE_NOT_FOUND' ? 3 : 1;
+}
+
+/** Text of a failed request: the node's own error text, or the standard sentence of the error kind. */
+function said(error: RpcError): string {
+  const { detail } = error.data;
+  const general = RPC_ERRORS[error.kind].message;
+  if (detail === undefined || detail === general) return general;
+  return /[.!?]$/.test(detail) ? detail : `${detail}.`;
+}
+
+function failure(
+  kind: CommandErrorJson['error']['kind'],
+  outcome: 'definite' | 'unknown',
+  message: string,
+  next: string | null,
+  exit: CommandResult['exit'],
+): CommandResult {
+  const prefix = outcome === 'unknown' ? '(unknown)' : '(error)';
+  const words = { message: toLegacyJsonWording(message), next: next === null ? null : toLegacyJsonWording(next) };
+  const json: CommandErrorJson = { error: { kind, outcome, ...words } };
+  // Only errors of this program (`FAILED`) may span several lines. The message of a node stays one line, so that it cannot
+  // imitate other output.
+  const [first, ...more] = kind === 'FAILED' ? message.split('\n') : [message];
+  return { lines: [`${prefix} ${first}`, ...more, ...(next === null ? [] : [`  ${next}`])], json, exit, prose: true };
+}
+
+/** Extracts the failed command that `why refused` explains; null if the command did not fail with an error of the cluster. */
+export function extractLastFailedConsoleCommand(
+  line: string,
+  result: CommandResult,
+  time: number,
+): LastFailedConsoleCommand | null {
+  const { json } = result;
+  if (typeof json !== 'object' || json === null || !('error' in json)) return null;
+  const { error } = json;
+  if (typeof error !== 'object' || error === null || !('kind' in error) || !('message' in error)) return null;
+  const { kind, message } = error;
+  if (typeof kind !== 'string' || !isErrorKind(kind) || typeof message !== 'string') return null;
+  return { line, time, kind, message };
+}
+
+function isErrorKind(kind: string): kind is ErrorKind {
+  return Object.hasOwn(RPC_ERRORS, kind);
+}
+
+export function isFailedCommandResult(result: CommandResult): boolean {
+  const { json } = result;
+  return typeof json === 'object' && json !== null && 'error' in json;
+}

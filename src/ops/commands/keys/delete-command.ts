@@ -1,0 +1,163 @@
+/** The `del` command: deletes one key, optionally with a condition, or a range of keys. */
+import { assert } from '../../../base/assert.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatWithCommas } from '../../../base/text/wording.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { CallOptions } from '../../../client/kv-client.ts';
+import { convertRangeQueryToKeyBounds, readRangePages } from '../../../client/range-pages.ts';
+import type { KeyRange } from '../../../client/transaction.ts';
+import type { TransactionalKvClient } from '../../../client/transactional-client.ts';
+import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
+import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
+import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag, getTextFlag } from '../flags.ts';
+import { previewKeyChange } from './key-preview.ts';
+import { requireTransactionalStore } from './transactional-store.ts';
+
+/**
+ * Number of keys that `del` deletes per call. It is half of the limit per revision, since other clients may add keys between the
+ * count and the deletion.
+ */
+const BATCH_KEYS = LIMITS.changesPerRevision / 2;
+
+export const DELETE_COMMAND: CommandSpec = {
+  name: 'del',
+  aliases: ['delete'],
+  group: 'keys and values',
+  summary: 'Delete a key, or all keys of a range in one revision; exit code 3 when there was none.',
+  params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix', 'from', 'to', 'all'] }],
+  flags: [
+    { name: 'if-revision', value: 'number', summary: 'only if the key was last changed at this revision, as get shows it' },
+    { name: 'prefix', value: 'key', summary: 'all keys that begin with this' },
+    { name: 'from', value: 'key', summary: 'all keys from this one on' },
+    { name: 'to', value: 'key', summary: 'all keys before this one' },
+    { name: 'all', value: null, summary: 'all keys of the store' },
+    {
+      name: 'in-batches',
+      value: null,
+      summary: `several revisions, for more than ${formatWithCommas(LIMITS.changesPerRevision)} keys`,
+    },
+    DEADLINE_FLAG,
+  ],
+  examples: ['del user:42', 'del user:42 --if-revision 1287', 'del --prefix session:', 'del --from log:2024 --to log:2025'],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: null,
+  changesStore: () => true,
+  preview: previewKeyChange,
+  run: async (context, args) => {
+    const key = args.values.get('key');
+    const range = rangeFromFlags(args);
+    if (key !== undefined && range !== null)
+      throw new UsageError('del takes a key or a range', { next: 'write del KEY, del --prefix P, or del --from A --to B' });
+    if (range !== null) return deleteRange(context, args, range);
+    assert(key !== undefined, 'the parser wants a key where no flag replaces it');
+    if (args.flags.has('in-batches')) throw new UsageError('--in-batches is for a range', { next: `write del ${key} alone` });
+    const revision = getIntegerFlag(args, 'if-revision', 0, Number.MAX_SAFE_INTEGER);
+    return revision === null ? deleteKey(context, args, key) : deleteUnchangedKey(context, args, key, revision);
+  },
+};
+
+/**
+ * Reads the key range of `del` from its flags; null if no flag names a range. Throws a UsageError for a range that is probably a
+ * mistake.
+ */
+function rangeFromFlags(args: ParsedCommandArguments): KeyRange | null {
+  const [prefix, start, end] = ['prefix', 'from', 'to'].map((name) => getTextFlag(args, name));
+  const bounds = { ...(prefix == null ? {} : { prefix }), ...(start == null ? {} : { start }), ...(end == null ? {} : { end }) };
+  const isAll = args.flags.has('all');
+  if (!isAll && Object.keys(bounds).length === 0) return null;
+  if (args.flags.has('if-revision'))
+    throw new UsageError('--if-revision is for one key', { next: 'write del KEY --if-revision N' });
+  if (isAll && Object.keys(bounds).length > 0)
+    throw new UsageError('--all takes no bounds', { next: 'leave --all out to delete these keys only' });
+  // `del` refuses a range whose bounds are all empty texts: a script with an empty variable would delete everything.
+  if (!isAll && Object.values(bounds).every((bound) => bound === ''))
+    throw new UsageError('an empty bound stands for all keys', { next: 'write del --all to delete them' });
+  return isAll ? { prefix: '' } : bounds;
+}
+
+async function deleteKey(context: CommandContext, args: ParsedCommandArguments, key: string): Promise<CommandResult> {
+  const started = performance.now();
+  const { deleted, revision } = await context.driver.kv.delete(key, callOptionsFromFlags(context, args));
+  return {
+    lines: [`(integer) ${deleted ? 1 : 0}`],
+    raw: deleted ? '1\n' : '0\n',
+    json: { deleted, revision },
+    exit: deleted ? 0 : 3,
+    trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${since(started)}`,
+  };
+}
+
+async function deleteUnchangedKey(
+  context: CommandContext,
+  args: ParsedCommandArguments,
+  key: string,
+  modRevision: number,
+): Promise<CommandResult> {
+  const started = performance.now();
+  const request = { compare: [{ key, exists: true, modRevision }], success: [{ delete: key }], failure: [{ get: key }] };
+  const answer = await requireTransactionalStore(context).transaction(request, callOptionsFromFlags(context, args));
+  const changedAt = answer.succeeded ? null : (answer.results[0]?.kv?.modRevision ?? 0);
+  const json = {
+    deleted: answer.succeeded,
+    revision: answer.revision,
+    ...(changedAt === null ? {} : { modRevision: changedAt }),
+  };
+  const trailer = `rev ${answer.revision}  ${since(started)}`;
+  if (changedAt === null) return { lines: ['(integer) 1'], raw: '1\n', json, exit: 0, trailer };
+  const why = changedAt === 0 ? 'there is no such key' : `the key was changed at rev ${changedAt}`;
+  return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
+}
+
+async function deleteRange(context: CommandContext, args: ParsedCommandArguments, range: KeyRange): Promise<CommandResult> {
+  const started = performance.now();
+  const store = requireTransactionalStore(context);
+  const options = callOptionsFromFlags(context, args);
+  const { deleted, revision } = await (args.flags.has('in-batches')
+    ? deleteInBatches(store, range, options)
+    : store.deleteRange(range, options).catch(explainTooManyKeys));
+  return {
+    lines: [`(integer) ${deleted}`],
+    raw: `${deleted}\n`,
+    json: { deleted, revision },
+    exit: deleted > 0 ? 0 : 3,
+    trailer: `rev ${revision}  ${since(started)}`,
+  };
+}
+
+function explainTooManyKeys(error: unknown): never {
+  if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE') throw error;
+  throw new UsageError(
+    `there are more than ${formatWithCommas(LIMITS.changesPerRevision)} keys, and one revision changes no more`,
+    {
+      next: 'add --in-batches: other clients may then see a part of the keys deleted',
+    },
+  );
+}
+
+async function deleteInBatches(
+  store: TransactionalKvClient,
+  range: KeyRange,
+  options: CallOptions,
+): Promise<{ readonly deleted: number; readonly revision: number }> {
+  const { end, ...bounds } = convertRangeQueryToKeyBounds(range);
+  let { start } = bounds;
+  let deleted = 0;
+  for (;;) {
+    let last: string | null = null;
+    let revision = 0;
+    for await (const page of readRangePages(store, { start, end, keysOnly: true, limit: BATCH_KEYS }, options)) {
+      last = page.kvs.at(-1)?.key ?? last;
+      revision = page.revision;
+    }
+    if (last === null) return { deleted, revision };
+    const next = smallestKeyAfter(last);
+    deleted += (await store.deleteRange({ start, end: next }, options)).deleted;
+    start = next;
+  }
+}
+
+function since(started: number): string {
+  return formatElapsedTime(performance.now() - started);
+}

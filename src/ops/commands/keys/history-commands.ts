@@ -1,0 +1,227 @@
+/** The commands `history`, `watch` and `compact`: show past changes of keys, follow new ones, and delete old revisions. */
+import { LIMITS } from '../../../base/limits.ts';
+import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
+import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatTsvRow } from '../../../base/text/tsv.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type {
+  KeyHistoryWithOptionalOrigins,
+  KeyVersionWithOptionalOrigin,
+  WatchEvent,
+  WatchQuery,
+} from '../../../client/kv-client.ts';
+import type { CommandContext, CommandResult, CommandResultTable, CommandSpec, ParsedCommandArguments } from '../command.ts';
+import {
+  CONSISTENCY_FLAG,
+  callOptionsFromFlags,
+  DEADLINE_FLAG,
+  getIntegerFlag,
+  getRequiredArgument,
+  getTextFlag,
+  kvReadOptionsFromFlags,
+  parseIntegerInRange,
+} from '../flags.ts';
+import { requireTransactionalStore } from './transactional-store.ts';
+import { keyVersionToJson, watchEventToJson } from './value-json.ts';
+
+const DEFAULT_VERSIONS = 50;
+
+const history: CommandSpec = {
+  name: 'history',
+  aliases: ['versions'],
+  group: 'keys and values',
+  summary: 'List the versions of a key and its deletions, newest first, as far back as the nodes keep them.',
+  params: [{ name: 'key', kind: 'key', summary: 'the key', required: true }],
+  flags: [
+    { name: 'limit', value: 'number', summary: `at most this many (default ${DEFAULT_VERSIONS}; 0 means all)` },
+    { name: 'before', value: 'number', summary: 'only versions older than this revision' },
+    CONSISTENCY_FLAG,
+    DEADLINE_FLAG,
+  ],
+  examples: ['history user:42', 'history user:42 --limit 5 --before 1200'],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: null,
+  run: async (context, args) => {
+    const started = performance.now();
+    const key = getRequiredArgument(args, 'key');
+    const most = getIntegerFlag(args, 'limit', 0, 1e9) ?? DEFAULT_VERSIONS;
+    const { versions, ...last } = await versionsOf(context, args, key, most === 0 ? Number.POSITIVE_INFINITY : most);
+    const json = { key, versions: versions.map(keyVersionToJson), ...last };
+    const trailer = `rev ${last.revision}  ${reach(last)}  ${formatElapsedTime(performance.now() - started)}`;
+    if (versions.length === 0) return { lines: ['(nothing)'], raw: '', json, exit: 3, trailer };
+    const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
+    const isCut = last.more && !args.flags.has('limit');
+    const notice = isCut ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` } : {};
+    return { lines: versions.map(versionLine), raw, json, exit: 0, trailer, table: tableOf(versions), ...notice };
+  },
+};
+
+async function versionsOf(
+  context: CommandContext,
+  args: ParsedCommandArguments,
+  key: string,
+  most: number,
+): Promise<KeyHistoryWithOptionalOrigins> {
+  const versions: KeyVersionWithOptionalOrigin[] = [];
+  let before = getIntegerFlag(args, 'before', 1, Number.MAX_SAFE_INTEGER);
+  for (;;) {
+    const limit = Math.min(most - versions.length, LIMITS.historyRows);
+    const page = await context.driver.kv.history(
+      key,
+      { limit, ...(before === null ? {} : { before }) },
+      kvReadOptionsFromFlags(context, args),
+    );
+    versions.push(...page.versions);
+    const oldest = page.versions.at(-1);
+    if (!page.more || oldest === undefined || versions.length >= most) return { ...page, versions };
+    before = oldest.revision;
+  }
+}
+
+function reach({ more, compactedBelow }: Pick<KeyHistoryWithOptionalOrigins, 'more' | 'compactedBelow'>): string {
+  if (more) return 'older versions exist: raise --limit';
+  return compactedBelow === 0 ? 'all versions' : `versions replaced before rev ${compactedBelow} are compacted`;
+}
+
+function versionLine(version: KeyVersionWithOptionalOrigin): string {
+  const { revision, origin } = version;
+  const what = version.type === 'put' ? `v${version.kv.version} ${formatStoredValue(version.kv.value)}` : '(deleted)';
+  const who = origin === null ? '' : `  ${new Date(origin.time).toISOString()}  index ${origin.index}${writerOf(origin.session)}`;
+  return `rev ${revision}  ${what}${who}`;
+}
+
+function tableOf(versions: readonly KeyVersionWithOptionalOrigin[]): CommandResultTable {
+  const rows = versions.map((version) => {
+    const { revision, origin } = version;
+    const [number, value] =
+      version.type === 'put' ? [String(version.kv.version), formatStoredValue(version.kv.value)] : ['', '(deleted)'];
+    const when = origin === null ? '' : new Date(origin.time).toISOString();
+    return [String(revision), number, value, when, String(origin?.index ?? ''), String(origin?.session ?? '')];
+  });
+  return { columns: ['REV', 'VERSION', 'VALUE', 'TIME', 'INDEX', 'SESSION'], rows };
+}
+
+function writerOf(session: number | null): string {
+  return session === null ? '' : `  session ${session}`;
+}
+
+function fieldsOf(version: KeyVersionWithOptionalOrigin): readonly string[] {
+  return version.type === 'put' ? [String(version.revision), 'put', version.kv.value] : [String(version.revision), 'delete', ''];
+}
+
+const watch: CommandSpec = {
+  name: 'watch',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Show changes of a key, or of all keys with a prefix, as they happen, until Ctrl-C.',
+  params: [{ name: 'key', kind: 'key', summary: 'the key', required: false }],
+  flags: [
+    { name: 'prefix', value: 'key', summary: 'all keys that begin with this; "" means all keys' },
+    { name: 'from-revision', value: 'number', summary: 'start at this revision, which may be an old one' },
+    { name: 'rev', value: 'number', summary: 'the same, as in etcdctl' },
+    { name: 'previous', value: null, summary: 'also show the previous value' },
+    { name: 'limit', value: 'number', summary: 'stop after this many changes' },
+    DEADLINE_FLAG,
+  ],
+  examples: ['watch user:42', 'watch --prefix user: --previous', 'watch --prefix "" --from-revision 1200'],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  run: async (context, args) => {
+    const { driver, signal, emit } = context;
+    const query = watchQuery(args);
+    const most = getIntegerFlag(args, 'limit', 1, 1e9) ?? Number.POSITIVE_INFINITY;
+    const { deadlineMs } = kvReadOptionsFromFlags(context, args);
+    let events = 0;
+    let last = 0;
+    const changes = driver.kv.watch(query, {
+      signal,
+      ...(deadlineMs === undefined ? {} : { deadlineMs }),
+      onTrouble: (error, revision) =>
+        void emit?.({ lines: [`(${error.message} Continuing at rev ${revision + 1})`], raw: '', json: null }),
+    });
+    for await (const event of changes) {
+      events += 1;
+      last = event.revision;
+      await emit?.({ lines: [eventLine(event)], raw: `${formatTsvRow(eventFields(event))}\n`, json: watchEventToJson(event) });
+      if (events >= most) break;
+    }
+    return { lines: [], raw: '', json: null, exit: 0, trailer: seen(events, last) } satisfies CommandResult;
+  },
+};
+
+function watchQuery(args: ParsedCommandArguments): WatchQuery {
+  const [key, prefix] = [args.values.get('key'), getTextFlag(args, 'prefix')];
+  if ((key === undefined) === (prefix === null)) {
+    throw new UsageError('watch takes a key or --prefix', {
+      next: 'write watch KEY, or watch --prefix P; --prefix "" means all keys',
+    });
+  }
+  const [from, rev] = ['from-revision', 'rev'].map((name) => getIntegerFlag(args, name, 1, Number.MAX_SAFE_INTEGER));
+  const fromRevision = from ?? rev ?? null;
+  return {
+    ...(key === undefined ? { prefix: prefix ?? '' } : { key }),
+    ...(fromRevision === null ? {} : { fromRevision }),
+    ...(args.flags.has('previous') ? { previous: true } : {}),
+  };
+}
+
+function eventLine({ type, key, revision, kv, previous }: WatchEvent): string {
+  const before = previous === undefined ? '' : `  was ${previous === null ? '(nil)' : formatStoredValue(previous.value)}`;
+  return type === 'put'
+    ? `rev ${revision}  put ${quoteConsoleShellWord(key)} ${formatStoredValue(kv?.value ?? '')}${before}`
+    : `rev ${revision}  del ${quoteConsoleShellWord(key)}${before}`;
+}
+
+function eventFields({ type, key, revision, kv }: WatchEvent): readonly string[] {
+  return [String(revision), type, key, kv?.value ?? ''];
+}
+
+function seen(events: number, last: number): string {
+  return events === 0 ? 'nothing changed' : `${events} ${events === 1 ? 'change' : 'changes'}, the last at rev ${last}`;
+}
+
+const compact: CommandSpec = {
+  name: 'compact',
+  aliases: ['compaction'],
+  group: 'keys and values',
+  summary: 'Delete the old versions of all keys; the newest ones stay.',
+  params: [
+    {
+      name: 'revision',
+      kind: 'number',
+      summary: 'the oldest revision that stays readable (default: the newest)',
+      required: false,
+    },
+  ],
+  flags: [DEADLINE_FLAG],
+  examples: ['compact', 'compact 1200'],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: null,
+  needsOnlyToken: true,
+  changesStore: () => true,
+  // Engines with the `compaction` capability (etcd) compact through a cluster action, which also reports how much space
+  // defragmenting would free.
+  action: ({ driver }, args) =>
+    driver.capabilities.has('compaction') ? { type: 'compact', revision: compactionRevision(args) } : null,
+  run: async (context, args) => {
+    const started = performance.now();
+    const store = requireTransactionalStore(context);
+    const options = callOptionsFromFlags(context, args);
+    const revision = compactionRevision(args) ?? (await store.range({ countOnly: true }, options)).revision;
+    const { compactedBelow } = await store.compact(revision, options);
+    return {
+      lines: ['OK'],
+      json: { compactedBelow },
+      exit: 0,
+      trailer: `the oldest readable revision is ${compactedBelow}  ${formatElapsedTime(performance.now() - started)}`,
+    };
+  },
+};
+
+function compactionRevision(args: ParsedCommandArguments): number | null {
+  const text = args.values.get('revision');
+  return text === undefined ? null : parseIntegerInRange(text, 'REVISION', 1, Number.MAX_SAFE_INTEGER);
+}
+
+export const KEY_HISTORY_COMMANDS: readonly CommandSpec[] = [history, watch, compact];

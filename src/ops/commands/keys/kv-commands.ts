@@ -1,0 +1,249 @@
+/** The commands `put`, `get`, `cas` and `retry`. */
+
+import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { formatDuration, formatElapsedTime } from '../../../base/text/duration.ts';
+import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
+import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { RetriedWrite, Written } from '../../../client/kv-client.ts';
+import { encodeWireValue } from '../../../client/values.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { CommandContext, CommandParamSpec, CommandSpec, ParsedCommandArguments } from '../command.ts';
+import {
+  CONSISTENCY_FLAG,
+  callOptionsFromFlags,
+  DEADLINE_FLAG,
+  getRequiredArgument,
+  getTextFlag,
+  kvReadOptionsFromFlags,
+  READ_FROM_FLAG,
+  REVISION_FLAG,
+} from '../flags.ts';
+import { DELETE_COMMAND } from './delete-command.ts';
+import { previewKeyChange } from './key-preview.ts';
+import { LEASE_COMMAND } from './lease-command.ts';
+import { ELECTION_CLAIM_COMMAND, LOCK_COMMAND, LOCKS_COMMAND } from './lock-commands.ts';
+import { buildKeyValueTable, KEYS_COMMAND, RANGE_COMMAND } from './range-commands.ts';
+import { TRANSACTION_COMMAND } from './transaction-command.ts';
+import { getTimeToLiveFlagMs, parseLeaseId, requireTransactionalStore, TTL_FLAG } from './transactional-store.ts';
+import { PREFIX_USAGE_COMMAND } from './usage-command.ts';
+import { keyValueToJson } from './value-json.ts';
+
+const KEY: CommandParamSpec = { name: 'key', kind: 'key', summary: 'the key, 1 to 1,024 bytes of UTF-8', required: true };
+const VALUE: CommandParamSpec = { name: 'value', kind: 'value', summary: 'the new value, up to 1 MiB', required: true };
+
+const put: CommandSpec = {
+  name: 'put',
+  aliases: ['set'],
+  group: 'keys and values',
+  summary: 'Set a key to a value; acknowledged once a majority has it on disk.',
+  params: [KEY, VALUE],
+  flags: [
+    TTL_FLAG,
+    { name: 'lease', value: 'number', summary: 'delete the key when this lease ends; lease grant makes one' },
+    DEADLINE_FLAG,
+    { name: 'secret', value: null, summary: 'keep this line out of the history' },
+  ],
+  examples: [
+    'put user:42 ann',
+    'put greeting "hello, world"',
+    'put user:43 {"name": "Bo", "age": 7}',
+    'put session:7 ann --ttl 30s',
+    'put service/web 10.0.0.7 --lease 1287',
+  ],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: null,
+  changesStore: () => true,
+  preview: previewKeyChange,
+  run: async (context, args) => {
+    const started = performance.now();
+    const key = getRequiredArgument(args, 'key');
+    const value = getRequiredArgument(args, 'value');
+    const { lease, written } = await putWithLease(context, args, key, value);
+    const ending = lease === null ? '' : `  lease ${lease.id}${lease.ttlMs === null ? '' : `, ${formatDuration(lease.ttlMs)}`}`;
+    return {
+      lines: ['OK'],
+      json: {
+        revision: written.revision,
+        index: written.index,
+        term: written.term,
+        ...(lease === null ? {} : { lease: lease.id }),
+      },
+      exit: 0,
+      trailer: `rev ${written.revision}${written.index === 0 ? '' : `  index ${written.index}`}  T${written.term}${ending}  ${since(started)}`,
+    };
+  },
+};
+
+interface PutResult {
+  readonly written: Written;
+  /** The lease attached to the written key; null for none. `ttlMs` is null for a lease that existed before this command. */
+  readonly lease: { readonly id: number; readonly ttlMs: number | null } | null;
+}
+
+async function putWithLease(
+  context: CommandContext,
+  args: ParsedCommandArguments,
+  key: string,
+  value: string,
+): Promise<PutResult> {
+  const options = callOptionsFromFlags(context, args);
+  const ttlMs = getTimeToLiveFlagMs(args);
+  const given = getTextFlag(args, 'lease');
+  if (ttlMs === null && given === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
+  if (ttlMs !== null && given !== null)
+    throw new UsageError('--ttl and --lease exclude each other', { next: '--ttl grants a lease for this key alone' });
+  const store = requireTransactionalStore(context);
+  if (ttlMs === null) {
+    const id = parseLeaseId(given ?? '');
+    return { written: await store.put(key, value, { ...options, lease: id }), lease: { id, ttlMs: null } };
+  }
+  const lease = await store.grantLease(ttlMs, options);
+  try {
+    return { written: await store.put(key, value, { ...options, lease }), lease };
+  } catch (error) {
+    // If the key was definitely not written, its new lease is revoked. After an unknown outcome the key may exist, so the lease
+    // is left to expire.
+    if (error instanceof RpcError && error.outcome === 'definite') await store.revokeLease(lease.id).catch(() => undefined);
+    throw error;
+  }
+}
+
+const get: CommandSpec = {
+  name: 'get',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Show the value of a key.',
+  params: [KEY],
+  flags: [REVISION_FLAG, CONSISTENCY_FLAG, READ_FROM_FLAG, DEADLINE_FLAG],
+  examples: ['get user:42', 'get user:42 --rev 1200', 'get user:42 --consistency stale'],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: null,
+  run: async (context, args) => {
+    const started = performance.now();
+    const key = getRequiredArgument(args, 'key');
+    const { kv, revision } = await context.driver.kv.get(key, kvReadOptionsFromFlags(context, args));
+    if (kv === null) {
+      const json = { key, value: null, createRevision: 0, modRevision: 0, version: 0 };
+      return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no such key at rev ${revision}  ${since(started)}` };
+    }
+    const trailer = `${historyOf(kv)}  ${since(started)}`;
+    return {
+      lines: [formatStoredValue(kv.value)],
+      raw: kv.value,
+      json: { ...keyValueToJson(kv) },
+      exit: 0,
+      trailer,
+      table: buildKeyValueTable([kv], 'both'),
+    };
+  },
+};
+
+const cas: CommandSpec = {
+  name: 'cas',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Set a key only if its value is OLD (or, with --absent, only if it does not exist).',
+  params: [
+    KEY,
+    { name: 'old', kind: 'value', summary: 'the value it must have (with --absent: the new value)', required: true },
+    { name: 'new', kind: 'value', summary: 'the new value', required: false },
+  ],
+  flags: [{ name: 'absent', value: null, summary: 'the key must not exist: cas KEY NEW --absent' }, DEADLINE_FLAG],
+  examples: ['cas lock free taken', 'cas lock taken --absent'],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  changesStore: () => true,
+  run: async (context, args) => {
+    const started = performance.now();
+    const absent = args.flags.has('absent');
+    const second = args.values.get('new');
+    if (absent && second !== undefined) throw new UsageError('--absent takes no OLD', { next: 'write cas KEY NEW --absent' });
+    if (!absent && second === undefined)
+      throw new UsageError('cas needs NEW', { next: 'write cas KEY OLD NEW, or cas KEY NEW --absent' });
+    const value = second ?? getRequiredArgument(args, 'old');
+    const expect = absent ? null : getRequiredArgument(args, 'old');
+    const answer = await context.driver.kv.cas(
+      getRequiredArgument(args, 'key'),
+      expect,
+      value,
+      callOptionsFromFlags(context, args),
+    );
+    const current = answer.current === null ? '(nil)' : formatStoredValue(answer.current);
+    const hasBytes = answer.current !== null && isNonUtf8ByteText(answer.current);
+    return {
+      lines: answer.swapped ? ['OK'] : [`(unchanged) the value is ${current}`],
+      json: {
+        swapped: answer.swapped,
+        current: hasBytes ? '' : answer.current,
+        ...(hasBytes ? encodeWireValue(answer.current) : {}),
+        revision: answer.revision,
+      },
+      exit: answer.swapped ? 0 : 3,
+      trailer: `rev ${answer.revision}  ${since(started)}`,
+    };
+  },
+};
+
+/** Names of the commands whose writes `retry` can send again, by RPC method. */
+const RETRIED_WRITES: Readonly<Record<RetriedWrite['method'], string>> = {
+  'kv.put': 'put',
+  'kv.delete': 'delete',
+  'kv.cas': 'cas',
+};
+
+const retry: CommandSpec = {
+  name: 'retry',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Retry the latest write whose result is unknown; it is never applied twice.',
+  params: [],
+  flags: [DEADLINE_FLAG],
+  examples: ['retry'],
+  surfaces: ['shell'],
+  needs: null,
+  changesStore: () => true,
+  run: async (context, args) => {
+    const started = performance.now();
+    const done = await context.driver.kv.retryUnknown(callOptionsFromFlags(context, args));
+    if (done === null) {
+      const why = 'there is no write with an unknown result to retry: there was none here, or many writes followed it';
+      return { lines: [`(error) ${why}`, '  read the key instead'], json: { retried: null }, exit: 1, prose: true };
+    }
+    const name = RETRIED_WRITES[done.method];
+    const json = { retried: name, key: done.key, revision: done.revision, changed: done.changed };
+    const outcome = done.changed ? 'was applied once' : 'changed nothing';
+    return {
+      lines: [`${name}${done.key === '' ? '' : ` ${quoteConsoleShellWord(done.key)}`} ${outcome}`],
+      json,
+      exit: 0,
+      trailer: `rev ${done.revision}  ${since(started)}`,
+    };
+  },
+};
+
+export const KEY_VALUE_COMMAND_SPECS: readonly CommandSpec[] = [
+  put,
+  get,
+  DELETE_COMMAND,
+  RANGE_COMMAND,
+  KEYS_COMMAND,
+  PREFIX_USAGE_COMMAND,
+  cas,
+  TRANSACTION_COMMAND,
+  LEASE_COMMAND,
+  LOCK_COMMAND,
+  ELECTION_CLAIM_COMMAND,
+  LOCKS_COMMAND,
+  retry,
+];
+
+function historyOf(kv: KeyValue): string {
+  const lease = kv.lease === undefined ? '' : `  lease ${kv.lease}`;
+  return `rev ${kv.modRevision}  version ${kv.version}  created at rev ${kv.createRevision}${lease}`;
+}
+
+function since(started: number): string {
+  return formatElapsedTime(performance.now() - started);
+}

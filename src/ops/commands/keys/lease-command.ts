@@ -1,0 +1,209 @@
+/** The `lease` command: grants, revokes, keeps alive and lists leases. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { RpcError } from '../../../base/errors.ts';
+import { alignTextColumns } from '../../../base/text/columns.ts';
+import { formatDuration } from '../../../base/text/duration.ts';
+import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
+import { didYouMean } from '../../../base/text/suggest.ts';
+import { formatTsvRow } from '../../../base/text/tsv.ts';
+import { formatAge, formatCountWithNoun } from '../../../base/text/wording.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { LeaseTimeToLive, TransactionalKvClient } from '../../../client/transactional-client.ts';
+import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
+import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag } from '../flags.ts';
+import { fetchClusterLeases } from './read-leases.ts';
+import { parseLeaseId, parseTimeToLive, requireTransactionalStore } from './transactional-store.ts';
+
+const LEASE_ACTIONS = ['grant', 'revoke', 'keep-alive', 'ttl', 'ls'] as const;
+type LeaseAction = (typeof LEASE_ACTIONS)[number];
+/** Subcommands of `lease` as etcdctl spells them, with the equivalent names of this program. */
+export const ETCDCTL_LEASE_ACTION_ALIASES: Readonly<Record<string, LeaseAction>> = {
+  list: 'ls',
+  timetolive: 'ttl',
+  keepalive: 'keep-alive',
+};
+/** Fraction of a lease's time to live after which `lease` sends the next keep-alive. */
+const RENEWAL_SHARE = 1 / 3;
+const RETRY_MS = 500;
+const DEFAULT_ROWS = 50;
+const SHOWN_KEYS = 3;
+
+export const LEASE_COMMAND: CommandSpec = {
+  name: 'lease',
+  aliases: ['leases'],
+  group: 'keys and values',
+  summary: 'Grant a lease, with which keys end; keep leases alive, revoke or list them.',
+  params: [
+    {
+      name: 'action',
+      kind: 'choice',
+      summary: 'ls (default), grant TTL, revoke ID, keep-alive ID (until Ctrl-C), ttl ID (the time left)',
+      required: false,
+      choices: LEASE_ACTIONS,
+    },
+    {
+      name: 'lease',
+      kind: 'text',
+      summary: 'the id of the lease; for grant its time to live: 30s, 5m, 2d; a number alone is in seconds',
+      required: false,
+    },
+  ],
+  flags: [
+    { name: 'keys', value: null, summary: 'with ttl: also list the keys of the lease' },
+    { name: 'once', value: null, summary: 'with keep-alive: renew the lease once and end' },
+    { name: 'limit', value: 'number', summary: `with ls: at most this many (default ${DEFAULT_ROWS}; 0 means all)` },
+    DEADLINE_FLAG,
+  ],
+  examples: ['lease grant 60s', 'lease keep-alive 1287', 'lease ttl 1287 --keys', 'lease'],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  changesStore: (args) => !['ls', 'ttl'].includes(leaseActionOf(args)),
+  run: async (context, args) => {
+    const action = leaseActionOf(args);
+    const operand = args.values.get('lease');
+    if (action === 'ls') {
+      if (operand !== undefined) throw new UsageError('lease ls takes no id', { next: `write lease ttl ${operand}` });
+      return listLeases(context, args);
+    }
+    const store = requireTransactionalStore(context);
+    if (operand === undefined) {
+      const needed = action === 'grant' ? 'a time to live' : 'the id of a lease';
+      throw new UsageError(`lease ${action} needs ${needed}`, {
+        next: `write lease ${action} ${action === 'grant' ? '30s' : 'ID'}`,
+      });
+    }
+    if (action === 'grant') return grantLease(store, parseTimeToLive(operand), context, args);
+    const id = parseLeaseId(operand);
+    if (action === 'revoke') return revokeLease(store, id, context, args);
+    return action === 'ttl' ? showLease(store, id, context, args) : keepLeaseAlive(store, id, context, args);
+  },
+};
+
+function leaseActionOf(args: ParsedCommandArguments): LeaseAction {
+  const typed = args.values.get('action') ?? 'ls';
+  const own = Object.hasOwn(ETCDCTL_LEASE_ACTION_ALIASES, typed) ? ETCDCTL_LEASE_ACTION_ALIASES[typed] : typed;
+  const action = LEASE_ACTIONS.find((known) => known === own);
+  if (action === undefined)
+    throw new UsageError(`lease cannot "${typed}"`, { next: didYouMean(typed, LEASE_ACTIONS) ?? LEASE_ACTIONS.join(', ') });
+  return action;
+}
+
+async function grantLease(
+  store: TransactionalKvClient,
+  ttlMs: number,
+  context: CommandContext,
+  args: ParsedCommandArguments,
+): Promise<CommandResult> {
+  const lease = await store.grantLease(ttlMs, callOptionsFromFlags(context, args));
+  return {
+    lines: [`lease ${lease.id}`],
+    raw: `${lease.id}\n`,
+    json: { lease: lease.id, ttlMs: lease.ttlMs },
+    exit: 0,
+    trailer: `ends in ${formatDuration(lease.ttlMs)}, unless it is kept alive: lease keep-alive ${lease.id}`,
+  };
+}
+
+async function revokeLease(
+  store: TransactionalKvClient,
+  id: number,
+  context: CommandContext,
+  args: ParsedCommandArguments,
+): Promise<CommandResult> {
+  const { deleted, revoked } = await store.revokeLease(id, callOptionsFromFlags(context, args));
+  const json = { revoked, deleted };
+  if (!revoked) return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: 'no such lease: it has ended, or was never granted' };
+  return { lines: ['OK'], json, exit: 0, trailer: `${formatCountWithNoun(deleted, 'key')} deleted` };
+}
+
+async function showLease(
+  store: TransactionalKvClient,
+  id: number,
+  context: CommandContext,
+  args: ParsedCommandArguments,
+): Promise<CommandResult> {
+  const withKeys = args.flags.has('keys');
+  const lease = await store.leaseTimeToLive(id, { ...callOptionsFromFlags(context, args), ...(withKeys ? { keys: true } : {}) });
+  const keys = lease.keys ?? [];
+  const hidden = withKeys ? lease.keyCount - keys.length : 0;
+  return {
+    lines: [
+      `${formatDuration(floorToSecond(lease.remainingMs))} of ${formatDuration(lease.ttlMs)} left, ${formatCountWithNoun(lease.keyCount, 'key')}`,
+      ...keys.map((key) => quoteConsoleShellWord(key)),
+      ...(hidden > 0 ? [`and ${hidden} more`] : []),
+    ],
+    raw: withKeys ? keys.map((key) => `${formatTsvRow([key])}\n`).join('') : `${Math.floor(lease.remainingMs)}\n`,
+    json: leaseToJson(lease),
+    exit: 0,
+  };
+}
+
+async function listLeases(context: CommandContext, args: ParsedCommandArguments): Promise<CommandResult> {
+  const wanted = getIntegerFlag(args, 'limit', 0, 1e9) ?? DEFAULT_ROWS;
+  const most = wanted === 0 ? Number.POSITIVE_INFINITY : wanted;
+  const found = await fetchClusterLeases(context.driver, most, callOptionsFromFlags(context, args));
+  if (found === null) throw new UsageError('this cluster has no leases');
+  const { count, leases } = found;
+  const rows = leases.map(({ id, keyCount, keys = [], remainingMs, ttlMs }) => [
+    String(id),
+    formatAge(remainingMs),
+    formatDuration(ttlMs),
+    String(keyCount),
+    keys.slice(0, SHOWN_KEYS).map(quoteConsoleShellWord).join(' ') + (keyCount > Math.min(keys.length, SHOWN_KEYS) ? ' …' : ''),
+  ]);
+  const columns = ['LEASE', 'LEFT', 'TTL', 'KEYS', ''];
+  const hidden = count - leases.length;
+  return {
+    lines: leases.length === 0 ? ['(empty)'] : alignTextColumns([columns, ...rows], [0, 1, 2, 3]),
+    raw: leases.map(({ id, keyCount, remainingMs, ttlMs }) => `${[id, remainingMs, ttlMs, keyCount].join('\t')}\n`).join(''),
+    json: { leases: leases.map(({ id, ...rest }) => ({ lease: id, ...rest })), count },
+    exit: 0,
+    table: { columns, rows },
+    ...(hidden > 0 ? { trailer: `${hidden} more: raise --limit`, notice: `${hidden} more leases; --limit 0 lists all` } : {}),
+  };
+}
+
+const leaseToJson = ({ id, remainingMs, ...rest }: LeaseTimeToLive): object => ({
+  lease: id,
+  remainingMs: Math.floor(remainingMs),
+  ...rest,
+});
+
+/**
+ * Rounds a lease's remaining time down to whole seconds, so that the displayed time is never longer than the real one. Times
+ * below a second keep their milliseconds.
+ */
+const floorToSecond = (ms: number): number => (ms < 1_000 ? Math.floor(ms) : Math.floor(ms / 1_000) * 1_000);
+
+async function keepLeaseAlive(
+  store: TransactionalKvClient,
+  id: number,
+  context: CommandContext,
+  args: ParsedCommandArguments,
+): Promise<CommandResult> {
+  const { emit, signal } = context;
+  const options = callOptionsFromFlags(context, args);
+  const json = (ttlMs: number): object => ({ lease: id, ttlMs });
+  let endsAt = Number.POSITIVE_INFINITY;
+  for (;;) {
+    const sentAt = performance.now();
+    let waitMs = RETRY_MS;
+    try {
+      const [ttlMs = null] = await store.keepLeasesAlive([id], options);
+      if (ttlMs === null) throw new RpcError('LEASE_NOT_FOUND', { detail: `Lease ${id} has ended, or was never granted` });
+      const line = `lease ${id} has ${formatDuration(ttlMs)} again`;
+      if (args.flags.has('once')) return { lines: [line], raw: `${ttlMs}\n`, json: json(ttlMs), exit: 0 };
+      await emit?.({ lines: [line], raw: `${id}\t${ttlMs}\n`, json: json(ttlMs) });
+      endsAt = sentAt + ttlMs;
+      waitMs = ttlMs * RENEWAL_SHARE;
+    } catch (error) {
+      if (signal.aborted) break;
+      const mayRecover = error instanceof RpcError && error.kind !== 'LEASE_NOT_FOUND' && performance.now() < endsAt;
+      if (!mayRecover || endsAt === Number.POSITIVE_INFINITY) throw error;
+      await emit?.({ lines: [`(${error.message} Trying again)`], raw: '', json: null, notice: error.message });
+    }
+    await pause(waitMs, undefined, { signal }).catch(() => undefined);
+    if (signal.aborted) break;
+  }
+  return { lines: [], raw: '', json: null, exit: 0, trailer: `lease ${id} ends after its time` };
+}

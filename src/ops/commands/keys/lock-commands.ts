@@ -1,0 +1,283 @@
+/** The commands `lock` and `claim`: own a name among all programs that use the cluster, until Ctrl-C or while a program runs. */
+import { hostname } from 'node:os';
+import { alignTextColumns } from '../../../base/text/columns.ts';
+import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatTsvRow } from '../../../base/text/tsv.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import { LeaseLostError, LeaseRenewer } from '../../../client/kept-leases.ts';
+import { listLockOrElectionClaims } from '../../../client/key-queue.ts';
+import {
+  acquireLockOrElectionName,
+  ClaimTimeoutError,
+  type ElectionWinner,
+  NameElection,
+  type OwnedName,
+} from '../../../client/lock.ts';
+import type { TransactionalKvClient } from '../../../client/transactional-client.ts';
+import { encodeWireValue } from '../../../client/values.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
+import type {
+  CommandContext,
+  CommandFlagSpec,
+  CommandParamSpec,
+  CommandResult,
+  CommandSpec,
+  ParsedCommandArguments,
+} from '../command.ts';
+import { commandResultFromError } from '../failure.ts';
+import { getDurationFlagMs, getRequiredArgument } from '../flags.ts';
+import { fetchClusterLeases, readHeldLocksAndElections } from './read-leases.ts';
+import { getTimeToLiveFlagMs, requireTransactionalStore } from './transactional-store.ts';
+import { keyValueToJson } from './value-json.ts';
+
+const DEFAULT_TTL_MS = 10_000;
+/** Milliseconds that `lock` and `claim` wait for a name before they print its current owner. */
+const SILENT_WAIT_MS = 500;
+
+const PROGRAM: CommandParamSpec = {
+  name: 'command',
+  kind: 'text',
+  summary: 'a program to run meanwhile, behind --; it ends with the exit code of this one',
+  required: false,
+  rest: true,
+};
+const FLAGS: readonly CommandFlagSpec[] = [
+  { name: 'ttl', value: 'duration', summary: 'the name is free this long after its owner died (default 10s)' },
+  { name: 'deadline', value: 'duration', summary: 'give up waiting after this time (default: never)' },
+];
+
+export const LOCK_COMMAND: CommandSpec = {
+  name: 'lock',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Hold a lock until Ctrl-C, or while a program runs, which is ended when the lock is lost.',
+  params: [{ name: 'name', kind: 'text', summary: 'the name of the lock', required: true }, PROGRAM],
+  flags: FLAGS,
+  examples: ['lock reports', 'lock reports -- ./write-report.sh', 'lock reports --deadline 10s -- make deploy'],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  changesStore: () => true,
+  run: (context, args) => ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
+};
+
+export const ELECTION_CLAIM_COMMAND: CommandSpec = {
+  name: 'claim',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Lead a named election among programs until Ctrl-C, or while a program runs; the others can read VALUE.',
+  params: [
+    { name: 'name', kind: 'text', summary: 'the name of the election', required: true },
+    { name: 'value', kind: 'value', summary: 'what the others read, such as an address', required: false },
+    PROGRAM,
+  ],
+  flags: [
+    ...FLAGS,
+    { name: 'owner', value: null, summary: 'claim nothing: show which value leads; exit code 3 when there is none' },
+    { name: 'listen', value: null, summary: 'claim nothing: show which value leads, and each later one, until Ctrl-C' },
+  ],
+  examples: [
+    'claim scheduler http://10.0.0.7:8080',
+    'claim scheduler http://10.0.0.7:8080 -- ./scheduler',
+    'claim scheduler --owner',
+    'claim scheduler --listen',
+  ],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  changesStore: (args) => args.values.has('value'),
+  run: (context, args) => {
+    const name = getRequiredArgument(args, 'name');
+    const value = args.values.get('value');
+    const isReading = args.flags.has('owner') || args.flags.has('listen');
+    if (isReading && value !== undefined)
+      throw new UsageError('--owner and --listen claim nothing', { next: `write claim ${name} --owner` });
+    if (!isReading && value === undefined)
+      throw new UsageError('claim needs VALUE', {
+        next: `write claim ${name} VALUE; claim ${name} --owner shows which value leads`,
+      });
+    if (value !== undefined) return ownName(context, args, name, value);
+    return args.flags.has('listen') ? observeOwners(context, name) : showOwner(context, name);
+  },
+};
+
+async function ownName(
+  context: CommandContext,
+  args: ParsedCommandArguments,
+  name: string,
+  value: string,
+): Promise<CommandResult> {
+  const store = requireTransactionalStore(context);
+  if (args.rest.length > 0 && context.runExternalProgram === undefined)
+    throw new UsageError('programs are run from the command line only', {
+      next: `leave with quit, then: raftkv-tui lock ${name} -- COMMAND`,
+    });
+  const renewer = new LeaseRenewer(store);
+  const waiting = new AbortController();
+  try {
+    void reportOwner(context, store, name, waiting.signal);
+    const owned = await acquireLockOrElectionName(
+      store,
+      async ({ ttlMs, ...options }) => {
+        const sentAt = performance.now();
+        return renewer.keep(await store.grantLease(ttlMs, options), sentAt);
+      },
+      name,
+      value,
+      {
+        ttlMs: getTimeToLiveFlagMs(args) ?? DEFAULT_TTL_MS,
+        ...(args.flags.has('deadline') ? { deadlineMs: getDurationFlagMs(args, 'deadline') ?? 0 } : {}),
+        signal: context.signal,
+      },
+    );
+    waiting.abort();
+    return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args.rest) : holdUntilStopped(context, name, owned));
+  } catch (error) {
+    if (context.signal.aborted) return { lines: [`(stopped) ${name} was not free`], json: { owned: false }, exit: 1 };
+    if (error instanceof ClaimTimeoutError || error instanceof LeaseLostError)
+      return { ...commandResultFromError(error, false), exit: 4 };
+    throw error;
+  } finally {
+    waiting.abort();
+    renewer.close();
+  }
+}
+
+/** Prints which client owns the name of `lock` or `claim`, if the caller has to wait for it longer than a moment. */
+async function reportOwner(
+  { emit }: CommandContext,
+  store: TransactionalKvClient,
+  name: string,
+  waiting: AbortSignal,
+): Promise<void> {
+  await new Promise<void>((resolve) => {
+    const timer = setTimeout(resolve, SILENT_WAIT_MS);
+    waiting.addEventListener('abort', () => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+  if (waiting.aborted) return;
+  try {
+    const { claims } = await listLockOrElectionClaims(store, name, waiting);
+    const [owner] = claims;
+    if (owner === undefined || claims.length < 2) return;
+    const text = `waiting for ${name}: ${formatStoredValue(owner.value)} owns it since rev ${owner.createRevision}`;
+    await emit?.({ lines: [text], raw: '', json: null, notice: text });
+  } catch {
+    // Errors while reading the name's owner are ignored: the pending claim reports them.
+  }
+}
+
+async function holdUntilStopped({ emit, signal }: CommandContext, name: string, owned: OwnedName): Promise<CommandResult> {
+  const { key, token } = owned;
+  await emit?.({
+    lines: [`${name} is yours, token ${token}. Ctrl-C releases it.`],
+    raw: `${formatTsvRow([key, String(token)])}\n`,
+    json: { name, key, token },
+  });
+  const stopped = AbortSignal.any([signal, owned.signal]);
+  if (!stopped.aborted) await new Promise((resolve) => stopped.addEventListener('abort', resolve, { once: true }));
+  if (!signal.aborted) throw owned.signal.reason;
+  const isReleased = await owned.release().then(
+    () => true,
+    () => false,
+  );
+  const trailer = isReleased ? `${name} is free` : `${name} is free once its time to live is over: the cluster did not answer`;
+  return { lines: [], raw: '', json: null, exit: 0, trailer };
+}
+
+async function runWhileOwned(
+  { runExternalProgram }: CommandContext,
+  name: string,
+  owned: OwnedName,
+  command: readonly string[],
+): Promise<CommandResult> {
+  const env = { RAFTKV_LOCK_NAME: name, RAFTKV_LOCK_KEY: owned.key, RAFTKV_LOCK_TOKEN: String(owned.token) };
+  const programExit = (await runExternalProgram?.(command, { env, signal: owned.signal })) ?? 0;
+  if (owned.signal.aborted) throw owned.signal.reason;
+  // The name is released by revoking its lease. If that fails, the lease expires by itself.
+  await owned.release().catch(() => undefined);
+  return { lines: [], raw: '', json: null, exit: 0, programExit };
+}
+
+const ownerToJson = (name: string, owner: ElectionWinner | null): object => ({
+  name,
+  ...(owner === null ? { value: null, token: null } : { value: '', ...encodeWireValue(owner.value), token: owner.token }),
+});
+
+const rawOwner = (owner: ElectionWinner | null): string =>
+  owner === null ? '\n' : `${formatTsvRow([String(owner.token), owner.value])}\n`;
+
+function electionOf(store: TransactionalKvClient, name: string): NameElection {
+  return new NameElection(store, () => Promise.reject(new Error('this election is only read')), name);
+}
+
+async function showOwner(context: CommandContext, name: string): Promise<CommandResult> {
+  const owner = await electionOf(requireTransactionalStore(context), name).leader({ signal: context.signal });
+  const json = ownerToJson(name, owner);
+  if (owner === null) return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no program claims ${name}` };
+  return { lines: [formatStoredValue(owner.value)], raw: owner.value, json, exit: 0, trailer: `token ${owner.token}` };
+}
+
+async function observeOwners(context: CommandContext, name: string): Promise<CommandResult> {
+  const { emit, signal } = context;
+  try {
+    for await (const owner of electionOf(requireTransactionalStore(context), name).observe({ signal })) {
+      const line = owner === null ? '(nil)' : `${formatStoredValue(owner.value)}  token ${owner.token}`;
+      await emit?.({ lines: [line], raw: rawOwner(owner), json: ownerToJson(name, owner) });
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+  return { lines: [], raw: '', json: null, exit: 0 };
+}
+
+export const LOCKS_COMMAND: CommandSpec = {
+  name: 'locks',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'List the locks and elections: which program owns each name, and how many wait for it.',
+  params: [{ name: 'name', kind: 'text', summary: 'list all claims on this name, in the order of their turn', required: false }],
+  flags: [],
+  examples: ['locks', 'locks reports'],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  run: async (context, args) => {
+    const store = requireTransactionalStore(context);
+    const { signal } = context;
+    const name = args.values.get('name');
+    if (name !== undefined) return listClaimsOn(name, (await listLockOrElectionClaims(store, name, signal)).claims);
+    const leases = await fetchClusterLeases(context.driver, Number.POSITIVE_INFINITY, { signal });
+    const names = leases === null ? [] : await readHeldLocksAndElections(store, leases, { signal });
+    const rows = names.map(({ claims, name: owned }) => {
+      const [owner, ...waiting] = claims;
+      return [owned, formatStoredValue(owner?.value ?? ''), String(owner?.createRevision ?? ''), String(waiting.length)];
+    });
+    const columns = ['NAME', 'OWNER', 'TOKEN', 'WAITING'];
+    return {
+      lines: rows.length === 0 ? ['(empty)'] : alignTextColumns([columns, ...rows], [2, 3]),
+      raw: names
+        .map(({ claims, name: owned }) => `${formatTsvRow([owned, claims[0]?.value ?? '', String(claims.length - 1)])}\n`)
+        .join(''),
+      json: { locks: names.map(({ claims, name: owned }) => ({ name: owned, claims: claims.map(keyValueToJson) })) },
+      exit: 0,
+      table: { columns, rows },
+    };
+  },
+};
+
+function listClaimsOn(name: string, claims: readonly KeyValue[]): CommandResult {
+  const rows = claims.map(({ createRevision, lease, value }, at) => [
+    at === 0 ? 'owns it' : `waits, turn ${at}`,
+    formatStoredValue(value),
+    String(createRevision),
+    String(lease ?? ''),
+  ]);
+  const columns = ['CLAIM', 'BY', 'TOKEN', 'LEASE'];
+  return {
+    lines: rows.length === 0 ? ['(nil)'] : alignTextColumns([columns, ...rows], [2, 3]),
+    raw: claims.map(({ key, value }) => `${formatTsvRow([key, value])}\n`).join(''),
+    json: { name, claims: claims.map(keyValueToJson) },
+    exit: rows.length === 0 ? 3 : 0,
+    ...(rows.length === 0 ? { trailer: `${name} is free` } : { table: { columns, rows } }),
+  };
+}

@@ -1,0 +1,164 @@
+/** The commands `range` and `keys`: list keys in the order of their bytes. */
+import { asRevision } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatTsvRow } from '../../../base/text/tsv.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
+import { readRangePages, retryReadWhenCompacted } from '../../../client/range-pages.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
+import type { CommandContext, CommandResult, CommandResultTable, CommandSpec } from '../command.ts';
+import {
+  CONSISTENCY_FLAG,
+  DEADLINE_FLAG,
+  getIntegerFlag,
+  getTextFlag,
+  kvReadOptionsFromFlags,
+  READ_FROM_FLAG,
+  REVISION_FLAG,
+} from '../flags.ts';
+import { isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
+import { keyValueToJson } from './value-json.ts';
+
+const DEFAULT_ROWS = LIMITS.rangeRows;
+
+export const RANGE_COMMAND: CommandSpec = {
+  name: 'range',
+  aliases: ['scan'],
+  group: 'keys and values',
+  summary: 'List keys from START up to, not including, END, in the order of their UTF-8 bytes.',
+  params: [
+    { name: 'start', kind: 'key', summary: 'the first key (default: the beginning)', required: false },
+    { name: 'end', kind: 'key', summary: 'the key before which to stop (default: none)', required: false },
+  ],
+  flags: [
+    { name: 'prefix', value: 'key', summary: 'only keys that begin with this' },
+    { name: 'limit', value: 'number', summary: `at most this many (default ${DEFAULT_ROWS}; 0 means all)` },
+    { name: 'reverse', value: null, summary: 'from the last to the first' },
+    { name: 'keys-only', value: null, summary: 'without values' },
+    { name: 'values-only', value: null, summary: 'without keys' },
+    { name: 'count', value: null, summary: 'only the number of keys' },
+    REVISION_FLAG,
+    CONSISTENCY_FLAG,
+    READ_FROM_FLAG,
+    DEADLINE_FLAG,
+  ],
+  examples: ['range', 'range user: user;', 'range --prefix user: --limit 10 --reverse', 'range --prefix city: --count'],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: null,
+  run: (context, args) => {
+    const query = {
+      start: args.values.get('start') ?? '',
+      end: args.values.get('end') ?? null,
+      prefix: getTextFlag(args, 'prefix'),
+      limit: getIntegerFlag(args, 'limit', 0, 1e9),
+      reverse: args.flags.has('reverse'),
+      keysOnly: args.flags.has('keys-only'),
+      countOnly: args.flags.has('count'),
+    };
+    const columns = args.flags.has('values-only') ? 'values' : query.keysOnly ? 'keys' : 'both';
+    return listRange(context, query, kvReadOptionsFromFlags(context, args), columns);
+  },
+};
+
+export const KEYS_COMMAND: CommandSpec = {
+  name: 'keys',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'List the keys that begin with PREFIX, without their values.',
+  params: [{ name: 'prefix', kind: 'key', summary: 'the beginning (default: all keys)', required: false }],
+  flags: [
+    { name: 'limit', value: 'number', summary: `at most this many (default ${DEFAULT_ROWS}; 0 means all)` },
+    CONSISTENCY_FLAG,
+    DEADLINE_FLAG,
+  ],
+  examples: ['keys', 'keys user:'],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  run: async (context, args) => {
+    const limit = getIntegerFlag(args, 'limit', 0, 1e9);
+    const list = (prefix: string | null): Promise<CommandResult> =>
+      listRange(context, { prefix, limit, keysOnly: true }, kvReadOptionsFromFlags(context, args), 'keys');
+    const text = args.values.get('prefix') ?? null;
+    const found = await list(text);
+    // `keys` uses its text first as a literal prefix, since keys may contain `*`. Only if no key matches does it read the text as
+    // a pattern.
+    if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '') return found;
+    const prefix = prefixFromGlobPattern(text);
+    if (prefix === null)
+      throw new UsageError(`the pattern "${text}" is not understood`, { next: 'write PREFIX*, or the beginning alone' });
+    return list(prefix);
+  },
+};
+
+type RangeColumns = 'both' | 'keys' | 'values';
+
+/** Range read for a command that lists keys. `limit` null: the default number of rows. */
+interface ListQuery extends Omit<Partial<RangeQuery>, 'limit'> {
+  readonly limit: number | null;
+}
+
+async function listRange(
+  { driver }: CommandContext,
+  { limit, ...rest }: ListQuery,
+  options: ReadOptions,
+  columns: RangeColumns,
+): Promise<CommandResult> {
+  const started = performance.now();
+  const query = { ...rest, limit: limit ?? DEFAULT_ROWS };
+  const { kvs, count, more, revision } = await retryReadWhenCompacted(() => rowsOf(driver.kv, query, options));
+  const json = { kvs: kvs.map(keyValueToJson), count, more: query.countOnly === true ? false : more, revision };
+  const trailer = `rev ${revision}  ${since(started)}`;
+  if (query.countOnly === true) return { lines: [`(integer) ${count}`], raw: `${count}\n`, json, exit: 0, trailer };
+  const raw = kvs.map((kv) => `${formatTsvRow(fieldsOf(kv, columns))}\n`).join('');
+  const left = more ? `${count - kvs.length} more: raise --limit, or start at the last key` : '';
+  const isCut = more && limit === null;
+  return {
+    lines: formatRangeLines(kvs, columns),
+    raw,
+    json,
+    exit: 0,
+    table: buildKeyValueTable(kvs, columns),
+    trailer: [`${kvs.length} of ${count}`, left, trailer].filter(Boolean).join('  '),
+    ...(isCut ? { notice: `the first ${kvs.length} of ${count} keys; --limit 0 lists all` } : {}),
+  };
+}
+
+async function rowsOf(kv: KvClient, query: Partial<RangeQuery>, options: ReadOptions): Promise<RangeResult> {
+  const kvs: KeyValue[] = [];
+  let last: RangeResult | null = null;
+  let count: number | null = null;
+  for await (const page of readRangePages(kv, query, options)) {
+    count ??= page.count;
+    for (const each of page.kvs) kvs.push(each);
+    last = page;
+    if (query.countOnly === true) break;
+  }
+  return { kvs, count: count ?? 0, more: last?.more === true, revision: last?.revision ?? asRevision(0) };
+}
+
+function fieldsOf({ key, value }: KeyValue, columns: RangeColumns): readonly string[] {
+  return columns === 'both' ? [key, value] : [columns === 'keys' ? key : value];
+}
+
+export function buildKeyValueTable(kvs: readonly KeyValue[], columns: RangeColumns): CommandResultTable {
+  const names = { both: ['KEY', 'VALUE'], keys: ['KEY'], values: ['VALUE'] }[columns];
+  const rows = kvs.map((kv) => [
+    ...fieldsOf(kv, columns).map(formatStoredValue),
+    String(kv.modRevision),
+    String(kv.version),
+    String(kv.createRevision),
+  ]);
+  return { columns: [...names, 'REV', 'VERSION', 'CREATED'], rows };
+}
+
+export function formatRangeLines(kvs: readonly KeyValue[], columns: RangeColumns): readonly string[] {
+  if (kvs.length === 0) return ['(empty)'];
+  const digits = String(kvs.length).length;
+  return kvs.map((kv, i) => `${String(i + 1).padStart(digits)}) ${fieldsOf(kv, columns).map(formatStoredValue).join(' ')}`);
+}
+
+function since(started: number): string {
+  return formatElapsedTime(performance.now() - started);
+}

@@ -1,0 +1,111 @@
+/**
+ * Reads the leases of a cluster with their keys, and the locks and elections based on them. Works with every engine
+ * that has leases.
+ */
+import { LIMITS } from '../../../base/limits.ts';
+import { listLockOrElectionClaims } from '../../../client/key-queue.ts';
+import type { CallOptions } from '../../../client/kv-client.ts';
+import {
+  clientSupportsTransactions,
+  type LeaseTimeToLive,
+  type TransactionalKvClient,
+} from '../../../client/transactional-client.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
+import type { ClusterDriver } from '../../cluster/driver.ts';
+
+/** Maximum number of leases in a cluster for which their keys are also read, since each lease needs a call. */
+const LEASES_WITH_KEYS = 50;
+
+export interface ListedLease {
+  /** Id of a listed lease: a number, or hexadecimal text with etcd. */
+  readonly id: number | string;
+  readonly ttlMs: number;
+  readonly remainingMs: number;
+  readonly keyCount: number;
+  /** The keys attached to the lease; absent if not read. With very many leases, only the keys of the first ones are read. */
+  readonly keys?: readonly string[] | undefined;
+}
+
+export interface LeaseList {
+  readonly leases: readonly ListedLease[];
+  /** Total number of leases in the cluster. `leases` may contain only the first of them. */
+  readonly count: number;
+}
+
+/** Reads the cluster's leases, at most `limit`; null if the cluster does not support leases. */
+export async function fetchClusterLeases(
+  driver: Pick<ClusterDriver, 'kv' | 'leases'>,
+  limit: number,
+  options: CallOptions = {},
+): Promise<LeaseList | null> {
+  if (clientSupportsTransactions(driver.kv)) return readOwnLeases(driver.kv, limit, options);
+  if (driver.leases === undefined) return null;
+  const { count, leases } = await driver.leases(Math.min(limit, LIMITS.leasesPerCall));
+  const listed = leases.map(({ id, keys, remainingSeconds, ttlSeconds }) => ({
+    id,
+    ttlMs: 1_000 * ttlSeconds,
+    remainingMs: 1_000 * remainingSeconds,
+    keyCount: keys.length,
+    keys,
+  }));
+  return { leases: listed, count };
+}
+
+async function readOwnLeases(store: TransactionalKvClient, limit: number, options: CallOptions): Promise<LeaseList> {
+  const leases: LeaseTimeToLive[] = [];
+  let count = 0;
+  for (let more = true; more && leases.length < limit; ) {
+    const page = await store.listLeases({
+      ...options,
+      limit: Math.min(limit - leases.length, LIMITS.leasesPerCall),
+      after: leases.at(-1)?.id ?? 0,
+    });
+    leases.push(...page.leases);
+    ({ count } = page);
+    more = page.more && page.leases.length > 0;
+  }
+  const keys = await Promise.all(leases.slice(0, LEASES_WITH_KEYS).map((lease) => keysOfLease(store, lease, options)));
+  const listed = leases.map((lease, at): ListedLease => {
+    const own = keys[at];
+    return { ...lease, remainingMs: Math.floor(lease.remainingMs), ...(own === undefined ? {} : { keys: own }) };
+  });
+  return { leases: listed, count };
+}
+
+async function keysOfLease(
+  store: TransactionalKvClient,
+  { id, keyCount }: LeaseTimeToLive,
+  options: CallOptions,
+): Promise<readonly string[]> {
+  if (keyCount === 0) return [];
+  // A lease may have ended since it was listed; it then has no keys.
+  const lease = await store.leaseTimeToLive(id, { ...options, keys: true }).catch(() => null);
+  return lease?.keys ?? [];
+}
+
+export interface LockOrElectionClaims {
+  readonly name: string;
+  /** Claims on the name of a lock or election in queue order: first the owner's, then those of waiting clients. */
+  readonly claims: readonly KeyValue[];
+}
+
+/**
+ * Reads the locks and elections that have an owner, by name. A claim on a name is a key `NAME/<id of its lease in hexadecimal>`.
+ */
+export async function readHeldLocksAndElections(
+  store: TransactionalKvClient,
+  { leases }: LeaseList,
+  options: CallOptions = {},
+): Promise<readonly LockOrElectionClaims[]> {
+  const names = new Set<string>();
+  for (const { id, keys = [] } of leases) {
+    const ending = `/${typeof id === 'number' ? id.toString(16) : id}`;
+    for (const key of keys) if (key.endsWith(ending)) names.add(key.slice(0, -ending.length));
+  }
+  const found = await Promise.all(
+    [...names]
+      .sort()
+      .map(async (name) => ({ name, claims: (await listLockOrElectionClaims(store, name, options.signal)).claims })),
+  );
+  return found.filter(({ claims }) => claims.length > 0);
+}

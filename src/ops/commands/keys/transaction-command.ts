@@ -1,0 +1,90 @@
+/** The `txn` command: compares keys, then carries out one of two lists of operations in one revision. */
+
+import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatTsvRow } from '../../../base/text/tsv.ts';
+import type { TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
+import type { CommandResult, CommandSpec } from '../command.ts';
+import { callOptionsFromFlags, DEADLINE_FLAG } from '../flags.ts';
+import { formatRangeLines } from './range-commands.ts';
+import { parseTransactionStatements } from './transaction-text.ts';
+import { requireTransactionalStore } from './transactional-store.ts';
+import { keyValueToJson } from './value-json.ts';
+
+export const TRANSACTION_COMMAND: CommandSpec = {
+  name: 'txn',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Compare keys, then carry out one of two lists of operations as one step; exit code 3 when a comparison failed.',
+  params: [
+    {
+      name: 'statement',
+      kind: 'text',
+      summary:
+        'in quotes: comparisons of value, version, create, mod or lease with =, !=, < or >; then put, get, del; else put, get, del',
+      required: false,
+      rest: true,
+    },
+  ],
+  flags: [DEADLINE_FLAG],
+  examples: [
+    `txn 'put from 70' 'put to 30'`,
+    `txn 'version(lock) = 0' then 'put lock ann' else 'get lock'`,
+    `txn 'value(stock) = 3' 'mod(order) < 1287' then 'put stock 2' 'del order'`,
+  ],
+  surfaces: ['argv', 'shell'],
+  needs: null,
+  changesStore: () => true,
+  run: async (context, args) => {
+    const started = performance.now();
+    const request = parseTransactionStatements(args.rest);
+    const store = requireTransactionalStore(context);
+    const { results, revision, succeeded } = await store.transaction(request, callOptionsFromFlags(context, args));
+    const steps = (succeeded ? request.success : request.failure) ?? [];
+    const verdict = succeeded ? 'SUCCESS' : 'FAILURE';
+    return {
+      lines: [verdict, ...numberResults(results.map((result, at) => formatStepResult(steps[at], result)))],
+      raw: `${verdict}\n${results.map((result, at) => rawStepResult(steps[at], result)).join('')}`,
+      json: { succeeded, revision, results: results.map(stepResultToJson) },
+      exit: succeeded ? 0 : 3,
+      trailer: `${succeeded ? '' : 'a comparison did not hold  '}rev ${revision}  ${formatElapsedTime(performance.now() - started)}`,
+    } satisfies CommandResult;
+  },
+};
+
+const isCount = (step: TransactionStep | undefined): boolean =>
+  step !== undefined && 'range' in step && step.range.countOnly === true;
+const columnsOf = (step: TransactionStep | undefined): 'keys' | 'both' =>
+  step !== undefined && 'range' in step && step.range.keysOnly === true ? 'keys' : 'both';
+
+function formatStepResult(step: TransactionStep | undefined, result: TransactionStepResult): readonly string[] {
+  if (result.deleted !== undefined) return [`(integer) ${result.deleted}`];
+  if (result.kv !== undefined) return [result.kv === null ? '(nil)' : formatStoredValue(result.kv.value)];
+  if (result.kvs === undefined) return ['OK'];
+  return isCount(step) ? [`(integer) ${result.count ?? 0}`] : formatRangeLines(result.kvs, columnsOf(step));
+}
+
+function numberResults(results: readonly (readonly string[])[]): readonly string[] {
+  const digits = String(results.length).length;
+  return results.flatMap((lines, at) => {
+    const label = `${String(at + 1).padStart(digits)}) `;
+    return lines.map((line, i) => (i === 0 ? label : ' '.repeat(label.length)) + line);
+  });
+}
+
+function rawStepResult(step: TransactionStep | undefined, result: TransactionStepResult): string {
+  if (result.deleted !== undefined) return `${result.deleted}\n`;
+  if (result.kv === undefined && result.kvs === undefined) return 'OK\n';
+  if (isCount(step)) return `${result.count ?? 0}\n`;
+  const kvs = result.kvs ?? (result.kv == null ? [] : [result.kv]);
+  const isKeysOnly = columnsOf(step) === 'keys';
+  return kvs.map(({ key, value }) => `${formatTsvRow(isKeysOnly ? [key] : [key, value])}\n`).join('');
+}
+
+function stepResultToJson({ kv, kvs, ...rest }: TransactionStepResult): object {
+  return {
+    ...rest,
+    ...(kv === undefined ? {} : { kv: kv === null ? null : keyValueToJson(kv) }),
+    ...(kvs === undefined ? {} : { kvs: kvs.map(keyValueToJson) }),
+  };
+}

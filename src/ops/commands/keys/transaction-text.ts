@@ -1,0 +1,163 @@
+/** Transactions in the language of etcdctl: comparisons such as `version(lock) = 0`, and operations such as `put lock ann`. */
+
+import { type CommandLineWord, splitCommandLine } from '../../../base/text/command-line-words.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { ExpectedOperand, TransactionRequest, TransactionStep } from '../../../client/transaction.ts';
+import type { CommandFlagSpec, ParsedCommandArguments } from '../command.ts';
+import { getIntegerFlag, getRequiredArgument, getTextFlag } from '../flags.ts';
+import { type CommandSyntax, parseCommandArguments } from '../parse-arguments.ts';
+import { parseLeaseId } from './transactional-store.ts';
+
+type Comparison = NonNullable<TransactionRequest['compare']>[number];
+
+const COMPARED = {
+  value: 'value',
+  val: 'value',
+  version: 'version',
+  ver: 'version',
+  create: 'createRevision',
+  c: 'createRevision',
+  mod: 'modRevision',
+  m: 'modRevision',
+  lease: 'lease',
+} as const;
+const COMPARISON = /^(\w+)\s*\(\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^()\s]+)\s*\)\s*(!=|==?|<=?|>=?)\s*(.*)$/s;
+const EXAMPLE =
+  'write a comparison like version(KEY) = 0 or value(KEY) = "text", or an operation: put KEY VALUE, get KEY, del KEY';
+
+const switchFlag = (name: string): CommandFlagSpec => ({ name, value: null, summary: '' });
+const key = { name: 'key', kind: 'key', summary: 'the key', required: true } as const;
+const value = { name: 'value', kind: 'value', summary: 'the new value', required: true } as const;
+const end = { name: 'end', kind: 'key', summary: 'the key before which to stop', required: false } as const;
+const limit: CommandFlagSpec = { name: 'limit', value: 'number', summary: '' };
+const lease: CommandFlagSpec = { name: 'lease', value: 'number', summary: '' };
+
+interface OperationSyntax extends CommandSyntax {
+  readonly toStep: (args: ParsedCommandArguments) => TransactionStep;
+}
+
+const OPERATIONS: readonly OperationSyntax[] = [
+  {
+    name: 'put',
+    params: [key, value],
+    flags: [lease],
+    toStep: (args) => {
+      const id = getTextFlag(args, 'lease');
+      const step = { put: getRequiredArgument(args, 'key'), value: getRequiredArgument(args, 'value') };
+      return id === null ? step : { ...step, lease: parseLeaseId(id) };
+    },
+  },
+  {
+    name: 'get',
+    params: [key, end],
+    flags: [...['prefix', 'from-key', 'keys-only', 'count-only', 'reverse'].map(switchFlag), limit],
+    toStep: (args) => {
+      const start = getRequiredArgument(args, 'key');
+      const stop = args.values.get('end');
+      const has = (flag: string): boolean => args.flags.has(flag);
+      if (!has('prefix') && !has('from-key') && stop === undefined) return { get: start };
+      return {
+        range: {
+          ...(has('prefix') ? { prefix: start } : { start, end: stop ?? null }),
+          limit: getIntegerFlag(args, 'limit', 0, 1e9) ?? 0,
+          reverse: has('reverse'),
+          keysOnly: has('keys-only'),
+          countOnly: has('count-only'),
+        },
+      };
+    },
+  },
+  {
+    name: 'del',
+    params: [key],
+    flags: ['prefix', 'from-key'].map(switchFlag),
+    toStep: (args) => {
+      const start = getRequiredArgument(args, 'key');
+      if (args.flags.has('prefix')) return { delete: { prefix: start } };
+      return { delete: args.flags.has('from-key') ? { start } : start };
+    },
+  },
+];
+
+/**
+ * Parses a transaction of the `txn` command, with one statement per element: comparisons, `then`, operations, `else`, operations.
+ * `then` is optional. Throws UsageError.
+ */
+export function parseTransactionStatements(statements: readonly string[]): TransactionRequest {
+  const compare: Comparison[] = [];
+  const success: TransactionStep[] = [];
+  const failure: TransactionStep[] = [];
+  let steps: TransactionStep[] | null = null;
+  for (const text of statements) {
+    const statement = text.trim();
+    const keyword = statement.toLowerCase();
+    if (keyword === 'then' && steps === null) steps = success;
+    else if (keyword === 'else' && steps !== failure) steps = failure;
+    else if (statement !== '') {
+      const comparison = parseComparison(statement);
+      if (comparison === null) {
+        steps ??= success;
+        steps.push(parseOperation(statement));
+      } else if (steps === null) compare.push(comparison);
+      else
+        throw new UsageError(`the comparison ${statement} stands behind an operation`, { next: 'write all comparisons first' });
+    }
+  }
+  if (success.length + failure.length === 0) {
+    throw new UsageError('the transaction has no operation', {
+      next: `write one in quotes for each step: txn 'version(lock) = 0' then 'put lock ann' else 'get lock'`,
+    });
+  }
+  return { compare, success, failure };
+}
+
+/** Parses a comparison of the `txn` command, such as `version(lock) = 0`; null for a text that is no comparison. */
+function parseComparison(statement: string): Comparison | null {
+  const [, name = '', keyText = '', operator = '', operandText = ''] = COMPARISON.exec(statement) ?? [];
+  if (name === '') return null;
+  const target = Object.hasOwn(COMPARED, name.toLowerCase()) ? COMPARED[name.toLowerCase() as keyof typeof COMPARED] : null;
+  if (target === null) {
+    throw new UsageError(`${name}(...) cannot be compared`, { next: 'choose value, version, create, mod or lease' });
+  }
+  const compared = singleWord(keyText, statement);
+  const operand = singleWord(operandText, statement);
+  if (target === 'value') return { key: compared, value: expect(operator, operand, statement) };
+  if (!/^\d+$/.test(operand))
+    throw new UsageError(`${name}(${compared}) is a number, and "${operand}" is none`, {
+      next: `write ${name}(${compared}) = 0`,
+    });
+  return { key: compared, [target]: expect(operator, Number(operand), statement) };
+}
+
+function expect<Operand extends string | number>(
+  operator: string,
+  operand: Operand,
+  statement: string,
+): ExpectedOperand<Operand> {
+  if (operator === '=' || operator === '==') return operand;
+  if (operator === '!=') return { not: operand };
+  if (operator === '>') return { above: operand };
+  if (operator === '<') return { below: operand };
+  throw new UsageError(`${operator} is not known in ${statement}`, { next: 'compare with =, !=, < or >' });
+}
+
+function singleWord(text: string, statement: string): string {
+  const [word, ...others] = splitCommandLine(text);
+  if (word !== undefined && others.length === 0) return word.text;
+  throw new UsageError(`${word === undefined ? 'something is missing' : 'there are too many words'} in ${statement}`, {
+    next: 'write a comparison like value(KEY) = "text", with quotes around text that has spaces',
+  });
+}
+
+function parseOperation(statement: string): TransactionStep {
+  const words = splitCommandLine(statement);
+  const [name, ...rest] = words;
+  const syntax = OPERATIONS.find((known) => known.name === operationName(name));
+  if (syntax === undefined) throw new UsageError(`a transaction cannot do "${statement}"`, { next: EXAMPLE });
+  return syntax.toStep(parseCommandArguments(syntax, rest));
+}
+
+function operationName(word: CommandLineWord | undefined): string {
+  const name = word?.text.toLowerCase() ?? '';
+  return name === 'delete' ? 'del' : name === 'set' ? 'put' : name === 'range' ? 'get' : name;
+}

@@ -1,0 +1,44 @@
+/** Helpers shared by the commands for transactions, leases and locks. */
+import { LIMITS } from '../../../base/limits.ts';
+import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import { clientSupportsTransactions, type TransactionalKvClient } from '../../../client/transactional-client.ts';
+import type { CommandContext, CommandFlagSpec, ParsedCommandArguments } from '../command.ts';
+import { getTextFlag, parseIntegerInRange } from '../flags.ts';
+
+export const TTL_FLAG: CommandFlagSpec = {
+  name: 'ttl',
+  value: 'duration',
+  summary: 'delete the key after this time: 30s, 5m, 2d; a number alone is in seconds',
+};
+
+/** Returns the key-value client if the cluster has transactions and leases. Otherwise throws a UsageError. */
+export function requireTransactionalStore({ driver, wall }: Pick<CommandContext, 'driver' | 'wall'>): TransactionalKvClient {
+  if (clientSupportsTransactions(driver.kv)) return driver.kv;
+  if (driver.capabilities.has('leases'))
+    throw new UsageError('transactions and leases of this engine cannot be changed here', { next: 'leases lists its leases' });
+  if (wall === undefined) throw new UsageError('this cluster has no transactions and leases');
+  throw new UsageError('transactions, leases and locks of the past are not recorded', { next: 'Esc returns to the present' });
+}
+
+/**
+ * Parses the time to live of a lease, and returns milliseconds. A number alone counts seconds, as in other tools. Throws
+ * UsageError.
+ */
+export function parseTimeToLive(text: string): number {
+  const inHours = text.replace(/^(\d+)d$/, (_, days: string) => `${24 * Number(days)}h`);
+  const ttlMs = parseDuration(/^\d+$/.test(text) ? `${text}s` : inHours, LIMITS.leaseTtlMostMs);
+  if (ttlMs >= LIMITS.leaseTtlLeastMs) return ttlMs;
+  const least = formatDuration(LIMITS.leaseTtlLeastMs);
+  throw new UsageError(`a time to live cannot be "${text}"`, { next: `the shortest is ${least}` });
+}
+
+export function getTimeToLiveFlagMs(args: ParsedCommandArguments, name = 'ttl'): number | null {
+  const text = getTextFlag(args, name);
+  return text === null ? null : parseTimeToLive(text);
+}
+
+export function parseLeaseId(text: string): number {
+  if (!/^\d+$/.test(text)) throw new UsageError(`"${text}" is not the id of a lease`, { next: 'lease ls lists the leases' });
+  return parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);
+}

@@ -1,0 +1,53 @@
+/** The `usage` command: shows which key prefixes use the most storage and get the most writes, and from which clients. */
+
+import { alignTextColumns } from '../../../base/text/columns.ts';
+import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
+import { formatByteSize } from '../../../base/text/short-numbers.ts';
+import { formatAge, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
+import type { CommandSpec } from '../command.ts';
+
+export const PREFIX_USAGE_COMMAND: CommandSpec = {
+  name: 'usage',
+  aliases: [],
+  group: 'keys and values',
+  summary: 'Show which prefixes hold the bytes and get the writes, and whose writes they are, the largest first.',
+  params: [{ name: 'prefix', kind: 'key', summary: 'the level below this prefix (default: the first level)', required: false }],
+  flags: [],
+  examples: ['usage', 'usage user:'],
+  surfaces: ['argv', 'shell', 'key'],
+  needs: null,
+  run: async ({ driver, wall }, args) => {
+    if (driver.usage === undefined) throw new UsageError('only a running cluster knows who writes', { next: 'attach to one' });
+    const prefix = args.values.get('prefix') ?? '';
+    const report = await driver.usage(prefix);
+    return { lines: formatUsage(report, prefix, wall ?? Date.now()), json: { prefix, ...report }, exit: 0 };
+  },
+};
+
+function formatUsage(
+  { keys, recentWrites, rows, since }: KeyStorageUsageByPrefix,
+  prefix: string,
+  wall: number,
+): readonly string[] {
+  if (rows.length === 0) return [prefix === '' ? 'The store is empty.' : `No key begins with ${quoteConsoleShellWord(prefix)}.`];
+  const total = rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
+  const cells = rows.map(({ bytes, keys: count, prefix: name, writers, writes }) => [
+    quoteConsoleShellWord(name),
+    formatWithCommas(count),
+    bytes === null ? '-' : formatByteSize(bytes),
+    bytes === null ? '-' : `${Math.round((100 * bytes) / Math.max(1, total))} %`,
+    recentWrites === 0 ? '-' : `${Math.round((100 * writes) / recentWrites)} %`,
+    writers.slice(0, 3).map(writerName).join(', '),
+  ]);
+  const span =
+    since === null ? '' : `; writes: the newest ${formatWithCommas(recentWrites)}, from the last ${formatAge(wall - since)}`;
+  return [
+    ...alignTextColumns([['PREFIX', 'KEYS', 'BYTES', 'SHARE', 'WRITES', 'WRITERS'], ...cells], [1, 2, 3, 4]),
+    `${formatCountWithNoun(keys, 'key')}${span}`,
+  ];
+}
+
+const writerName = ({ name, session }: KeyStorageUsageByPrefix['rows'][number]['writers'][number]): string =>
+  session === null ? 'no session' : name === null ? `session ${session}` : `${name} (session ${session})`;

@@ -1,0 +1,180 @@
+/**
+ * Parses the names by which commands select nodes: `n2`, `2`, `n1,n3`, `leader`, `followers`, `random`, `selected`, `all`,
+ * `minority`, `!leader`.
+ */
+
+import type { NodeId } from '../../base/brand.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { bridgePartitionGroups, ringPartitionGroups } from '../../store/fault/presets.ts';
+import type { ClusterStatus } from '../cluster/driver.ts';
+
+export interface NodeSelectionContext {
+  readonly picture: ClusterStatus;
+  readonly marked: readonly NodeId[];
+  readonly cursor: NodeId | null;
+  /** Returns a random number, uniformly distributed in [0, 1), to select the nodes of `random`. */
+  readonly random: () => number;
+}
+
+/** Words that select nodes in a command, such as `leader`, with their descriptions for help and completion. */
+export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
+  ['leader', 'the current leader'],
+  ['followers', 'all nodes except the leader'],
+  ['random', 'one of the running nodes'],
+  ['minority', 'as many followers as may fail'],
+  ['majority', 'all nodes except the minority'],
+  ['selected', 'the nodes selected in the console, else the one under the cursor'],
+  ['all', 'every node'],
+]);
+
+/**
+ * Parses the node set of a command, such as `n1,n3` or `!leader`. The result is in cluster order, without duplicates, and never
+ * empty. Throws UsageError.
+ */
+export function parseNodeSet(text: string, scope: NodeSelectionContext): readonly NodeId[] {
+  const chosen = new Set<NodeId>();
+  for (const part of text.split(',')) {
+    const name = part.trim();
+    if (name === '') throw new UsageError(`"${text}" has an empty name`, { next: 'write n1,n3 without a comma at the ends' });
+    for (const id of evaluate(name, scope)) chosen.add(id);
+  }
+  const ordered = idsOf(scope).filter((id) => chosen.has(id));
+  if (ordered.length === 0)
+    throw new UsageError(`"${text}" names no node here`, { next: `the nodes are ${idsOf(scope).join(', ')}` });
+  return ordered;
+}
+
+/** Parses text that must select exactly one node, such as `n2` or `leader`. Throws UsageError. */
+export function parseSingleNodeId(text: string, scope: NodeSelectionContext): NodeId {
+  const [first, ...others] = parseNodeSet(text, scope);
+  if (first === undefined || others.length > 0) throw new UsageError(`"${text}" names several nodes`, { next: 'name one node' });
+  return first;
+}
+
+/** Named layouts of a network partition, such as `ring`, with their descriptions for help and completion. */
+export const PARTITION_LAYOUT_KEYWORDS: ReadonlyMap<string, string> = new Map([
+  ['ring', 'each node reaches only the two beside it'],
+  ['bridge', 'two halves that see each other only through one node: bridge n3'],
+]);
+
+/**
+ * Parses the groups of a network partition, such as `n1,n2 / n3,n4,n5`; `|` also separates groups. A single group is
+ * cut off from all other nodes. Nodes in no group form one more group. A node in two groups can reach both. `ring` and
+ * `bridge n3` are named layouts. Throws a UsageError.
+ */
+export function parsePartitionGroups(text: string, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
+  const [name = '', bridge, ...others] = text.trim().split(/\s+/);
+  if (PARTITION_LAYOUT_KEYWORDS.has(name) && others.length === 0)
+    return name === 'ring' ? ring(bridge, scope) : bridged(bridge, scope);
+  return listedGroups(text, scope);
+}
+
+function ring(after: string | undefined, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
+  const ids = idsOf(scope);
+  if (after !== undefined) throw new UsageError('a ring takes all nodes', { next: 'write partition ring' });
+  if (ids.length < 4) throw new UsageError('a ring needs at least 4 nodes', { next: 'cut a link: cut n1 n2 --both' });
+  return ringPartitionGroups(ids);
+}
+
+function bridged(name: string | undefined, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
+  const ids = idsOf(scope);
+  if (ids.length < 3) throw new UsageError('a bridge needs at least 3 nodes', { next: 'cut a link: cut n1 n2 --both' });
+  const middle = name === undefined ? ids[Math.floor(ids.length / 2)] : parseSingleNodeId(name, scope);
+  return middle === undefined ? [] : bridgePartitionGroups(ids, middle);
+}
+
+function listedGroups(text: string, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
+  const groups = text.split(/[/|]/).map((group) =>
+    parseNodeSet(
+      group
+        .trim()
+        .split(/\s*,\s*|\s+/)
+        .join(','),
+      scope,
+    ),
+  );
+  const placed = new Set(groups.flat());
+  for (const [i, group] of groups.entries()) {
+    const holder = groups.find((other, k) => k !== i && group.every((id) => other.includes(id)));
+    if (holder !== undefined)
+      throw new UsageError(`${group.join(',')} is also part of ${holder.join(',')}`, {
+        next: 'name each node once, n1,n2 / n3,n4,n5, or use one node as a bridge: n1,n2,n3 / n3,n4,n5',
+      });
+  }
+  const left = idsOf(scope).filter((id) => !placed.has(id));
+  const all = left.length > 0 ? [...groups, left] : groups;
+  if (all.length < 2) throw new UsageError('a partition needs two sides', { next: 'write partition n1,n2 / n3,n4,n5' });
+  return all;
+}
+
+function idsOf(scope: NodeSelectionContext): readonly NodeId[] {
+  return scope.picture.nodes.map((node) => node.id);
+}
+
+function evaluate(name: string, scope: NodeSelectionContext): readonly NodeId[] {
+  const ids = idsOf(scope);
+  if (name.startsWith('!')) {
+    const excluded = new Set(evaluate(name.slice(1), scope));
+    return ids.filter((id) => !excluded.has(id));
+  }
+  const byName = ids.find((id) => id === name) ?? ids.find((id) => id === `n${name}`);
+  if (byName !== undefined) return [byName];
+  return evaluateWord(name, scope, ids);
+}
+
+function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly NodeId[]): readonly NodeId[] {
+  switch (name) {
+    case 'all':
+      return ids;
+    case 'leader':
+      return [leaderOf(scope)];
+    case 'followers': {
+      const { leader } = scope.picture;
+      return ids.filter((id) => id !== leader);
+    }
+    case 'minority':
+      return minority(scope);
+    case 'majority': {
+      const few = new Set(minority(scope));
+      return ids.filter((id) => !few.has(id));
+    }
+    case 'random':
+      return [randomNode(scope)];
+    case 'selected':
+    case 'marked':
+      return marked(scope);
+    default:
+      throw new UsageError(`there is no node "${name}"`, {
+        next: didYouMean(name, [...ids, ...NODE_SELECTOR_KEYWORDS.keys()]) ?? `the nodes are ${ids.join(', ')}`,
+      });
+  }
+}
+
+function leaderOf({ picture }: NodeSelectionContext): NodeId {
+  if (picture.leader === null) throw new UsageError('there is no leader now', { next: 'name a node, or wait for an election' });
+  return picture.leader;
+}
+
+function minority({ picture }: NodeSelectionContext): readonly NodeId[] {
+  const voters = picture.nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
+  const count = Math.floor((voters.length - 1) / 2);
+  if (count === 0) throw new UsageError('a cluster this small has no minority', { next: 'name a node' });
+  const others = voters.filter((id) => id !== picture.leader);
+  return others.slice(-count);
+}
+
+function randomNode({ picture, random }: NodeSelectionContext): NodeId {
+  const up = picture.nodes.filter((node) => node.state === 'up');
+  const pool = up.length > 0 ? up : picture.nodes;
+  const node = pool[Math.min(pool.length - 1, Math.floor(random() * pool.length))];
+  if (node === undefined) throw new UsageError('the cluster has no nodes', { next: 'start one: raftkv-tui start 5' });
+  return node.id;
+}
+
+function marked({ marked: chosen, cursor }: NodeSelectionContext): readonly NodeId[] {
+  if (chosen.length > 0) return chosen;
+  if (cursor === null)
+    throw new UsageError('no node is selected', { next: 'select nodes with Space in the console, or name them' });
+  return [cursor];
+}

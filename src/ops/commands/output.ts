@@ -1,0 +1,78 @@
+/** The three output formats of a command's result: sentences as in redis-cli, tables, and JSON. */
+import { UsageError } from '../../base/usage-error.ts';
+import {
+  type CommandContext,
+  type CommandResult,
+  type CommandSpec,
+  OUTPUT_FORMATS,
+  type OutputFormat,
+  type OutputFormatSetting,
+} from './command.ts';
+import { isFailedCommandResult } from './failure.ts';
+import { stringifyTerminalSafeJson } from './render-result.ts';
+
+export function isOutputFormat(form: string | undefined): form is OutputFormat {
+  return OUTPUT_FORMATS.some((known) => known === form);
+}
+
+/** Creates the output format setting of a shell or console session, which the `output` command can change. */
+export function createOutputFormatSetting({
+  json,
+  table = false,
+}: {
+  readonly json: boolean;
+  readonly table?: boolean;
+}): OutputFormatSetting {
+  let form: OutputFormat = json ? 'json' : table ? 'table' : 'simple';
+  return {
+    form: () => form,
+    set: (wanted) => {
+      form = wanted;
+    },
+  };
+}
+
+/** Converts a command's result to the output format. In `table` format, results without columns stay unchanged. */
+export async function applyOutputFormat(result: CommandResult, form: OutputFormat): Promise<CommandResult> {
+  if (form === 'json' && result.json !== null) return asText(result, [stringifyTerminalSafeJson(result.json)]);
+  if (form !== 'table' || result.table === undefined || isFailedCommandResult(result)) return result;
+  const { formatResultTable } = await import('./table.ts');
+  return asText(result, formatResultTable(result.table));
+}
+
+/**
+ * Replaces the text of a command's result by `lines`. Keeps the trailer only below a table, since programs parse a single line of
+ * JSON as it is.
+ */
+function asText({ trailer, ...result }: CommandResult, lines: readonly string[]): CommandResult {
+  const shown = { ...result, prose: false, lines, raw: lines.map((line) => `${line}\n`).join('') };
+  return result.table === undefined || lines.length < 2 || trailer === undefined ? shown : { ...shown, trailer };
+}
+
+/** Wraps `emit`, which prints partial results of a running command, so that it prints them in the output format. */
+export function createFormattedResultEmitter(emit: CommandContext['emit'], form: OutputFormat): CommandContext['emit'] {
+  if (emit === undefined || form !== 'json') return emit;
+  return (part) => {
+    const lines = part.json === null ? [] : [stringifyTerminalSafeJson(part.json)];
+    return emit({ ...part, lines, raw: lines.map((line) => `${line}\n`).join('') });
+  };
+}
+
+export const OUTPUT_FORMAT_COMMAND: CommandSpec = {
+  name: 'output',
+  aliases: [],
+  group: 'shell',
+  summary: 'Set the output format: simple text, tables or JSON; -w FORM after a command applies to it alone.',
+  params: [{ name: 'form', kind: 'choice', summary: OUTPUT_FORMATS.join(', '), required: false, choices: [...OUTPUT_FORMATS] }],
+  flags: [],
+  examples: ['output table', 'output json', 'output simple'],
+  surfaces: ['shell'],
+  needs: null,
+  run: async ({ output }, args) => {
+    const form = args.values.get('form');
+    if (output === undefined)
+      throw new UsageError('the output format cannot be set here', { next: 'write -w FORM after the command' });
+    if (isOutputFormat(form)) output.set(form);
+    return { lines: [output.form()], json: { output: output.form() }, exit: 0 };
+  },
+};

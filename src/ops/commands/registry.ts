@@ -1,0 +1,72 @@
+/**
+ * The registry of all commands that act on a cluster. The console's keys, the shell, the command line, help and completion read
+ * this list.
+ */
+
+import { didYouMean } from '../../base/text/suggest.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDriverCapability } from '../cluster/driver.ts';
+import { CLUSTER_COMMANDS } from './cluster/cluster-commands.ts';
+import { ETCD_MAINTENANCE_COMMANDS } from './cluster/database-commands.ts';
+import { DOCTOR_COMMAND } from './cluster/doctor-command.ts';
+import { MEMBER_COMMAND } from './cluster/member-command.ts';
+import { REFILL_NODE_COMMAND } from './cluster/refill-command.ts';
+import { WHY_COMMAND } from './cluster/why-command.ts';
+import type { CommandSpec, CommandSurface } from './command.ts';
+import { CONSOLE_ONLY_COMMANDS } from './console-commands.ts';
+import { FAULT_COMMANDS } from './faults/fault-commands.ts';
+import { KEY_HISTORY_COMMANDS } from './keys/history-commands.ts';
+import { KEY_VALUE_COMMAND_SPECS } from './keys/kv-commands.ts';
+import { OUTPUT_FORMAT_COMMAND } from './output.ts';
+
+export const COMMAND_REGISTRY: readonly CommandSpec[] = [
+  ...KEY_VALUE_COMMAND_SPECS,
+  ...KEY_HISTORY_COMMANDS,
+  ...FAULT_COMMANDS,
+  ...CLUSTER_COMMANDS,
+  ...ETCD_MAINTENANCE_COMMANDS,
+  MEMBER_COMMAND,
+  REFILL_NODE_COMMAND,
+  WHY_COMMAND,
+  DOCTOR_COMMAND,
+  OUTPUT_FORMAT_COMMAND,
+  ...CONSOLE_ONLY_COMMANDS,
+];
+
+/**
+ * Lists the commands that are available on a surface, such as the shell. `capabilities` null: commands are not filtered by what
+ * the cluster supports.
+ */
+export function listAvailableCommands(
+  surface: CommandSurface,
+  capabilities: ReadonlySet<ClusterDriverCapability> | null,
+): readonly CommandSpec[] {
+  return COMMAND_REGISTRY.filter(
+    (spec) =>
+      (spec.surfaces.includes(surface) || (surface === 'console' && spec.surfaces.includes('shell'))) &&
+      (capabilities === null || spec.needs === null || capabilities.has(spec.needs)),
+  );
+}
+
+export function findCommand(name: string, among: readonly CommandSpec[] = COMMAND_REGISTRY): CommandSpec | null {
+  const wanted = name.toLowerCase();
+  return among.find((spec) => spec.name === wanted || spec.aliases.includes(wanted)) ?? null;
+}
+
+/** Lists all names and aliases of the given commands. */
+export function commandNamesAndAliases(among: readonly CommandSpec[]): readonly string[] {
+  return among.flatMap((spec) => [spec.name, ...spec.aliases]);
+}
+
+/**
+ * Creates the error for an unknown command, with the most similar name as a suggestion. `others`: further valid words to suggest.
+ */
+export function unknownCommandError(
+  name: string,
+  among: readonly CommandSpec[],
+  column: number | null = null,
+  others: readonly string[] = [],
+): UsageError {
+  const next = didYouMean(name, [...commandNamesAndAliases(among), ...others, 'help', 'fault']) ?? 'help lists all commands';
+  return new UsageError(`there is no command "${name}"`, { column, next });
+}

@@ -1,0 +1,167 @@
+/**
+ * Derives events from two statuses of an etcd cluster, since etcd reports none: changed roles, lost members, alarms, and the
+ * cause of an election.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { RaftEvent } from '../../store/raft/messages.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
+import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import { RaftEventFormatter } from '../cluster/watch/event-formatter.ts';
+
+export type UnnumberedClusterEvent = Omit<ClusterEvent, 'seq' | 'time'>;
+
+/**
+ * Sync time in milliseconds above which the slow disk of etcd's former leader is reported as the cause of an election. etcd's
+ * default election timeout is 1,000 ms.
+ */
+const SLOW_SYNC_MS = 250;
+/** Share of etcd's database quota above which the database is reported as nearly full. */
+export const ETCD_QUOTA_WARNING_RATIO = 0.8;
+/**
+ * Milliseconds after which an election in etcd is reported even if its cause is unknown. Until then, the status of the former
+ * leader is awaited.
+ */
+const CAUSE_PATIENCE_MS = 3_000;
+/**
+ * Uptime in milliseconds below which the former leader of etcd counts as restarted, which is then reported as the cause of the
+ * election.
+ */
+const YOUNG_MS = 60_000;
+
+interface PendingElection {
+  readonly leader: NodeId;
+  readonly former: NodeId | null;
+  /** When the change of etcd's leader was noticed, in monotonic milliseconds. */
+  readonly since: number;
+}
+
+export class EtcdClusterEventDetector {
+  readonly #words = new RaftEventFormatter();
+  #leader: NodeId | null = null;
+  #pending: PendingElection | null = null;
+  #transferredTo: NodeId | null = null;
+
+  /** Notes that this program transfers the leadership of etcd, which is then reported as the cause of the next election. */
+  noteTransfer(to: NodeId): void {
+    this.#transferredTo = to;
+  }
+
+  /**
+   * Returns the events that explain the differences between two statuses of an etcd cluster. `now` is monotonic, like the times
+   * in the statuses.
+   */
+  compare(before: ClusterStatus, after: ClusterStatus, now: number): readonly UnnumberedClusterEvent[] {
+    const events: UnnumberedClusterEvent[] = [];
+    for (const node of after.nodes) {
+      const old = before.nodes.find(({ id }) => id === node.id);
+      if (old === undefined) events.push(note(node.id, 'info', 'is a new member'));
+      else
+        events.push(
+          ...presenceEvents(old, node),
+          ...alarmEvents(old, node),
+          ...databaseEvents(old, node),
+          ...this.#roleEvents(old, node),
+        );
+    }
+    for (const { id } of before.nodes) {
+      if (!after.nodes.some((node) => node.id === id)) events.push(note(null, 'warn', `${id} is no longer a member`));
+    }
+    return [...events, ...this.#elections(after, now)];
+  }
+
+  #elections(after: ClusterStatus, now: number): readonly UnnumberedClusterEvent[] {
+    if (after.leader !== null && after.leader !== this.#leader) {
+      this.#pending = { leader: after.leader, former: this.#leader, since: now };
+      this.#leader = after.leader;
+    }
+    const pending = this.#pending;
+    if (pending === null) return [];
+    const former = after.nodes.find(({ id }) => id === pending.former);
+    const isKnown = former === undefined || former.state !== 'up' || (former.seenAt ?? 0) > pending.since;
+    if (!isKnown && now - pending.since < CAUSE_PATIENCE_MS && this.#transferredTo !== pending.leader) return [];
+    this.#pending = null;
+    const node = after.nodes.find(({ id }) => id === pending.leader);
+    if (node === undefined || node.status === null) return [];
+    // etcd elected the first leader before this driver connected, so the time of that election is unknown.
+    return this.#describe(node, node.status, pending.former === null ? null : this.#causeOf(pending, former));
+  }
+
+  #causeOf({ former, leader }: PendingElection, node: ObservedNode | undefined): string {
+    const isTransfer = this.#transferredTo === leader;
+    this.#transferredTo = null;
+    if (isTransfer) return 'the leadership was transferred to it';
+    if (former === null) return '';
+    if (node === undefined) return `${former} has left the cluster`;
+    if (node.state !== 'up') return `${former} does not answer`;
+    const syncMs = node.status?.sync.p99Ms ?? 0;
+    if (syncMs > SLOW_SYNC_MS) return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
+    const uptimeMs = node.status?.uptimeMs ?? 0;
+    if (uptimeMs > 0 && uptimeMs < YOUNG_MS) return `${former} was started again`;
+    return `${former} led before and answers now: its messages were late, or it handed over`;
+  }
+
+  #roleEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
+    const [before, after] = [old.status, now.status];
+    if (after === null || now.state !== 'up' || after.role === 'leader') return [];
+    const isSame = before?.role === after.role && before.term === after.term && before.leader === after.leader;
+    return isSame ? [] : this.#describe(now, after, before === null ? null : '');
+  }
+
+  /**
+   * Describes the role of an etcd member as an event. `reason` is null if the role is older than this program's connection: it is
+   * then not reported as a Raft event.
+   */
+  #describe(
+    { id }: ObservedNode,
+    { leader, role, term }: MemberStatus,
+    reason: string | null,
+  ): readonly UnnumberedClusterEvent[] {
+    const raft: RaftEvent = { type: 'role', role, term, leader, reason: reason ?? '' };
+    const told = this.#words.describe(id, 0, raft, null);
+    if (told === null) return [];
+    const because = role === 'leader' && raft.reason !== '' ? ` (${raft.reason})` : '';
+    const event = { node: id, kind: told.kind, severity: told.severity, text: `${told.text}${because}`, fault: null };
+    return [reason === null ? event : { ...event, raft }];
+  }
+}
+
+function note(node: NodeId | null, severity: ClusterEvent['severity'], text: string): UnnumberedClusterEvent {
+  return { node, kind: 'note', severity, text, fault: null };
+}
+
+function presenceEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
+  // An etcd member that has not responded yet is unknown, not lost, so no event is reported.
+  if (old.state === now.state || (old.seenAt === null && now.state === 'up')) return [];
+  const told = { node: now.id, kind: 'process', fault: null } as const;
+  if (now.state === 'up') return [{ ...told, severity: 'info', text: 'answers again' }];
+  return [
+    {
+      ...told,
+      severity: 'warn',
+      text: `does not answer: ${now.silence ?? (now.state === 'paused' ? 'its process is paused' : 'its process does not run')}`,
+    },
+  ];
+}
+
+function alarmEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
+  const [had, has] = [old.alarms ?? [], now.alarms ?? []];
+  const raised = has.filter((alarm) => !had.includes(alarm));
+  const ended = had.filter((alarm) => !has.includes(alarm));
+  return [
+    ...raised.map((alarm) =>
+      note(
+        now.id,
+        'error',
+        alarm === 'no-space' ? 'alarm NOSPACE: the cluster refuses writes' : 'alarm CORRUPT: its data differ',
+      ),
+    ),
+    ...ended.map((alarm) => note(now.id, 'info', `alarm ${alarm === 'no-space' ? 'NOSPACE' : 'CORRUPT'} disarmed`)),
+  ];
+}
+
+function databaseEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
+  const isNear = ({ database }: ObservedNode): boolean =>
+    database?.quotaBytes != null && database.allocatedBytes > ETCD_QUOTA_WARNING_RATIO * database.quotaBytes;
+  if (old.database === undefined || !isNear(now) || isNear(old)) return [];
+  return [note(now.id, 'warn', `its database has reached ${ETCD_QUOTA_WARNING_RATIO * 100} % of its quota`)];
+}

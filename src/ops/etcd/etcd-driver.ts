@@ -1,0 +1,169 @@
+/** The driver for etcd clusters. The console and the commands use it like the driver of this program's own clusters. */
+import type { NodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import type { LogRow } from '../../store/replica/status.ts';
+import type {
+  ClusterAction,
+  ClusterActionResult,
+  ClusterDriver,
+  ClusterDriverCapability,
+  ClusterEvent,
+  ClusterStatus,
+  KeyStorageUsageByPrefix,
+  LeaseStatus,
+} from '../cluster/driver.ts';
+import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-observer.ts';
+import { EtcdKvClient } from './etcd-kv.ts';
+import { readEtcdKeyTreeLevel } from './key-tree.ts';
+import { listEtcdLeases } from './leases.ts';
+import { runEtcdMaintenanceAction } from './maintenance.ts';
+
+/** What the etcd driver can do without access to the members' processes. */
+const REMOTE: readonly ClusterDriverCapability[] = [
+  'transfer-leadership',
+  'member-changes',
+  'compaction',
+  'defragmentation',
+  'alarms',
+  'leases',
+  'confirmed-changes',
+];
+
+/** Interval in milliseconds at which the etcd driver reads the state of local processes and the active faults. */
+const LOOK_EVERY_MS = 500;
+
+/** Controls the etcd members that run as processes on this machine. */
+export interface LocalEtcdMemberController {
+  readonly capabilities: readonly ClusterDriverCapability[];
+  readonly ownsNodes: boolean;
+  /** Carries out an action on the processes of local etcd members. Returns null if the action needs no process. */
+  act(action: ClusterAction): Promise<ClusterActionResult> | null;
+  /** Reads the faults that are active on the local etcd members. */
+  look(): Promise<ClusterStatus['faults']>;
+  detach(): void;
+  close(): Promise<void>;
+}
+
+export interface EtcdDriverOptions extends EtcdClusterObserverOptions {
+  readonly local: LocalEtcdMemberController | null;
+  /** Whether the etcd driver keeps the cluster status up to date by itself. */
+  readonly watch: boolean;
+}
+
+export class EtcdDriver implements ClusterDriver {
+  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly kv: KvClient;
+  readonly #options: EtcdDriverOptions;
+  readonly #observer: EtcdClusterObserver;
+  #looking: NodeJS.Timeout | undefined;
+  #closing: Promise<void> | null = null;
+
+  constructor(options: EtcdDriverOptions) {
+    this.#options = options;
+    this.capabilities = new Set([...REMOTE, ...(options.local?.capabilities ?? [])]);
+    this.kv = new EtcdKvClient(options.caller);
+    this.#observer = new EtcdClusterObserver(options);
+    if (options.watch) this.#observer.start();
+    if (options.watch && options.local !== null)
+      this.#looking = setInterval(() => void this.look().catch(() => undefined), LOOK_EVERY_MS);
+  }
+
+  /** Reads the process states and the active faults of the etcd members on this machine. Sends no request to a member. */
+  async look(): Promise<void> {
+    const { findProcess, local } = this.#options;
+    if (local === null || findProcess === null) return;
+    const { store } = this.#observer;
+    const [faults, ...found] = await Promise.all([
+      local.look(),
+      ...store.picture.nodes.map(async ({ id }) => ({ id, process: await findProcess(id) })),
+    ]);
+    store.updateFaults(faults);
+    for (const { id, process } of found) if (process !== null) store.updateNode(id, process);
+  }
+
+  get ownsNodes(): boolean {
+    return this.#options.local?.ownsNodes ?? false;
+  }
+
+  picture(): ClusterStatus {
+    return this.#observer.store.picture;
+  }
+
+  async refresh(timeoutMs: number): Promise<void> {
+    await this.look();
+    await this.#observer.refresh(timeoutMs);
+  }
+
+  onPicture(listener: () => void): () => void {
+    return this.#observer.store.onChange(listener);
+  }
+
+  onEvent(listener: (event: ClusterEvent) => void): () => void {
+    return this.#observer.onEvent(listener);
+  }
+
+  /** Returns no log entries, since etcd gives no access to them. */
+  async logRows(): Promise<readonly LogRow[]> {
+    return [];
+  }
+
+  usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
+    return readEtcdKeyTreeLevel(this.kv, prefix);
+  }
+
+  leases(limit: number): Promise<{ readonly leases: readonly LeaseStatus[]; readonly count: number }> {
+    return listEtcdLeases(this.#options.caller, limit);
+  }
+
+  checks(): null {
+    return null;
+  }
+
+  onChecks(): () => void {
+    return () => {};
+  }
+
+  noteAcknowledged(): void {}
+
+  async act(action: ClusterAction): Promise<ClusterActionResult> {
+    this.#refuseStrangers(action);
+    const { caller, local } = this.#options;
+    const result = await (local?.act(action) ?? runEtcdMaintenanceAction({ caller, observer: this.#observer }, action));
+    await this.look();
+    return result;
+  }
+
+  detach(): void {
+    this.#options.local?.detach();
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  #refuseStrangers(action: ClusterAction): void {
+    const named: readonly NodeId[] =
+      'nodes' in action
+        ? action.nodes
+        : action.type === 'transfer'
+          ? [action.to]
+          : 'node' in action && action.type !== 'add-member' && action.node !== null
+            ? [action.node]
+            : [];
+    const known = new Set(this.#observer.store.picture.nodes.map(({ id }) => id));
+    const stranger = named.find((node) => !known.has(node));
+    if (stranger !== undefined) throw new ClusterError(`There is no member ${stranger} in this cluster.`);
+  }
+
+  async #close(): Promise<void> {
+    clearInterval(this.#looking);
+    this.#observer.stop();
+    try {
+      await this.#options.local?.close();
+    } finally {
+      this.#options.caller.transport.close();
+    }
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Reads the versions of one key from etcd. etcd lists none, so each older version is read at the revision before the newer one.
+ */
+import { asRevision, type Revision } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
+import type {
+  HistoryPage,
+  KeyHistoryWithOptionalOrigins,
+  KeyVersionWithOptionalOrigin,
+  KvClient,
+  ReadOptions,
+  WatchEvent,
+} from '../../client/kv-client.ts';
+
+/** Maximum number of key versions in one response. Each version costs a request to etcd. */
+const MAX_VERSIONS = 20;
+/** Maximum number of cached versions of etcd keys. A version never changes, so the cache is never out of date. */
+const REMEMBERED_VERSIONS = 500;
+/**
+ * Number of revisions before the creation of an etcd key that are searched for the key's last deletion. etcd reads all of them
+ * for this search.
+ */
+const DELETION_SEARCH_REVISIONS = 1_000;
+/** Milliseconds without an event after which an etcd watch is assumed to have sent all old events. */
+const SILENCE_MS = 300;
+
+/**
+ * The version of an etcd key before another one. `version` is null if it cannot be read: revisions below `compactedBelow` may
+ * have been compacted.
+ */
+type Predecessor =
+  | { readonly version: KeyVersionWithOptionalOrigin }
+  | { readonly version: null; readonly compactedBelow: Revision };
+
+export class EtcdKeyHistoryReader {
+  readonly #kv: Pick<KvClient, 'get' | 'watch'>;
+  readonly #predecessors = new Map<string, Predecessor>();
+
+  constructor(kv: Pick<KvClient, 'get' | 'watch'>) {
+    this.#kv = kv;
+  }
+
+  /** Returns the versions of a key in etcd, newest first. `more` is set if there are older versions that were not read. */
+  async read(key: string, { before, limit = 0 }: HistoryPage, options: ReadOptions): Promise<KeyHistoryWithOptionalOrigins> {
+    const asked = before === undefined ? options : { ...options, revision: before - 1 };
+    const { kv, revision } = await this.#kv.get(key, asked);
+    const most = limit === 0 ? MAX_VERSIONS : Math.min(limit, MAX_VERSIONS);
+    const versions: KeyVersionWithOptionalOrigin[] = [];
+    let next: Predecessor =
+      kv === null ? await this.#lastDeletion(key, asRevision(revision + 1), options) : { version: putOf(kv) };
+    while (next.version !== null && versions.length < most) {
+      versions.push(next.version);
+      next = await this.#before(key, next.version, options);
+    }
+    const compactedBelow = next.version === null ? next.compactedBelow : asRevision(0);
+    return { versions, more: next.version !== null, compactedBelow, revision: asRevision(revision) };
+  }
+
+  async #before(key: string, version: KeyVersionWithOptionalOrigin, options: ReadOptions): Promise<Predecessor> {
+    const name = `${version.revision} ${key}`;
+    const known = this.#predecessors.get(name);
+    if (known !== undefined) return known;
+    const found = await this.#readBefore(key, version, options);
+    this.#predecessors.set(name, found);
+    const [oldest] = this.#predecessors.keys();
+    if (this.#predecessors.size > REMEMBERED_VERSIONS && oldest !== undefined) this.#predecessors.delete(oldest);
+    return found;
+  }
+
+  async #readBefore(key: string, version: KeyVersionWithOptionalOrigin, options: ReadOptions): Promise<Predecessor> {
+    if (version.type === 'put' && version.kv.version === 1) return this.#lastDeletion(key, version.revision, options);
+    try {
+      const { kv } = await this.#kv.get(key, { ...options, revision: version.revision - 1 });
+      return kv === null ? { version: null, compactedBelow: version.revision } : { version: putOf(kv) };
+    } catch (error) {
+      if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
+      return { version: null, compactedBelow: version.revision };
+    }
+  }
+
+  /** Finds the last deletion of an etcd key before revision `before`, at which the key did not exist. */
+  async #lastDeletion(key: string, before: Revision, options: ReadOptions): Promise<Predecessor> {
+    const from = Math.max(1, before - DELETION_SEARCH_REVISIONS);
+    const ended = new AbortController();
+    let deletion: Revision | null = null;
+    try {
+      const signal = options.signal === undefined ? ended.signal : AbortSignal.any([options.signal, ended.signal]);
+      const events = this.#kv.watch({ key, fromRevision: from }, { ...options, signal });
+      for await (const { revision, type } of untilSilent(events, SILENCE_MS)) {
+        if (revision >= before) break;
+        if (type === 'delete') deletion = asRevision(revision);
+      }
+    } catch (error) {
+      if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
+      return { version: null, compactedBelow: asRevision(error.data.compactedBelow ?? before) };
+    } finally {
+      ended.abort();
+    }
+    if (deletion !== null) return { version: { type: 'delete', revision: deletion, key, origin: null } };
+    return { version: null, compactedBelow: asRevision(from === 1 ? 0 : from) };
+  }
+}
+
+const putOf = (kv: NonNullable<Awaited<ReturnType<KvClient['get']>>['kv']>): KeyVersionWithOptionalOrigin => ({
+  type: 'put',
+  revision: kv.modRevision,
+  kv,
+  origin: null,
+});
+
+/** Yields the events of an etcd watch until none has arrived for `silenceMs` milliseconds: all old events were then sent. */
+async function* untilSilent(events: AsyncIterable<WatchEvent>, silenceMs: number): AsyncGenerator<WatchEvent> {
+  const iterator = events[Symbol.asyncIterator]();
+  for (;;) {
+    let timer: NodeJS.Timeout | undefined;
+    const silence = new Promise<null>((resolve) => {
+      timer = setTimeout(() => resolve(null), silenceMs);
+    });
+    const next = iterator.next();
+    // After the silence, the caller ends the watch, so its pending next event may reject. That error is ignored.
+    next.catch(() => {});
+    const result = await Promise.race([next, silence]).finally(() => clearTimeout(timer));
+    if (result === null || result.done === true) return;
+    yield result.value;
+  }
+}

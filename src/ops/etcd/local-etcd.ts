@@ -1,0 +1,186 @@
+/** Starts, opens and controls etcd clusters whose members run as processes on this machine. */
+import { spawnSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { asNodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import type { ProcessFaultAction } from '../../store/fault/process-faults.ts';
+import type { ClusterAction, ClusterActionResult, ClusterDriverCapability } from '../cluster/driver.ts';
+import { ClusterFaultController } from '../cluster/faults/faults.ts';
+import {
+  type ClusterCleanupGuard,
+  createConsoleOwnerId,
+  LazyClusterCleanupGuard,
+  spawnFaultCleanupGuard,
+  spawnFaultExpiryGuard,
+} from '../cluster/faults/guard-process.ts';
+import { convertLedgerEntryToActiveFault, readActiveFaultLedger } from '../cluster/faults/ledger.ts';
+import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
+import type { LocalClusterEngine } from '../cluster/launch/launch.ts';
+import { stopAllNodes } from '../cluster/launch/lifecycle.ts';
+import { findEndedNodes } from '../cluster/launch/unavailable-nodes.ts';
+import { findNodeProcess } from '../cluster/processes/processes.ts';
+import type { EtcdMemberProcessFinder } from './cluster-observer.ts';
+import { EtcdDriver, type LocalEtcdMemberController } from './etcd-driver.ts';
+import { EtcdGatewayCaller } from './gateway-caller.ts';
+import { type EtcdCredentials, EtcdTransport } from './http-transport.ts';
+import type { EtcdMember } from './members.ts';
+import { parseEtcdReply } from './replies.ts';
+
+const NO_CREDENTIALS: EtcdCredentials = { ca: null, cert: null, key: null, user: null, password: null };
+const PROCESS_CAPABILITIES: readonly ClusterDriverCapability[] = ['process-faults', 'stop-cluster', 'detach'];
+const START_MS = 30_000;
+const POLL_MS = 50;
+const STATUS_MS = 500;
+
+/** Throws a ClusterError that says how to install etcd if it is not installed. */
+export function assertEtcdInstalled(): void {
+  const found = spawnSync('etcd', ['--version'], { stdio: 'ignore' });
+  if (found.status === 0) return;
+  throw new ClusterError(
+    'There is no `etcd` on the PATH. Install it with: apt-get install etcd-server (Debian, Ubuntu), or: brew install etcd',
+  );
+}
+
+export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
+  name: 'etcd',
+  waitForLeader: async (dir, file, { launched, problems, signal }) => {
+    const transport = new EtcdTransport(NO_CREDENTIALS);
+    const giveUpAt = performance.now() + START_MS;
+    try {
+      for (;;) {
+        signal?.throwIfAborted();
+        for (const { id, url } of file.nodes) {
+          const reply = await transport.call(url, 'maintenance/status', {}, { timeoutMs: STATUS_MS, signal }).catch(() => null);
+          const status = reply === null ? null : parseEtcdReply('status', reply);
+          if (status !== null && status.leader !== '0' && status.leader === status.header.member_id)
+            return { leader: id, term: status.raftTerm, problems };
+        }
+        const ended = await findEndedNodes(dir, launched);
+        if (ended.length > 0 && 2 * (file.nodes.length - ended.length) <= file.nodes.length)
+          throw new ClusterError(ended.map(({ node, reason }) => `${node} ${reason}`).join('\n'));
+        if (performance.now() > giveUpAt)
+          throw new ClusterError(`No member of '${file.name}' leads after ${START_MS / 1_000} s: see node.log in ${dir}`);
+        await sleep(POLL_MS);
+      }
+    } finally {
+      transport.close();
+    }
+  },
+};
+
+export interface OpenLocalEtcdOptions {
+  readonly watch: boolean;
+  readonly ownsNodes?: boolean;
+  /** Id of the console that owns the etcd cluster, as returned by `startCluster`. */
+  readonly owner?: string;
+  readonly guard?: ClusterCleanupGuard | null;
+}
+
+/** Opens the etcd cluster on this machine whose folder is `dir`. Its `cluster.json` names etcd as the engine. */
+export async function openLocalEtcdCluster(
+  dir: string,
+  file: ClusterConfig,
+  { guard, owner, ownsNodes = false, watch }: OpenLocalEtcdOptions,
+): Promise<EtcdDriver> {
+  const console = owner ?? (watch ? createConsoleOwnerId() : 'cli');
+  const kept =
+    guard !== undefined
+      ? guard
+      : console === 'cli'
+        ? null
+        : new LazyClusterCleanupGuard(() => spawnFaultCleanupGuard(dir, console, { stopNodes: ownsNodes }));
+  const local = new LocalEtcdMembers({ dir, file, owner: console, guard: kept, ownsNodes });
+  const members = file.nodes.map(
+    ({ id, peerPort, url }): EtcdMember => ({
+      id: asNodeId(id),
+      memberId: '',
+      url,
+      peerUrls: [`http://127.0.0.1:${peerPort}`],
+      isLearner: false,
+      hasStarted: true,
+    }),
+  );
+  const caller = new EtcdGatewayCaller(new EtcdTransport(NO_CREDENTIALS), members);
+  const own = new Set(file.nodes.map(({ id }) => id));
+  const findProcess: EtcdMemberProcessFinder = async (id) => (own.has(id) ? findNodeProcess(dir, id) : null);
+  const driver = new EtcdDriver({ name: file.name, dir, caller, known: new Map(), findProcess, local, watch });
+  await driver.look();
+  return driver;
+}
+
+interface LocalMembersOptions {
+  readonly dir: string;
+  readonly file: ClusterConfig;
+  readonly owner: string;
+  readonly guard: ClusterCleanupGuard | null;
+  readonly ownsNodes: boolean;
+}
+
+class LocalEtcdMembers implements LocalEtcdMemberController {
+  readonly capabilities = PROCESS_CAPABILITIES;
+  readonly #options: LocalMembersOptions;
+  readonly #faults: ClusterFaultController;
+  #ownsNodes: boolean;
+
+  constructor(options: LocalMembersOptions) {
+    const { dir, file, owner } = options;
+    this.#options = options;
+    // etcd members accept no fault plans, so their links and disks cannot have faults.
+    const push = (): Promise<void> => Promise.resolve();
+    this.#faults = new ClusterFaultController({ dir, nodes: file.nodes.map(({ id }) => asNodeId(id)), owner, push });
+    this.#ownsNodes = options.ownsNodes;
+  }
+
+  get ownsNodes(): boolean {
+    return this.#ownsNodes;
+  }
+
+  act(action: ClusterAction): Promise<ClusterActionResult> | null {
+    switch (action.type) {
+      case 'kill':
+      case 'pause':
+        return this.#setFault({ ...action, type: action.type });
+      case 'restart':
+        return this.#faults.restart(action.nodes);
+      case 'resume':
+        return this.#faults.resume(action.nodes);
+      case 'heal':
+        return this.#faults.heal(action.fault);
+      case 'undo':
+        return this.#faults.undo();
+      case 'stop':
+        return this.#stop();
+      default:
+        return null;
+    }
+  }
+
+  async #setFault(action: ProcessFaultAction): Promise<ClusterActionResult> {
+    const { dir, guard } = this.#options;
+    await guard?.stand();
+    const result = await this.#faults.set(action);
+    if (result.fault !== null && action.forMs !== null) await spawnFaultExpiryGuard(dir, result.fault, Date.now() + action.forMs);
+    return result;
+  }
+
+  async #stop(): Promise<ClusterActionResult> {
+    const stopped = await stopAllNodes(this.#options.dir);
+    return { text: stopped.length === 0 ? 'no member was running' : `stopped ${stopped.join(', ')}`, fault: null };
+  }
+
+  async look(): ReturnType<LocalEtcdMemberController['look']> {
+    return (await readActiveFaultLedger(this.#options.dir)).faults.map(convertLedgerEntryToActiveFault);
+  }
+
+  detach(): void {
+    this.#ownsNodes = false;
+    this.#options.guard?.keepNodes();
+  }
+
+  async close(): Promise<void> {
+    const { dir, guard, owner } = this.#options;
+    if (this.#ownsNodes) await stopAllNodes(dir);
+    else if (owner !== 'cli') await this.#faults.endOwner(owner);
+    guard?.release();
+  }
+}

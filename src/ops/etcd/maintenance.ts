@@ -1,0 +1,203 @@
+/** Maintenance of an etcd cluster over the network: compaction, defragmentation, alarms, leadership and members. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import {
+  type ClusterAction,
+  type ClusterActionResult,
+  isMembershipChangeAction,
+  type MembershipChangeAction,
+} from '../cluster/driver.ts';
+import type { EtcdClusterObserver } from './cluster-observer.ts';
+import type { EtcdGatewayCall, EtcdGatewayCaller } from './gateway-caller.ts';
+import type { EtcdMember } from './members.ts';
+import type { EtcdReply, EtcdReplyName } from './replies.ts';
+
+/**
+ * Timeout in milliseconds for defragmenting an etcd member. The member reads and writes its whole database and answers no
+ * requests meanwhile: 15 s for 4 GB were reported.
+ */
+const DEFRAGMENT_MS = 600_000;
+const LEADER_MS = 5_000;
+const CHANGE_MS = 10_000;
+
+export interface EtcdMaintenanceDependencies {
+  readonly caller: EtcdGatewayCaller;
+  readonly observer: EtcdClusterObserver;
+}
+
+/**
+ * Carries out a maintenance action on an etcd cluster. Throws a ClusterError or an RpcError that gives the reason if it fails.
+ */
+export async function runEtcdMaintenanceAction(
+  context: EtcdMaintenanceDependencies,
+  action: ClusterAction,
+): Promise<ClusterActionResult> {
+  if (isMembershipChangeAction(action)) return { text: await changeMembers(context, action), fault: null };
+  switch (action.type) {
+    case 'transfer':
+      return { text: await moveLeader(context, action.to), fault: null };
+    case 'compact':
+      return { text: await compact(context, action.revision), fault: null };
+    case 'defragment':
+      return { text: await defragment(context, action.nodes), fault: null };
+    case 'disarm':
+      return { text: await disarm(context), fault: null };
+    default:
+      throw new ClusterError(`etcd has no ${action.type}, or it works only for members that run on this machine.`);
+  }
+}
+
+function change<Name extends EtcdReplyName>(
+  { caller }: EtcdMaintenanceDependencies,
+  path: string,
+  body: object,
+  reply: Name,
+  more: Partial<EtcdGatewayCall<Name>> = {},
+): Promise<EtcdReply<Name>> {
+  return caller.call({ path, body, reply, changes: true, deadlineMs: CHANGE_MS, ...more });
+}
+
+/** Disarms all alarms of an etcd cluster one by one, since etcd has no call that disarms all of them. */
+async function disarm(context: EtcdMaintenanceDependencies): Promise<string> {
+  const { caller, observer } = context;
+  const list = { path: 'maintenance/alarm', body: { action: 'GET' }, reply: 'alarms', changes: false } as const;
+  const { alarms } = await caller.call(list);
+  const done: string[] = [];
+  for (const { alarm, memberID } of alarms) {
+    await change(context, 'maintenance/alarm', { action: 'DEACTIVATE', memberID, alarm }, 'header');
+    done.push(`${alarm} of ${caller.members.find(({ memberId }) => memberId === memberID)?.id ?? memberID}`);
+  }
+  await observer.refresh(LEADER_MS);
+  return done.length === 0 ? 'there is no alarm' : `disarmed ${done.join(', ')}`;
+}
+
+async function moveLeader(context: EtcdMaintenanceDependencies, to: NodeId): Promise<string> {
+  const { observer } = context;
+  const target = memberNamed(context, to);
+  const leader = await findLeader(context);
+  if (leader === to) throw new ClusterError(`${to} is already the leader.`);
+  if (target.isLearner) throw new ClusterError(`${to} is a learner: it cannot become leader.`);
+  observer.events.noteTransfer(to);
+  await change(context, 'maintenance/transfer-leadership', { targetID: target.memberId }, 'header', { node: leader });
+  return `asked ${leader} to transfer leadership to ${to}`;
+}
+
+async function findLeader({ observer }: EtcdMaintenanceDependencies): Promise<NodeId> {
+  if (observer.store.picture.leader === null) await observer.refresh(LEADER_MS);
+  const { leader } = observer.store.picture;
+  if (leader === null) throw new ClusterError('There is no leader now.');
+  return leader;
+}
+
+async function compact(context: EtcdMaintenanceDependencies, revision: number | null): Promise<string> {
+  const newest = async (): Promise<number> => {
+    const body = { key: 'AA==', count_only: true };
+    return (await context.caller.call({ path: 'store/kv/range', body, reply: 'range', changes: false })).header.revision;
+  };
+  const below = revision ?? (await newest());
+  await change(context, 'kv/compaction', { revision: String(below), physical: true }, 'header', { deadlineMs: DEFRAGMENT_MS });
+  return `compacted: revisions below ${below} are deleted; defragment gives their room back`;
+}
+
+/**
+ * Defragments the databases of etcd members, the followers first and the leader last. Stops at the first member that fails; the
+ * error names the members that are done.
+ */
+async function defragment(context: EtcdMaintenanceDependencies, nodes: readonly NodeId[]): Promise<string> {
+  const { observer } = context;
+  const leader = await findLeader(context);
+  // etcd members that do not respond are not defragmented: the call would wait for them until its timeout.
+  const silent = nodes.filter((node) => observer.store.node(node)?.state !== 'up');
+  const order = nodes
+    .filter((node) => !silent.includes(node))
+    .toSorted((one, other) => Number(one === leader) - Number(other === leader));
+  if (order.length === 0) throw new ClusterError(`${silent.join(', ')} does not answer: nothing was defragmented.`);
+  const done: string[] = [];
+  for (const node of order) {
+    const before = databaseBytes(context, node);
+    try {
+      await change(context, 'maintenance/defragment', {}, 'header', { node, deadlineMs: DEFRAGMENT_MS });
+    } catch (error) {
+      const so = done.length === 0 ? 'no member was defragmented' : `defragmented: ${done.join(', ')}`;
+      throw new ClusterError(`${node} was not defragmented: ${error instanceof Error ? error.message : String(error)} (${so})`);
+    }
+    await observer.refresh(LEADER_MS);
+    done.push(`${node} ${formatByteSize(before)} to ${formatByteSize(databaseBytes(context, node))}`);
+    // An etcd member answers no requests while it is defragmented. The next one starts only when this one serves again, so that
+    // only one is missing at a time.
+    if (node !== order.at(-1)) await waitUntilServing(context, node);
+  }
+  const left = silent.length === 0 ? '' : `; left out: ${silent.join(', ')}, which did not answer`;
+  return `defragmented ${done.join(', ')}${left}`;
+}
+
+function databaseBytes({ observer }: EtcdMaintenanceDependencies, id: NodeId): number {
+  return observer.store.node(id)?.database?.allocatedBytes ?? 0;
+}
+
+async function waitUntilServing({ caller }: EtcdMaintenanceDependencies, node: NodeId): Promise<void> {
+  const body = { key: 'AA==', count_only: true };
+  await caller.call({ path: 'store/kv/range', body, reply: 'range', changes: false, node, deadlineMs: CHANGE_MS });
+  await sleep(100);
+}
+
+function memberNamed({ caller }: EtcdMaintenanceDependencies, node: NodeId): EtcdMember {
+  const member = caller.members.find(({ id }) => id === node);
+  if (member === undefined) throw new ClusterError(`There is no member ${node} in this cluster.`);
+  return member;
+}
+
+async function changeMembers(context: EtcdMaintenanceDependencies, action: MembershipChangeAction): Promise<string> {
+  const text = await applyMemberChange(context, action).catch((error: unknown) => {
+    if (error instanceof RpcError && error.kind === 'INVALID_PARAMS')
+      throw new RpcError('MEMBERSHIP_REFUSED', { detail: error.message });
+    throw error;
+  });
+  await context.observer.readMembers(CHANGE_MS);
+  return text;
+}
+
+async function applyMemberChange(context: EtcdMaintenanceDependencies, action: MembershipChangeAction): Promise<string> {
+  switch (action.type) {
+    case 'add-member':
+      return addMember(context, action);
+    case 'remove-member':
+      await change(context, 'cluster/member/remove', { ID: memberNamed(context, action.node).memberId }, 'header');
+      return `removed ${action.node}`;
+    case 'promote-member':
+      await change(context, 'cluster/member/promote', { ID: memberNamed(context, action.node).memberId }, 'header');
+      return `${action.node} votes now`;
+    case 'update-member': {
+      const { memberId } = memberNamed(context, action.node);
+      const url = peerUrl(context, action.address);
+      await change(context, 'cluster/member/update', { ID: memberId, peerURLs: [url] }, 'header');
+      return `${action.node} is expected at ${url}`;
+    }
+  }
+}
+
+/** Adds a member to an etcd cluster as a learner: a voter that has not started could cost the quorum. */
+async function addMember(
+  context: EtcdMaintenanceDependencies,
+  action: MembershipChangeAction & { readonly type: 'add-member' },
+): Promise<string> {
+  const url = peerUrl(context, action.address);
+  const body = { peerURLs: [url], isLearner: true };
+  const { member } = await change(context, 'cluster/member/add', body, 'addedMember');
+  const name = action.node ?? 'NAME';
+  const peers = context.caller.members.flatMap(({ id, peerUrls }) => peerUrls.map((peer) => `${id}=${peer}`));
+  const start = `etcd --name ${name} --initial-cluster-state existing --initial-advertise-peer-urls ${url} --initial-cluster ${[...peers, `${name}=${url}`].join(',')}`;
+  return `added a learner (${BigInt(member.ID).toString(16)}). Start it with: ${start}; then: member promote ${name}`;
+}
+
+function peerUrl(
+  { caller }: EtcdMaintenanceDependencies,
+  address: { readonly host: string; readonly port: number } | null,
+): string {
+  if (address === null) throw new ClusterError('Where do the others reach it? Give its peer address: member add NAME=HOST:2380');
+  const isSecure = caller.members.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
+  return `${isSecure ? 'https' : 'http'}://${address.host}:${address.port}`;
+}

@@ -1,0 +1,209 @@
+/** Converts the replies of an etcd member to the status that the console shows. Pure functions. */
+import { asLogIndex, asMillis, asRevision, asTerm, type NodeId } from '../../base/brand.ts';
+import type { PeerReplicationMode, PeerReplicationStatus, RaftRole } from '../../store/raft/messages.ts';
+import type { PeerConnectionStatus } from '../../store/replica/ports.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
+import type { EtcdDatabaseSize, EtcdMemberAlarm } from '../cluster/driver.ts';
+import { type EtcdMember, etcdMemberIdToHex } from './members.ts';
+import { type EtcdMetrics, estimateHistogramQuantileMs, subtractHistogram } from './metrics-page.ts';
+import type { EtcdDebugRaftStatus, EtcdStatusReply } from './replies.ts';
+
+/** The newest replies of one etcd member; null for each kind of reply that has not arrived. */
+export interface EtcdMemberNewestReplies {
+  readonly raft: EtcdDebugRaftStatus | null;
+  readonly status: EtcdStatusReply | null;
+  readonly metrics: EtcdMetrics | null;
+  /**
+   * The etcd member's metrics page before `metrics`. Recent disk sync times are computed from the difference between the two
+   * pages.
+   */
+  readonly earlierMetrics: EtcdMetrics | null;
+  readonly certificateEndsAt: number | null;
+}
+
+export const NO_ETCD_MEMBER_REPLIES: EtcdMemberNewestReplies = {
+  raft: null,
+  status: null,
+  metrics: null,
+  earlierMetrics: null,
+  certificateEndsAt: null,
+};
+
+const ROLES: Readonly<Record<string, RaftRole>> = {
+  StateLeader: 'leader',
+  StateFollower: 'follower',
+  StateCandidate: 'candidate',
+  StatePreCandidate: 'pre-candidate',
+};
+const PEER_STATES: Readonly<Record<string, PeerReplicationMode>> = {
+  StateProbe: 'probe',
+  StateReplicate: 'replicate',
+  StateSnapshot: 'snapshot',
+};
+/**
+ * Minimum number of disk syncs of an etcd member between two metrics pages. With fewer syncs, the times since the start of the
+ * member are used instead.
+ */
+const MIN_SYNCS = 20;
+
+type RaftPart = Pick<
+  MemberStatus,
+  'role' | 'term' | 'votedFor' | 'leader' | 'commitIndex' | 'appliedIndex' | 'lastIndex' | 'durableIndex' | 'peers' | 'transferTo'
+>;
+
+/**
+ * Converts the replies of an etcd member to the status of a node; null before the first reply. `wall` is the wall-clock time of
+ * the newest reply.
+ */
+export function convertEtcdMemberStatus(
+  member: EtcdMember,
+  members: readonly EtcdMember[],
+  report: EtcdMemberNewestReplies,
+  { cluster, wall }: { readonly cluster: string; readonly wall: number },
+): MemberStatus | null {
+  const raft = raftPartOf(member, members, report);
+  if (raft === null) return null;
+  const { certificateEndsAt, metrics, status } = report;
+  const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+  const learners = members.filter(({ isLearner }) => isLearner).map(({ id }) => id);
+  return {
+    ...raft,
+    id: member.id,
+    cluster,
+    role: member.isLearner ? 'learner' : raft.role,
+    lastTerm: raft.term,
+    configuration: { voters, outgoing: [], learners },
+    snapshotIndex: asLogIndex(0),
+    compactedIndex: asLogIndex(0),
+    repairing: false,
+    election: null,
+    votes: null,
+    revision: asRevision(status?.header.revision ?? metrics?.revision ?? 0),
+    keys: metrics?.keys ?? 0,
+    sessions: 0,
+    // The log tail is empty, since etcd gives no access to its log entries.
+    tail: { first: asLogIndex(0), terms: [] },
+    checkpoints: [],
+    links: linksOf(member, members, metrics),
+    queues: { proposals: metrics?.pendingProposals ?? 0, reads: 0, unsynced: 0 },
+    loopDelay: { p99Ms: 0, maxMs: 0 },
+    sync: syncOf(report),
+    memoryBytes: metrics?.memoryBytes ?? 0,
+    uptimeMs: asMillis(metrics === null ? 0 : Math.max(0, wall - 1_000 * metrics.startedAt)),
+    ...(status === null || status.version === '' ? {} : { version: status.version }),
+    ...(certificateEndsAt === null ? {} : { certificateEndsAt }),
+  };
+}
+
+/**
+ * Determines the Raft state of an etcd member. Its page `/debug/vars` has more details; `maintenance/status` is the fallback if a
+ * proxy hides that page.
+ */
+function raftPartOf(
+  member: EtcdMember,
+  members: readonly EtcdMember[],
+  { raft, status }: EtcdMemberNewestReplies,
+): RaftPart | null {
+  const byHex = new Map(members.map(({ id, memberId }) => [etcdMemberIdToHex(memberId), id]));
+  const named = (hex: string): NodeId | null => byHex.get(hex) ?? null;
+  if (raft !== null) {
+    const own = raft.progress[raft.id];
+    const sent = Object.values(raft.progress).map(({ next }) => next - 1);
+    const isLeading = raft.raftState === 'StateLeader';
+    return {
+      role: ROLES[raft.raftState] ?? 'follower',
+      term: asTerm(raft.term),
+      votedFor: named(raft.vote),
+      leader: named(raft.lead),
+      commitIndex: asLogIndex(raft.commit),
+      appliedIndex: asLogIndex(raft.applied),
+      lastIndex: asLogIndex(isLeading ? Math.max(raft.commit, ...sent) : raft.commit),
+      durableIndex: asLogIndex(own?.match ?? raft.commit),
+      peers: isLeading ? peersOf(raft, byHex) : [],
+      transferTo: named(raft.leadtransferee),
+    };
+  }
+  if (status === null) return null;
+  const commitIndex = asLogIndex(status.raftIndex);
+  return {
+    role: status.leader === member.memberId ? 'leader' : 'follower',
+    term: asTerm(status.raftTerm),
+    votedFor: null,
+    leader: members.find(({ memberId }) => memberId === status.leader)?.id ?? null,
+    commitIndex,
+    appliedIndex: asLogIndex(status.raftAppliedIndex),
+    lastIndex: commitIndex,
+    durableIndex: commitIndex,
+    peers: [],
+    transferTo: null,
+  };
+}
+
+function peersOf(
+  { id: self, progress }: EtcdDebugRaftStatus,
+  names: ReadonlyMap<string, NodeId>,
+): readonly PeerReplicationStatus[] {
+  return Object.entries(progress).flatMap(([hex, { match, next, state }]) => {
+    const id = names.get(hex);
+    if (id === undefined || hex === self) return [];
+    return [
+      {
+        id,
+        state: PEER_STATES[state] ?? 'replicate',
+        matchIndex: asLogIndex(match),
+        nextIndex: asLogIndex(next),
+        inflight: Math.max(0, next - 1 - match),
+        heardAgoMs: null,
+      },
+    ];
+  });
+}
+
+function linksOf(
+  member: EtcdMember,
+  members: readonly EtcdMember[],
+  metrics: EtcdMetrics | null,
+): readonly PeerConnectionStatus[] {
+  if (metrics === null) return [];
+  return members
+    .filter(({ memberId }) => memberId !== member.memberId)
+    .map(({ id, memberId }) => {
+      const hex = etcdMemberIdToHex(memberId);
+      const rttMs = metrics.roundTripMs.get(hex) ?? null;
+      return { peer: id, connected: metrics.activePeers?.has(hex) ?? true, rttMs, queuedBytes: 0 };
+    });
+}
+
+function syncOf({ earlierMetrics, metrics }: EtcdMemberNewestReplies): MemberStatus['sync'] {
+  if (metrics === null) return { p50Ms: 0, p99Ms: 0, maxMs: 0, count: 0 };
+  const isSameProcess = earlierMetrics?.startedAt === metrics.startedAt;
+  const recent = isSameProcess ? subtractHistogram(metrics.fsync, earlierMetrics.fsync) : null;
+  const judged = recent !== null && recent.count >= MIN_SYNCS ? recent : metrics.fsync;
+  const [p50Ms, p99Ms, maxMs] = [0.5, 0.99, 1].map((share) => estimateHistogramQuantileMs(judged, share));
+  return { p50Ms: p50Ms ?? 0, p99Ms: p99Ms ?? 0, maxMs: maxMs ?? 0, count: judged.count };
+}
+
+export function getEtcdMemberDatabaseSize({ metrics, status }: EtcdMemberNewestReplies): EtcdDatabaseSize | undefined {
+  const quotaBytes = status !== null && status.dbSizeQuota > 0 ? status.dbSizeQuota : (metrics?.quotaBytes ?? null);
+  if (status !== null) return { usedBytes: status.dbSizeInUse, allocatedBytes: status.dbSize, quotaBytes };
+  if (metrics === null) return undefined;
+  return { usedBytes: metrics.databaseUsedBytes, allocatedBytes: metrics.databaseBytes, quotaBytes };
+}
+
+const ALARMS: Readonly<Record<string, EtcdMemberAlarm>> = { NOSPACE: 'no-space', CORRUPT: 'corrupt' };
+
+/**
+ * Parses the alarms of all etcd members, by decimal member id. Each member reports all of them among its errors, as `memberID:1
+ * alarm:NOSPACE`.
+ */
+export function parseEtcdMemberAlarms({
+  errors,
+}: Pick<EtcdStatusReply, 'errors'>): ReadonlyMap<string, readonly EtcdMemberAlarm[]> {
+  const alarms = new Map<string, EtcdMemberAlarm[]>();
+  for (const text of errors) {
+    const [, member = '', name = ''] = /memberID:(\d+)\s+alarm:(\w+)/.exec(text) ?? [];
+    const alarm = ALARMS[name];
+    if (alarm !== undefined) alarms.set(member, [...(alarms.get(member) ?? []), alarm]);
+  }
+  return alarms;
+}

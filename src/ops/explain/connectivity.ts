@@ -1,0 +1,217 @@
+/** Computes which nodes can exchange messages, from running processes and active faults. Pure. All predictions use it. */
+import type { NodeId } from '../../base/brand.ts';
+import {
+  type ClusterFaultKind,
+  findFaultDescriptor,
+  isDiskOrClockFaultAction,
+  isLastingFaultAction,
+  listLinksCutByCommand,
+  listLinksCutByFault,
+  listNodesAffectedByFault,
+} from '../../store/fault/cluster-faults.ts';
+import { operationsBlockedByDiskOrClockFault, operationsBlockedByFaultCommand } from '../../store/fault/node-fault-effect.ts';
+import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+
+/**
+ * Which nodes of a cluster run, and which directed links (`from>to`) lose every message. Predictions of writes and elections use
+ * it.
+ */
+export interface ClusterConnectivity {
+  readonly all: readonly NodeId[];
+  /** Members that can vote and so count for a majority; all others are learners. */
+  readonly voters: readonly NodeId[];
+  readonly running: ReadonlySet<NodeId>;
+  readonly cuts: ReadonlySet<string>;
+}
+
+export const majorityNodeCount = (count: number): number => Math.floor(count / 2) + 1;
+
+/** Returns the nodes that can vote, according to the leader's configuration; without a leader, all nodes. */
+export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] {
+  const ids = nodes.map(({ id }) => id);
+  const voters = nodes.find(({ id }) => id === leader)?.status?.configuration.voters;
+  if (voters === undefined) return nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
+  return ids.filter((id) => voters.includes(id));
+}
+
+/**
+ * Connectivity of the cluster's nodes, cached for each list of faults: the console asks for it several times a frame, and it
+ * changes only with faults and node states.
+ */
+const KNOWN = new WeakMap<readonly ActiveFault[], { readonly nodes: string; readonly connectivity: ClusterConnectivity }>();
+
+export function computeConnectivity(picture: ClusterStatus): ClusterConnectivity {
+  const nodes = [...picture.nodes.map(({ id, state }) => `${id} ${state}`), ...listVoters(picture)].join();
+  const known = KNOWN.get(picture.faults);
+  if (known?.nodes === nodes) return known.connectivity;
+  const connectivity = freshConnectivity(picture);
+  KNOWN.set(picture.faults, { nodes, connectivity });
+  return connectivity;
+}
+
+function freshConnectivity(picture: ClusterStatus): ClusterConnectivity {
+  const all = picture.nodes.map((node) => node.id);
+  const crippled = crippledBy(picture.faults);
+  const running = new Set(picture.nodes.filter(({ id, state }) => state === 'up' && !crippled.includes(id)).map(({ id }) => id));
+  return { all, voters: listVoters(picture), running, cuts: cutsOf(picture.faults, all) };
+}
+
+/** Predicts which nodes could exchange messages after an action, if nothing else changes meanwhile. */
+export function predictConnectivityAfterAction(
+  before: ClusterConnectivity,
+  picture: ClusterStatus,
+  action: ClusterAction,
+): ClusterConnectivity {
+  if (isLastingFaultAction(action)) {
+    // Predicts a disk fault: a node that cannot write to its disk counts for no majority. A slow disk only delays it.
+    const stops = isDiskOrClockFaultAction(action)
+      ? operationsBlockedByDiskOrClockFault(action.type, action.effect) !== null
+      : stopsProcesses(action.type);
+    const running = stops ? without(before.running, listNodesAffectedByFault(action)) : before.running;
+    return { ...before, running, cuts: union(before.cuts, listLinksCutByFault(action, before.all)) };
+  }
+  switch (action.type) {
+    case 'restart':
+    case 'resume':
+      return { ...before, running: new Set([...before.running, ...action.nodes]) };
+    case 'heal':
+      return afterHeal(
+        before,
+        picture,
+        action.fault === null ? picture.faults : picture.faults.filter((f) => f.id === action.fault),
+      );
+    case 'undo':
+      return afterHeal(before, picture, newestActiveFault(picture), true);
+    case 'stop':
+      return { ...before, running: new Set() };
+    case 'rot':
+    case 'stall':
+    case 'transfer':
+    case 'campaign':
+    case 'add-member':
+    case 'remove-member':
+    case 'promote-member':
+    case 'update-member':
+    case 'compact':
+    case 'defragment':
+    case 'disarm':
+      return before;
+    case 'refill':
+      return { ...before, running: without(before.running, [action.node]) };
+  }
+}
+
+/** Predicts which nodes could exchange messages after an additional fault, if nothing else changes meanwhile. */
+export function predictConnectivityAfterFault(before: ClusterConnectivity, fault: ActiveFault): ClusterConnectivity {
+  const gone = stopsProcesses(fault.kind) ? fault.nodes : crippledBy([fault]);
+  return {
+    ...before,
+    running: without(before.running, gone),
+    cuts: union(before.cuts, listLinksCutByCommand(fault.kind, fault.command, before.all)),
+  };
+}
+
+/** Whether a kind of fault stops the processes of the nodes that it hits. */
+const stopsProcesses = (kind: ClusterFaultKind): boolean => findFaultDescriptor(kind)?.stopsProcesses === true;
+
+export function newestActiveFault({ faults }: ClusterStatus): readonly ActiveFault[] {
+  const newest = faults.reduce<ActiveFault | null>((best, each) => (best === null || each.id > best.id ? each : best), null);
+  return newest === null ? [] : [newest];
+}
+
+/** Returns the nodes whose disk does not work because of a fault. */
+function crippledBy(faults: readonly ActiveFault[]): readonly NodeId[] {
+  return faults
+    .filter(({ kind, command }) => operationsBlockedByFaultCommand(kind, command) !== null)
+    .flatMap(({ nodes }) => nodes);
+}
+
+function without(running: ReadonlySet<NodeId>, nodes: readonly NodeId[]): ReadonlySet<NodeId> {
+  return new Set([...running].filter((id) => !nodes.includes(id)));
+}
+
+/**
+ * Predicts which nodes could exchange messages after faults are healed. `goesBack`: a fault that was changed returns to its
+ * former rule instead of ending.
+ */
+function afterHeal(
+  before: ClusterConnectivity,
+  picture: ClusterStatus,
+  healed: readonly ActiveFault[],
+  goesBack = false,
+): ClusterConnectivity {
+  const former = goesBack ? healed.flatMap((fault) => (fault.former === undefined ? [] : [{ ...fault, ...fault.former }])) : [];
+  const left = [...picture.faults.filter((fault) => !healed.includes(fault)), ...former];
+  const held = new Set([...crippledBy(left), ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes)]);
+  const back = healed
+    .filter(({ kind }) => kind === 'disk' || stopsProcesses(kind))
+    .flatMap(({ nodes }) => nodes)
+    .filter((id) => !held.has(id));
+  return { ...before, running: new Set([...before.running, ...back]), cuts: cutsOf(left, before.all) };
+}
+
+/** Returns the nodes with which `id` can exchange messages in both directions, itself included; empty if it does not run. */
+export function mutuallyReachableNodes(id: NodeId, { all, running, cuts }: ClusterConnectivity): readonly NodeId[] {
+  if (!running.has(id)) return [];
+  return all.filter(
+    (other) => other === id || (running.has(other) && !cuts.has(`${id}>${other}`) && !cuts.has(`${other}>${id}`)),
+  );
+}
+
+/** Number of votes that node `id` can collect: the voters that it can exchange messages with, itself included. 0 for a learner. */
+export function countReachableVotes(id: NodeId, links: ClusterConnectivity): number {
+  const { voters } = links;
+  return voters.includes(id) ? mutuallyReachableNodes(id, links).filter((other) => voters.includes(other)).length : 0;
+}
+
+const REACHES = new WeakMap<ClusterConnectivity, number>();
+
+/**
+ * The largest number of voters that one node can exchange messages with, itself included. Writes are possible exactly when this
+ * is a majority.
+ */
+export function maxVotersReachableByLeader(state: ClusterConnectivity): number {
+  const known = REACHES.get(state);
+  if (known !== undefined) return known;
+  const reach = Math.max(0, ...state.voters.map((id) => countReachableVotes(id, state)));
+  REACHES.set(state, reach);
+  return reach;
+}
+
+/** Maximum number of log entries by which a follower may lag and still replace a failed node, so that writes continue. */
+const CLOSE_ENTRIES = 4_096;
+
+/**
+ * Removes running nodes that cannot replace a failed node yet: they are starting, repairing, catching up, or stopped for diverged
+ * data.
+ */
+export function excludeUnreadyFromConnectivity(
+  state: ClusterConnectivity,
+  { leader, nodes }: ClusterStatus,
+): ClusterConnectivity {
+  const progress = nodes.find(({ id }) => id === leader)?.status;
+  const isReady = ({ id, status }: ObservedNode): boolean => {
+    if (status === null || status.repairing || status.divergence?.stopped === true) return false;
+    const peer = progress?.peers.find((each) => each.id === id);
+    if (progress == null || peer === undefined) return true;
+    // Decides whether a follower is close to the leader. A new leader does not know its followers' progress yet, so the log
+    // length that each node reports counts as well.
+    return peer.state !== 'snapshot' && progress.lastIndex - Math.max(peer.matchIndex, status.durableIndex) <= CLOSE_ENTRIES;
+  };
+  const ready = nodes.filter(isReady).map(({ id }) => id);
+  return { ...state, running: new Set([...state.running].filter((id) => ready.includes(id))) };
+}
+
+function union(a: ReadonlySet<string>, b: Iterable<string>): ReadonlySet<string> {
+  return new Set([...a, ...b]);
+}
+
+/** Returns the active faults each of which alone blocks all messages from `from` to `to`. */
+export function faultsBlockingLink({ faults, nodes }: ClusterStatus, from: NodeId, to: NodeId): readonly ActiveFault[] {
+  const all = nodes.map((node) => node.id);
+  return faults.filter((fault) => cutsOf([fault], all).has(`${from}>${to}`));
+}
+
+function cutsOf(faults: readonly ActiveFault[], all: readonly NodeId[]): ReadonlySet<string> {
+  return new Set(faults.flatMap(({ kind, command }) => listLinksCutByCommand(kind, command, all)));
+}

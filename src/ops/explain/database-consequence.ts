@@ -1,0 +1,76 @@
+/** Predicts the effect of compacting, defragmenting and disarming, with the space that they free. Pure. */
+
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import type { ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import { computeConnectivity, listVoters, majorityNodeCount } from './connectivity.ts';
+
+type DatabaseAction = Extract<ClusterAction, { readonly type: 'compact' | 'defragment' | 'disarm' }>;
+
+/**
+ * Predicted effect of compacting, defragmenting or disarming etcd. Level 0 runs at once; level 1 must be confirmed by the user.
+ */
+export interface EtcdDatabaseActionConsequence {
+  readonly level: 0 | 1;
+  readonly text: string;
+  readonly harm?: string;
+}
+
+/**
+ * Estimated speed of defragmenting an etcd database, in bytes per second: 15 s for 4 GB were measured on one machine; others
+ * differ.
+ */
+const DEFRAGMENT_BYTES_PER_SECOND = 4e9 / 15;
+
+export function predictEtcdDatabaseAction(picture: ClusterStatus, action: DatabaseAction): EtcdDatabaseActionConsequence {
+  switch (action.type) {
+    case 'compact':
+      return ofCompaction(picture, action.revision);
+    case 'defragment':
+      return ofDefragmentation(picture, action);
+    case 'disarm':
+      return ofDisarming(picture);
+  }
+}
+
+/** Predicts the effect of compacting etcd's old revisions. It cannot be undone, so the user must confirm it. */
+function ofCompaction({ nodes }: ClusterStatus, revision: number | null): EtcdDatabaseActionConsequence {
+  const newest = Math.max(0, ...nodes.map(({ status }) => status?.revision ?? 0));
+  const below = revision === null ? `${newest} (the newest)` : String(revision);
+  const harm = 'cannot be read any longer, and watches that are behind it end';
+  return { level: 1, text: `revisions before ${below} ${harm}; all keys stay as they are`, harm };
+}
+
+function ofDefragmentation(
+  picture: ClusterStatus,
+  { nodes }: DatabaseAction & { readonly type: 'defragment' },
+): EtcdDatabaseActionConsequence {
+  const chosen = picture.nodes.filter(({ id, state }) => nodes.includes(id) && state === 'up');
+  if (chosen.length === 0) return { level: 0, text: `${nodes.join(', ')}: no answer, so nothing can be defragmented` };
+  const freed = chosen.reduce(
+    (sum, { database }) => sum + (database === undefined ? 0 : database.allocatedBytes - database.usedBytes),
+    0,
+  );
+  const order = chosen
+    .map(({ id }) => id)
+    .toSorted((one, other) => Number(one === picture.leader) - Number(other === picture.leader));
+  const most = Math.max(0, ...chosen.map(secondsOf));
+  const each = `${order.join(', then ')}: each answers nothing for about ${most < 1 ? 'a second' : `${Math.ceil(most)} s`}`;
+  const { running } = computeConnectivity(picture);
+  const voters = listVoters(picture);
+  const left = voters.filter((id) => running.has(id)).length - 1;
+  const quorum = majorityNodeCount(voters.length);
+  const stops = left < quorum ? `; meanwhile ${left} of ${voters.length} answer, so writes stop` : '';
+  const harm = `${each}${stops}`;
+  return { level: stops === '' && nodes.length === 1 ? 0 : 1, text: `${harm}; gives ${formatByteSize(freed)} back`, harm };
+}
+
+const secondsOf = ({ database }: ObservedNode): number => (database?.allocatedBytes ?? 0) / DEFRAGMENT_BYTES_PER_SECOND;
+
+/** Predicts the effect of disarming etcd's alarms. A database that is still full raises its alarm again at the next write. */
+function ofDisarming({ nodes }: ClusterStatus): EtcdDatabaseActionConsequence {
+  const armed = nodes.filter(({ alarms = [] }) => alarms.length > 0);
+  if (armed.length === 0) return { level: 0, text: 'no alarm is known' };
+  const full = armed.filter(({ database }) => database?.quotaBytes != null && database.allocatedBytes >= database.quotaBytes);
+  const again = full.length === 0 ? '' : `; ${full.map(({ id }) => id).join(', ')} is still full: compact and defragment first`;
+  return { level: full.length === 0 ? 0 : 1, text: `writes are accepted again${again}` };
+}

@@ -1,0 +1,63 @@
+/** The data that explanations are based on: a cluster status and the events recorded until then. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import { formatAge, formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
+import type { RaftEvent } from '../../store/raft/messages.ts';
+import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import type { LastFailedConsoleCommand } from './last-failure.ts';
+
+export interface ExplanationContext {
+  readonly picture: ClusterStatus;
+  /** Events of the cluster up to the explained moment, sorted by time. */
+  readonly events: readonly ClusterEvent[];
+  /** The moment to explain to the user, in wall-clock milliseconds since 1970. */
+  readonly wall: number;
+  readonly failure: LastFailedConsoleCommand | null;
+}
+
+/** A cluster event whose `raft` field is known to be a `RaftEvent` of this type. */
+export type ClusterEventOfRaftType<Type extends RaftEvent['type']> = ClusterEvent & {
+  readonly node: NodeId;
+  readonly raft: RaftEvent & { readonly type: Type };
+};
+
+export function isRaftEventOfType<Type extends RaftEvent['type']>(
+  event: ClusterEvent,
+  type: Type,
+): event is ClusterEventOfRaftType<Type> {
+  return event.node !== null && event.raft?.type === type;
+}
+
+/** The newest Raft event of this type for which `wanted` returns true; null if none is recorded. */
+export function findNewestRaftEvent<Type extends RaftEvent['type']>(
+  { events }: Pick<ExplanationContext, 'events'>,
+  type: Type,
+  wanted: (event: ClusterEventOfRaftType<Type>) => boolean,
+): ClusterEventOfRaftType<Type> | null {
+  const found = events.findLast((event) => isRaftEventOfType(event, type) && wanted(event));
+  return found !== undefined && isRaftEventOfType(found, type) ? found : null;
+}
+
+export function findObservedNode({ nodes }: ClusterStatus, id: NodeId | null): ObservedNode | null {
+  return nodes.find((node) => node.id === id) ?? null;
+}
+
+export function activeFaultsOnNode({ faults }: ClusterStatus, id: NodeId): readonly ActiveFault[] {
+  return faults.filter((fault) => fault.nodes.includes(id));
+}
+
+/** Formats faults as a list, each with its command and number: `kill n4 (fault 1)`. */
+export function formatFaultList(faults: readonly ActiveFault[]): string {
+  return joinWithConjunction(faults.map(({ command, id }) => `${command} (fault ${id})`));
+}
+
+/** Formats the time of an event and its age: `at 12:04:31.220, 14s ago`. */
+export function formatEventTime({ wall }: ExplanationContext, time: number): string {
+  return `at ${formatClockTime(time)}, ${wall - time < 1_000 ? 'just now' : `${formatAge(wall - time)} ago`}`;
+}
+
+/** Formats the time between two events: `96 ms`, `2.4 s`, `3m 05s`. */
+export function formatTimeBetween(earlier: number, later: number): string {
+  const ms = Math.max(0, Math.round(later - earlier));
+  if (ms < 1_000) return `${ms} ms`;
+  return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : formatAge(ms);
+}

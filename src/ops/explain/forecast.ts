@@ -1,0 +1,133 @@
+/**
+ * Predicts the effect of a fault: possible election winners, whether writes continue, and a time limit. Pure. The
+ * forecast is later compared with the observed effect.
+ */
+
+import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { joinWithConjunction } from '../../base/text/wording.ts';
+import { isDiskOrClockFaultKind, operationsBlockedByFaultCommand } from '../../store/fault/node-fault-effect.ts';
+import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
+import {
+  type ClusterConnectivity,
+  computeConnectivity,
+  countReachableVotes,
+  listVoters,
+  majorityNodeCount,
+  maxVotersReachableByLeader,
+  predictConnectivityAfterFault,
+} from './connectivity.ts';
+import { findLeaderNode } from './log-cells.ts';
+
+/** How followers detect that the leader is lost: its connections close, its heartbeats stop, or its disk hangs. */
+export type LeaderLossDetectionCause = 'closed' | 'silence' | 'disk';
+
+export interface FaultForecast {
+  /** The leader before the fault is injected; null if there was none. */
+  readonly leader: NodeId | null;
+  /** Nodes that lose contact with a majority because of the fault. */
+  readonly lost: readonly NodeId[];
+  /** Whether the fault causes the election of another leader; null if that cannot be predicted. */
+  readonly election: boolean | null;
+  /** Nodes that can win the election that the fault causes. */
+  readonly winners: readonly NodeId[];
+  /** Predicted upper bound for the time until a new leader is elected after the fault, in milliseconds. */
+  readonly withinMs: number;
+  readonly writes: 'go on' | 'pause' | 'stop' | 'stay stopped';
+}
+
+/**
+ * Upper bound for an election in milliseconds, by how the loss of the leader is detected. A closed connection is
+ * detected at once, missing heartbeats after at most two election timeouts. A leader with a hung disk steps down after
+ * two, and only then do the followers wait for theirs. Each bound includes time for the votes.
+ */
+const WITHIN_MS: Readonly<Record<LeaderLossDetectionCause, number>> = {
+  closed: LIMITS.electionMs,
+  silence: 3 * LIMITS.electionMs,
+  disk: 7 * LIMITS.electionMs,
+};
+
+/**
+ * Maximum lag in log entries at which a follower is assumed to have all committed entries. A small lag can result from statuses
+ * of different times.
+ */
+const CLOSE_ENTRIES = 1_000;
+
+/** Predicts the outcome of an active fault from the cluster status just before it was injected. */
+export function forecastFault(before: ClusterStatus, fault: ActiveFault): FaultForecast {
+  return forecastConnectivityChangeImpact(
+    before,
+    predictConnectivityAfterFault(computeConnectivity(before), fault),
+    noticeOf(fault),
+    isUnsure(before, fault),
+  );
+}
+
+export function forecastConnectivityChangeImpact(
+  picture: ClusterStatus,
+  after: ClusterConnectivity,
+  notice: LeaderLossDetectionCause,
+  unsure = false,
+): FaultForecast {
+  const { leader } = picture;
+  const before = computeConnectivity(picture);
+  const quorum = majorityNodeCount(listVoters(picture).length);
+  const works = (id: NodeId, links: ClusterConnectivity): boolean => countReachableVotes(id, links) >= quorum;
+  const lost = after.all.filter((id) => works(id, before) && !works(id, after));
+  const said = { leader, lost, winners: [], withinMs: WITHIN_MS[notice] };
+  if (maxVotersReachableByLeader(after) < quorum)
+    return { ...said, election: false, writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop' };
+  const leads = leader !== null && works(leader, before);
+  if (leads && works(leader, after)) return { ...said, election: unsure ? null : false, writes: 'go on' };
+  const winners = after.all.filter((id) => works(id, after) && isCurrent(picture, id));
+  return { ...said, winners, election: leads ? true : null, writes: 'pause' };
+}
+
+/** Whether the node has every committed entry, as far as is known. Only such a node can win an election (Raft §5.4.1). */
+function isCurrent(picture: ClusterStatus, id: NodeId): boolean {
+  const leader = findLeaderNode(picture)?.status ?? null;
+  const own = picture.nodes.find((node) => node.id === id)?.status ?? null;
+  if (own === null) return true;
+  if (own.repairing || own.divergence?.stopped) return false;
+  if (leader === null || leader.id === id) return true;
+  const match = leader.peers.find((peer) => peer.id === id)?.matchIndex ?? own.lastIndex;
+  return Math.max(match, own.lastIndex) >= leader.commitIndex - CLOSE_ENTRIES;
+}
+
+function noticeOf({ kind, command }: ActiveFault): LeaderLossDetectionCause {
+  if (kind === 'kill' || kind === 'power-loss') return 'closed';
+  if (isDiskOrClockFaultKind(kind)) return operationsBlockedByFaultCommand(kind, command) === 'process' ? 'closed' : 'disk';
+  return 'silence';
+}
+
+/**
+ * Whether it cannot be predicted if a fault causes an election: a leader with a wrong clock, a slow disk or a bad link may or may
+ * not send its heartbeats in time.
+ */
+function isUnsure({ leader }: ClusterStatus, { kind, nodes, command }: ActiveFault): boolean {
+  const hits = leader !== null && nodes.includes(leader);
+  return hits && (kind === 'clock' || kind === 'disk' || (kind === 'link' && /--delay|--drop 0/.test(command)));
+}
+
+/** Formats a duration in milliseconds as seconds: `2 s`, `0.5 s`. */
+const secondsText = (ms: number): string => `${ms / 1_000} s`;
+
+/** Describes which nodes can win the predicted election: `n2 or n3 can win`, `4 can win`. */
+export function formatElectableNodes({ winners }: FaultForecast): string {
+  if (winners.length === 0) return 'no known node can win';
+  return `${winners.length > 2 ? winners.length : joinWithConjunction(winners, 'or')} can win`;
+}
+
+export function formatElectionForecast(forecast: FaultForecast): string {
+  return `election within ${secondsText(forecast.withinMs)} (${formatElectableNodes(forecast)})`;
+}
+
+/** Formats the whole prediction of a fault's effect in one line: lost nodes, election, and whether writes continue. */
+export function formatFaultForecast(said: FaultForecast): string {
+  const lost =
+    said.lost.length === 0 ? '' : `${joinWithConjunction(said.lost)} ${said.lost.length === 1 ? 'drops' : 'drop'} out, `;
+  if (said.writes === 'stop' || said.writes === 'stay stopped') return `${lost}no quorum: writes ${said.writes}`;
+  if (said.election === true) return `${lost}${formatElectionForecast(said)}, writes pause meanwhile`;
+  if (said.writes === 'pause') return `${lost}writes continue once there is a leader`;
+  return said.election === null ? `${lost}writes continue; an election is possible` : `${lost}no election, writes continue`;
+}

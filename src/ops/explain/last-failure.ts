@@ -1,0 +1,10 @@
+import type { ErrorKind } from '../../base/errors.ts';
+
+/** The last command that failed in this console, which `why refused` explains. */
+export interface LastFailedConsoleCommand {
+  readonly line: string;
+  /** When the command failed, in wall-clock milliseconds since 1970. */
+  readonly time: number;
+  readonly kind: ErrorKind;
+  readonly message: string;
+}

@@ -1,0 +1,43 @@
+/** Parses the impairment of a link from the command that set it, and formats it as a command. */
+import type { NodeId } from '../../base/brand.ts';
+import { type ImpairLinkFaultAction, parseLinkFaultFlags } from '../../store/fault/link-faults.ts';
+import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
+
+export type LinkImpairment = Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | 'delayMs' | 'duplicate'>;
+
+export const NO_LINK_IMPAIRMENT: LinkImpairment = { bothWays: false, drop: 0, delayMs: [0, 0], duplicate: 0 };
+
+/** The newest fault on exactly the link `from` to `to`, in this direction; null if there is none. */
+export function findNewestLinkFault({ faults }: Pick<ClusterStatus, 'faults'>, from: NodeId, to: NodeId): ActiveFault | null {
+  const found = faults.filter(({ kind, command }) => {
+    if (kind !== 'link') return false;
+    const [, first, second, ...flags] = command.split(/\s+/);
+    return (first === from && second === to) || (flags.includes('--both') && first === to && second === from);
+  });
+  return found.at(-1) ?? null;
+}
+
+export function parseLinkImpairmentOfFault({ command }: Pick<ActiveFault, 'command'>): LinkImpairment {
+  return parseLinkFaultFlags(command.split(/\s+/));
+}
+
+/** Describes the impairment that `undo` restores on a link: `--delay 80ms`, `cut`; null if undo ends the fault. */
+export function describeLinkFaultAfterUndo({ former }: Pick<ActiveFault, 'former'>): string | null {
+  if (former === undefined) return null;
+  const rule = parseLinkImpairmentOfFault(former);
+  const text =
+    rule.drop >= 1 && rule.delayMs[1] === 0 && rule.duplicate === 0 ? 'cut' : formatLinkImpairment({ ...rule, bothWays: false });
+  if (text === '') return former.command;
+  return former.until === null ? text : `${text}, until its time is up`;
+}
+
+/** Formats the impairment of a link as command flags: `--delay 20ms --drop 10%`. Empty if there is none. */
+export function formatLinkImpairment({ bothWays, drop, delayMs: [least, most], duplicate }: LinkImpairment): string {
+  const percent = (share: number): string => `${Math.round(share * 1_000) / 10}%`;
+  const parts = [
+    most > 0 ? `--delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}` : '',
+    drop > 0 ? `--drop ${percent(drop)}` : '',
+    duplicate > 0 ? `--duplicate ${percent(duplicate)}` : '',
+  ].filter((part) => part !== '');
+  return [...parts, ...(parts.length > 0 && bothWays ? ['--both'] : [])].join(' ');
+}

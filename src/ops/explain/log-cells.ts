@@ -1,0 +1,200 @@
+/** Computes what each node has at an index of its log, from the node statuses and separately loaded entries. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+
+/**
+ * Returns the newest log index to display. Statuses have different ages, so under load a follower's log may seem hundreds of
+ * entries longer than its leader's. The last index of the leader therefore counts, and that of nodes that do not follow it.
+ */
+export function newestVisibleLogIndex(picture: ClusterStatus): number {
+  const leader = findLeaderNode(picture);
+  const telling =
+    leader?.status == null ? picture.nodes : picture.nodes.filter((node) => node === leader || !follows(node, leader));
+  return Math.max(0, ...telling.map((node) => node.status?.lastIndex ?? 0));
+}
+
+/** Whether the cluster reports log entries. Some clusters report only the length of their logs. */
+export function doesClusterReportLogEntries({ nodes }: ClusterStatus): boolean {
+  return !nodes.some(({ status }) => status !== null && status.lastIndex > 0 && status.tail.first === 0);
+}
+
+export interface NodeLogIndexesAndRevision {
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly lastIndex: number;
+  readonly revision: number;
+}
+
+/**
+ * Returns a node's log positions for display; null before its first status. Statuses have different ages, so a
+ * follower's positions may exceed its leader's; they are then limited to those of the leader.
+ */
+export function clampLogPositionsToLeader(node: ObservedNode, picture: ClusterStatus): NodeLogIndexesAndRevision | null {
+  const { status } = node;
+  const leader = findLeaderNode(picture);
+  if (status === null || leader?.status == null || leader.id === node.id) return status;
+  const { commitIndex, lastIndex, revision } = leader.status;
+  return {
+    commitIndex: Math.min(status.commitIndex, commitIndex),
+    appliedIndex: Math.min(status.appliedIndex, commitIndex),
+    revision: Math.min(status.revision, revision),
+    lastIndex: follows(node, leader) ? Math.min(status.lastIndex, lastIndex) : status.lastIndex,
+  };
+}
+
+function follows({ state, status }: ObservedNode, leader: ObservedNode): boolean {
+  return state === 'up' && status !== null && status.leader === leader.id && status.term === leader.status?.term;
+}
+
+/**
+ * State of one node's log at one index.
+ * - `committed`: the node knows that the entry is committed.
+ * - `logged`: the entry is only in its log.
+ * - `doomed`: the entry conflicts with the leader's log and will be truncated (Raft §5.3).
+ * - `absent`: the log ends before the index.
+ * - `compacted`: the log starts after the index.
+ * - `unknown`: not loaded.
+ */
+export type LogMatrixCellState = 'committed' | 'logged' | 'doomed' | 'absent' | 'compacted' | 'unknown';
+
+export interface LogMatrixCell {
+  readonly state: LogMatrixCellState;
+  /** Term of the log entry in this cell; 0 if there is no entry or its term is unknown. */
+  readonly term: number;
+}
+
+export function logMatrixCellAt(
+  node: ObservedNode,
+  index: number,
+  { picture, loaded }: ClusterStatusWithLogEntries,
+): LogMatrixCell {
+  const { status } = node;
+  if (status === null) return { state: 'unknown', term: 0 };
+  const leader = findLeaderNode(picture);
+  if (index > status.lastIndex) return acknowledged(node, index, leader, loaded) ?? { state: 'absent', term: 0 };
+  if (index <= status.compactedIndex) return { state: 'compacted', term: 0 };
+  const at = termAt(node, index, loaded) ?? agreedTerm(picture, index, status, loaded);
+  if (at === null) return { state: 'unknown', term: 0 };
+  if (index <= status.commitIndex) return { state: 'committed', term: at };
+  return { state: isDoomed(node, index, at, leader, loaded) ? 'doomed' : 'logged', term: at };
+}
+
+export interface ClusterStatusWithLogEntries {
+  readonly picture: ClusterStatus;
+  /** Log entries that were requested from the nodes separately, because node statuses contain only the newest ones. */
+  readonly loaded: ReadonlyMap<NodeId, readonly LogRow[]>;
+}
+
+/**
+ * Returns the log cell of an entry that the leader knows to be on a follower's disk, even if the follower's own status is older.
+ */
+function acknowledged(
+  node: ObservedNode,
+  index: number,
+  leader: ObservedNode | null,
+  loaded: ClusterStatusWithLogEntries['loaded'],
+): LogMatrixCell | null {
+  if (leader === null || !follows(node, leader)) return null;
+  const match = leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
+  const term = index <= match ? termAt(leader, index, loaded) : null;
+  return term === null ? null : { state: 'logged', term };
+}
+
+/** Highest log index known to be on a node's disk, by its own status or its leader's; 0 if unknown. */
+export function knownDurableIndex(node: ObservedNode, picture: ClusterStatus): number {
+  const { status } = node;
+  if (status === null) return 0;
+  const leader = findLeaderNode(picture);
+  const match =
+    leader !== null && follows(node, leader) ? leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex : undefined;
+  return Math.max(Math.min(status.lastIndex, status.durableIndex), match ?? 0);
+}
+
+/** Finds the nodes that have a log entry: `disks` on disk, `writing` only in memory so far. */
+export function findNodesWithLogEntry(
+  picture: ClusterStatus,
+  index: number,
+  has: (node: ObservedNode) => boolean,
+): { readonly disks: readonly NodeId[]; readonly writing: readonly NodeId[] } {
+  const holders = picture.nodes.filter(has);
+  const isOnDisk = (node: ObservedNode): boolean => knownDurableIndex(node, picture) >= index;
+  return {
+    disks: holders.filter(isOnDisk).map(({ id }) => id),
+    writing: holders.filter((node) => !isOnDisk(node)).map(({ id }) => id),
+  };
+}
+
+function termAt({ id, status }: ObservedNode, index: number, loaded: ClusterStatusWithLogEntries['loaded']): number | null {
+  if (status === null) return null;
+  const inTail = status.tail.terms[index - status.tail.first];
+  if (inTail !== undefined && index >= status.tail.first) return inTail;
+  return findLogRow(loaded.get(id), index)?.term ?? null;
+}
+
+/**
+ * Returns the term of a committed log entry from any node that has it: committed entries are equal on all nodes (State Machine
+ * Safety, Raft §5.4.3).
+ */
+function agreedTerm(
+  { nodes }: ClusterStatus,
+  index: number,
+  status: MemberStatus,
+  loaded: ClusterStatusWithLogEntries['loaded'],
+): number | null {
+  if (index > status.commitIndex) return null;
+  for (const other of nodes) {
+    const term = index <= (other.status?.commitIndex ?? 0) ? termAt(other, index, loaded) : null;
+    if (term !== null) return term;
+  }
+  return null;
+}
+
+export function findLogRow(rows: readonly LogRow[] | undefined, index: number): LogRow | null {
+  const first = rows?.[0];
+  const found = first === undefined ? undefined : rows?.[index - first.index];
+  return found !== undefined && found.index === index ? found : null;
+}
+
+/**
+ * Whether a node's log entry conflicts with the leader's log and will be truncated. An entry of the leader's own term beyond the
+ * leader's last reported index is only newer than that report.
+ */
+function isDoomed(
+  node: ObservedNode,
+  index: number,
+  at: number,
+  leader: ObservedNode | null,
+  loaded: ClusterStatusWithLogEntries['loaded'],
+): boolean {
+  if (leader?.status == null || leader.id === node.id || leader.state !== 'up') return false;
+  if (index > leader.status.lastIndex) return at < leader.status.term;
+  const led = termAt(leader, index, loaded);
+  return led !== null && led !== at;
+}
+
+export function findLeaderNode(picture: ClusterStatus): ObservedNode | null {
+  return picture.nodes.find((node) => node.id === picture.leader) ?? null;
+}
+
+/**
+ * Finds the first index at which a node's log conflicts with the leader's, and the number of entries to be truncated;
+ * null without a conflict.
+ */
+export function findLogDivergence(
+  node: ObservedNode,
+  picture: ClusterStatus,
+): { readonly from: number; readonly count: number; readonly terms: readonly number[] } | null {
+  const { status } = node;
+  if (status === null) return null;
+  const logs: ClusterStatusWithLogEntries = { picture, loaded: new Map() };
+  let from: number | null = null;
+  const terms = new Set<number>();
+  for (let index: number = status.lastIndex; index > status.commitIndex; index -= 1) {
+    const cell = logMatrixCellAt(node, index, logs);
+    if (cell.state !== 'doomed') break;
+    from = index;
+    terms.add(cell.term);
+  }
+  return from === null ? null : { from, count: status.lastIndex - from + 1, terms: [...terms].reverse() };
+}

@@ -1,0 +1,55 @@
+/** Predicts how a member change affects the quorum and the number of tolerated failures. */
+import type { NodeId } from '../../base/brand.ts';
+import type { ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
+import { computeConnectivity, listVoters, majorityNodeCount } from './connectivity.ts';
+
+export interface MemberChangeConsequence {
+  /** True if writes would stop after the membership change, since more than half of the new voters do not run. */
+  readonly stopsWrites: boolean;
+  readonly text: string;
+}
+
+export function predictMemberChange(picture: ClusterStatus, action: MembershipChangeAction): MemberChangeConsequence {
+  const voters = listVoters(picture);
+  const name = action.node ?? 'the new node';
+  switch (action.type) {
+    case 'add-member':
+      if (action.staysLearner) return harmless(`${name} joins without a vote and stays so`);
+      return harmless(
+        `${name} joins without a vote until it has caught up; then ${countVoters(voters.length, voters.length + 1)}`,
+      );
+    case 'promote-member':
+      if (voters.includes(action.node)) return harmless(`${name} has a vote already`);
+      return withQuorum(picture, [...voters, action.node], `${name} gets a vote`);
+    case 'remove-member': {
+      if (!voters.includes(action.node)) return harmless(`${name} has no vote: the quorum stays as it is`);
+      const first = picture.leader === action.node ? `${name} leads and hands over first` : `${name} leaves`;
+      return withQuorum(
+        picture,
+        voters.filter((id) => id !== action.node),
+        first,
+      );
+    }
+    case 'update-member': {
+      const place = action.address === null ? 'another port' : `${action.address.host}:${action.address.port}`;
+      return harmless(`the others look for ${name} at ${place} from then on`);
+    }
+  }
+}
+
+const harmless = (text: string): MemberChangeConsequence => ({ stopsWrites: false, text });
+
+function withQuorum(picture: ClusterStatus, after: readonly NodeId[], what: string): MemberChangeConsequence {
+  const { running } = computeConnectivity(picture);
+  const up = after.filter((id) => running.has(id)).length;
+  const quorum = majorityNodeCount(after.length);
+  const text = `${what}; then ${countVoters(listVoters(picture).length, after.length)}`;
+  if (up >= quorum) return harmless(text);
+  return { stopsWrites: true, text: `${text}; only ${up} of them ${up === 1 ? 'runs' : 'run'}, so writes stop` };
+}
+
+function countVoters(before: number, after: number): string {
+  const [had, has] = [before, after].map((count) => count - majorityNodeCount(count));
+  const voters = `${after} ${after === 1 ? 'voter' : 'voters'}, quorum ${majorityNodeCount(after)}`;
+  return `${voters}: ${has === 0 ? 'none' : has} may fail (${had === has ? 'as now' : `now ${had}`})`;
+}

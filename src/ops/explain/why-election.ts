@@ -1,0 +1,130 @@
+/** Explains why an election started and how it ended. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import { formatElectionReasonForScreen } from '../../base/text/released-wording.ts';
+import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
+import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { ClusterEvent } from '../cluster/driver.ts';
+import {
+  type ClusterEventOfRaftType,
+  type ExplanationContext,
+  findNewestRaftEvent,
+  formatEventTime,
+  formatTimeBetween,
+  isRaftEventOfType,
+} from './explanation-context.ts';
+
+/** Explains each reason for which a node refuses its vote, with references to Raft. */
+export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, string>> = {
+  'older-term': 'it has seen a newer term, so the request is out of date (Raft §5.1)',
+  'leader-is-alive':
+    'it gets heartbeats from a leader, so it grants no pre-vote: one bad link does not replace a working leader (dissertation §9.6)',
+  'lease-may-hold': 'a leader may still hold a lease that relies on this vote (dissertation §6.4.1)',
+  'already-voted': 'it voted for another candidate in this term (Raft §5.2)',
+  repairing: 'its log lost entries, so it has no vote until they are restored (docs/decisions/0005-repair.md)',
+  'log-behind': "the candidate's log is behind its own: such a leader could lose committed entries (Raft §5.4.1)",
+  'storage-stalled': 'its disk does not respond, so it cannot save a vote',
+};
+
+/**
+ * Explains how `leader` won the election for `term`, one line for each event in order of time; empty if nothing about it is
+ * recorded.
+ */
+export function explainElectionWin(story: ExplanationContext, leader: NodeId, term: number): readonly string[] {
+  const won = findNewestRaftEvent(
+    story,
+    'role',
+    (event) => event.node === leader && event.raft.role === 'leader' && event.raft.term === term,
+  );
+  if (won === null) return [];
+  const stood = findNewestRaftEvent(
+    story,
+    'election',
+    (event) => event.node === leader && !event.raft.preVote && event.raft.term === term && event.time <= won.time,
+  );
+  const votes = story.events.filter(
+    (event): event is ClusterEventOfRaftType<'vote-received'> =>
+      isRaftEventOfType(event, 'vote-received') && event.node === leader && !event.raft.preVote && event.raft.term === term,
+  );
+  const from = votes.filter(({ raft }) => raft.granted).map(({ raft }) => raft.from);
+  const isAlone = story.picture.nodes.length === 1;
+  const unnamed = isAlone ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
+  const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
+  const took = stood === null ? '' : `, ${formatTimeBetween(stood.time, won.time)} after it started the election`;
+  const told = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReasonForScreen(won.raft.reason)}.`];
+  const cause = stood === null ? told : [...endOfReign(story, term, stood), standLine(story, stood)];
+  return [
+    ...cause,
+    `${leader} won term ${term} ${formatEventTime(story, won.time)}${took}: ${voters}.`,
+    ...explainVoteRefusals(votes),
+  ];
+}
+
+/**
+ * Explains why a candidate started an election. The reason is taken from its first pre-vote for that term, which is more specific
+ * than that of the vote.
+ */
+function standLine(story: ExplanationContext, stood: ClusterEventOfRaftType<'election'>): string {
+  const asked = story.events.find(
+    (event) =>
+      isRaftEventOfType(event, 'election') &&
+      event.node === stood.node &&
+      event.raft.preVote &&
+      event.raft.term === stood.raft.term,
+  );
+  const reason = asked !== undefined && isRaftEventOfType(asked, 'election') ? asked.raft.reason : stood.raft.reason;
+  return `${stood.node} started an election at ${formatClockTime(stood.time)}${reason === '' ? '' : `: ${formatElectionReasonForScreen(reason)}`}.`;
+}
+
+/**
+ * Explains why the previous leader lost its role, from the newest event about it before the next candidate started an election.
+ */
+function endOfReign(story: ExplanationContext, term: number, stood: ClusterEventOfRaftType<'election'>): readonly string[] {
+  const before = findNewestRaftEvent(
+    story,
+    'role',
+    (event) => event.raft.role === 'leader' && event.raft.term < term && event.time <= stood.time,
+  );
+  if (before === null) return [];
+  const reign = `${before.node} led term ${before.raft.term} before.`;
+  const end = story.events.findLast(
+    (event) => event.time >= before.time && event.time <= stood.time && endsReign(event, before.node),
+  );
+  if (end === undefined) return [reign];
+  const told = end.node === null ? end.text : `${end.node} ${end.text}`;
+  return [`${reign} Then, ${formatTimeBetween(end.time, stood.time)} before the election: ${told}.`];
+}
+
+function endsReign(event: ClusterEvent, leader: NodeId): boolean {
+  if (event.kind === 'fault') return event.severity === 'warn' && event.text.includes(leader);
+  if (event.node !== leader) return false;
+  if (event.kind === 'process') return event.severity !== 'info';
+  if (isRaftEventOfType(event, 'transfer')) return event.raft.state === 'sent';
+  return isRaftEventOfType(event, 'role') && event.raft.role !== 'leader';
+}
+
+/** Returns one line for each reason for which nodes refused their votes, with the nodes that gave it. */
+export function explainVoteRefusals(votes: readonly ClusterEventOfRaftType<'vote-received'>[]): readonly string[] {
+  const byReason = new Map<VoteRefusalReason, Set<NodeId>>();
+  for (const { raft } of votes) {
+    if (raft.granted || raft.refusal === null) continue;
+    byReason.set(raft.refusal, (byReason.get(raft.refusal) ?? new Set()).add(raft.from));
+  }
+  return [...byReason].map(
+    ([reason, nodes]) =>
+      `${joinWithConjunction([...nodes])} ${nodes.size === 1 ? 'refuses' : 'refuse'}: ${VOTE_REFUSAL_EXPLANATIONS[reason]}.`,
+  );
+}
+
+/** Returns the newest vote replies to the current election attempt of a candidate. */
+export function findVoteRepliesToCandidate(
+  { events }: ExplanationContext,
+  candidate: NodeId,
+): readonly ClusterEventOfRaftType<'vote-received'>[] {
+  const start = events.findLastIndex((event) => isRaftEventOfType(event, 'election') && event.node === candidate);
+  return events
+    .slice(Math.max(0, start))
+    .filter(
+      (event): event is ClusterEventOfRaftType<'vote-received'> =>
+        isRaftEventOfType(event, 'vote-received') && event.node === candidate,
+    );
+}

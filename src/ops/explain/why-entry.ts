@@ -1,0 +1,118 @@
+/** Explains why a log entry is committed, or what it still waits for. Pure. */
+
+import { joinWithConjunction } from '../../base/text/wording.ts';
+import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import { listVoters, majorityNodeCount } from './connectivity.ts';
+import type { ExplanationContext } from './explanation-context.ts';
+import {
+  findLeaderNode,
+  findNodesWithLogEntry,
+  type LogMatrixCell,
+  logMatrixCellAt,
+  newestVisibleLogIndex,
+} from './log-cells.ts';
+import { explainReplicationLag } from './why-silent.ts';
+
+export function explainLogEntry(story: ExplanationContext, index: number): readonly string[] {
+  const { picture } = story;
+  const newest = Math.max(newestVisibleLogIndex(picture), ...picture.nodes.map(({ status }) => status?.lastIndex ?? 0));
+  if (index > newest) return [`There is no entry ${index} yet: the newest in any log is ${newest}.`];
+  const leader = findLeaderNode(picture);
+  const judge = leader ?? findBestInformedNode(picture, index);
+  const at = (node: ObservedNode): LogMatrixCell => logMatrixCellAt(node, index, { picture, loaded: new Map() });
+  const own = judge === null ? null : at(judge);
+  if (judge === null || own === null || own.state === 'absent')
+    return [
+      `Entry ${index} is not in the log of ${judge?.id ?? 'any node that is known'}.`,
+      ...otherEntries(picture, at, leader),
+    ];
+  if (own.state === 'compacted') return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
+  if (own.term === 0) return agedLines(picture, index);
+  const { disks, writing } = findNodesWithLogEntry(
+    picture,
+    index,
+    (node) => at(node).term === own.term && at(node).state !== 'doomed',
+  );
+  const needed = majorityNodeCount(listVoters(picture).length);
+  const where = `on ${joinWithConjunction(disks)}`;
+  const voterCopies = listVoters(picture).filter((id) => disks.includes(id)).length;
+  const enough = voterCopies >= needed;
+  const committed = picture.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term);
+  const copies = enough
+    ? `and ${needed} of ${listVoters(picture).length} are enough`
+    : `${voterCopies} of the ${needed} that are needed`;
+  const name = `Entry ${index} of term ${own.term}`;
+  const verdict = committed
+    ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(picture).length} are enough.`
+    : `${name} is not committed: ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
+  const waits = committed ? [] : [explainPendingCommit(picture, leader, index, own.term, enough)];
+  const unwritten =
+    writing.length === 0
+      ? []
+      : [`${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} still writing it to disk.`];
+  return [verdict, ...unwritten, ...waits, ...lacking(story, leader, index, at), ...otherEntries(picture, at, leader)];
+}
+
+/**
+ * Explains the state of a log entry that is too old for the node statuses, which contain only the newest ones. A committed entry
+ * never changes, so its state is still known.
+ */
+function agedLines({ nodes }: ClusterStatus, index: number): readonly string[] {
+  const holders = nodes.filter(({ status }) => (status?.commitIndex ?? 0) >= index).map(({ id }) => id);
+  return holders.length === 0
+    ? [`Entry ${index} exists, but no node reports it now.`]
+    : [`Entry ${index} is committed, as ${joinWithConjunction(holders)} ${holders.length === 1 ? 'reports' : 'report'}.`];
+}
+
+function findBestInformedNode({ nodes }: ClusterStatus, index: number): ObservedNode | null {
+  return nodes.find(({ status }) => (status?.lastIndex ?? 0) >= index) ?? null;
+}
+
+/**
+ * Explains why a log entry is not committed yet. A leader commits entries of earlier terms only through an entry of its own term
+ * (Raft §5.4.2).
+ */
+export function explainPendingCommit(
+  picture: ClusterStatus,
+  leader: ObservedNode | null,
+  index: number,
+  term: number,
+  enough: boolean,
+): string {
+  if (leader?.status == null) return 'There is no leader, so nothing can be committed now.';
+  if (term < leader.status.term)
+    return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
+  if (enough) return 'It will be committed in a moment.';
+  const missing = leader.status.peers.filter(({ matchIndex }) => matchIndex < index).map(({ id }) => String(id));
+  const down = picture.nodes
+    .filter(({ id, state }) => missing.includes(id) && state !== 'up')
+    .map(({ id, state }) => `${id} (${state})`);
+  const awaited = missing.filter((id) => !down.some((name) => name.startsWith(`${id} `)));
+  return `Waiting for ${joinWithConjunction([...awaited, ...down], 'or')}.`;
+}
+
+/** Returns one line for each node that does not have the log entry, with the reason. */
+function lacking(
+  story: ExplanationContext,
+  leader: ObservedNode | null,
+  index: number,
+  at: (node: ObservedNode) => LogMatrixCell,
+): readonly string[] {
+  if (leader === null) return [];
+  return story.picture.nodes
+    .filter((node) => node.id !== leader.id && at(node).state === 'absent' && (node.status?.lastIndex ?? 0) < index)
+    .map((node) => `${node.id} does not have it: ${explainReplicationLag(story, leader, node)}.`);
+}
+
+function otherEntries(
+  picture: ClusterStatus,
+  at: (node: ObservedNode) => LogMatrixCell,
+  leader: ObservedNode | null,
+): readonly string[] {
+  return picture.nodes
+    .filter((node) => at(node).state === 'doomed')
+    .map(
+      (node) =>
+        `${node.id} has another entry here, of term ${at(node).term}: it will be deleted once ${leader?.id ?? 'a leader'} reaches ${node.id}.`,
+    );
+}

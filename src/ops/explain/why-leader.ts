@@ -1,0 +1,112 @@
+/** Explains why a node is the leader, or why there is no leader. Pure. */
+
+import { joinWithConjunction } from '../../base/text/wording.ts';
+import type { ObservedNode } from '../cluster/driver.ts';
+import {
+  computeConnectivity,
+  countReachableVotes,
+  listVoters,
+  majorityNodeCount,
+  maxVotersReachableByLeader,
+  mutuallyReachableNodes,
+} from './connectivity.ts';
+import {
+  activeFaultsOnNode,
+  type ExplanationContext,
+  findNewestRaftEvent,
+  formatEventTime,
+  formatFaultList,
+} from './explanation-context.ts';
+import { findLeaderNode } from './log-cells.ts';
+import { explainElectionWin, explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
+import { explainRefusedConnections, explainStoppedNode } from './why-silent.ts';
+
+export function explainLeadership(story: ExplanationContext): readonly string[] {
+  const leader = findLeaderNode(story.picture);
+  return leader === null ? whyNone(story) : whyThis(story, leader);
+}
+
+function whyThis(story: ExplanationContext, leader: ObservedNode): readonly string[] {
+  const { picture } = story;
+  const election = explainElectionWin(story, leader.id, picture.term);
+  const others = picture.nodes.filter(({ id }) => id !== leader.id);
+  const voters = listVoters(picture);
+  const followers = others
+    .filter(({ id, state, status }) => voters.includes(id) && state === 'up' && status?.leader === leader.id)
+    .map(({ id }) => id);
+  const quorum = majorityNodeCount(listVoters(picture).length);
+  const stays =
+    others.length === 0
+      ? 'It is the only node, so it needs no followers.'
+      : voters.length === 1
+        ? 'It is the only voter, so it needs no followers.'
+        : followers.length + 1 >= quorum
+          ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(picture).length} nodes, ${quorum} are needed.`
+          : `Only ${followers.length + 1} of ${listVoters(picture).length} nodes follow it and ${quorum} are needed: it will step down.`;
+  const stale = others
+    .filter(({ state, status }) => state === 'up' && status?.role === 'leader')
+    .map(
+      ({ id, status }) =>
+        `${id} still acts as leader of term ${status?.term ?? 0}; without a majority it cannot commit anything.`,
+    );
+  return [
+    `${leader.id} leads term ${picture.term}.`,
+    ...(election.length === 0 ? ['Its election is not among the recorded events.'] : election),
+    stays,
+    ...stale,
+  ];
+}
+
+function whyNone(story: ExplanationContext): readonly string[] {
+  const { picture } = story;
+  const quorum = majorityNodeCount(listVoters(picture).length);
+  const links = computeConnectivity(picture);
+  const reach = maxVotersReachableByLeader(links);
+  const last = findNewestRaftEvent(story, 'role', (event) => event.raft.role === 'leader');
+  const before =
+    last === null
+      ? []
+      : [`The last leader was ${last.node}, elected in term ${last.raft.term} ${formatEventTime(story, last.time)}.`];
+  if (reach < quorum) {
+    return [
+      `There is no leader: ${reach} of ${listVoters(picture).length} nodes are connected, and an election needs ${quorum}.`,
+      ...missing(story),
+      ...explainRefusedConnections(story, null),
+      ...before,
+    ];
+  }
+  const refused = explainRefusedConnections(story, null);
+  if (refused.length > 0) return ['There is no leader, and some nodes refuse connections.', ...refused, ...before];
+  return [
+    `There is no leader now, although ${reach} of ${listVoters(picture).length} nodes could elect one.`,
+    ...attempts(story),
+    ...before,
+  ];
+}
+
+/** Returns one line for each node that cannot take part in elections, with the reason. */
+function missing(story: ExplanationContext): readonly string[] {
+  const { picture } = story;
+  const links = computeConnectivity(picture);
+  return picture.nodes.flatMap((node) => {
+    const stopped = explainStoppedNode(story, node);
+    if (stopped !== null) return [`${node.id} cannot take part: ${stopped}.`];
+    const partners = mutuallyReachableNodes(node.id, links).filter((id) => id !== node.id);
+    if (!links.voters.includes(node.id) || countReachableVotes(node.id, links) >= majorityNodeCount(links.voters.length))
+      return [];
+    const cutting = activeFaultsOnNode(picture, node.id).filter(({ kind }) => kind !== 'kill' && kind !== 'pause');
+    const why = cutting.length === 0 ? '' : `: ${formatFaultList(cutting)}`;
+    return [`${node.id} reaches ${partners.length === 0 ? 'no other node' : `only ${joinWithConjunction(partners)}`}${why}.`];
+  });
+}
+
+function attempts(story: ExplanationContext): readonly string[] {
+  const standing = story.picture.nodes.filter(
+    ({ state, status }) => state === 'up' && (status?.role === 'candidate' || status?.role === 'pre-candidate'),
+  );
+  if (standing.length === 0) return ['The first node whose election timeout ends will start an election.'];
+  return standing.flatMap(({ id, status }) => [
+    `${id} ${status?.role === 'candidate' ? `is a candidate in term ${status.term}` : `asks for pre-votes for term ${(status?.term ?? 0) + 1}`}.`,
+    ...explainVoteRefusals(findVoteRepliesToCandidate(story, id)),
+  ]);
+}

@@ -1,0 +1,151 @@
+/** Explains the state of a node: stopped, lagging, a candidate, or healthy. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import { formatElectionReasonForScreen } from '../../base/text/released-wording.ts';
+import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import { describeStateDivergence } from '../../store/replica/divergence.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
+import type { ObservedNode } from '../cluster/driver.ts';
+import { listVoters, majorityNodeCount } from './connectivity.ts';
+import {
+  activeFaultsOnNode,
+  type ExplanationContext,
+  findNewestRaftEvent,
+  findObservedNode,
+  formatFaultList,
+  isRaftEventOfType,
+} from './explanation-context.ts';
+import { findLeaderNode, findLogDivergence, knownDurableIndex } from './log-cells.ts';
+import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
+import { explainLeadership } from './why-leader.ts';
+import { explainBlockedLink, explainRefusedConnections, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
+
+export function explainNodeState(story: ExplanationContext, id: NodeId): readonly string[] {
+  const node = findObservedNode(story.picture, id);
+  if (node === null) return [`There is no node ${id} in this cluster.`];
+  const stopped = explainStoppedNode(story, node);
+  if (stopped !== null) return [...whyStopped(story, node, stopped), ...divergenceLines(story, node)];
+  if (node.status === null) return [`${id} runs but has not answered yet.`];
+  if (story.picture.leader === id) return explainLeadership(story);
+  const lines = whyRole(story, node, node.status);
+  const told = lines.join(' ');
+  const rest = activeFaultsOnNode(story.picture, id).filter(({ command }) => !told.includes(command));
+  const others = rest.length === 0 ? [] : [`Other faults on it: ${formatFaultList(rest)}.`];
+  const refused = explainRefusedConnections(story, id).filter((line) => !told.includes(line.split(': ')[0] ?? line));
+  return [...repairLines(node, node.status), ...lines, ...refused, ...divergenceLines(story, node), ...others];
+}
+
+function repairLines({ id }: ObservedNode, { divergence, repairing, waitsFor }: MemberStatus): readonly string[] {
+  if (divergence !== undefined) return [describeStateDivergence(id, divergence)];
+  if (!repairing) return [];
+  if (waitsFor !== undefined) return [`${waitsFor}.`, 'Until then it neither votes nor takes entries.'];
+  return [
+    `${id} is repairing its log, which lost entries: it has no vote and cannot become leader until a leader has restored them.`,
+  ];
+}
+
+function whyStopped({ picture }: ExplanationContext, node: ObservedNode, stopped: string): readonly string[] {
+  const leader = findLeaderNode(picture);
+  const matchIndex = leader?.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
+  const behind = (leader?.status?.lastIndex ?? 0) - Math.max(matchIndex, node.status?.lastIndex ?? 0);
+  // Describes the log entries that a stopped node lacks. If it has not reported since this console started, it may already have
+  // most of them on disk, so their number is left out.
+  const missed =
+    node.status === null && matchIndex === 0
+      ? 'what it missed'
+      : `the ${formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
+  if (node.silence !== undefined) {
+    const lacks = behind > 0 && leader !== null ? `${leader.id} sends it ${missed}` : 'it goes on where it was';
+    return [`${node.id}: ${stopped}.`, `When it answers again, ${lacks}.`];
+  }
+  const verb = node.state === 'down' ? 'restart' : 'resume';
+  const after = behind > 0 && leader !== null ? `, then ${leader.id} sends it ${missed}` : '';
+  return [`${node.id}: ${stopped}.`, `${verb} ${node.id} brings it back${after}.`];
+}
+
+function whyRole(story: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+  switch (status.role) {
+    case 'leader':
+      return [
+        `${node.id} still acts as leader of term ${status.term}, but other nodes are in term ${story.picture.term}.`,
+        'Without a majority it cannot commit anything; it steps down when it learns of the newer term.',
+      ];
+    case 'candidate':
+    case 'pre-candidate':
+      return whyStanding(story, node, status);
+    default:
+      return whyFollowing(story, node, status);
+  }
+}
+
+function whyStanding(story: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+  const { picture } = story;
+  const asked = findNewestRaftEvent(story, 'election', (event) => event.node === node.id);
+  const attempts = story.events.filter((event) => isRaftEventOfType(event, 'election') && event.node === node.id).length;
+  const often = attempts > 1 ? ` (${ordinal(attempts)} recorded attempt)` : '';
+  const leader = findLeaderNode(picture);
+  const blocked = leader === null ? null : explainBlockedLink(story, leader.id, node.id);
+  const quorum = majorityNodeCount(listVoters(picture).length);
+  const granted = new Set([...(status.votes?.granted ?? []), node.id]).size;
+  const pre = status.role === 'pre-candidate';
+  return [
+    pre
+      ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(asked?.raft.reason)}.`
+      : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(asked?.raft.reason)}.`,
+    ...(blocked === null ? [] : [`It gets no messages from ${leader?.id}, the leader of term ${picture.term}: ${blocked}.`]),
+    `It has ${granted} of the ${quorum} ${pre ? 'pre-votes' : 'votes'} that it needs.`,
+    ...explainVoteRefusals(findVoteRepliesToCandidate(story, node.id)),
+    ...(pre ? ['Pre-votes do not raise the term, so they do not disturb the other nodes.'] : []),
+  ];
+}
+
+const reasonOf = (reason: string | undefined): string =>
+  reason === undefined || reason === '' ? 'its election timeout ended' : formatElectionReasonForScreen(reason);
+
+function ordinal(count: number): string {
+  const last = count % 10;
+  const teen = Math.floor(count / 10) % 10 === 1;
+  return `${count}${teen || last === 0 || last > 3 ? 'th' : last === 1 ? 'st' : last === 2 ? 'nd' : 'rd'}`;
+}
+
+function whyFollowing(story: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+  const { picture } = story;
+  const leader = findLeaderNode(picture);
+  if (status.leader === null || leader === null) {
+    const left = status.election === null ? null : Math.max(0, status.election.timeoutMs - status.election.elapsedMs);
+    const soon = left === null ? '' : ` Without a heartbeat it asks for pre-votes in ${Math.round(left)} ms.`;
+    return [`${node.id} is in term ${status.term} and has no leader.${soon}`];
+  }
+  if (status.leader !== leader.id)
+    return [
+      `${node.id} follows ${status.leader} in term ${status.term}: it does not know yet that ${leader.id} leads term ${picture.term}.`,
+    ];
+  const since = findNewestRaftEvent(story, 'role', (event) => event.node === node.id && event.raft.role === 'follower');
+  const from = since === null ? '' : `, since ${formatClockTime(since.time)}`;
+  const follows = `${node.id} follows ${leader.id} in term ${status.term}${from}.`;
+  const lag = (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, picture);
+  if (lag <= 0)
+    return [
+      follows,
+      isHeard(leader, node)
+        ? `Its log is up to date; ${leader.id} receives its replies.`
+        : `Its log has all that ${leader.id} knows to be committed; ${leader.id} has not received a reply yet.`,
+    ];
+  return [
+    follows,
+    `It lacks ${formatCountWithNoun(lag, 'committed entry', 'committed entries')}: ${explainReplicationLag(story, leader, node)}.`,
+  ];
+}
+
+/** Whether the node has confirmed log entries to the leader. A new leader has not heard from all nodes yet. */
+function isHeard(leader: ObservedNode, node: ObservedNode): boolean {
+  return (leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0) > 0;
+}
+
+function divergenceLines({ picture }: ExplanationContext, node: ObservedNode): readonly string[] {
+  const gone = findLogDivergence(node, picture);
+  if (gone === null) return [];
+  const them = gone.count === 1 ? `Entry ${gone.from}` : `Entries ${gone.from} to ${gone.from + gone.count - 1}`;
+  return [
+    `${them} of its log, of ${gone.terms.length === 1 ? 'term' : 'terms'} ${joinWithConjunction(gone.terms.map(String))}, never reached a majority and conflict with the log of ${picture.leader ?? 'the leader'}: they will be deleted (Raft §5.3).`,
+  ];
+}

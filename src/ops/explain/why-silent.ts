@@ -1,0 +1,70 @@
+/** Explains why the messages of one node do not reach another, or why a node lags. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import type { ObservedNode } from '../cluster/driver.ts';
+import { faultsBlockingLink } from './connectivity.ts';
+import {
+  activeFaultsOnNode,
+  type ExplanationContext,
+  findObservedNode,
+  formatEventTime,
+  formatFaultList,
+} from './explanation-context.ts';
+
+/** Duration of an fsync in milliseconds above which a node's lag is explained by its slow disk. */
+const SLOW_SYNC_MS = 100;
+
+/** Explains why a node's process does not run: `it is down since ... (kill n4, fault 1)`; null if it runs. */
+export function explainStoppedNode(story: ExplanationContext, node: ObservedNode): string | null {
+  if (node.state === 'up') return null;
+  if (node.silence !== undefined) return `it does not answer: ${node.silence}`;
+  const kind = node.state === 'down' ? 'kill' : 'pause';
+  const fault = activeFaultsOnNode(story.picture, node.id).find((each) => each.kind === kind);
+  const end = story.events.findLast((event) => event.kind === 'process' && event.node === node.id);
+  const what = node.state === 'down' ? 'it is down' : 'its process is paused';
+  if (fault !== undefined) return `${what}: ${formatFaultList([fault])}`;
+  return end === undefined ? what : `${what}: ${end.text} ${formatEventTime(story, end.time)}`;
+}
+
+/** Explains why messages from `from` do not arrive at `to`; null if no fault, refusal or lost connection is known. */
+export function explainBlockedLink(story: ExplanationContext, from: NodeId, to: NodeId): string | null {
+  const cutting = faultsBlockingLink(story.picture, from, to);
+  if (cutting.length > 0) return `nothing from ${from} reaches ${to}: ${formatFaultList(cutting)}`;
+  const link = findObservedNode(story.picture, from)?.status?.links.find(({ peer }) => peer === to);
+  if (link?.refusal !== undefined) return `${to} refuses ${from}: ${link.refusal}`;
+  if (link !== undefined && !link.connected) return `${from} has no connection to ${to}`;
+  return null;
+}
+
+/**
+ * Lists the nodes that refuse each other's connections, and why, with one line for each pair. `about` limits the list
+ * to one node; null lists all.
+ */
+export function explainRefusedConnections({ picture }: ExplanationContext, about: NodeId | null): readonly string[] {
+  const lines = new Map<string, string>();
+  for (const { id, state, status } of picture.nodes) {
+    if (state !== 'up' || status === null) continue;
+    for (const { peer, refusal } of status.links) {
+      const concerns = about === null || about === id || about === peer;
+      const pair = id < peer ? `${id} ${peer}` : `${peer} ${id}`;
+      if (refusal !== undefined && concerns && !lines.has(pair)) lines.set(pair, `${peer} refuses ${id}: ${refusal}.`);
+    }
+  }
+  return [...lines.values()];
+}
+
+/** Explains why `node` does not have the newest entries of `leader`. Returns a clause that may call the node `it`. */
+export function explainReplicationLag(story: ExplanationContext, leader: ObservedNode, node: ObservedNode): string {
+  const stopped = explainStoppedNode(story, node);
+  if (stopped !== null) return stopped;
+  const blocked = explainBlockedLink(story, leader.id, node.id) ?? explainBlockedLink(story, node.id, leader.id);
+  if (blocked !== null) return blocked;
+  const slow = story.picture.faults.filter(
+    ({ kind, nodes }) => kind === 'link' && nodes.includes(node.id) && nodes.includes(leader.id),
+  );
+  if (slow.length > 0) return `its link to ${leader.id} is impaired: ${formatFaultList(slow)}`;
+  if ((node.status?.sync.p99Ms ?? 0) > SLOW_SYNC_MS)
+    return `its disk is slow: an fsync takes up to ${Math.round(node.status?.sync.p99Ms ?? 0)} ms`;
+  const peer = leader.status?.peers.find(({ id }) => id === node.id);
+  if (peer?.state === 'probe') return `${leader.id} is still searching for the last entry that both logs have`;
+  return `${leader.id} has sent it and waits for the answer`;
+}

@@ -1,0 +1,277 @@
+/** Completes a typed command line at the cursor: commands, flags, nodes, choices and keys of the cluster. */
+
+import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDriver } from '../cluster/driver.ts';
+import {
+  type CommandParamKind,
+  type CommandParamSpec,
+  type CommandSpec,
+  type CommandSurface,
+  OUTPUT_FORMATS,
+} from '../commands/command.ts';
+import { NODE_SELECTOR_KEYWORDS, PARTITION_LAYOUT_KEYWORDS } from '../commands/node-set.ts';
+import { flagValuePlaceholder } from '../commands/parse-arguments.ts';
+import { listAvailableCommands } from '../commands/registry.ts';
+import { parseRepeatCount } from './repeat.ts';
+import { findCommandOrRedisEtcdctlEquivalent, REDIS_ETCD_COMMAND_NAMES } from './spellings.ts';
+
+export interface CompletionCandidate {
+  /** The text that is inserted into the command line if this completion candidate is chosen. */
+  readonly text: string;
+  /** A short description of the completion candidate; may be empty. */
+  readonly summary: string;
+}
+
+/** Completion candidates for a typed command line. The chosen one replaces `line.slice(from, to)`. */
+export interface CommandLineCompletion {
+  readonly from: number;
+  readonly to: number;
+  readonly candidates: readonly CompletionCandidate[];
+}
+
+const MAX_KEYS = 50;
+const KEYS_DEADLINE_MS = 400;
+
+/** What is being typed at the cursor of a command line: the command, its parameter or flag, and the text typed so far. */
+interface Place {
+  readonly spec: CommandSpec | null;
+  /** Whether a repeat count precedes the typed command, as in `5 put k v`. */
+  readonly repeated: boolean;
+  readonly words: readonly CommandLineWord[];
+  readonly typed: string;
+  readonly from: number;
+  /** The command's flag whose value is being typed; null if there is none. */
+  readonly flag: string | null;
+  readonly position: number;
+  readonly flagsEnded: boolean;
+}
+
+/** Returns the completion candidates for a command line. Never throws. Keys are read `stale`, so it works without a leader. */
+export async function completeCommandLine(
+  line: string,
+  cursor: number,
+  driver: ClusterDriver,
+  surface: CommandSurface = 'shell',
+): Promise<CommandLineCompletion> {
+  const among = listAvailableCommands(surface, driver.capabilities);
+  const place = placeOf(line.slice(0, cursor), among);
+  if (place === null) return { from: cursor, to: cursor, candidates: [] };
+  const candidates = await candidatesAt(place, among, driver);
+  return { from: place.from, to: cursor, candidates };
+}
+
+/** Returns the common prefix of all completion candidates if it is longer than the typed text; null otherwise. */
+export function commonCompletionPrefix(completion: CommandLineCompletion, line: string): string | null {
+  const [first, ...others] = completion.candidates.map((candidate) => candidate.text);
+  if (first === undefined) return null;
+  let length = first.length;
+  for (const other of others) {
+    while (!other.startsWith(first.slice(0, length))) length -= 1;
+  }
+  const common = first.slice(0, length);
+  const typed = line.slice(completion.from, completion.to);
+  return common.length > typed.length ? common : null;
+}
+
+/**
+ * Suggests how to continue a typed command line: the rest of the newest history line that begins with it; empty if there is none.
+ */
+export function suggestLineFromCommandHistory(line: string, history: readonly string[]): string {
+  if (line.trim() === '') return '';
+  for (let i = history.length - 1; i >= 0; i -= 1) {
+    const past = history[i];
+    if (past !== undefined && past !== line && past.startsWith(line)) return past.slice(line.length);
+  }
+  return '';
+}
+
+/**
+ * Returns a hint for the arguments that a typed command still lacks, such as `VALUE [--deadline] [--secret]`; empty if unknown.
+ */
+export function remainingArgumentsHint(line: string, surface: CommandSurface = 'shell'): string {
+  const place = placeOf(line, listAvailableCommands(surface, null), true);
+  if (place === null) return '';
+  if (place.spec === null) return place.repeated && place.words.length === 0 ? 'COMMAND, as often as that' : '';
+  if (place.flag !== null) {
+    const flag = place.spec.flags.find((candidate) => candidate.name === place.flag);
+    if (place.flag === FORM) return OUTPUT_FORMATS.join('|');
+    return flag === undefined ? '' : flagValuePlaceholder(flag);
+  }
+  const params = place.spec.params.slice(place.position).map((param) => {
+    const name = param.name.toUpperCase();
+    return param.required ? name : `[${name}]`;
+  });
+  const used = new Set(place.words.filter((word) => !word.quoted).map((word) => word.text.split('=')[0]));
+  const flags = place.spec.flags.filter((flag) => !used.has(`--${flag.name}`)).map((flag) => `[--${flag.name}]`);
+  return [...params, ...flags].join(' ');
+}
+
+/**
+ * Determines what is being typed at the end of the text `before`, the command line up to the cursor. With `behind`, the last word
+ * counts as finished.
+ */
+function placeOf(before: string, among: readonly CommandSpec[], behind = false): Place | null {
+  const words = readable(before);
+  if (words === null) return null;
+  const last = words.at(-1);
+  const touching = !behind && last !== undefined && last.end === before.length;
+  const done = touching ? words.slice(0, -1) : words;
+  const typed = touching ? last.text : '';
+  const from = touching ? last.start : before.length;
+  const repeated = startsWithCount(done);
+  const command = repeated ? done.slice(1) : done;
+  const verb = command[0]?.text === 'fault' ? command.slice(1) : command;
+  const name = verb[0];
+  const base = { repeated, words: verb, typed, from, flag: null, position: 0, flagsEnded: false };
+  if (name === undefined) return { ...base, spec: null };
+  const spec = findCommandOrRedisEtcdctlEquivalent(name.text, among);
+  return spec === null ? null : { ...base, spec, ...progress(spec, verb.slice(1)) };
+}
+
+function startsWithCount(words: readonly CommandLineWord[]): boolean {
+  const [first] = words;
+  // A repeat count is only valid with a command after it. This empty word stands for the command that is not typed yet.
+  const rest = { text: '', start: 0, end: 0, quoted: false };
+  try {
+    return first !== undefined && parseRepeatCount([first, rest]) !== null;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return false;
+  }
+}
+
+/** Splits an unfinished command line into words. An open quote counts as closed at the end of the line. */
+function readable(before: string): readonly CommandLineWord[] | null {
+  for (const closing of ['', '"', "'"]) {
+    try {
+      return splitCommandLine(before + closing).map((word) => ({ ...word, end: Math.min(word.end, before.length) }));
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+    }
+  }
+  return null;
+}
+
+/** The flag for the output format, which every command accepts. */
+const FORM = 'write-out';
+const FORM_FLAGS: readonly string[] = ['-w', `--${FORM}`];
+
+function progress(spec: CommandSpec, words: readonly CommandLineWord[]): Pick<Place, 'flag' | 'position' | 'flagsEnded'> {
+  let position = 0;
+  let flag: string | null = null;
+  let flagsEnded = false;
+  for (const word of words) {
+    if (flag !== null) flag = null;
+    else if (!flagsEnded && !word.quoted && FORM_FLAGS.includes(word.text)) flag = FORM;
+    else if (!flagsEnded && !word.quoted && word.text === '--') flagsEnded = true;
+    else if (!flagsEnded && !word.quoted && word.text.startsWith('--')) {
+      const found = spec.flags.find((candidate) => `--${candidate.name}` === word.text);
+      flag = found !== undefined && found.value !== null ? found.name : null;
+    } else if (spec.params[position]?.rest !== true) position += 1;
+  }
+  return { flag, position, flagsEnded };
+}
+
+function candidatesAt(
+  place: Place,
+  among: readonly CommandSpec[],
+  driver: ClusterDriver,
+): Promise<readonly CompletionCandidate[]> {
+  const { spec, typed } = place;
+  if (spec === null) return Promise.resolve(verbs(place, among));
+  if (place.flag !== null) {
+    const flag = spec.flags.find((candidate) => candidate.name === place.flag);
+    return valuesOf(flag?.value ?? 'text', place.flag === FORM ? OUTPUT_FORMATS : flag?.choices, typed, driver);
+  }
+  if (typed.startsWith('-') && !place.flagsEnded) {
+    const used = new Set(place.words.map((word) => word.text));
+    const flags = spec.flags.filter((flag) => !used.has(`--${flag.name}`));
+    return Promise.resolve(
+      beginning(
+        [
+          ...flags.map((flag) => ({ text: `--${flag.name}`, summary: flag.summary })),
+          ...(FORM_FLAGS.some((word) => used.has(word))
+            ? []
+            : [{ text: '-w', summary: `show it as ${OUTPUT_FORMATS.join(', ')}` }]),
+        ],
+        typed,
+      ),
+    );
+  }
+  const param = spec.params[place.position];
+  return param === undefined ? Promise.resolve([]) : valuesAt(param, typed, driver);
+}
+
+async function valuesAt(
+  { kind, choices, also }: CommandParamSpec,
+  typed: string,
+  driver: ClusterDriver,
+): Promise<readonly CompletionCandidate[]> {
+  const values = await valuesOf(kind, choices, typed, driver);
+  return also === undefined ? values : [...values, ...beginning(wordsOf(also), typed)];
+}
+
+/**
+ * Completes the name of a typed command. Aliases, and commands of redis-cli and etcdctl, are offered only if no command name
+ * matches.
+ */
+function verbs(place: Place, among: readonly CommandSpec[]): readonly CompletionCandidate[] {
+  if (place.words.length > 0) return [];
+  const offered = place.repeated ? among.filter((spec) => spec.action === undefined) : among;
+  const commands = offered.map((spec) => ({ text: spec.name, summary: spec.summary }));
+  const own = beginning(
+    place.from === 0 ? [...commands, { text: 'help', summary: 'Explain a command.' }] : commands,
+    place.typed,
+  );
+  if (own.length > 0) return own;
+  const aliases = offered.flatMap(({ name, aliases }) => aliases.map((text) => ({ text, summary: `The same as ${name}.` })));
+  const known = new Set(aliases.map(({ text }) => text));
+  const foreign = REDIS_ETCD_COMMAND_NAMES.filter((text) => !known.has(text)).map((text) => ({ text, summary: '' }));
+  return beginning([...aliases, ...foreign], place.typed);
+}
+
+function beginning(candidates: readonly CompletionCandidate[], typed: string): readonly CompletionCandidate[] {
+  return candidates.filter((candidate) => candidate.text.startsWith(typed));
+}
+
+async function valuesOf(
+  kind: CommandParamKind,
+  choices: readonly string[] | undefined,
+  typed: string,
+  driver: ClusterDriver,
+): Promise<readonly CompletionCandidate[]> {
+  if (choices !== undefined)
+    return beginning(
+      choices.map((text) => ({ text, summary: '' })),
+      typed,
+    );
+  if (kind === 'key') return keysFor(typed, driver);
+  if (kind === 'groups') return [...nodesFor(typed, driver), ...beginning(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
+  if (kind === 'node' || kind === 'node-set') return nodesFor(typed, driver);
+  return [];
+}
+
+const wordsOf = (words: ReadonlyMap<string, string>): readonly CompletionCandidate[] =>
+  [...words].map(([text, summary]) => ({ text, summary }));
+
+/** Completes the last node name in a list like `n1,n2`, also after a `!`. */
+function nodesFor(typed: string, driver: ClusterDriver): readonly CompletionCandidate[] {
+  const head = /^(?:.*,)?!?/.exec(typed)?.[0] ?? '';
+  const picture = driver.picture();
+  const nodes = picture.nodes.map((node) => ({ text: node.id, summary: node.id === picture.leader ? 'leads' : node.state }));
+  const names = [...nodes, ...wordsOf(NODE_SELECTOR_KEYWORDS)];
+  return beginning(names, typed.slice(head.length)).map(({ text, summary }) => ({ text: head + text, summary }));
+}
+
+async function keysFor(typed: string, driver: ClusterDriver): Promise<readonly CompletionCandidate[]> {
+  try {
+    const query = { prefix: typed, limit: MAX_KEYS, keysOnly: true };
+    const { kvs } = await driver.kv.range(query, { consistency: 'stale', deadlineMs: KEYS_DEADLINE_MS });
+    return kvs.slice(0, MAX_KEYS).map((kv) => ({ text: quoteWordIfNeeded(kv.key), summary: '' }));
+  } catch {
+    // If the cluster does not respond, completion offers no keys.
+    return [];
+  }
+}

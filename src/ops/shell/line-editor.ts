@@ -1,0 +1,244 @@
+/**
+ * The editor for a typed command line, with readline's keys. It is a pure reducer: (state, key, history) -> state and, sometimes,
+ * an effect.
+ */
+import {
+  nextGraphemeBoundary,
+  nextWordEnd,
+  previousGraphemeBoundary,
+  previousWhitespaceWordStart,
+  previousWordStart,
+} from '../../base/text/graphemes.ts';
+
+/** Input of the command line editor. `text` may have several characters, since fast typing arrives in one chunk. */
+export type LineEditorInputEvent =
+  | { readonly type: 'text'; readonly text: string }
+  /** Text that the user pasted (bracketed paste). It never submits the command line. */
+  | { readonly type: 'paste'; readonly text: string }
+  /**
+   * Name of a key that produces no text: `ctrl-a`, `alt-b`, `left`, `home`, `delete`, `backspace`, `enter`, `tab`,
+   * `up`, `escape`...
+   */
+  | { readonly type: 'key'; readonly name: string };
+
+export interface LineEditorState {
+  readonly text: string;
+  /** Cursor position in the edited command line in UTF-16 units, always between two graphemes. */
+  readonly cursor: number;
+  /** Text that Ctrl-K, Ctrl-U or Ctrl-W deleted from the command line; Ctrl-Y inserts it. */
+  readonly killed: string;
+  /** Number of the history line that the editor shows, counted from the newest (0); null if a new line is being written. */
+  readonly recalled: number | null;
+  /** The unfinished new command line, kept while the editor shows a history line. */
+  readonly draft: string;
+  /**
+   * State of a Ctrl-R search: the query, the number of the history line that was found, and the text before the search.
+   * Null if there is no search.
+   */
+  readonly search: { readonly query: string; readonly found: number | null; readonly before: string } | null;
+}
+
+/** What the program must do after a key in the command line editor, such as run the line (`submit`); null for nothing. */
+export type LineEditorEffect = 'submit' | 'cancel' | 'end-of-input' | 'complete' | 'redraw' | null;
+
+export interface LineEditorResult {
+  readonly state: LineEditorState;
+  readonly effect: LineEditorEffect;
+}
+
+/**
+ * Maximum length of an edited command line in UTF-16 units: enough for one value of the largest size. Longer input is refused.
+ */
+const MAX_UNITS = 2_200_000;
+
+export const EMPTY_LINE_EDITOR_STATE: LineEditorState = {
+  text: '',
+  cursor: 0,
+  killed: '',
+  recalled: null,
+  draft: '',
+  search: null,
+};
+
+/** Empties the edited command line, but keeps the deleted text that Ctrl-Y inserts. */
+export function clearEditorLine(state: LineEditorState): LineEditorState {
+  return { ...EMPTY_LINE_EDITOR_STATE, killed: state.killed };
+}
+
+export function replaceEditorText(state: LineEditorState, text: string, cursor = text.length): LineEditorState {
+  return { ...state, text, cursor, recalled: null, search: null };
+}
+
+/** Applies one input to the command line editor. `history` is ordered from the oldest to the newest line. Never throws. */
+export function applyLineEditorInput(
+  state: LineEditorState,
+  key: LineEditorInputEvent,
+  history: readonly string[],
+): LineEditorResult {
+  if (state.search !== null) return editSearch(state, state.search, key, history);
+  if (key.type === 'text') return stay(insert(state, printable(key.text)));
+  if (key.type === 'paste') return stay(insert(state, pasted(state, key.text)));
+  const recalled = recallKey(state, key.name, history);
+  if (recalled !== null) return stay(recalled);
+  const effect = effectOf(state, key.name);
+  if (effect !== null) return { state, effect };
+  const edit = EDITS[key.name];
+  return stay(edit === undefined ? state : edit(state));
+}
+
+const stay = (state: LineEditorState): LineEditorResult => ({ state, effect: null });
+
+function effectOf(state: LineEditorState, name: string): LineEditorEffect {
+  if (name === 'enter' || name === 'ctrl-j' || name === 'ctrl-m') return 'submit';
+  if (name === 'tab' || name === 'ctrl-i') return 'complete';
+  if (name === 'ctrl-c') return 'cancel';
+  if (name === 'ctrl-l') return 'redraw';
+  if (name === 'ctrl-d' && state.text === '') return 'end-of-input';
+  return null;
+}
+
+const EDITS: Readonly<Record<string, (state: LineEditorState) => LineEditorState>> = {
+  'ctrl-a': (state) => moveTo(state, 0),
+  home: (state) => moveTo(state, 0),
+  'ctrl-e': (state) => moveTo(state, state.text.length),
+  end: (state) => moveTo(state, state.text.length),
+  'ctrl-b': (state) => moveTo(state, previousGraphemeBoundary(state.text, state.cursor)),
+  left: (state) => moveTo(state, previousGraphemeBoundary(state.text, state.cursor)),
+  'ctrl-f': (state) => moveTo(state, nextGraphemeBoundary(state.text, state.cursor)),
+  right: (state) => moveTo(state, nextGraphemeBoundary(state.text, state.cursor)),
+  'alt-b': (state) => moveTo(state, previousWordStart(state.text, state.cursor)),
+  'ctrl-left': (state) => moveTo(state, previousWordStart(state.text, state.cursor)),
+  'alt-f': (state) => moveTo(state, nextWordEnd(state.text, state.cursor)),
+  'ctrl-right': (state) => moveTo(state, nextWordEnd(state.text, state.cursor)),
+  backspace: (state) => remove(state, previousGraphemeBoundary(state.text, state.cursor), state.cursor),
+  'ctrl-h': (state) => remove(state, previousGraphemeBoundary(state.text, state.cursor), state.cursor),
+  delete: (state) => remove(state, state.cursor, nextGraphemeBoundary(state.text, state.cursor)),
+  'ctrl-d': (state) => remove(state, state.cursor, nextGraphemeBoundary(state.text, state.cursor)),
+  'ctrl-k': (state) => kill(state, state.cursor, state.text.length),
+  'ctrl-u': (state) => kill(state, 0, state.cursor),
+  'ctrl-w': (state) => kill(state, previousWhitespaceWordStart(state.text, state.cursor), state.cursor),
+  'alt-backspace': (state) => kill(state, previousWordStart(state.text, state.cursor), state.cursor),
+  'alt-d': (state) => kill(state, state.cursor, nextWordEnd(state.text, state.cursor)),
+  'ctrl-y': (state) => insert(state, state.killed),
+  'ctrl-t': transpose,
+};
+
+function moveTo(state: LineEditorState, cursor: number): LineEditorState {
+  return { ...state, cursor };
+}
+
+function insert(state: LineEditorState, text: string): LineEditorState {
+  if (text === '' || state.text.length + text.length > MAX_UNITS) return state;
+  const joined = state.text.slice(0, state.cursor) + text + state.text.slice(state.cursor);
+  return { ...state, text: joined, cursor: boundaryFrom(joined, state.cursor + text.length), recalled: null };
+}
+
+/**
+ * Moves the position `at` in the edited line to the end of its grapheme. Inserted text may combine with the text around it, as a
+ * combining mark does.
+ */
+function boundaryFrom(text: string, at: number): number {
+  return at === 0 ? 0 : Math.max(at, nextGraphemeBoundary(text, previousGraphemeBoundary(text, at)));
+}
+
+function remove(state: LineEditorState, from: number, to: number): LineEditorState {
+  const text = state.text.slice(0, from) + state.text.slice(to);
+  return { ...state, text, cursor: boundaryFrom(text, from), recalled: null };
+}
+
+function kill(state: LineEditorState, from: number, to: number): LineEditorState {
+  return from === to ? state : { ...remove(state, from, to), killed: state.text.slice(from, to) };
+}
+
+function transpose(state: LineEditorState): LineEditorState {
+  const end = state.cursor === state.text.length ? state.cursor : nextGraphemeBoundary(state.text, state.cursor);
+  const middle = previousGraphemeBoundary(state.text, end);
+  const start = previousGraphemeBoundary(state.text, middle);
+  if (start === middle) return state;
+  const swapped = state.text.slice(middle, end) + state.text.slice(start, middle);
+  const text = state.text.slice(0, start) + swapped + state.text.slice(end);
+  return { ...state, text, cursor: boundaryFrom(text, end), recalled: null };
+}
+
+function wellFormed(text: string): string {
+  return text.replace(/\p{Cs}/gu, '\u{fffd}');
+}
+
+/** Removes control characters from text typed into the command line: they do not come from a key press. */
+function printable(text: string): string {
+  return wellFormed(text.replace(/\p{Cc}/gu, ''));
+}
+
+/**
+ * Replaces control characters in text that is pasted into the command line: by escape sequences if the cursor is inside double
+ * quotes. Otherwise line ends and tabs become spaces, and others are removed.
+ */
+function pasted(state: LineEditorState, text: string): string {
+  const quoted = insideQuotes(state.text.slice(0, state.cursor));
+  const trimmed = wellFormed(text.replace(/[\r\n]+$/, ''));
+  return trimmed.replace(/\r\n|\p{Cc}/gu, (control) => {
+    if (control === '\r\n' || control === '\n' || control === '\r') return quoted ? '\\n' : ' ';
+    if (control === '\t') return quoted ? '\\t' : ' ';
+    return quoted ? `\\x${control.charCodeAt(0).toString(16).padStart(2, '0')}` : '';
+  });
+}
+
+function insideQuotes(text: string): boolean {
+  return (text.replace(/\\./g, '').match(/"/g)?.length ?? 0) % 2 === 1;
+}
+
+function recallKey(state: LineEditorState, name: string, history: readonly string[]): LineEditorState | null {
+  if (name === 'ctrl-r') return { ...state, search: { query: '', found: null, before: state.text } };
+  if (name === 'up' || name === 'ctrl-p') {
+    return recall(state, state.recalled === null ? 0 : state.recalled + 1, history);
+  }
+  if (name !== 'down' && name !== 'ctrl-n') return null;
+  if (state.recalled === null) return state;
+  if (state.recalled === 0) return { ...state, text: state.draft, cursor: state.draft.length, recalled: null };
+  return recall(state, state.recalled - 1, history);
+}
+
+function recall(state: LineEditorState, recalled: number, history: readonly string[]): LineEditorState {
+  const text = history[history.length - 1 - recalled];
+  if (text === undefined) return state;
+  return { ...state, text, cursor: text.length, recalled, draft: state.recalled === null ? state.text : state.draft };
+}
+
+function editSearch(
+  state: LineEditorState,
+  search: NonNullable<LineEditorState['search']>,
+  key: LineEditorInputEvent,
+  history: readonly string[],
+): LineEditorResult {
+  if (key.type !== 'key') return stay(seek(state, search.query + printable(key.text), 0, history));
+  switch (key.name) {
+    case 'ctrl-r':
+    case 'up':
+      return stay(seek(state, search.query, search.found === null ? 0 : search.found + 1, history));
+    case 'backspace':
+    case 'ctrl-h':
+      return stay(seek(state, search.query.slice(0, previousGraphemeBoundary(search.query, search.query.length)), 0, history));
+    case 'ctrl-g':
+    case 'ctrl-c':
+      return stay(replaceEditorText(state, search.before));
+    case 'escape':
+      return stay({ ...state, search: null });
+    default:
+      // Any other key ends the Ctrl-R search: it accepts the found line and then has its normal effect.
+      return applyLineEditorInput({ ...state, search: null }, key, history);
+  }
+}
+
+/**
+ * Continues a Ctrl-R search: shows the newest history line that contains the query, starting with line number `from` (0 is the
+ * newest) and going back.
+ */
+function seek(state: LineEditorState, query: string, from: number, history: readonly string[]): LineEditorState {
+  const before = state.search?.before ?? '';
+  for (let age = from; query !== '' && age < history.length; age += 1) {
+    const text = history[history.length - 1 - age] ?? '';
+    const at = text.indexOf(query);
+    if (at >= 0) return { ...state, text, cursor: boundaryFrom(text, at), recalled: null, search: { query, found: age, before } };
+  }
+  return { ...state, search: { query, found: query === '' ? null : (state.search?.found ?? null), before } };
+}

@@ -1,0 +1,89 @@
+/** Runs one command several times in sequence and shows each result: `5 put k v`, as in redis-cli. */
+
+import type { CommandLineWord } from '../../base/text/command-line-words.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { CommandContext, CommandResult, CommandSpec } from '../commands/command.ts';
+import { isFailedCommandResult } from '../commands/failure.ts';
+import { formatCommandResultForPipe } from '../commands/render-result.ts';
+
+/**
+ * Maximum number of times that a repeat count runs a command; a higher count is an error. `bench` generates and measures larger
+ * loads.
+ */
+export const MAX_COMMAND_REPEATS = 10_000;
+
+/**
+ * Parses the repeat count before a command, as in `5 put k v`, and returns it with the remaining words. Null without a count.
+ * Throws UsageError.
+ */
+export function parseRepeatCount(
+  words: readonly CommandLineWord[],
+): { times: number; count: CommandLineWord; rest: readonly CommandLineWord[] } | null {
+  const [count, ...rest] = words;
+  if (count === undefined || count.quoted || !/^\d+$/.test(count.text)) return null;
+  const times = Number(count.text);
+  if (times < 1 || times > MAX_COMMAND_REPEATS) {
+    const next = `write a number from 1 to ${MAX_COMMAND_REPEATS}; bench makes more`;
+    throw new UsageError(`a command cannot be run ${count.text} times`, { column: count.start, next });
+  }
+  if (rest.length > 0) return { times, count, rest };
+  throw new UsageError(`which command should run ${times} times?`, { column: count.end, next: `write ${times} put KEY VALUE` });
+}
+
+/** Throws a UsageError if a command with a repeat count needs confirmation, since such a command cannot be repeated. */
+export function assertCommandRepeatable(spec: CommandSpec, count: CommandLineWord): void {
+  if (spec.action === undefined) return;
+  throw new UsageError(`${spec.name} is not repeated`, { column: count.start, next: `write ${spec.name} without the number` });
+}
+
+/**
+ * Runs a command (`once`) up to `times` times. Stops after a failure or when the signal is aborted: above all, nothing more is
+ * sent after a write with an unknown outcome.
+ *
+ * Earlier results are emitted as parts; the last one is returned. The exit code is the first one that is not 0.
+ */
+export async function runCommandRepeatedly(
+  times: number,
+  { signal, emit }: Pick<CommandContext, 'signal' | 'emit'>,
+  once: () => Promise<CommandResult>,
+): Promise<CommandResult> {
+  const started = performance.now();
+  const spent = (): string => formatElapsedTime(performance.now() - started);
+  let exit: CommandResult['exit'] = 0;
+  for (let done = 1; ; done += 1) {
+    const result = numbered(await once(), done, times);
+    if (exit === 0) exit = result.exit;
+    if (isFailedCommandResult(result)) {
+      const left = done < times ? [`  stopped: ${times - done} of ${times} were not tried`] : [];
+      return { ...result, lines: [...result.lines, ...left] };
+    }
+    if (done === times) return { ...result, exit, trailer: `${times} times in ${spent()}` };
+    if (signal.aborted) {
+      await emit?.(partOf(result));
+      const lines = [`(stopped) ${done} of ${times} are done, the others were not tried`];
+      return { lines, json: { stopped: true, done, of: times }, exit: exit === 0 ? 1 : exit, trailer: spent() };
+    }
+    await emit?.(partOf(result));
+  }
+}
+
+function partOf({ lines, json, ...result }: CommandResult): { lines: readonly string[]; json: unknown; raw: string } {
+  return { lines, json, raw: formatCommandResultForPipe({ lines, json, ...result }) };
+}
+
+/**
+ * Adds a number to the result of a repeated command for the terminal: `3) OK  rev 12 …`. Output to a pipe has no numbers, but
+ * each result ends with a line break.
+ */
+function numbered({ trailer, ...result }: CommandResult, number: number, of: number): CommandResult {
+  const label = `${String(number).padStart(String(of).length)}) `;
+  const [first = '', ...others] = result.lines;
+  const remark = trailer === undefined ? '' : `  ${trailer}`;
+  const lines =
+    others.length === 0
+      ? [`${label}${first}${remark}`]
+      : [`${label}${first}`, ...others.map((line) => ' '.repeat(label.length) + line), ...(remark === '' ? [] : [remark])];
+  const raw = result.raw ?? formatCommandResultForPipe(result);
+  return { ...result, lines, raw: raw === '' || raw.endsWith('\n') ? raw : `${raw}\n` };
+}

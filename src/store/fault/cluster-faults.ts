@@ -1,0 +1,114 @@
+/** The table of all faults that can be injected into a cluster, with functions that read an action's descriptor. */
+import type { NodeId } from '../../base/brand.ts';
+import type { FaultCommandDescriptor } from './descriptor.ts';
+import { LINK_FAULTS, type LinkFaultAction } from './link-faults.ts';
+import { formatDiskOrClockFaultFlags } from './node-fault-effect.ts';
+import {
+  DISK_AND_CLOCK_FAULT_KINDS,
+  DISK_AND_CLOCK_FAULTS,
+  type DiskOrClockFaultEffect,
+  type DiskOrClockFaultKind,
+} from './node-faults.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from './plan.ts';
+import {
+  type EventLoopStallFaultAction,
+  type LogCorruptionFaultAction,
+  type PowerLossFaultAction,
+  PROCESS_FAULTS,
+  type ProcessFaultAction,
+} from './process-faults.ts';
+
+/** A fault inside of nodes, such as a slow disk or a wrong clock, with the values of its options. */
+export type DiskOrClockFaultAction = {
+  readonly [Kind in DiskOrClockFaultKind]: {
+    readonly type: Kind;
+    readonly nodes: readonly NodeId[];
+    readonly effect: DiskOrClockFaultEffect<Kind>;
+    readonly forMs: number | null;
+  };
+}[DiskOrClockFaultKind];
+
+/** Faults that are active until they are healed or expire. */
+export type LastingFaultAction = ProcessFaultAction | PowerLossFaultAction | LinkFaultAction | DiskOrClockFaultAction;
+export type ClusterFaultKind = LastingFaultAction['type'];
+export type FaultAction = LastingFaultAction | EventLoopStallFaultAction | LogCorruptionFaultAction;
+
+/** Descriptors of the faults of processes and links. Faults inside of nodes have options and are described in node-faults.ts. */
+export const PROCESS_AND_LINK_FAULTS = { ...PROCESS_FAULTS, ...LINK_FAULTS };
+type DescribedFaultAction = Exclude<FaultAction, DiskOrClockFaultAction>;
+
+const MOMENTARY: readonly string[] = ['stall', 'rot'] satisfies readonly FaultAction['type'][];
+export const CLUSTER_FAULT_KINDS: readonly ClusterFaultKind[] = [
+  ...(Object.keys(PROCESS_AND_LINK_FAULTS) as DescribedFaultAction['type'][]).filter(
+    (kind): kind is Exclude<typeof kind, 'stall' | 'rot'> => !MOMENTARY.includes(kind),
+  ),
+  ...DISK_AND_CLOCK_FAULT_KINDS,
+];
+
+interface AnyAction {
+  readonly type: string;
+}
+
+export function isLastingFaultAction<Action extends AnyAction>(action: Action): action is Action & LastingFaultAction {
+  return CLUSTER_FAULT_KINDS.some((kind) => kind === action.type);
+}
+
+export function isDiskOrClockFaultAction<Action extends AnyAction>(action: Action): action is Action & DiskOrClockFaultAction {
+  return Object.hasOwn(DISK_AND_CLOCK_FAULTS, action.type);
+}
+
+function isLinkFaultKind(kind: string): kind is LinkFaultAction['type'] {
+  return Object.hasOwn(LINK_FAULTS, kind);
+}
+
+/**
+ * Returns the descriptor of the fault that an action injects. The cast is safe because each descriptor is selected by its own
+ * action type.
+ */
+function descriptorOf(action: DescribedFaultAction): FaultCommandDescriptor<DescribedFaultAction> {
+  return PROCESS_AND_LINK_FAULTS[action.type] as unknown as FaultCommandDescriptor<DescribedFaultAction>;
+}
+
+type FaultSummary = Pick<FaultCommandDescriptor<never>, 'summary' | 'stopsProcesses' | 'warning'>;
+
+/** Finds the descriptor of a process or link fault by its kind; null for faults inside of nodes. */
+export function findFaultDescriptor(kind: ClusterFaultKind): FaultSummary | null {
+  const all: Readonly<Record<string, FaultSummary>> = PROCESS_AND_LINK_FAULTS;
+  return all[kind] ?? null;
+}
+
+/** Formats a fault action as the command that a user would type for it. */
+export function formatFaultCommand(action: FaultAction): string {
+  if (!isDiskOrClockFaultAction(action)) return descriptorOf(action).formatCommand(action);
+  return [action.type, action.nodes.join(','), ...formatDiskOrClockFaultFlags(action.type, action.effect)].join(' ');
+}
+
+export function listNodesAffectedByFault(action: FaultAction): readonly NodeId[] {
+  return isDiskOrClockFaultAction(action) ? action.nodes : descriptorOf(action).affectedNodes(action);
+}
+
+/**
+ * Creates the fault rules that nodes receive for a fault action. `all`: the cluster's nodes. `until`: time at which the rules
+ * expire.
+ */
+export function buildFaultRules(action: FaultAction, all: readonly NodeId[], until: number | null): ActiveFaultRules {
+  if (!isDiskOrClockFaultAction(action))
+    return { ...NO_ACTIVE_FAULT_RULES, links: descriptorOf(action).linkRules?.(action, all, until) ?? [] };
+  const each = <T extends object>(effect: T): readonly (T & { readonly node: NodeId; readonly until: number | null })[] =>
+    action.nodes.map((node) => ({ node, ...effect, until }));
+  return action.type === 'disk'
+    ? { ...NO_ACTIVE_FAULT_RULES, disks: each(action.effect) }
+    : { ...NO_ACTIVE_FAULT_RULES, clocks: each(action.effect) };
+}
+
+/** Returns the directed links that a fault action cuts entirely, as `from>to`. */
+export function listLinksCutByFault(action: FaultAction, all: readonly NodeId[]): readonly string[] {
+  return buildFaultRules(action, all, null).links.flatMap(({ drop, from, to }) => (drop < 1 ? [] : [`${from}>${to}`]));
+}
+
+/** Returns the directed links that an active fault cuts, as `from>to`. They are derived from the command that set the fault. */
+export function listLinksCutByCommand(kind: ClusterFaultKind, command: string, all: readonly NodeId[]): readonly string[] {
+  if (!isLinkFaultKind(kind)) return [];
+  const action = LINK_FAULTS[kind].parseCommand(command.split(/\s+/), all);
+  return action === null ? [] : listLinksCutByFault(action, all);
+}

@@ -1,0 +1,68 @@
+/** A transport that loses, delays and duplicates Raft messages as the plan of injected faults says. */
+import { asMillis } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { RaftMessage } from '../raft/messages.ts';
+import type { CancelFunction, RaftTransport, ReplicaClock } from '../replica/ports.ts';
+import { DELIVER_IMMEDIATELY, type LinkFaultApplier } from './link-filter.ts';
+
+export class FaultyRaftTransport implements RaftTransport {
+  readonly #inner: RaftTransport;
+  readonly #filter: LinkFaultApplier;
+  readonly #clock: ReplicaClock;
+  readonly #held = new Set<CancelFunction>();
+  readonly #maxHeld: number;
+  #closed = false;
+
+  /**
+   * Wraps `inner` so that link faults apply. `maxHeld`: maximum number of delayed messages at a time. Above it, a message to be
+   * delayed is dropped.
+   */
+  constructor(inner: RaftTransport, filter: LinkFaultApplier, clock: ReplicaClock, maxHeld: number = LIMITS.heldMessages) {
+    this.#inner = inner;
+    this.#filter = filter;
+    this.#clock = clock;
+    this.#maxHeld = maxHeld;
+  }
+
+  /** Number of messages that a link fault delays and that are not sent yet. */
+  get held(): number {
+    return this.#held.size;
+  }
+
+  send(message: RaftMessage): void {
+    if (this.#closed) return;
+    const fate = this.#filter.fate(message.from, message.to);
+    if (fate === 'drop') return;
+    if (fate === DELIVER_IMMEDIATELY) {
+      this.#inner.send(message);
+      return;
+    }
+    for (const delayMs of fate.delaysMs) {
+      if (delayMs <= 0) this.#inner.send(message);
+      else this.#hold(message, delayMs);
+    }
+  }
+
+  flush(): void {
+    this.#inner.flush?.();
+  }
+
+  /**
+   * Drops all messages that link faults delay, and sends no further ones. Does not close the inner transport, which belongs to
+   * the caller.
+   */
+  close(): void {
+    this.#closed = true;
+    for (const cancel of this.#held) cancel();
+    this.#held.clear();
+  }
+
+  #hold(message: RaftMessage, delayMs: number): void {
+    if (this.#held.size >= this.#maxHeld) return;
+    const cancel = this.#clock.after(asMillis(delayMs), () => {
+      this.#held.delete(cancel);
+      this.#inner.send(message);
+    });
+    this.#held.add(cancel);
+  }
+}

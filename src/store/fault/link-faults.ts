@@ -1,0 +1,188 @@
+/**
+ * Faults of links, each described once: its command, its rules for messages, and the kinds that a torture run draws. A new one is an entry
+ * here and its command in ops/commands/faults/fault-commands.ts.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { parseDurationRange } from '../../base/text/duration.ts';
+import type { FaultCommandDescriptor } from './descriptor.ts';
+import {
+  bridgePartitionGroups,
+  createLinkFault,
+  createNodeIsolationFaults,
+  createPartitionFaults,
+  ringPartitionGroups,
+  toBidirectionalLinkFaults,
+} from './presets.ts';
+
+/** Fault action: cuts each of the nodes off from all others. */
+export interface IsolateNodesFaultAction {
+  readonly type: 'isolate';
+  readonly nodes: readonly NodeId[];
+  readonly forMs: number | null;
+}
+
+/** Fault action: cuts the links between groups of nodes. A node in two groups keeps its links with both. */
+export interface PartitionNodesFaultAction {
+  readonly type: 'partition';
+  readonly groups: readonly (readonly NodeId[])[];
+  readonly forMs: number | null;
+}
+
+/** Fault action: drops, delays or duplicates messages on one link between two nodes. */
+export interface ImpairLinkFaultAction {
+  readonly type: 'link';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly bothWays: boolean;
+  readonly drop: number;
+  readonly delayMs: readonly [number, number];
+  readonly duplicate: number;
+  readonly forMs: number | null;
+  /** Whether this link fault replaces the newest one on the same link; `undo` then restores the replaced fault. */
+  readonly instead?: boolean;
+}
+
+export type LinkFaultAction = IsolateNodesFaultAction | PartitionNodesFaultAction | ImpairLinkFaultAction;
+
+export const LINK_FAULTS = {
+  isolate: {
+    summary: 'Cut nodes off from all the others, in both directions.',
+    examples: ['isolate leader', 'isolate n4 --for 30s'],
+    needs: 'link-faults',
+    affectedNodes: ({ nodes }) => nodes,
+    formatCommand: ({ nodes }) => `isolate ${nodes.join(',')}`,
+    linkRules: ({ nodes }, all, until) => nodes.flatMap((node) => createNodeIsolationFaults(node, all, until)),
+    parseCommand: ([, names = ''], all) => ({
+      type: 'isolate',
+      nodes: all.filter((id) => names.split(',').includes(id)),
+      forMs: null,
+    }),
+    torture: {
+      'isolate-leader': ({ followers, leader }) =>
+        followers.length === 0 ? null : { type: 'isolate', nodes: [leader], forMs: null },
+    },
+  } satisfies FaultCommandDescriptor<IsolateNodesFaultAction>,
+  partition: {
+    summary: 'Split the cluster into groups that cannot reach each other.',
+    examples: [
+      'partition n1,n2 / n3,n4,n5',
+      'partition leader --for 10s',
+      'partition minority',
+      'partition ring',
+      'partition bridge n3',
+    ],
+    needs: 'link-faults',
+    affectedNodes: ({ groups }) => [...new Set(groups.flat())],
+    formatCommand: ({ groups }) => `partition ${groups.map((group) => group.join(',')).join(' / ')}`,
+    linkRules: ({ groups }, _, until) => createPartitionFaults(groups, until),
+    parseCommand: (words, all) => ({ type: 'partition', groups: parseGroups(words.slice(1), all), forMs: null }),
+    torture: {
+      'partition-leader': ({ all, followers, leader, minority }) =>
+        minority < 1 ? null : splitOff([leader, ...followers.slice(0, minority - 1)], all),
+      'partition-follower': ({ all, followers, minority }) => (minority < 1 ? null : splitOff(followers.slice(0, minority), all)),
+      // A torture run partitions at least four nodes into a ring: in a smaller one, each node is a neighbour of every other.
+      ring: ({ all }) => (all.length < 4 ? null : { type: 'partition', groups: ringPartitionGroups(all), forMs: null }),
+      bridge: ({ all }) => {
+        const middle = all[Math.floor(all.length / 2)];
+        if (all.length < 3 || middle === undefined) return null;
+        return { type: 'partition', groups: bridgePartitionGroups(all, middle), forMs: null };
+      },
+    },
+  } satisfies FaultCommandDescriptor<PartitionNodesFaultAction>,
+  link: {
+    summary: 'Drop, delay or duplicate messages from one node to another.',
+    examples: [
+      'link n1 n5 --drop 1',
+      'link leader n3 --delay 80ms..120ms --both',
+      'link n2 n3 --drop 20% --duplicate 0.1 --for 1m',
+      'link n2 n3 --drop 40% --instead',
+    ],
+    needs: 'link-faults',
+    affectedNodes: ({ from, to }) => [from, to],
+    formatCommand: formatLinkCommand,
+    linkRules: ({ bothWays, delayMs, drop, duplicate, from, to }, _, until) => {
+      const rule = createLinkFault(from, to, { drop, delayMs, duplicate, until });
+      return bothWays ? toBidirectionalLinkFaults(rule) : [rule];
+    },
+    parseCommand: parseLinkCommand,
+    torture: {
+      'one-way': ({ followers: [one], leader, random }) =>
+        one === undefined ? null : impair(leader, one, random.next() < 0.5, { drop: 1, bothWays: false }),
+      loss: ({ followers: [one], leader, random }) =>
+        one === undefined ? null : impair(leader, one, true, { drop: 0.1 + random.next() * 0.4 }),
+      delay: ({ followers: [one], leader, random }) =>
+        one === undefined ? null : impair(leader, one, true, { delayMs: [random.integer(5, 50), random.integer(50, 250)] }),
+      duplication: ({ followers: [, two], leader, random }) =>
+        two === undefined ? null : impair(leader, two, true, { duplicate: 0.3 + random.next() * 0.7, delayMs: [0, 20] }),
+    },
+  } satisfies FaultCommandDescriptor<ImpairLinkFaultAction>,
+};
+
+function splitOff(side: readonly NodeId[], all: readonly NodeId[]): PartitionNodesFaultAction {
+  return { type: 'partition', groups: [side, all.filter((id) => !side.includes(id))], forMs: null };
+}
+
+/** Creates a link fault between the leader and another node, in both directions unless `effect` says otherwise. */
+function impair(
+  leader: NodeId,
+  other: NodeId,
+  isFromLeader: boolean,
+  effect: Partial<ImpairLinkFaultAction>,
+): ImpairLinkFaultAction {
+  const [from, to] = isFromLeader ? [leader, other] : [other, leader];
+  return { type: 'link', from, to, bothWays: true, drop: 0, delayMs: [0, 0], duplicate: 0, forMs: null, ...effect };
+}
+
+/** Parses the groups of a `partition` command. Nodes that no group names form a group of their own. */
+function parseGroups(words: readonly string[], all: readonly NodeId[]): readonly (readonly NodeId[])[] {
+  const end = words.findIndex((word) => word.startsWith('--'));
+  const groups = words
+    .slice(0, end < 0 ? undefined : end)
+    .join(' ')
+    .split(/[/|]/)
+    .map((group) => group.split(/[\s,]+/).flatMap((name) => all.find((id) => id === name) ?? []));
+  const named = new Set(groups.flat());
+  return [...groups, all.filter((id) => !named.has(id))];
+}
+
+function formatLinkCommand({ bothWays, delayMs: [least, most], drop, duplicate, from, to }: ImpairLinkFaultAction): string {
+  return [
+    `link ${from} ${to}`,
+    drop > 0 ? `--drop ${drop}` : '',
+    most > 0 ? `--delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}` : '',
+    duplicate > 0 ? `--duplicate ${duplicate}` : '',
+    bothWays ? '--both' : '',
+  ]
+    .filter((part) => part !== '')
+    .join(' ');
+}
+
+/** Parses the words of a `link` or `cut` command; null if a node is unknown. `cut` is a link fault that drops all messages. */
+function parseLinkCommand(words: readonly string[], all: readonly NodeId[]): ImpairLinkFaultAction | null {
+  const [from, to] = [all.find((id) => id === words[1]), all.find((id) => id === words[2])];
+  if (from === undefined || to === undefined) return null;
+  return { type: 'link', from, to, ...parseLinkFaultFlags(words), forMs: null };
+}
+
+/** Parses the flags of a `link` or `cut` command. Unreadable flags, as in recordings of other releases, have no effect. */
+export function parseLinkFaultFlags(
+  words: readonly string[],
+): Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | 'delayMs' | 'duplicate'> {
+  const after = (flag: string): string | undefined => (words.includes(flag) ? words[words.indexOf(flag) + 1] : undefined);
+  const share = (text: string | undefined): number => Math.max(0, Math.min(1, Number(text ?? 0) || 0));
+  const drop = words[0] === 'cut' ? 1 : share(after('--drop'));
+  return {
+    bothWays: words.includes('--both'),
+    drop,
+    delayMs: parseDelay(after('--delay')),
+    duplicate: share(after('--duplicate')),
+  };
+}
+
+function parseDelay(text: string | undefined): readonly [number, number] {
+  try {
+    return text === undefined ? [0, 0] : parseDurationRange(text);
+  } catch {
+    return [0, 0];
+  }
+}

@@ -1,0 +1,71 @@
+/** Decides what becomes of each message between two nodes while faults are injected. */
+import type { NodeId } from '../../base/brand.ts';
+import type { RandomSource } from '../../base/random.ts';
+import type { ReplicaClock } from '../replica/ports.ts';
+import type { ActiveFaultRules, LinkFault } from './plan.ts';
+
+/** What link faults do to one message: drop it, or deliver copies, each after its delay in milliseconds. 0 delivers at once. */
+export type MessageDeliveryDecision = 'drop' | { readonly delaysMs: readonly number[] };
+
+/** The part of a fault plan with the rules for links, which decide what happens to messages between nodes. */
+type LinkPlan = Pick<ActiveFaultRules, 'links'>;
+
+export const DELIVER_IMMEDIATELY: MessageDeliveryDecision = { delaysMs: [0] };
+
+export class LinkFaultApplier {
+  readonly #self: NodeId;
+  readonly #clock: ReplicaClock;
+  readonly #random: RandomSource;
+  #plan: LinkPlan = { links: [] };
+  /** The link fault rules that apply to messages sent by this node. */
+  #rules: readonly LinkFault[] = [];
+
+  constructor(self: NodeId, clock: ReplicaClock, random: RandomSource) {
+    this.#self = self;
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  /** Replaces all link fault rules. Messages that are already being delayed are not affected. */
+  setPlan(plan: LinkPlan): void {
+    this.#plan = plan;
+    this.#rules = plan.links.filter(({ from }) => from === '*' || from === this.#self);
+  }
+
+  /** The link fault rules as they were set, expired ones included. */
+  plan(): LinkPlan {
+    return this.#plan;
+  }
+
+  /** The link fault rules that have not expired, for display. */
+  active(): readonly LinkFault[] {
+    return this.#plan.links.filter((rule) => this.#isActive(rule));
+  }
+
+  /**
+   * Decides what link faults do to the next message on a link. Rules apply at the sender alone: other nodes' messages are
+   * untouched.
+   */
+  fate(from: NodeId, to: NodeId): MessageDeliveryDecision {
+    if (from !== this.#self || this.#rules.length === 0) return DELIVER_IMMEDIATELY;
+    const rules = this.#rules.filter((rule) => (rule.to === '*' || rule.to === to) && this.#isActive(rule));
+    if (rules.length === 0) return DELIVER_IMMEDIATELY;
+    if (rules.some(({ drop }) => this.#happens(drop))) return 'drop';
+    const copies = 1 + rules.filter(({ duplicate }) => this.#happens(duplicate)).length;
+    return { delaysMs: Array.from({ length: copies }, () => this.#delay(rules)) };
+  }
+
+  #isActive({ until }: LinkFault): boolean {
+    return until === null || this.#clock.wallTime() < until;
+  }
+
+  #happens(probability: number): boolean {
+    return probability > 0 && this.#random.next() < probability;
+  }
+
+  #delay(rules: readonly LinkFault[]): number {
+    return rules.reduce((sum, { delayMs: [least, most] }) => {
+      return sum + (most > least ? least + this.#random.next() * (most - least) : least);
+    }, 0);
+  }
+}

@@ -1,0 +1,135 @@
+/** Parses, formats and describes the options of node faults, using only the fault's descriptor. */
+
+import { parseDuration, parseDurationRange } from '../../base/text/duration.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import {
+  DISK_AND_CLOCK_FAULTS,
+  type DiskOrClockFaultCommandDescriptor,
+  type DiskOrClockFaultEffect,
+  type DiskOrClockFaultKind,
+  type DiskOrClockFaultOption,
+  type FaultedNodes,
+} from './node-faults.ts';
+
+type Values = Readonly<Record<string, unknown>>;
+
+const optionsOf = (kind: DiskOrClockFaultKind): readonly (readonly [name: string, option: DiskOrClockFaultOption])[] =>
+  Object.entries<DiskOrClockFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+
+/** The value with which a node fault's option has no effect. */
+function neutralValue({ type }: DiskOrClockFaultOption): unknown {
+  if (type === 'delay') return [0, 0];
+  if (type === 'switch') return false;
+  if (type === 'choice') return null;
+  return type === 'factor' ? 1 : 0;
+}
+
+/** Creates a complete node fault effect from some options. The options that are not given have no effect. */
+export function fillDiskOrClockFaultDefaults<Kind extends DiskOrClockFaultKind>(
+  kind: Kind,
+  options: Partial<DiskOrClockFaultEffect<Kind>> | Values,
+): DiskOrClockFaultEffect<Kind> {
+  const neutral = Object.fromEntries(optionsOf(kind).map(([name, option]) => [name, neutralValue(option)]));
+  return { ...neutral, ...options } as DiskOrClockFaultEffect<Kind>;
+}
+
+/** Parses the flags of a command that injects a node fault. Throws a UsageError, also if none of the fault's options is given. */
+export function parseDiskOrClockFaultFlags<Kind extends DiskOrClockFaultKind>(
+  kind: Kind,
+  flags: ReadonlyMap<string, string | true>,
+): DiskOrClockFaultEffect<Kind> {
+  const { advice, question }: DiskOrClockFaultCommandDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+  const given = optionsOf(kind).flatMap(([name, option]) => {
+    const text = flags.get(option.flag);
+    const value = text === undefined ? null : parseValue(option, String(text));
+    return value === null ? [] : [[name, value] as const];
+  });
+  if (given.length === 0) throw new UsageError(question, { next: advice });
+  return fillDiskOrClockFaultDefaults(kind, Object.fromEntries(given));
+}
+
+/** Parses the value of a node fault's option; null if the value has no effect, such as a delay of 0. */
+function parseValue(option: DiskOrClockFaultOption, text: string): unknown {
+  const refuse = (next: string): never => {
+    throw new UsageError(`--${option.flag} cannot be "${text}"`, { next });
+  };
+  switch (option.type) {
+    case 'delay': {
+      const range = parseDurationRange(text);
+      if (range[1] > option.maxMs)
+        throw new UsageError(`--${option.flag} is too long`, { next: `at most ${option.maxMs / 1_000}s` });
+      return range[1] === 0 ? null : range;
+    }
+    case 'switch':
+      return true;
+    case 'choice':
+      return option.choices.includes(text) ? text : refuse(option.choices.join(' or '));
+    case 'factor': {
+      const factor = /^\d*\.?\d+$/.test(text) ? Number(text) : Number.NaN;
+      const isInside = factor >= option.min && factor <= option.max;
+      return isInside ? factor : refuse(`write a number from ${option.min} to ${option.max}`);
+    }
+    case 'offset':
+      return text.startsWith('-') ? -parseDuration(text.slice(1)) : parseDuration(text.replace(/^\+/, ''));
+  }
+}
+
+/** Returns the options of a node fault that have an effect, with their values. */
+function activeOptions(
+  kind: DiskOrClockFaultKind,
+  effect: Values,
+): readonly (readonly [option: DiskOrClockFaultOption, value: unknown])[] {
+  return optionsOf(kind).flatMap(([name, option]) => {
+    const value = effect[name];
+    return String(value) === String(neutralValue(option)) ? [] : [[option, value] as const];
+  });
+}
+
+/** Formats a node fault's effect as command flags: `--slow 20ms..80ms`, `--hang`. */
+export function formatDiskOrClockFaultFlags(kind: DiskOrClockFaultKind, effect: Values): readonly string[] {
+  return activeOptions(kind, effect).map(([{ flag, type }, value]) => {
+    if (type === 'switch') return `--${flag}`;
+    return `--${flag} ${formatValue(type, value)}`;
+  });
+}
+
+function formatValue(type: DiskOrClockFaultOption['type'], value: unknown): string {
+  if (type === 'delay') {
+    const [least, most] = value as readonly [number, number];
+    return least === most ? `${most}ms` : `${least}ms..${most}ms`;
+  }
+  if (type !== 'offset') return String(value);
+  const ms = Number(value);
+  return ms % 1_000 === 0 ? `${ms / 1_000}s` : `${ms}ms`;
+}
+
+/** Describes in words what a fault does to the nodes that it hits. */
+export function describeDiskOrClockFaultEffect(kind: DiskOrClockFaultKind, effect: Values, hit: FaultedNodes): string {
+  return activeOptions(kind, effect)
+    .map(([option, value]) => (option.describe as (value: unknown, hit: FaultedNodes) => string)(value, hit))
+    .join(', ');
+}
+
+/** Returns what nodes cannot do during a node fault with this effect: write, or run at all. Null if they continue. */
+export function operationsBlockedByDiskOrClockFault(kind: DiskOrClockFaultKind, effect: Values): 'writes' | 'process' | null {
+  return strongest(activeOptions(kind, effect).map(([option]) => option));
+}
+
+/**
+ * Returns what an active node fault stops, derived from its command, such as `disk n2 --hang`: writes, or the whole process. Null
+ * if neither.
+ */
+export function operationsBlockedByFaultCommand(kind: string, command: string): 'writes' | 'process' | null {
+  if (!isDiskOrClockFaultKind(kind)) return null;
+  const words = command.split(/\s+/);
+  return strongest(optionsOf(kind).flatMap(([, option]) => (words.includes(`--${option.flag}`) ? [option] : [])));
+}
+
+function strongest(options: readonly DiskOrClockFaultOption[]): 'writes' | 'process' | null {
+  if (options.some(({ stops }) => stops === 'process')) return 'process';
+  return options.some(({ stops }) => stops === 'writes') ? 'writes' : null;
+}
+
+export function isDiskOrClockFaultKind(kind: string): kind is DiskOrClockFaultKind {
+  return Object.hasOwn(DISK_AND_CLOCK_FAULTS, kind);
+}

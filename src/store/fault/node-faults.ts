@@ -1,0 +1,163 @@
+/**
+ * Describes each fault inside nodes in one place: its RPC schema, command flags, description, and variants for torture
+ * runs. To add a fault, add an option here and its implementation in store/node/faults.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { RandomSource } from '../../base/random.ts';
+import { formatDuration } from '../../base/text/duration.ts';
+
+/** The nodes that a fault hits and the current leader, for describing the fault in words. */
+export interface FaultedNodes {
+  readonly nodes: readonly NodeId[];
+  readonly leader: NodeId | null;
+}
+
+interface FaultOptionBase<Value> {
+  /** Name of the command-line flag that sets this option of a node fault, such as `hang` for `--hang`. */
+  readonly flag: string;
+  readonly summary: string;
+  /** Text for the protocol reference: how the fault plan that nodes receive represents this option's value. */
+  readonly inPlan: string;
+  /** Describes in words what this option does to the nodes that the fault hits. */
+  readonly describe: (value: Value, hit: FaultedNodes) => string;
+  /** What the nodes cannot do while this option of the fault is set: write, or run at all. */
+  readonly stops?: 'writes' | 'process';
+}
+
+/** One option of a fault inside nodes, such as a disk's delay. Its type determines the valid values and their syntax. */
+export type DiskOrClockFaultOption =
+  /**
+   * An option that delays operations, with a range such as `20ms..80ms`: for each operation, a delay in this range is drawn at
+   * random.
+   */
+  | (FaultOptionBase<readonly [number, number]> & { readonly type: 'delay'; readonly maxMs: number })
+  | (FaultOptionBase<true> & { readonly type: 'switch' })
+  | (FaultOptionBase<string> & { readonly type: 'choice'; readonly choices: readonly string[] })
+  /** An option that multiplies, such as a clock's rate; 1 has no effect. */
+  | (FaultOptionBase<number> & { readonly type: 'factor'; readonly min: number; readonly max: number })
+  /** An option that moves a clock by milliseconds: ahead, or behind when negative. Syntax: `1h`, `-30s`. */
+  | (FaultOptionBase<number> & { readonly type: 'offset'; readonly maxMs: number });
+
+export interface DiskOrClockFaultCommandDescriptor {
+  readonly summary: string;
+  readonly examples: readonly string[];
+  /** Error message if the fault's command is typed without any option. `advice` tells what to type next. */
+  readonly question: string;
+  readonly advice: string;
+  /** The options of this node fault, by their field names in the fault plan. */
+  readonly options: Readonly<Record<string, DiskOrClockFaultOption>>;
+  /** Variants of this node fault for torture runs, by name. Each returns random values for the fault's options. */
+  readonly torture: Readonly<Record<string, (random: RandomSource) => Readonly<Record<string, unknown>>>>;
+}
+
+const YEAR_MS = 366 * 86_400_000;
+const HOUR_MS = 3_600_000;
+
+const joined = (nodes: readonly NodeId[]): string => nodes.join(', ');
+
+export const DISK_AND_CLOCK_FAULTS = {
+  disk: {
+    summary: 'Make the disk of nodes slow, hang, full or failing.',
+    examples: ['disk leader --slow 20..80', 'disk n2 --hang --for 5s', 'disk n3 --full', 'disk n4 --fail sync'],
+    question: 'what should the disk do?',
+    advice: 'add --slow 20ms..80ms, --hang, --full or --fail sync',
+    options: {
+      slowMs: {
+        type: 'delay',
+        maxMs: 60_000,
+        flag: 'slow',
+        summary: 'extra time before each write and sync, drawn anew: 20ms..80ms',
+        inPlan: '[least, most] ms before each change or sync',
+        describe: ([least, most], { nodes }) => `each write on ${joined(nodes)} takes ${least} to ${most} ms longer`,
+      },
+      hang: {
+        type: 'switch',
+        flag: 'hang',
+        summary: 'no write comes back until it is healed',
+        inPlan: 'true: operations do not come back',
+        describe: (_, { nodes }) => `writes on ${joined(nodes)} hang`,
+        stops: 'writes',
+      },
+      full: {
+        type: 'switch',
+        flag: 'full',
+        summary: 'no room: a write that needs more gets ENOSPC',
+        inPlan: 'true: ENOSPC',
+        describe: (_, { nodes }) => `${joined(nodes)} ${nodes.length === 1 ? 'has a full disk' : 'have full disks'}`,
+        stops: 'writes',
+      },
+      fail: {
+        type: 'choice',
+        choices: ['write', 'sync'],
+        flag: 'fail',
+        summary: 'the next write or sync gets EIO',
+        inPlan: '"write", "sync" or null: EIO',
+        describe: (operation, { nodes }) => `the next ${operation} on ${joined(nodes)} fails: the node stops`,
+        stops: 'process',
+      },
+    },
+    torture: {
+      'slow-disk': (random) => ({ slowMs: [random.integer(10, 40), random.integer(40, 120)] }),
+      'hung-disk': () => ({ hang: true }),
+      'full-disk': () => ({ full: true }),
+      'failing-disk': (random) => ({ fail: random.next() < 0.5 ? 'write' : 'sync' }),
+    },
+  },
+  clock: {
+    summary: 'Let the clock of nodes run at a wrong rate, or set their wall clock wrong.',
+    examples: ['clock n2 --rate 2 --for 10s', 'clock leader --rate 0.5', 'clock n3 --jump -1h'],
+    question: 'what should the clock do?',
+    advice: 'add --rate 2, or --jump 1h',
+    options: {
+      rate: {
+        type: 'factor',
+        min: LIMITS.minClockRate,
+        max: LIMITS.maxClockRate,
+        flag: 'rate',
+        summary: `seconds counted in a second, ${LIMITS.minClockRate} to ${LIMITS.maxClockRate}`,
+        inPlan: `${LIMITS.minClockRate} to ${LIMITS.maxClockRate} for the monotonic clock`,
+        describe: describeClockRate,
+      },
+      offsetMs: {
+        type: 'offset',
+        maxMs: YEAR_MS,
+        flag: 'jump',
+        summary: 'how far the wall clock is ahead, or behind: 1h, -30s',
+        inPlan: 'ms for the wall clock',
+        describe: (ms, { nodes }) =>
+          `the wall clock of ${joined(nodes)} is ${formatDuration(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}: safety does not depend on it`,
+      },
+    },
+    torture: {
+      'clock-rate': (random) => ({ rate: random.next() < 0.5 ? 0.5 : 2 }),
+      'clock-jump': (random) => ({ offsetMs: random.integer(-HOUR_MS, HOUR_MS) }),
+    },
+  },
+} as const satisfies Readonly<Record<string, DiskOrClockFaultCommandDescriptor>>;
+
+export type DiskOrClockFaultKind = keyof typeof DISK_AND_CLOCK_FAULTS;
+export const DISK_AND_CLOCK_FAULT_KINDS: readonly DiskOrClockFaultKind[] = ['disk', 'clock'];
+
+type OptionValue<Option> = Option extends { readonly type: 'delay' }
+  ? readonly [number, number]
+  : Option extends { readonly type: 'switch' }
+    ? boolean
+    : Option extends { readonly type: 'choice'; readonly choices: readonly (infer Choice)[] }
+      ? Choice | null
+      : number;
+
+/** The effect of a fault inside nodes: a value for each of the fault's options. */
+export type DiskOrClockFaultEffect<Kind extends DiskOrClockFaultKind> = {
+  readonly [Name in keyof (typeof DISK_AND_CLOCK_FAULTS)[Kind]['options']]: OptionValue<
+    (typeof DISK_AND_CLOCK_FAULTS)[Kind]['options'][Name]
+  >;
+};
+
+function describeClockRate(rate: number, { leader, nodes }: FaultedNodes): string {
+  const isOne = nodes.length === 1;
+  const parts = [`${isOne ? 'the clock' : 'the clocks'} of ${joined(nodes)} run${isOne ? 's' : ''} at ${rate} times the speed`];
+  if (rate > 1 && (leader === null || nodes.some((node) => node !== leader))) parts.push('election timeouts end sooner');
+  if (rate < 1 && leader !== null && nodes.includes(leader)) parts.push(`${leader} leads: its heartbeats come later`);
+  return parts.join(', ');
+}

@@ -1,0 +1,49 @@
+import type { NodeId } from '../../base/brand.ts';
+import type { DiskOrClockFaultEffect } from './node-faults.ts';
+
+/**
+ * A fault rule for messages from one node to another, applied by the sender. If several rules match, a message must survive each
+ * `drop`, delays add up, and each `duplicate` may copy it.
+ */
+export interface LinkFault {
+  readonly from: NodeId | '*';
+  readonly to: NodeId | '*';
+  /** Probability in [0, 1] that the link fault drops a message; 1 cuts the link. */
+  readonly drop: number;
+  /**
+   * Extra latency of the link fault in milliseconds, drawn uniformly from [least, most] for each message, so messages may
+   * overtake each other.
+   */
+  readonly delayMs: readonly [number, number];
+  /** Probability in [0, 1] that the link fault delivers a message twice. */
+  readonly duplicate: number;
+  /** When this fault rule expires, in wall-clock milliseconds since 1970; null: it applies until it is healed. */
+  readonly until: number | null;
+}
+
+/** Effect of a disk fault on a node. If several disk faults hit one node, their effects add up. */
+export type DiskFaultEffect = DiskOrClockFaultEffect<'disk'>;
+/** Effect of a clock fault on a node. If several clock faults hit one node, their rates multiply and their offsets add up. */
+export type ClockFaultEffect = DiskOrClockFaultEffect<'clock'>;
+
+/** The node that a fault hits, and when it ends. `until` is compared with the real clock, which no clock fault changes. */
+export interface DiskOrClockFaultTargetAndExpiry {
+  readonly node: NodeId | '*';
+  readonly until: number | null;
+}
+
+export type DiskFault = DiskFaultEffect & DiskOrClockFaultTargetAndExpiry;
+export type ClockFault = ClockFaultEffect & DiskOrClockFaultTargetAndExpiry;
+
+/** Maximum number of link fault rules in a fault plan, since nodes check them for every message. More are refused. */
+export const MAX_LINK_FAULT_RULES = 256;
+export const MAX_DISK_OR_CLOCK_FAULT_RULES = 64;
+
+/** The complete set of fault rules that nodes receive. The console, the command line and the admin RPC all set it. */
+export interface ActiveFaultRules {
+  readonly links: readonly LinkFault[];
+  readonly disks: readonly DiskFault[];
+  readonly clocks: readonly ClockFault[];
+}
+
+export const NO_ACTIVE_FAULT_RULES: ActiveFaultRules = { links: [], disks: [], clocks: [] };

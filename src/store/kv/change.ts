@@ -1,0 +1,49 @@
+import type { LogIndex, Revision, WallClockTime } from '../../base/brand.ts';
+import type { KeyValue } from './commands.ts';
+
+/**
+ * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time, and the client's session (null
+ * without one).
+ */
+export interface KeyChangeOrigin {
+  readonly index: LogIndex;
+  readonly time: WallClockTime;
+  readonly session: number | null;
+}
+
+interface Changed {
+  readonly revision: Revision;
+  readonly origin: KeyChangeOrigin;
+}
+/**
+ * Change of one key by a log entry; `previous` is the version that it replaced, or null. All changes of an entry share a revision
+ * and have different keys.
+ */
+export type KeyChange =
+  | (Changed & {
+      readonly type: 'put';
+      readonly kv: KeyValue;
+      readonly previous: KeyValue | null;
+      /**
+       * Revision at which the key was deleted before this put created it again. Null if the put replaced a version, or if no
+       * deletion is known.
+       */
+      readonly deletedAt: Revision | null;
+    })
+  | (Changed & { readonly type: 'delete'; readonly key: string; readonly previous: KeyValue });
+
+export function getChangedKey(change: KeyChange): string {
+  return change.type === 'put' ? change.kv.key : change.key;
+}
+
+/**
+ * Returns the size of a key's change in UTF-16 units: key and value of the written and of the replaced version. A version thus
+ * counts twice: in the change that wrote it and in the one that replaced it.
+ */
+export function countKeyChangeUtf16Units(change: KeyChange): number {
+  return unitsOfVersion(change.type === 'put' ? change.kv : null) + unitsOfVersion(change.previous);
+}
+
+function unitsOfVersion(kv: KeyValue | null): number {
+  return kv === null ? 0 : kv.key.length + kv.value.length;
+}

@@ -1,0 +1,80 @@
+/** Describes commands of the key-value store, as they are in log entries, as short texts for people. */
+import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
+import { decodeKvCommand } from './command-text.ts';
+import type { KvCommand, RangeQuery, TransactionCommand, TransactionKeyComparison, TransactionOperation } from './commands.ts';
+import { smallestKeyAfter } from './key-order.ts';
+
+/**
+ * Describes a command in a log entry for people, for example `put user:42 "ann"`. The text is not escaped. It has at most `max`
+ * UTF-16 units, including an ellipsis if it was cut.
+ */
+export function describeKvCommand(text: string, max: number, command: KvCommand | null = decodeKvCommand(text)): string {
+  if (command === null) return cut(`unreadable: ${text}`, max);
+  switch (command.type) {
+    case 'open-session':
+      return cut('open session', max);
+    case 'put':
+      return cut(`put ${command.key} ${quoted(command.value, max)}`, max);
+    case 'delete':
+      return cut(`delete ${command.key}`, max);
+    case 'cas': {
+      const expect = command.expect === null ? 'absent' : quoted(command.expect, max >>> 2);
+      return cut(`cas ${command.key} ${expect} -> ${quoted(command.value, max)}`, max);
+    }
+    case 'transaction':
+      return cut(describeTransaction(command, max), max);
+    case 'grant-lease':
+      return cut(`grant lease of ${command.ttlMs / 1_000} s`, max);
+    case 'revoke-lease':
+      return cut(`revoke lease ${command.lease}`, max);
+    case 'compact':
+      return cut(`compact to revision ${command.revision}`, max);
+  }
+}
+
+/** Describes a transaction for people, for example `if a.version = 0 then put a "1" else get a`. Empty parts are omitted. */
+function describeTransaction({ compares, success, failure }: TransactionCommand, max: number): string {
+  const conditions = compares.map((comparison) => describeComparison(comparison, max >>> 2)).join(' and ');
+  const then = success.map((operation) => describeOperation(operation, max)).join(', ');
+  const otherwise = failure.map((operation) => describeOperation(operation, max)).join(', ');
+  const always = then === '' ? 'do nothing' : then;
+  if (conditions === '') return always;
+  return `if ${conditions} then ${always}${otherwise === '' ? '' : ` else ${otherwise}`}`;
+}
+
+const SIGNS = { equal: '=', 'not-equal': '!=', greater: '>', less: '<' } as const;
+
+function describeComparison({ key, target, result, operand }: TransactionKeyComparison, max: number): string {
+  const field = target === 'value' ? key : `${key}.${target}`;
+  return `${field} ${SIGNS[result]} ${typeof operand === 'string' ? quoted(operand, max) : operand}`;
+}
+
+function describeOperation(operation: TransactionOperation, max: number): string {
+  switch (operation.type) {
+    case 'put': {
+      const lease = operation.lease === null ? '' : ` with lease ${operation.lease}`;
+      return `put ${operation.key} ${quoted(operation.value, max)}${lease}`;
+    }
+    case 'delete':
+      return `delete ${describeRange({ ...operation, prefix: null })}`;
+    case 'range':
+      return `${operation.query.countOnly ? 'count' : 'get'} ${describeRange(operation.query)}`;
+  }
+}
+
+function describeRange({ start, end, prefix }: Pick<RangeQuery, 'start' | 'end' | 'prefix'>): string {
+  if (end === smallestKeyAfter(start)) return start;
+  if (prefix !== null && prefix !== '') return `${prefix}*`;
+  return `from ${start === '' ? 'the first key' : start} ${end === null ? 'on' : `to ${end}`}`;
+}
+
+function quoted(value: string, max: number): string {
+  return isNonUtf8ByteText(value) ? `(${textToBytes(value).length} bytes)` : `"${cut(value, max)}"`;
+}
+
+/** Truncates text to `max` UTF-16 units, including the ellipsis, without splitting a character. */
+function cut(text: string, max: number): string {
+  if (text.length <= max) return text;
+  const kept = text.slice(0, Math.max(0, max - 1));
+  return `${kept.isWellFormed() ? kept : kept.slice(0, -1)}…`;
+}

@@ -1,0 +1,129 @@
+/**
+ * Reads and writes the fields of a key-value command in a log entry: numbers followed by a space, and texts preceded by their
+ * length.
+ */
+import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
+
+/**
+ * Encodes a value for the text of a log entry, as its length and its text. Bytes that are not UTF-8 become `- `, a length and
+ * base64.
+ */
+export function encodeKvCommandValueField(value: string): string {
+  if (!isNonUtf8ByteText(value)) return `${value.length} ${value}`;
+  const text = textToBytes(value).toString('base64');
+  return `- ${text.length} ${text}`;
+}
+
+/**
+ * Returns a copy of the key. A slice would keep the whole text of the log entry in memory, and V8 needs three times as long to
+ * compare slices.
+ */
+export function createFlatKeyString(key: string): string {
+  return [key.slice(0, 1), key.slice(1)].join('');
+}
+
+const ZERO = 0x30;
+const SPACE = 0x20;
+const LONGEST_NUMBER = String(Number.MAX_SAFE_INTEGER).length;
+
+/**
+ * Reads the fields of an encoded key-value command one by one, starting at the third character of its text. After an invalid
+ * field, all others are invalid too.
+ */
+export class KvCommandFieldReader {
+  readonly #text: string;
+  #at = 2;
+  #failed = false;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  /** Whether all fields of the encoded command were valid and its text was read to the end. */
+  get isComplete(): boolean {
+    return !this.#failed && this.#at === this.#text.length;
+  }
+
+  get hasFailed(): boolean {
+    return this.#failed;
+  }
+
+  /**
+   * Reads the next field of the encoded command as a decimal integer without leading zeros, followed by a space. Returns -1 if
+   * there is none.
+   */
+  number(): number {
+    const first = this.#at;
+    let at = first;
+    let value = 0;
+    for (; at - first <= LONGEST_NUMBER; at += 1) {
+      const digit = this.#text.charCodeAt(at) - ZERO;
+      if (!(digit >= 0 && digit <= 9)) break;
+      value = value * 10 + digit;
+    }
+    const canonical = at === first + 1 || (at > first && this.#text.charCodeAt(first) !== ZERO);
+    this.#at = at + 1;
+    if (canonical && this.#text.charCodeAt(at) === SPACE && Number.isSafeInteger(value)) return value;
+    this.#failed = true;
+    return -1;
+  }
+
+  /** Skips `- `, which stands for null, if it comes next in the encoded command. Returns whether it did. */
+  dash(): boolean {
+    const found = this.#text.startsWith('- ', this.#at);
+    if (found) this.#at += 2;
+    return found;
+  }
+
+  /** Reads the next field of the encoded command: a number, or `- `, which stands for null. */
+  numberOrDash(): number | null {
+    return this.dash() ? null : this.number();
+  }
+
+  /** Reads a field of one character, followed by a space, and returns what it stands for; null if `meanings` does not have it. */
+  oneOf<Meaning>(meanings: ReadonlyMap<string, Meaning>): Meaning | null {
+    const meaning = meanings.get(this.#text.charAt(this.#at));
+    this.#at += 2;
+    return meaning !== undefined && this.#text.charCodeAt(this.#at - 1) === SPACE ? meaning : this.#fail();
+  }
+
+  /** Reads a value that `encodeKvCommandValueField` wrote into the text of a command. */
+  value(): string {
+    const isBase64 = this.dash();
+    const text = this.take(this.number()) ?? '';
+    if (!isBase64) return text;
+    const bytes = Buffer.from(text, 'base64');
+    const value = bytesToText(bytes);
+    return isNonUtf8ByteText(value) && bytes.toString('base64') === text ? value : (this.#fail() ?? '');
+  }
+
+  /** Reads a field of the encoded command that is a bit set of flags; values above `all` are invalid. */
+  flags(all: number): number {
+    const flags = this.number();
+    if (flags > all) this.#fail();
+    return flags;
+  }
+
+  /** Reads a key of `length` UTF-16 units from the encoded command. An empty key is invalid. */
+  key(length: number): string | null {
+    return length === 0 ? this.#fail() : this.take(length);
+  }
+
+  take(length: number): string | null {
+    const end = this.#at + length;
+    if (this.#failed || length < 0 || end > this.#text.length) return this.#fail();
+    const taken = this.#text.slice(this.#at, end);
+    this.#at = end;
+    // A wrong length in an encoded command can cut a surrogate pair in half. Such a text is invalid.
+    return taken.isWellFormed() ? taken : this.#fail();
+  }
+
+  rest(): string | null {
+    return this.take(this.#text.length - this.#at);
+  }
+
+  #fail(): null {
+    this.#failed = true;
+    return null;
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Encodes commands of the key-value store as the text of a log entry, and decodes them. Each key and value has a known
+ * length, so it needs no quotes or escapes. Lengths count UTF-16 units.
+ *
+ *     p <request> <key length> <key><value>                          put
+ *     d <request> <key>                                              delete
+ *     c <request> <key length> <expect length> <key><expect><value>  cas; length - expects no key
+ *     o                                                              open-session
+ *     t <request> ...                                                transaction (transaction-text.ts)
+ *     g <request> <ttl in ms>                                        grant-lease
+ *     r <request> <lease>                                            revoke-lease
+ *     k <request> <revision>                                         compact
+ *
+ * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session. Release c33900a cannot
+ * read the last four commands; each of their numbers ends with a space.
+ */
+import { asRevision } from '../../base/brand.ts';
+import { createFlatKeyString, KvCommandFieldReader } from './command-fields.ts';
+import type { KvCommand, SessionRequestId } from './commands.ts';
+import { decodeTransactionBody, encodeTransactionBody } from './transaction-text.ts';
+
+/**
+ * Encodes a key-value command as the text of a log entry. The values of `put` and `cas` must be UTF-8; other bytes can only be
+ * written by a transaction.
+ */
+export function encodeKvCommand(command: KvCommand): string {
+  if (command.type === 'open-session') return 'o';
+  const request = requestText(command.request);
+  switch (command.type) {
+    case 'put':
+      return `p ${request} ${command.key.length} ${command.key}${command.value}`;
+    case 'delete':
+      return `d ${request} ${command.key}`;
+    case 'cas': {
+      const { key, expect, value } = command;
+      return `c ${request} ${key.length} ${expect === null ? '-' : expect.length} ${key}${expect ?? ''}${value}`;
+    }
+    case 'transaction':
+      return `t ${request} ${encodeTransactionBody(command)}`;
+    case 'grant-lease':
+      return `g ${request} ${command.ttlMs} `;
+    case 'revoke-lease':
+      return `r ${request} ${command.lease} `;
+    case 'compact':
+      return `k ${request} ${command.revision} `;
+  }
+}
+
+function requestText(request: SessionRequestId | null): string {
+  return request === null ? '0 0 0' : `${request.session} ${request.sequence} ${request.acknowledged}`;
+}
+
+/**
+ * Decodes the text of a log entry to a key-value command. Returns null, and never throws, for text that `encodeKvCommand` does
+ * not write. Sizes are not checked, so that log entries keep their meaning when a limit changes. The value shares memory with
+ * `text`, which the log holds anyway. The key is a copy, since the store keeps it after the value was replaced.
+ */
+export function decodeKvCommand(text: string): KvCommand | null {
+  if (text === 'o') return { type: 'open-session' };
+  if (text[1] !== ' ') return null;
+  const fields = new KvCommandFieldReader(text);
+  const session = fields.number();
+  const sequence = fields.number();
+  const acknowledged = fields.number();
+  const request = requestOf(session, sequence, acknowledged);
+  if (request === undefined) return null;
+  switch (text[0]) {
+    case 'p':
+      return bodyOfPut(fields, request);
+    case 'd':
+      return bodyOfDelete(fields, request);
+    case 'c':
+      return bodyOfCas(fields, request);
+    case 't':
+      return decodeTransactionBody(fields, request);
+    case 'g':
+    case 'r':
+    case 'k':
+      return bodyOfNumber(text[0], fields, request);
+    default:
+      return null;
+  }
+}
+
+/**
+ * Converts the three numbers of an encoded command that identify the client's request. Returns null for a client without a
+ * session, and undefined if the numbers are invalid.
+ */
+function requestOf(session: number, sequence: number, acknowledged: number): SessionRequestId | null | undefined {
+  if (session === 0 && sequence === 0 && acknowledged === 0) return null;
+  return session >= 1 && sequence >= 1 && acknowledged >= 0 ? { session, sequence, acknowledged } : undefined;
+}
+
+function bodyOfPut(fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+  const key = fields.take(fields.number());
+  const value = fields.rest();
+  return key === null || key === '' || value === null ? null : { type: 'put', key: createFlatKeyString(key), value, request };
+}
+
+function bodyOfDelete(fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+  const key = fields.rest();
+  return key === null || key === '' ? null : { type: 'delete', key: createFlatKeyString(key), request };
+}
+
+function bodyOfCas(fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+  const keyLength = fields.number();
+  const absent = fields.dash();
+  const expectLength = absent ? 0 : fields.number();
+  const key = fields.take(keyLength);
+  const expect = fields.take(expectLength);
+  const value = fields.rest();
+  if (key === null || key === '' || expect === null || value === null) return null;
+  return { type: 'cas', key: createFlatKeyString(key), expect: absent ? null : expect, value, request };
+}
+
+function bodyOfNumber(kind: 'g' | 'r' | 'k', fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+  const number = fields.number();
+  if (!fields.isComplete) return null;
+  if (kind === 'g') return { type: 'grant-lease', ttlMs: number, request };
+  return kind === 'r'
+    ? { type: 'revoke-lease', lease: number, request }
+    : { type: 'compact', revision: asRevision(number), request };
+}

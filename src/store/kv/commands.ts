@@ -1,0 +1,192 @@
+import type { Revision } from '../../base/brand.ts';
+
+/** Identifies one write of one client, so that a retry gets the first reply and is not applied again (dissertation §6.3). */
+export interface SessionRequestId {
+  /** Id of the client session: the log index at which it was opened. */
+  readonly session: number;
+  /** Number of the write within its client session, from 1. */
+  readonly sequence: number;
+  /** The client has received the replies to its writes up to this sequence number, so the store may drop them. */
+  readonly acknowledged: number;
+}
+
+/** A condition of a transaction. Values are compared as bytes. */
+export type TransactionKeyComparison = {
+  readonly key: string;
+  readonly result: 'equal' | 'not-equal' | 'greater' | 'less';
+} & (
+  | {
+      /** Compares the key's value with `operand`. The comparison is false if the key does not exist. */
+      readonly target: 'value';
+      readonly operand: string;
+    }
+  | {
+      /**
+       * Compares a number stored with the key with `operand`. The number is 0 if the key does not exist; `lease` is also 0 if the
+       * key has none.
+       */
+      readonly target: 'version' | 'create-revision' | 'mod-revision' | 'lease';
+      readonly operand: number;
+    }
+);
+
+/** One operation of a transaction. A read sees the writes that precede it in the transaction. */
+export type TransactionOperation =
+  | {
+      readonly type: 'put';
+      readonly key: string;
+      readonly value: string;
+      /** Id of the lease whose end deletes the key; null for none. */
+      readonly lease: number | null;
+    }
+  /**
+   * Transaction operation that deletes all keys in [start, end). A null `end` means no upper bound. `singleKeyRange` returns the
+   * range of one key.
+   */
+  | { readonly type: 'delete'; readonly start: string; readonly end: string | null }
+  | { readonly type: 'range'; readonly query: RangeQuery };
+
+/**
+ * A command of the key-value store in a log entry. `request` is null for a client without a session. A put with a lease, or with
+ * a value that is not UTF-8, is encoded as a transaction of one operation: the format of `put` stays as release c33900a reads it.
+ */
+export type KvCommand =
+  | { readonly type: 'put'; readonly key: string; readonly value: string; readonly request: SessionRequestId | null }
+  | { readonly type: 'delete'; readonly key: string; readonly request: SessionRequestId | null }
+  | {
+      readonly type: 'cas';
+      readonly key: string;
+      /** Compare-and-swap: the value that the key must have for the write; null if the key must not exist. */
+      readonly expect: string | null;
+      readonly value: string;
+      readonly request: SessionRequestId | null;
+    }
+  | { readonly type: 'open-session' }
+  | TransactionCommand
+  /**
+   * Command that grants a lease. The lease's id is the index of this log entry, or the next free id if a restored lease has that
+   * one.
+   */
+  | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly request: SessionRequestId | null }
+  /** Command that ends a lease and deletes its keys. */
+  | { readonly type: 'revoke-lease'; readonly lease: number; readonly request: SessionRequestId | null }
+  /** Command that compacts all revisions before `revision`; they can no longer be read. */
+  | { readonly type: 'compact'; readonly revision: Revision; readonly request: SessionRequestId | null };
+
+/** Command that executes `success` if all comparisons hold, else `failure`. All changes of the transaction share one revision. */
+export interface TransactionCommand {
+  readonly type: 'transaction';
+  readonly compares: readonly TransactionKeyComparison[];
+  readonly success: readonly TransactionOperation[];
+  readonly failure: readonly TransactionOperation[];
+  readonly request: SessionRequestId | null;
+}
+
+/** Whether the transaction has only reads, in both `success` and `failure`. */
+export function isReadOnlyTransaction({ failure, success }: TransactionCommand): boolean {
+  return [...success, ...failure].every(({ type }) => type === 'range');
+}
+
+export type TransactionLeaseOrCompactCommand = Extract<
+  KvCommand,
+  { type: 'transaction' | 'grant-lease' | 'revoke-lease' | 'compact' }
+>;
+
+/**
+ * Whether the command is of a kind that release c33900a cannot read. It may be proposed only when all members support
+ * transactions.
+ */
+export function isTransactionLeaseOrCompactCommand(command: KvCommand): command is TransactionLeaseOrCompactCommand {
+  const { type } = command;
+  return type === 'transaction' || type === 'grant-lease' || type === 'revoke-lease' || type === 'compact';
+}
+
+export type TransactionOperationResult =
+  | { readonly type: 'put' }
+  | { readonly type: 'delete'; readonly deleted: number }
+  | { readonly type: 'range'; readonly kvs: readonly KeyValue[]; readonly count: number; readonly more: boolean };
+
+/** Why the store refused a command, which then changed nothing. */
+export type KvCommandRefusalReason =
+  | 'lease-not-found'
+  | 'too-many-leases'
+  /** A transaction was refused because it would change a key twice. */
+  | 'duplicate-key'
+  /**
+   * The command was refused because it changes more than LIMITS.changesPerRevision keys, or a lease would have more keys than
+   * that.
+   */
+  | 'too-many-changes'
+  /** The transaction was refused because the results of its reads do not fit into one response. */
+  | 'reads-too-large'
+  | 'compacted'
+  | 'future-revision';
+
+export type KvCommandReply =
+  | { readonly type: 'put'; readonly revision: Revision }
+  | { readonly type: 'delete'; readonly deleted: boolean; readonly revision: Revision }
+  | { readonly type: 'cas'; readonly swapped: boolean; readonly current: string | null; readonly revision: Revision }
+  | { readonly type: 'session'; readonly session: number }
+  /**
+   * Reply to a client's write whose session does not exist, or whose first reply was dropped: it is unknown whether the write was
+   * applied.
+   */
+  | { readonly type: 'session-expired' }
+  | TransactionReply
+  | { readonly type: 'lease'; readonly lease: number; readonly ttlMs: number }
+  /**
+   * Reply to the revocation of a lease. `revoked` is false if the lease did not exist; `deleted` is the number of deleted keys.
+   */
+  | { readonly type: 'revoked'; readonly revoked: boolean; readonly deleted: number; readonly revision: Revision }
+  /** Reply to a compaction. `compactedBelow` is the oldest revision that can be read. */
+  | { readonly type: 'compacted'; readonly compactedBelow: Revision; readonly revision: Revision }
+  | { readonly type: 'refused'; readonly reason: KvCommandRefusalReason; readonly revision: Revision };
+
+/** Reply to a transaction; `results` has one element per executed operation. */
+export interface TransactionReply {
+  readonly type: 'transaction';
+  readonly succeeded: boolean;
+  readonly revision: Revision;
+  readonly results: readonly TransactionOperationResult[];
+}
+
+/** A key with its value, as in etcd: revisions count the changes of the whole store, `version` counts those of the key. */
+export interface KeyValue {
+  readonly key: string;
+  readonly value: string;
+  readonly createRevision: Revision;
+  readonly modRevision: Revision;
+  readonly version: number;
+  /** Id of the lease whose end deletes the key; absent for a key without a lease. */
+  readonly lease?: number | undefined;
+}
+
+/** Returns `kv` with the given lease id; 0 means no lease. */
+export function attachLeaseToKeyValue(kv: KeyValue, lease: number): KeyValue {
+  return lease === 0 ? kv : { ...kv, lease };
+}
+
+/**
+ * Range read: selects the keys in [start, end) that have the prefix, if one is given, ordered by UTF-8 bytes. A `limit` of 0
+ * means no limit.
+ */
+export interface RangeQuery {
+  readonly start: string;
+  /** The range read ends before this key; null for a range without an upper bound. */
+  readonly end: string | null;
+  readonly prefix: string | null;
+  readonly limit: number;
+  readonly reverse: boolean;
+  readonly keysOnly: boolean;
+  readonly countOnly: boolean;
+}
+
+/**
+ * Result of a range read. `count` is the number of keys in the whole range. `more` is true if `kvs` does not have all of them.
+ */
+export interface RangeResult {
+  readonly kvs: readonly KeyValue[];
+  readonly count: number;
+  readonly more: boolean;
+  readonly revision: Revision;
+}

@@ -1,0 +1,51 @@
+/** Lists the versions of one key, in pages. */
+import type { Revision } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { KeyValue } from './commands.ts';
+import type { KeyVersion, ReadonlyRevisionHistory } from './history.ts';
+import { DEFAULT_RANGE_LIMITS, maxJsonStringBytes, type RangeLimits } from './range.ts';
+
+export interface KeyHistoryQuery {
+  readonly key: string;
+  /** Maximum number of the key's versions to return; 0 means as many as fit into one response. */
+  readonly limit: number;
+  /** Returns only versions of the key older than this revision; null: starts with the newest. */
+  readonly before: Revision | null;
+}
+
+export interface HistoryResult {
+  /** Versions of the key that the history still has, newest first. */
+  readonly versions: readonly KeyVersion[];
+  /** Whether the history has older versions of the key. For the next page, pass the revision of the last version as `before`. */
+  readonly more: boolean;
+  /** The oldest revision at which the store can be read. */
+  readonly compactedBelow: Revision;
+  readonly revision: Revision;
+}
+
+/** Default limits of one response that lists a key's versions: their number, and their size in bytes as JSON. */
+export const DEFAULT_KEY_HISTORY_LIMITS: RangeLimits = { rows: LIMITS.historyRows, bytes: DEFAULT_RANGE_LIMITS.bytes };
+
+/**
+ * Lists versions of a key, newest first. Returns at least one, if there is any, even if it exceeds the size limit.
+ * `now` is the key's current version.
+ */
+export function readKeyHistory(
+  history: ReadonlyRevisionHistory,
+  now: KeyValue | null,
+  { key, limit, before }: KeyHistoryQuery,
+  limits: RangeLimits = DEFAULT_KEY_HISTORY_LIMITS,
+): HistoryResult {
+  const maxRows = Math.min(limits.rows, limit === 0 ? limits.rows : limit);
+  const versions: KeyVersion[] = [];
+  let bytes = 0;
+  let more = false;
+  for (const version of history.versionsOf(key, now)) {
+    if (before !== null && version.revision >= before) continue;
+    bytes += maxJsonStringBytes(key) + (version.type === 'put' ? maxJsonStringBytes(version.kv.value) : 0);
+    more = versions.length >= maxRows || (bytes > limits.bytes && versions.length > 0);
+    if (more) break;
+    versions.push(version);
+  }
+  return { versions, more, compactedBelow: history.compactedBelow, revision: history.newest };
+}

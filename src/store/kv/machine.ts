@@ -1,0 +1,389 @@
+/**
+ * The state machine of the key-value store. It applies committed commands one after the other, with the same result on
+ * every replica.
+ */
+
+import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClockTime } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { decodeKvCommand } from './command-text.ts';
+import {
+  isTransactionLeaseOrCompactCommand,
+  type KeyValue,
+  type KvCommand,
+  type KvCommandRefusalReason,
+  type KvCommandReply,
+  type RangeQuery,
+  type RangeResult,
+  type SessionRequestId,
+  type TransactionCommand,
+} from './commands.ts';
+import {
+  type KeyChange,
+  type KeyChangeOrigin,
+  type ReadonlyRevisionHistory,
+  RevisionHistory,
+  type RevisionHistoryLimits,
+} from './history.ts';
+import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
+import { compareKeys } from './key-order.ts';
+import { type Lease, LeaseTable } from './leases.ts';
+import { readRangeAtRevision } from './past-range.ts';
+import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
+import { DEFAULT_RANGE_LIMITS, type RangeLimits, readCurrentRange } from './range.ts';
+import { type KvRevisionView, PinnedRevisionView } from './revision-view.ts';
+import { type ClientSessionLimits, ClientSessionTable } from './sessions.ts';
+import { StateHashSum } from './state-hash.ts';
+import {
+  combineKvHashSumWithRevision,
+  hashClientSession,
+  hashKeyValue,
+  hashLease,
+  hashSessionReply,
+  hashTransactionsAppliedMarker,
+} from './state-parts.ts';
+import { type EvaluatedTransaction, evaluateTransaction } from './transaction.ts';
+import { VersionedKeyStore } from './versions.ts';
+
+type Write = Exclude<KvCommand, { type: 'open-session' }>;
+
+export interface AppliedCommandResult {
+  readonly reply: KvCommandReply;
+  /** Changes of keys that the command made, all in one revision. Empty if it changed no key. */
+  readonly changes: readonly KeyChange[];
+}
+
+export interface KvStateMachineParts {
+  readonly versions: VersionedKeyStore;
+  readonly sessions: ClientSessionTable;
+  /** Hash of the store's whole state, which replicas compare. `versions`, `sessions` and `leases` add their parts to it. */
+  readonly sum: StateHashSum;
+  readonly revision: Revision;
+  readonly leases: LeaseTable;
+  /**
+   * Revisions before this one were compacted by a user; null while no extended command, such as a transaction, was applied
+   * (commands.ts).
+   */
+  readonly userCompactedBelow: Revision | null;
+}
+
+export function createEmptyStateMachineParts(limits: ClientSessionLimits = LIMITS): KvStateMachineParts {
+  const sum = new StateHashSum();
+  const versions = new VersionedKeyStore(LIMITS.pinnedVersions, sum);
+  const sessions = new ClientSessionTable(limits, sum);
+  return { versions, sessions, sum, revision: asRevision(0), leases: new LeaseTable(sum), userCompactedBelow: null };
+}
+
+const NO_CHANGES: readonly KeyChange[] = [];
+const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
+
+export class KvStateMachine {
+  readonly #versions: VersionedKeyStore;
+  readonly #sessions: ClientSessionTable;
+  /** Sum of the hashes of all keys, sessions, replies and leases, from which the hash of the store's state is computed. */
+  readonly #sum: StateHashSum;
+  readonly #leases: LeaseTable;
+  #userCompactedBelow: Revision | null;
+  #revision: Revision;
+  #history: RevisionHistory;
+
+  /** Creates the key-value state machine: empty, or with the state that was restored from a snapshot (snapshot.ts). */
+  constructor(restored: KvStateMachineParts = createEmptyStateMachineParts()) {
+    this.#versions = restored.versions;
+    this.#sessions = restored.sessions;
+    this.#sum = restored.sum;
+    this.#leases = restored.leases;
+    this.#userCompactedBelow = restored.userCompactedBelow;
+    this.#revision = restored.revision;
+    this.#history = new RevisionHistory(restored.revision);
+  }
+
+  /** The store's revision: 0 at first, one more with every command that changes keys (as in etcd, which starts at 1). */
+  get revision(): Revision {
+    return this.#revision;
+  }
+
+  /** Number of keys in the store. */
+  get size(): number {
+    return this.#versions.newest.size;
+  }
+
+  /** Approximate memory of the store's keys and values in bytes: equal on all replicas. */
+  get dataBytes(): number {
+    return this.#versions.dataBytes;
+  }
+
+  get sessionCount(): number {
+    return this.#sessions.size;
+  }
+
+  /** The store's leases that have not ended, by id. */
+  get leases(): ReadonlyMap<number, Lease> {
+    return this.#leases.all;
+  }
+
+  /**
+   * Whether an extended command (`isTransactionLeaseOrCompactCommand`) was ever applied to the store, which implies that all members
+   * support them. Snapshots contain this fact.
+   */
+  get usesTransactions(): boolean {
+    return this.#userCompactedBelow !== null;
+  }
+
+  /** The oldest revision at which the store can be read. */
+  get compactedBelow(): Revision {
+    const { compactedBelow } = this.#history;
+    return this.#userCompactedBelow !== null && this.#userCompactedBelow > compactedBelow
+      ? this.#userCompactedBelow
+      : compactedBelow;
+  }
+
+  /**
+   * Applies the command of the log entry at `index`. An invalid command changes nothing and gets the reply
+   * 'session-expired', which means an unknown outcome. Only a bug could write such a command to the log. It does not
+   * fail an assertion, because that would stop all replicas, again after each restart.
+   */
+  apply(index: LogIndex, data: string, time: WallClockTime = asWallClockTime(0)): AppliedCommandResult {
+    const command = decodeKvCommand(data);
+    if (command === null) return UNREADABLE;
+    if (command.type === 'open-session') return { reply: this.#sessions.open(index), changes: NO_CHANGES };
+    if (this.#userCompactedBelow === null && isTransactionLeaseOrCompactCommand(command)) this.#setCompactedBelow(asRevision(0));
+    const { request } = command;
+    const origin = { index, time, session: request?.session ?? null };
+    return request === null ? this.#write(command, origin) : this.#writeOnce(request, command, origin);
+  }
+
+  get(key: string): KeyValue | null {
+    return this.#versions.get(key);
+  }
+
+  /**
+   * Returns the key as it was at revision `at`. Throws RpcError COMPACTED below `compactedBelow`, INVALID_PARAMS above
+   * `revision`.
+   */
+  getAt(key: string, at: Revision): KeyValue | null {
+    this.#checkKnown(at);
+    return this.#history.at(key, this.#versions.get(key), at);
+  }
+
+  range(query: RangeQuery, limits: RangeLimits = DEFAULT_RANGE_LIMITS): RangeResult {
+    return readCurrentRange(this.#versions.newest, query, limits, this.#revision);
+  }
+
+  /** Reads a range of keys as they were at revision `at`; throws like `getAt`. */
+  rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): RangeResult {
+    this.#checkKnown(at);
+    return readRangeAtRevision(this.#versions.newest, this.#history, query, limits, at);
+  }
+
+  /**
+   * Evaluates a read-only transaction (`isReadOnlyTransaction`) on the current state, without a log entry, and returns its reply.
+   */
+  readTransaction(command: TransactionCommand): KvCommandReply {
+    const evaluated = this.#evaluate(command);
+    if (typeof evaluated === 'string') return this.#refuse(evaluated).reply;
+    return { type: 'transaction', succeeded: evaluated.succeeded, revision: this.#revision, results: evaluated.results };
+  }
+
+  /**
+   * Measures the keys below `prefix`: their number, bytes and recent writes, grouped by the next part of the key, which ends with
+   * a separator.
+   */
+  prefixUsage(prefix: string, separators: string): PrefixUsageReport {
+    return measurePrefixUsage(this.#versions.ranked, this.#history, prefix, separators);
+  }
+
+  /**
+   * History of the newest key changes, read-only. With the same limits, replicas that loaded the same snapshot and applied the
+   * same entries since have the same history.
+   */
+  get history(): ReadonlyRevisionHistory {
+    return this.#history;
+  }
+
+  keyHistory(query: KeyHistoryQuery, limits?: RangeLimits): HistoryResult {
+    const result = readKeyHistory(this.#history, this.#versions.get(query.key), query, limits);
+    return { ...result, compactedBelow: this.compactedBelow };
+  }
+
+  /** Clears the history of key changes, and applies these limits to later changes. */
+  limitHistory(limits: RevisionHistoryLimits): void {
+    this.#history = new RevisionHistory(this.#revision, limits);
+  }
+
+  /** Returns a view of the store at its current revision, which later writes do not change. Dispose of the view after use. */
+  view(): KvRevisionView {
+    return new PinnedRevisionView(this.#versions, this.#revision);
+  }
+
+  /**
+   * The live parts of the store's state, for writing a snapshot. Writes can continue, because the snapshot pins the current
+   * revision.
+   */
+  parts(): KvStateMachineParts {
+    return {
+      ...{ versions: this.#versions, sessions: this.#sessions, sum: this.#sum, revision: this.#revision },
+      ...{ leases: this.#leases, userCompactedBelow: this.#userCompactedBelow },
+    };
+  }
+
+  /**
+   * Hash of the store's whole state, sessions included, in [0, 2^53), which replicas compare. It is updated with each change, so
+   * reading it is cheap.
+   */
+  hash(): number {
+    return combineKvHashSumWithRevision(this.#sum, this.#revision);
+  }
+
+  /** The hash of the store's state, recomputed from all data, to verify `hash`. For tests and restored stores. */
+  recomputedHash(): number {
+    const sum = new StateHashSum();
+    const list = this.#versions.newest;
+    for (let place = list.first; place !== 0; place = list.next(place)) sum.add(hashKeyValue(list.payloadAt(place)));
+    for (const { id, usedAt, forgotten, replies } of this.#sessions.records()) {
+      sum.add(hashClientSession(id, usedAt, forgotten));
+      for (const [sequence, reply] of replies) sum.add(hashSessionReply(id, sequence, reply));
+    }
+    for (const { id, ttlMs } of this.leases.values()) sum.add(hashLease(id, ttlMs));
+    if (this.#userCompactedBelow !== null) sum.add(hashTransactionsAppliedMarker(this.#userCompactedBelow));
+    return combineKvHashSumWithRevision(sum, this.#revision);
+  }
+
+  #checkKnown(at: Revision): void {
+    const { compactedBelow } = this;
+    if (at > this.#revision) {
+      throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is yet to come here; the newest is ${this.#revision}` });
+    }
+    if (at < compactedBelow) {
+      throw new RpcError('COMPACTED', {
+        compactedBelow,
+        detail: `revision ${at} is forgotten; the oldest kept is ${compactedBelow}`,
+      });
+    }
+  }
+
+  #writeOnce(request: SessionRequestId, command: Write, origin: KeyChangeOrigin): AppliedCommandResult {
+    let changes = NO_CHANGES;
+    const reply = this.#sessions.once(origin.index, request, () => {
+      const applied = this.#write(command, origin);
+      changes = applied.changes;
+      return applied.reply;
+    });
+    return { reply, changes };
+  }
+
+  #write(command: Write, origin: KeyChangeOrigin): AppliedCommandResult {
+    switch (command.type) {
+      case 'put': {
+        const changes = this.#commit([this.#put(command.key, command.value, origin)]);
+        return { reply: { type: 'put', revision: this.#revision }, changes };
+      }
+      case 'delete': {
+        const change = this.#delete(command.key, origin);
+        const changes = change === null ? NO_CHANGES : this.#commit([change]);
+        return { reply: { type: 'delete', deleted: change !== null, revision: this.#revision }, changes };
+      }
+      case 'cas': {
+        const current = this.#versions.get(command.key)?.value ?? null;
+        if (current !== command.expect) {
+          return { reply: { type: 'cas', swapped: false, current, revision: this.#revision }, changes: NO_CHANGES };
+        }
+        const changes = this.#commit([this.#put(command.key, command.value, origin)]);
+        return { reply: { type: 'cas', swapped: true, current: command.value, revision: this.#revision }, changes };
+      }
+      case 'transaction':
+        return this.#transact(command, origin);
+      case 'grant-lease': {
+        if (this.leases.size >= LIMITS.leases) return this.#refuse('too-many-leases');
+        const lease = this.#leases.grant(origin.index, command.ttlMs);
+        return { reply: { type: 'lease', lease, ttlMs: command.ttlMs }, changes: NO_CHANGES };
+      }
+      case 'revoke-lease':
+        return this.#revoke(command.lease, origin);
+      case 'compact':
+        return this.#compact(command.revision);
+    }
+  }
+
+  /** Creates the result of a refused command, which changes nothing. */
+  #refuse(reason: KvCommandRefusalReason): AppliedCommandResult {
+    return { reply: { type: 'refused', reason, revision: this.#revision }, changes: NO_CHANGES };
+  }
+
+  #evaluate(command: TransactionCommand): EvaluatedTransaction | KvCommandRefusalReason {
+    const get = (key: string): KeyValue | null => this.#versions.get(key);
+    return evaluateTransaction({ get, list: this.#versions.newest, leases: this.leases, next: this.#next }, command);
+  }
+
+  #transact(command: TransactionCommand, origin: KeyChangeOrigin): AppliedCommandResult {
+    const evaluated = this.#evaluate(command);
+    if (typeof evaluated === 'string') return this.#refuse(evaluated);
+    const { changed, results, succeeded } = evaluated;
+    const changes: KeyChange[] = [];
+    for (const [key, { kv }] of changed) {
+      const change = kv === null ? this.#delete(key, origin) : this.#put(key, kv.value, origin, kv.lease);
+      if (change !== null) changes.push(change);
+    }
+    this.#commit(changes);
+    return { reply: { type: 'transaction', succeeded, revision: this.#revision, results }, changes };
+  }
+
+  #revoke(id: number, origin: KeyChangeOrigin): AppliedCommandResult {
+    const lease = this.leases.get(id);
+    // The lease's keys are sorted, because the lease can have them in another order on each replica, while the changes must have
+    // the same order.
+    const keys = [...(lease?.keys ?? [])].sort(compareKeys);
+    const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
+    this.#leases.remove(id);
+    const reply = { type: 'revoked' as const, revoked: lease !== undefined, deleted: changes.length, revision: this.#revision };
+    return { reply, changes };
+  }
+
+  #compact(revision: Revision): AppliedCommandResult {
+    if (revision > this.#revision) return this.#refuse('future-revision');
+    if (revision <= (this.#userCompactedBelow ?? 0)) return this.#refuse('compacted');
+    this.#setCompactedBelow(revision);
+    // Compaction keeps the key changes of `revision` itself, so that a watch may begin with them.
+    this.#history.compact(asRevision(revision - 1));
+    return { reply: { type: 'compacted', compactedBelow: revision, revision: this.#revision }, changes: NO_CHANGES };
+  }
+
+  #setCompactedBelow(revision: Revision): void {
+    if (this.#userCompactedBelow !== null) this.#sum.remove(hashTransactionsAppliedMarker(this.#userCompactedBelow));
+    this.#userCompactedBelow = revision;
+    this.#sum.add(hashTransactionsAppliedMarker(revision));
+  }
+
+  /** Revision that the changes of the current command get. */
+  get #next(): Revision {
+    return asRevision(this.#revision + 1);
+  }
+
+  /** Writes a key. This is a change even if the value stays the same. The key is detached from its previous lease. */
+  #put(key: string, value: string, origin: KeyChangeOrigin, lease = 0): KeyChange {
+    const revision = this.#next;
+    const { kv, previous } = this.#versions.put(key, value, revision, lease);
+    if (previous?.lease !== undefined) this.#leases.detach(previous.lease, kv.key);
+    if (lease !== 0) this.#leases.attach(lease, kv.key);
+    if (previous !== null)
+      return { type: 'put', revision, origin, kv, previous: this.#history.shared(previous), deletedAt: null };
+    return { type: 'put', revision, origin, kv, previous, deletedAt: this.#history.deletionOf(key) };
+  }
+
+  /** Deletes a key from the store, and detaches it from its lease. Returns null if the key does not exist. */
+  #delete(key: string, origin: KeyChangeOrigin): KeyChange | null {
+    const revision = this.#next;
+    const previous = this.#versions.delete(key, revision);
+    if (previous === null) return null;
+    if (previous.lease !== undefined) this.#leases.detach(previous.lease, previous.key);
+    return { type: 'delete', revision, origin, key: previous.key, previous: this.#history.shared(previous) };
+  }
+
+  /** Adds the command's key changes to the history as the next revision. Without changes, the revision stays the same. */
+  #commit(changes: readonly KeyChange[]): readonly KeyChange[] {
+    if (changes.length === 0) return NO_CHANGES;
+    this.#revision = this.#next;
+    this.#history.add(changes);
+    return changes;
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Stores the older key changes of the store's history as bytes outside of V8's heap, in the order of their revisions, so the
+ * garbage collector does not visit them. A change is read as it was added. Numbers are little-endian; -1 stands for null. Each
+ * field has this byte offset:
+ *
+ *     0 index   8 time   16 session   24 deleted at   32 created   40 version, f64 each
+ *     48 previous version: created, or -1 if there was none   56 changed   64 version, f64 each
+ *     72 units   76 size of key   80 of value   84 of previous value, u32 each
+ *     88 kind u8   89 key, value, previous value
+ *
+ * If the written or the previous version has a lease, `kind` has a flag for it, and the ids of both leases follow the texts, f64
+ * each; 0 stands for none.
+ */
+import { assert } from '../../../base/assert.ts';
+import { asLogIndex, asRevision, asWallClockTime, type Revision } from '../../../base/brand.ts';
+import {
+  byteLengthFromPackedTextSize,
+  type PackedRecordLocation,
+  PackedRecordQueue,
+  packTextSizeAndEncoding,
+  readPackedRecordText,
+  writeTextToPackedRecord,
+} from '../../../base/byte-rows.ts';
+import { countKeyChangeUtf16Units, type KeyChange } from '../change.ts';
+import { attachLeaseToKeyValue, type KeyValue } from '../commands.ts';
+
+const TIME_AT = 8;
+const SESSION_AT = 16;
+const DELETED_AT = 24;
+const CREATED_AT = 32;
+const VERSION_AT = 40;
+const PREVIOUS_CREATED_AT = 48;
+const PREVIOUS_CHANGED_AT = 56;
+const PREVIOUS_VERSION_AT = 64;
+const UNITS_AT = 72;
+const KEY_SIZE_AT = 76;
+const VALUE_SIZE_AT = 80;
+const FORMER_SIZE_AT = 84;
+const KIND_AT = 88;
+const TEXTS_AT = 89;
+
+const NULL = -1;
+const PUT = 1;
+const DELETE = 2;
+const LEASED = 4;
+const LEASES_BYTES = 16;
+
+export class PackedKeyChanges {
+  readonly #rows = new PackedRecordQueue();
+
+  get length(): number {
+    return this.#rows.length;
+  }
+
+  /** Appends a key's change. Its revision is not stored; the caller of `get` passes it. */
+  push(change: KeyChange): void {
+    const [kv, key] = change.type === 'put' ? [change.kv, change.kv.key] : [null, change.key];
+    const { origin, previous } = change;
+    const [value, former] = [kv?.value ?? '', previous?.value ?? ''];
+    const [keySize, valueSize, formerSize] = [
+      packTextSizeAndEncoding(key),
+      packTextSizeAndEncoding(value),
+      packTextSizeAndEncoding(former),
+    ];
+    const [lease, formerLease] = [kv?.lease ?? 0, previous?.lease ?? 0];
+    const leasesAt =
+      TEXTS_AT +
+      byteLengthFromPackedTextSize(keySize) +
+      byteLengthFromPackedTextSize(valueSize) +
+      byteLengthFromPackedTextSize(formerSize);
+    const isLeased = lease !== 0 || formerLease !== 0;
+    const spot = this.#rows.push(leasesAt + (isLeased ? LEASES_BYTES : 0));
+    const { view, at } = spot;
+    const deletedAt = change.type === 'put' ? change.deletedAt : null;
+    view.setFloat64(at, origin.index, true);
+    view.setFloat64(at + TIME_AT, origin.time, true);
+    view.setFloat64(at + SESSION_AT, origin.session ?? NULL, true);
+    view.setFloat64(at + DELETED_AT, deletedAt ?? NULL, true);
+    view.setFloat64(at + CREATED_AT, kv?.createRevision ?? 0, true);
+    view.setFloat64(at + VERSION_AT, kv?.version ?? 0, true);
+    view.setFloat64(at + PREVIOUS_CREATED_AT, previous?.createRevision ?? NULL, true);
+    view.setFloat64(at + PREVIOUS_CHANGED_AT, previous?.modRevision ?? 0, true);
+    view.setFloat64(at + PREVIOUS_VERSION_AT, previous?.version ?? 0, true);
+    view.setUint32(at + UNITS_AT, countKeyChangeUtf16Units(change), true);
+    view.setUint8(at + KIND_AT, (kv === null ? DELETE : PUT) + (isLeased ? LEASED : 0));
+    if (isLeased) {
+      view.setFloat64(at + leasesAt, lease, true);
+      view.setFloat64(at + leasesAt + 8, formerLease, true);
+    }
+    view.setUint32(at + KEY_SIZE_AT, keySize, true);
+    view.setUint32(at + VALUE_SIZE_AT, valueSize, true);
+    view.setUint32(at + FORMER_SIZE_AT, formerSize, true);
+    const valueAt = at + TEXTS_AT + byteLengthFromPackedTextSize(keySize);
+    writeTextToPackedRecord(spot, at + TEXTS_AT, key, keySize);
+    writeTextToPackedRecord(spot, valueAt, value, valueSize);
+    writeTextToPackedRecord(spot, valueAt + byteLengthFromPackedTextSize(valueSize), former, formerSize);
+  }
+
+  /** Returns the key's change at index `place`, which belongs to revision `at`. */
+  get(place: number, at: Revision): KeyChange {
+    const spot = this.#rows.spot(place);
+    const { view, at: from } = spot;
+    const number = (offset: number): number => view.getFloat64(from + offset, true);
+    const orNull = (offset: number): number | null => (number(offset) === NULL ? null : number(offset));
+    const origin = { index: asLogIndex(number(0)), time: asWallClockTime(number(TIME_AT)), session: orNull(SESSION_AT) };
+    const key = keyOf(spot);
+    const previous = previousOf(spot, key);
+    if (isDeletion(spot)) {
+      assert(previous !== null, 'what was deleted was there', () => at);
+      return { type: 'delete', revision: at, origin, key, previous };
+    }
+    const [createRevision, deletedAt] = [asRevision(number(CREATED_AT)), orNull(DELETED_AT)];
+    const kv = { key, value: written(spot), createRevision, modRevision: at, version: number(VERSION_AT) };
+    return {
+      type: 'put',
+      revision: at,
+      origin,
+      kv: attachLeaseToKeyValue(kv, leaseIn(spot, 0)),
+      previous,
+      deletedAt: deletedAt === null ? null : asRevision(deletedAt),
+    };
+  }
+
+  keyAt(place: number): string {
+    return keyOf(this.#rows.spot(place));
+  }
+
+  isDelete(place: number): boolean {
+    return isDeletion(this.#rows.spot(place));
+  }
+
+  /** Size of the change at index `place`, as counted by `countKeyChangeUtf16Units`. */
+  unitsAt(place: number): number {
+    const { view, at } = this.#rows.spot(place);
+    return view.getUint32(at + UNITS_AT, true);
+  }
+
+  dropFirst(): void {
+    this.#rows.drop(1);
+  }
+}
+
+function isDeletion({ view, at }: PackedRecordLocation): boolean {
+  return (view.getUint8(at + KIND_AT) & DELETE) !== 0;
+}
+
+/**
+ * Returns the lease id in a packed change: that of the written version if `which` is 0, of the previous version if it is 1. The
+ * result is 0 for none.
+ */
+function leaseIn({ view, at }: PackedRecordLocation, which: number): number {
+  if ((view.getUint8(at + KIND_AT) & LEASED) === 0) return 0;
+  const sizes = [KEY_SIZE_AT, VALUE_SIZE_AT, FORMER_SIZE_AT];
+  const textBytes = sizes.reduce((sum, sizeAt) => sum + byteLengthFromPackedTextSize(view.getUint32(at + sizeAt, true)), 0);
+  return view.getFloat64(at + TEXTS_AT + textBytes + 8 * which, true);
+}
+
+function keyOf(spot: PackedRecordLocation): string {
+  return readPackedRecordText(spot, spot.at + TEXTS_AT, spot.view.getUint32(spot.at + KEY_SIZE_AT, true));
+}
+
+function written(spot: PackedRecordLocation): string {
+  const { view, at } = spot;
+  const keyBytes = byteLengthFromPackedTextSize(view.getUint32(at + KEY_SIZE_AT, true));
+  return readPackedRecordText(spot, at + TEXTS_AT + keyBytes, view.getUint32(at + VALUE_SIZE_AT, true));
+}
+
+function formerOf(spot: PackedRecordLocation): string {
+  const { view, at } = spot;
+  const before =
+    byteLengthFromPackedTextSize(view.getUint32(at + KEY_SIZE_AT, true)) +
+    byteLengthFromPackedTextSize(view.getUint32(at + VALUE_SIZE_AT, true));
+  return readPackedRecordText(spot, at + TEXTS_AT + before, view.getUint32(at + FORMER_SIZE_AT, true));
+}
+
+function previousOf(spot: PackedRecordLocation, key: string): KeyValue | null {
+  const { view, at } = spot;
+  const createRevision = view.getFloat64(at + PREVIOUS_CREATED_AT, true);
+  if (createRevision === NULL) return null;
+  const previous = {
+    key,
+    value: formerOf(spot),
+    createRevision: asRevision(createRevision),
+    modRevision: asRevision(view.getFloat64(at + PREVIOUS_CHANGED_AT, true)),
+    version: view.getFloat64(at + PREVIOUS_VERSION_AT, true),
+  };
+  return attachLeaseToKeyValue(previous, leaseIn(spot, 1));
+}

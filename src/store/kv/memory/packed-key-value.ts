@@ -1,0 +1,28 @@
+/** Keys whose value is given as a byte range of a buffer, for example of a snapshot's chunk. */
+import { isNonUtf8ByteText, textToBytes } from '../../../base/byte-text.ts';
+import type { KeyValue } from '../commands.ts';
+
+/** Metadata of a key, and the offset and length of its value in a buffer, such as a snapshot's chunk. */
+export interface PackedValueMetadata {
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  /** Id of the key's lease; 0 for none. */
+  readonly lease: number;
+  readonly valueAt: number;
+  readonly valueBytes: number;
+  /** Whether the key's value is valid UTF-8. */
+  readonly isText: boolean;
+}
+
+/** A key whose value is `valueBytes` bytes at offset `valueAt` in `bytes`. */
+export interface PackedKeyValue extends PackedValueMetadata {
+  readonly key: string;
+  readonly bytes: Buffer;
+}
+
+export function packKeyValue({ key, value, createRevision, modRevision, version, lease = 0 }: KeyValue): PackedKeyValue {
+  const bytes = textToBytes(value);
+  const place = { bytes, valueAt: 0, valueBytes: bytes.length, isText: !isNonUtf8ByteText(value) };
+  return { key, createRevision, modRevision, version, lease, ...place };
+}

@@ -1,0 +1,218 @@
+/**
+ * Stores the newest value of each key as bytes in blocks outside of V8's heap, so the garbage collector does not visit
+ * them, and a snapshot copies the bytes. Each key has one block. Numbers are little-endian; each field has this byte
+ * offset:
+ *
+ *     0 slot u32   4 size of value u32   8 create   16 mod   24 version, f64 each
+ *     32 checksum of the key's part of the state hash, two i32   40 value
+ *
+ * The two highest bits of the size are flags: one for a value that is not UTF-8, and one for a key with a lease, whose
+ * id is before the value as f64.
+ */
+
+import { asRevision } from '../../../base/brand.ts';
+import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
+import { attachLeaseToKeyValue, type KeyValue } from '../commands.ts';
+import type { SnapshotKeyRecord } from '../snapshot-records.ts';
+import type { StateHasher, StateHashSum } from '../state-hash.ts';
+import { type HashedKeyMetadata, hashKeyWithPackedValue, hashPackedKeyValue } from '../state-parts.ts';
+import { OffHeapBlockAllocator, type OffHeapMemoryPage, offHeapBlockSizeClass } from './blocks.ts';
+import { growArrayBuffer } from './growing.ts';
+import type { PackedKeyValue } from './packed-key-value.ts';
+import type { SkipListPayloadStore } from './payloads.ts';
+
+const BYTES_AT = 4;
+const CREATE_AT = 8;
+const MOD_AT = 16;
+const VERSION_AT = 24;
+const LOW_AT = 32;
+const HIGH_AT = 36;
+const VALUE_AT = 40;
+const LEASE_BYTES = 8;
+const HAS_LEASE = 2 ** 31;
+const IS_BINARY = 2 ** 30;
+const SIZE_BITS = IS_BINARY - 1;
+const FIRST_SLOTS = 16;
+const MAX_SLOTS = 2 ** 27;
+/** Marks a key's slot that has no block of memory, and thus no value. */
+const NO_ROW = 0;
+
+export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
+  readonly #blocks = new OffHeapBlockAllocator((slot, place) => {
+    this.#where[2 * slot + 1] = place;
+  });
+  /**
+   * Location of each key's value, by slot: the row of its off-heap memory block and the index in that row. They are adjacent, so
+   * that one cache line has both.
+   */
+  #where: Int32Array = new Int32Array(2 * FIRST_SLOTS);
+  readonly #sum: StateHashSum;
+  #valueBytes = 0;
+
+  /**
+   * Creates an empty store for the keys' values. It adds the hashes of all keys to `sum`, the hash of the store's state, and
+   * keeps it up to date.
+   */
+  constructor(sum: StateHashSum) {
+    this.#sum = sum;
+  }
+
+  /** Total size in bytes of the newest value of all keys. */
+  get valueBytes(): number {
+    return this.#valueBytes;
+  }
+
+  /** Memory in bytes that the keys' values take outside of V8's heap, for diagnostics. */
+  get bytes(): number {
+    return this.#blocks.pageBytes + this.#where.byteLength;
+  }
+
+  get(slot: number, key: string): KeyValue {
+    const { bytes, view } = this.#page(slot);
+    const at = this.#offset(slot);
+    const size = view.getUint32(at + BYTES_AT, true);
+    const valueAt = valueAfter(at, size);
+    const end = valueAt + (size & SIZE_BITS);
+    const kv = {
+      key,
+      value: (size & IS_BINARY) === 0 ? bytes.toString('utf8', valueAt, end) : bytesToText(bytes.subarray(valueAt, end)),
+      createRevision: asRevision(view.getFloat64(at + CREATE_AT, true)),
+      modRevision: asRevision(view.getFloat64(at + MOD_AT, true)),
+      version: view.getFloat64(at + VERSION_AT, true),
+    };
+    return attachLeaseToKeyValue(kv, leaseIn(view, at, size));
+  }
+
+  set(slot: number, { key, value, createRevision, modRevision, version, lease = 0 }: KeyValue): void {
+    const textBytes = Buffer.byteLength(value);
+    // A value with as many UTF-8 bytes as UTF-16 units is ASCII, so it is not checked further.
+    const isText = textBytes === value.length || value.isWellFormed();
+    const binary = isText ? null : textToBytes(value);
+    const valueBytes = binary?.length ?? textBytes;
+    const { bytes, view } = this.#renew(slot, valueBytes, lease);
+    const at = this.#offset(slot);
+    const valueAt = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
+    if (binary === null) bytes.write(value, valueAt, valueBytes, 'utf8');
+    else binary.copy(bytes, valueAt);
+    const facts = { createRevision, modRevision, version, valueBytes, lease };
+    this.#seal(view, at, facts, isText, hashKeyWithPackedValue(key, view, valueAt, facts));
+  }
+
+  clear(slot: number): void {
+    this.#forget(slot);
+    this.#blocks.remove(this.#row(slot), this.#place(slot));
+    this.#where[2 * slot] = NO_ROW;
+  }
+
+  modRevision(slot: number): number {
+    return this.#page(slot).view.getFloat64(this.#offset(slot) + MOD_AT, true);
+  }
+
+  /** Stores the value of a key from a snapshot's chunk in the key's slot. */
+  restore(slot: number, key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void {
+    const { keyAt, valueAt, valueBytes, lease, isText } = record;
+    const { bytes, view } = this.#renew(slot, valueBytes, lease);
+    const at = this.#offset(slot);
+    const to = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
+    chunk.bytes.copy(bytes, to, valueAt, valueAt + valueBytes);
+    const part =
+      keyAt === null
+        ? hashKeyWithPackedValue(key, view, to, record)
+        : hashPackedKeyValue(chunk.view, keyAt, key.length, view, to, record);
+    this.#seal(view, at, record, isText, part);
+  }
+
+  /** Returns a key's metadata and the buffer with its value, for a snapshot. The result is valid until the next change. */
+  record(slot: number): Omit<PackedKeyValue, 'key'> {
+    const { bytes, view } = this.#page(slot);
+    const at = this.#offset(slot);
+    const size = view.getUint32(at + BYTES_AT, true);
+    return {
+      createRevision: view.getFloat64(at + CREATE_AT, true),
+      modRevision: view.getFloat64(at + MOD_AT, true),
+      version: view.getFloat64(at + VERSION_AT, true),
+      lease: leaseIn(view, at, size),
+      valueAt: valueAfter(at, size),
+      valueBytes: size & SIZE_BITS,
+      isText: (size & IS_BINARY) === 0,
+      bytes,
+    };
+  }
+
+  /**
+   * Returns the memory page with a block for the key in `slot` that has space for a value of `valueBytes`. The key's previous
+   * value is discarded.
+   */
+  #renew(slot: number, valueBytes: number, lease: number): OffHeapMemoryPage {
+    if (2 * slot >= this.#where.length) this.#grow(slot);
+    const row = offHeapBlockSizeClass(VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + valueBytes);
+    const before = this.#row(slot);
+    if (before !== NO_ROW) this.#forget(slot);
+    if (before !== row) {
+      if (before !== NO_ROW) this.#blocks.remove(before, this.#place(slot));
+      this.#where[2 * slot] = row;
+      this.#where[2 * slot + 1] = this.#blocks.add(row, slot);
+    }
+    return this.#page(slot);
+  }
+
+  #seal(
+    view: DataView,
+    at: number,
+    { createRevision, modRevision, version, valueBytes, lease }: HashedKeyMetadata,
+    isText: boolean,
+    part: StateHasher,
+  ): void {
+    view.setUint32(at + BYTES_AT, valueBytes + (isText ? 0 : IS_BINARY) + (lease === 0 ? 0 : HAS_LEASE), true);
+    if (lease !== 0) view.setFloat64(at + VALUE_AT, lease, true);
+    this.#valueBytes += valueBytes;
+    view.setFloat64(at + CREATE_AT, createRevision, true);
+    view.setFloat64(at + MOD_AT, modRevision, true);
+    view.setFloat64(at + VERSION_AT, version, true);
+    const [low, high] = [part.low(), part.high()];
+    view.setInt32(at + LOW_AT, low, true);
+    view.setInt32(at + HIGH_AT, high, true);
+    this.#sum.plus(low, high);
+  }
+
+  /** Subtracts the size and the hash of a key's value from the totals, before the value is replaced or removed. */
+  #forget(slot: number): void {
+    const { view } = this.#page(slot);
+    const at = this.#offset(slot);
+    this.#valueBytes -= view.getUint32(at + BYTES_AT, true) & SIZE_BITS;
+    this.#sum.minus(view.getInt32(at + LOW_AT, true), view.getInt32(at + HIGH_AT, true));
+  }
+
+  #page(slot: number): OffHeapMemoryPage {
+    return this.#blocks.page(this.#row(slot), this.#place(slot));
+  }
+
+  #offset(slot: number): number {
+    return this.#blocks.offset(this.#row(slot), this.#place(slot));
+  }
+
+  #row(slot: number): number {
+    return this.#where[2 * slot] ?? NO_ROW;
+  }
+
+  #place(slot: number): number {
+    return this.#where[2 * slot + 1] ?? 0;
+  }
+
+  #grow(slot: number): void {
+    const length = Math.max(2 * (slot + 1), 2 * this.#where.length);
+    this.#where = new Int32Array(growArrayBuffer(this.#where.buffer, 4 * length, 8 * MAX_SLOTS), 0, length);
+  }
+}
+
+/**
+ * Returns the offset of the value in a key's memory block at offset `at`. `size` is the block's size field, whose flag tells
+ * whether a lease id precedes the value.
+ */
+function valueAfter(at: number, size: number): number {
+  return at + VALUE_AT + ((size & HAS_LEASE) === 0 ? 0 : LEASE_BYTES);
+}
+
+function leaseIn(view: DataView, at: number, size: number): number {
+  return (size & HAS_LEASE) === 0 ? 0 : view.getFloat64(at + VALUE_AT, true);
+}

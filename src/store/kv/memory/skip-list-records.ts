@@ -1,0 +1,93 @@
+/**
+ * Stores the links of a skip list in one Int32Array, so that a million keys are no work for the garbage collector.
+ *
+ *     record:  slot * 32 + height | previous | next[0] width[0] | next[1] width[1] | ...
+ *
+ * `width` is the number of keys that a link advances, including its target. The width of the last link on a level has
+ * no meaning.
+ */
+import { assert } from '../../../base/assert.ts';
+import { growArrayBuffer } from './growing.ts';
+
+/**
+ * Position of a key in a skip list: the offset of its record in memory. 0 is the head, to which no link points, so 0 also means
+ * "none".
+ */
+export type SkipListPosition = number;
+
+export const SKIP_LIST_HEAD: SkipListPosition = 0;
+export const MAX_SKIP_LIST_HEIGHT = 13;
+const HEADER_WORDS = 2;
+const FIRST_WORDS = 1_024;
+const MAX_BYTES = 2 ** 31;
+const MAX_SLOTS = 2 ** 26;
+
+export class SkipListRecords {
+  #words: Int32Array = new Int32Array(FIRST_WORDS);
+  #usedWords = HEADER_WORDS + 2 * MAX_SKIP_LIST_HEIGHT;
+  #slots = 0;
+  /** Freed records of the skip list by number of levels, for reuse. They are chained through next[0]. */
+  readonly #free = new Int32Array(MAX_SKIP_LIST_HEIGHT + 1);
+
+  next(at: SkipListPosition, level: number): SkipListPosition {
+    return this.#words[at + HEADER_WORDS + 2 * level] ?? 0;
+  }
+
+  width(at: SkipListPosition, level: number): number {
+    return this.#words[at + HEADER_WORDS + 2 * level + 1] ?? 0;
+  }
+
+  previous(at: SkipListPosition): SkipListPosition {
+    return this.#words[at + 1] ?? 0;
+  }
+
+  /**
+   * Returns the slot of a skip list's record: the number under which its key and payload are stored. A freed record keeps its
+   * slot.
+   */
+  slot(at: SkipListPosition): number {
+    return (this.#words[at] ?? 0) >>> 5;
+  }
+
+  height(at: SkipListPosition): number {
+    return (this.#words[at] ?? 0) & 31;
+  }
+
+  setLink(at: SkipListPosition, level: number, next: SkipListPosition, width: number): void {
+    this.#words[at + HEADER_WORDS + 2 * level] = next;
+    this.#words[at + HEADER_WORDS + 2 * level + 1] = width;
+  }
+
+  setPrevious(at: SkipListPosition, previous: SkipListPosition): void {
+    this.#words[at + 1] = previous;
+  }
+
+  /** Returns a record of the skip list for a key with `height` levels. Its links are not yet set. */
+  allocate(height: number): SkipListPosition {
+    const freed = this.#free[height] ?? 0;
+    if (freed !== 0) {
+      this.#free[height] = this.next(freed, 0);
+      return freed;
+    }
+    assert(this.#slots < MAX_SLOTS, 'the list has room for 67 million keys');
+    const at = this.#usedWords;
+    this.#usedWords += HEADER_WORDS + 2 * height;
+    if (this.#usedWords > this.#words.length) this.#grow();
+    this.#words[at] = this.#slots * 32 + height;
+    this.#slots += 1;
+    return at;
+  }
+
+  release(at: SkipListPosition): void {
+    const height = this.height(at);
+    this.setLink(at, 0, this.#free[height] ?? 0, 0);
+    this.#free[height] = at;
+  }
+
+  #grow(): void {
+    const length = Math.min(2 * this.#words.length, MAX_BYTES / Int32Array.BYTES_PER_ELEMENT);
+    assert(this.#usedWords <= length, 'the list has room for its links');
+    const memory = growArrayBuffer(this.#words.buffer, length * Int32Array.BYTES_PER_ELEMENT, MAX_BYTES);
+    this.#words = new Int32Array(memory, 0, length);
+  }
+}

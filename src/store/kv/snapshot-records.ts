@@ -1,0 +1,228 @@
+/**
+ * Reads and writes the records in the chunks of a snapshot. A chunk holds whole records. Numbers are little-endian;
+ * counters are u48.
+ *
+ *    state     1, revision u48
+ *    key       2, create u48, mod u48, version u48, bytes of key u16, bytes of value u32, key, value as UTF-8
+ *    session   3, id u48, used at u48, forgotten u48
+ *    reply     4, sequence u48, bytes u32, the reply as JSON: belongs to the session before it
+ *
+ * The state comes first, then the sessions from the least to the most recently used, then the keys in ascending order.
+ * The records below occur only if the store has applied an extended command (commands.ts); release c33900a refuses
+ * them. The last two come after the keys.
+ *
+ *    other key      5, lease u48 or 0, then the fields of a key: for a lease, or a value that is not UTF-8
+ *    transactions   6, compacted below u48
+ *    lease          7, id u48, ttl in ms u48; in the order in which they were granted
+ */
+import { isAscii } from '../../base/ascii.ts';
+import { assert } from '../../base/assert.ts';
+import { bytesToText, isNonUtf8ByteText } from '../../base/byte-text.ts';
+import type { KvCommandReply } from './commands.ts';
+import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
+import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
+import type { ClientSessionRecord } from './sessions.ts';
+
+/** Metadata of a key in a snapshot. The object is reused, so it is valid only until the next key is read. */
+export interface SnapshotKeyRecord extends PackedValueMetadata {
+  /** Offset of the key in the snapshot chunk if the key is ASCII, else null. */
+  readonly keyAt: number | null;
+}
+
+type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
+
+/** Receives each record of a snapshot chunk, in order. */
+export interface SnapshotRecordVisitor {
+  state(revision: number): void;
+  /** Receives a key of the snapshot. `record` has the offset of its value in `chunk`. */
+  key(key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void;
+  session(session: Omit<ClientSessionRecord, 'replies'>): void;
+  reply(sequence: number, reply: KvCommandReply): void;
+  /** Called for a snapshot of a store that has applied an extended command, such as a transaction (commands.ts). */
+  transactions(userCompactedBelow: number): void;
+  lease(id: number, ttlMs: number): void;
+}
+
+const STATE = 1;
+const KEY = 2;
+const SESSION = 3;
+const REPLY = 4;
+const OTHER_KEY = 5;
+const TRANSACTIONS = 6;
+const LEASE = 7;
+const COUNT_BYTES = 6;
+/** Offset of the key's text in a snapshot's record of a key, counted from the byte after the record's kind. */
+const KEY_AT = 3 * COUNT_BYTES + 6;
+const FIRST_BYTES = 64 * 1_024;
+
+/** Collects the records of a snapshot chunk in one buffer, which is reused for the next chunk. */
+export class SnapshotChunkEncoder {
+  #bytes = Buffer.allocUnsafe(FIRST_BYTES);
+  #end = 0;
+
+  get size(): number {
+    return this.#end;
+  }
+
+  /** Ends the snapshot chunk and returns it. It is valid until the next record is written. */
+  take(): Buffer {
+    const chunk = this.#bytes.subarray(0, this.#end);
+    this.#end = 0;
+    return chunk;
+  }
+
+  state(at: number): void {
+    this.#begin(STATE, COUNT_BYTES);
+    this.#count(at);
+  }
+
+  key({ key, bytes, createRevision, modRevision, version, lease, valueAt, valueBytes, isText }: PackedKeyValue): void {
+    const keyBytes = Buffer.byteLength(key);
+    if (lease === 0 && isText) {
+      this.#begin(KEY, KEY_AT + keyBytes + valueBytes);
+    } else {
+      this.#begin(OTHER_KEY, COUNT_BYTES + KEY_AT + keyBytes + valueBytes);
+      this.#count(lease);
+    }
+    this.#count(createRevision);
+    this.#count(modRevision);
+    this.#count(version);
+    this.#end = this.#bytes.writeUInt16LE(keyBytes, this.#end);
+    this.#end = this.#bytes.writeUInt32LE(valueBytes, this.#end);
+    this.#end += this.#bytes.write(key, this.#end, 'utf8');
+    this.#end += bytes.copy(this.#bytes, this.#end, valueAt, valueAt + valueBytes);
+  }
+
+  session({ id, usedAt, forgotten }: ClientSessionRecord): void {
+    this.#begin(SESSION, 3 * COUNT_BYTES);
+    this.#count(id);
+    this.#count(usedAt);
+    this.#count(forgotten);
+  }
+
+  reply(sequence: number, reply: KvCommandReply): void {
+    const text = JSON.stringify(reply);
+    const bytes = Buffer.byteLength(text);
+    this.#begin(REPLY, COUNT_BYTES + 4 + bytes);
+    this.#count(sequence);
+    this.#end = this.#bytes.writeUInt32LE(bytes, this.#end);
+    this.#end += this.#bytes.write(text, this.#end, 'utf8');
+  }
+
+  transactions(userCompactedBelow: number): void {
+    this.#begin(TRANSACTIONS, COUNT_BYTES);
+    this.#count(userCompactedBelow);
+  }
+
+  lease(id: number, ttlMs: number): void {
+    this.#begin(LEASE, 2 * COUNT_BYTES);
+    this.#count(id);
+    this.#count(ttlMs);
+  }
+
+  #begin(kind: number, bytes: number): void {
+    const needed = this.#end + 1 + bytes;
+    if (needed > this.#bytes.length) {
+      const grown = Buffer.allocUnsafe(Math.max(needed, 2 * this.#bytes.length));
+      this.#bytes.copy(grown, 0, 0, this.#end);
+      this.#bytes = grown;
+    }
+    this.#end = this.#bytes.writeUInt8(kind, this.#end);
+  }
+
+  #count(value: number): void {
+    assert(value >= 0 && value < 2 ** 48, 'what is counted fits into six bytes', () => value);
+    this.#end = this.#bytes.writeUIntLE(value, this.#end, COUNT_BYTES);
+  }
+}
+
+/**
+ * Passes each record of a snapshot chunk to `reader`. Throws a RangeError or a SyntaxError for a chunk that `SnapshotChunkEncoder`
+ * did not write.
+ */
+export function decodeSnapshotChunk(chunk: Buffer, reader: SnapshotRecordVisitor): void {
+  const page = createMemoryPageFromBuffer(chunk);
+  const record = emptyKeyRecord();
+  for (let at = 0; at < chunk.length; ) {
+    const kind = page.view.getUint8(at);
+    at = kind === KEY ? readKey(page, at + 1, reader, record) : readOther(kind, page, at + 1, reader);
+  }
+}
+
+function emptyKeyRecord(): Writable<SnapshotKeyRecord> {
+  const revisions = { createRevision: 0, modRevision: 0, version: 0 };
+  return { ...revisions, lease: 0, valueAt: 0, valueBytes: 0, isText: true, keyAt: null };
+}
+
+/** Reads a record of any kind except `KEY` from a snapshot chunk, and returns the offset of its end. */
+function readOther(kind: number, page: OffHeapMemoryPage, at: number, reader: SnapshotRecordVisitor): number {
+  const { bytes, view } = page;
+  switch (kind) {
+    case STATE:
+      reader.state(countAt(view, at));
+      return at + COUNT_BYTES;
+    case SESSION: {
+      const [id, usedAt] = [countAt(view, at), countAt(view, at + COUNT_BYTES)];
+      reader.session({ id, usedAt, forgotten: countAt(view, at + 2 * COUNT_BYTES) });
+      return at + 3 * COUNT_BYTES;
+    }
+    case REPLY: {
+      const textAt = at + COUNT_BYTES + 4;
+      const end = textAt + view.getUint32(at + COUNT_BYTES, true);
+      checkEnd(end, bytes);
+      const reply: KvCommandReply = JSON.parse(bytes.toString('utf8', textAt, end));
+      reader.reply(countAt(view, at), reply);
+      return end;
+    }
+    case OTHER_KEY:
+      return readKey(page, at + COUNT_BYTES, reader, emptyKeyRecord(), countAt(view, at));
+    case TRANSACTIONS:
+      reader.transactions(countAt(view, at));
+      return at + COUNT_BYTES;
+    case LEASE:
+      reader.lease(countAt(view, at), countAt(view, at + COUNT_BYTES));
+      return at + 2 * COUNT_BYTES;
+    default:
+      throw new RangeError(`no record is of kind ${kind}`);
+  }
+}
+
+/**
+ * Reads a key from a snapshot chunk and returns the offset of the record's end. `lease` is null for a `KEY` record, which has no
+ * lease and a UTF-8 value.
+ */
+function readKey(
+  page: OffHeapMemoryPage,
+  at: number,
+  reader: SnapshotRecordVisitor,
+  record: Writable<SnapshotKeyRecord>,
+  lease: number | null = null,
+): number {
+  const { bytes, view } = page;
+  const keyAt = at + KEY_AT;
+  const valueAt = keyAt + view.getUint16(at + 3 * COUNT_BYTES, true);
+  const valueBytes = view.getUint32(at + 3 * COUNT_BYTES + 2, true);
+  checkEnd(valueAt + valueBytes, bytes);
+  const ascii = isAscii(view, keyAt, valueAt);
+  const key = ascii ? bytes.toString('latin1', keyAt, valueAt) : bytes.toString('utf8', keyAt, valueAt);
+  record.createRevision = countAt(view, at);
+  record.modRevision = countAt(view, at + COUNT_BYTES);
+  record.version = countAt(view, at + 2 * COUNT_BYTES);
+  record.valueAt = valueAt;
+  record.valueBytes = valueBytes;
+  record.keyAt = ascii ? keyAt : null;
+  if (lease !== null) {
+    record.lease = lease;
+    record.isText = !isNonUtf8ByteText(bytesToText(bytes.subarray(valueAt, valueAt + valueBytes)));
+  }
+  reader.key(key, record, page);
+  return valueAt + valueBytes;
+}
+
+function countAt(view: DataView, at: number): number {
+  return view.getUint32(at, true) + view.getUint16(at + 4, true) * 0x1_0000_0000;
+}
+
+function checkEnd(end: number, chunk: Buffer): void {
+  if (end > chunk.length) throw new RangeError('a record ends beyond its chunk');
+}

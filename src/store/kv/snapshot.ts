@@ -1,0 +1,188 @@
+/**
+ * Writes the store's state at one revision as the chunks of a snapshot, and restores it. Writes can continue meanwhile
+ * (dissertation §5.1). Nothing is copied at the start: the store keeps old versions for the snapshot, and the session table
+ * copies a session before it changes.
+ */
+import { asRevision, type Revision } from '../../base/brand.ts';
+import { smallestKeyAfter } from './key-order.ts';
+import type { Lease } from './leases.ts';
+import { createEmptyStateMachineParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
+import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './sessions.ts';
+import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
+import { combineKvHashSumWithRevision, hashTransactionsAppliedMarker } from './state-parts.ts';
+import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
+
+/** Counts and hash in a snapshot's footer, with which the restored state must agree. */
+export interface SnapshotCountsAndHash {
+  readonly keys: number;
+  readonly sessions: number;
+  /** Hash of the store's whole state in the snapshot, as replicas compare it. */
+  readonly hash: number;
+}
+
+const NOT_YET = Buffer.alloc(0);
+
+/** The chunks of one snapshot. Dispose of it after use: until then the store keeps old versions for it. */
+export interface SnapshotChunkSource extends Disposable {
+  readonly counts: SnapshotCountsAndHash;
+  /**
+   * Returns the next chunk of the snapshot, of about `chunkBytes` and valid until the next call; null after the last one. An
+   * empty chunk means that the scan has paused: continue in the next turn of the event loop. Chunk borders depend only on the
+   * state, so that all members write the same bytes.
+   */
+  next(): Buffer | null;
+}
+
+/** Begins a snapshot of the present state of `machine`, in chunks of about `chunkBytes`. */
+export function createSnapshotChunkSource(machine: KvStateMachine, chunkBytes: number): SnapshotChunkSource {
+  return new PinnedCut(machine.parts(), chunkBytes);
+}
+
+class PinnedCut implements SnapshotChunkSource {
+  readonly counts: SnapshotCountsAndHash;
+  readonly #versions: VersionedKeyStore;
+  readonly #pin: RevisionPin;
+  readonly #chunkBytes: number;
+  readonly #writer = new SnapshotChunkEncoder();
+  readonly #walk: ReturnType<VersionedKeyStore['packedWalkAt']>;
+  readonly #sessionCut: ClientSessionTableSnapshot;
+  readonly #sessions: Iterator<ClientSessionRecord>;
+  #sessionsDone = false;
+  /** The key at which the snapshot's scan of the store continues; null after the last key. */
+  #from: string | null = '';
+  readonly #userCompactedBelow: Revision | null;
+  readonly #leases: readonly Lease[];
+  /** Number of leases written to the snapshot; -1 until the `transactions` record, which precedes them, is written. */
+  #leasesDone = -1;
+
+  constructor(parts: KvStateMachineParts, chunkBytes: number) {
+    const { versions, sessions, sum, revision: at, leases, userCompactedBelow } = parts;
+    this.#versions = versions;
+    this.#chunkBytes = chunkBytes;
+    this.#pin = versions.pin(at, true);
+    this.#walk = versions.packedWalkAt(this.#pin);
+    this.#sessionCut = sessions.cut();
+    this.#sessions = this.#sessionCut.records();
+    this.#leases = [...leases.all.values()];
+    this.#userCompactedBelow = userCompactedBelow;
+    this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: combineKvHashSumWithRevision(sum, at) };
+    this.#writer.state(at);
+  }
+
+  next(): Buffer | null {
+    while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) this.#takeSession();
+    while (this.#writer.size < this.#chunkBytes && this.#from !== null) {
+      if (!this.#takeKey(this.#from)) return NOT_YET;
+    }
+    while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length) this.#takeLease();
+    return this.#writer.size === 0 ? null : this.#writer.take();
+  }
+
+  [Symbol.dispose](): void {
+    this.#versions.unpin(this.#pin);
+    this.#sessionCut[Symbol.dispose]();
+  }
+
+  #takeSession(): void {
+    const { done, value } = this.#sessions.next();
+    if (done === true) {
+      this.#sessionsDone = true;
+      return;
+    }
+    this.#writer.session(value);
+    for (const [sequence, reply] of value.replies) this.#writer.reply(sequence, reply);
+  }
+
+  #takeLease(): void {
+    const lease = this.#leases[this.#leasesDone];
+    if (lease !== undefined) this.#writer.lease(lease.id, lease.ttlMs);
+    else if (this.#userCompactedBelow !== null) this.#writer.transactions(this.#userCompactedBelow);
+    this.#leasesDone += 1;
+  }
+
+  /**
+   * Writes the next key to the snapshot. Returns false if the scan paused after skipping many keys that are newer than the
+   * snapshot.
+   */
+  #takeKey(from: string): boolean {
+    const packed = this.#walk(from, null);
+    if (packed instanceof PausedKeyScan) {
+      this.#from = packed.from;
+      return false;
+    }
+    if (packed !== null) this.#writer.key(packed);
+    this.#from = packed === null ? null : smallestKeyAfter(packed.key);
+    return true;
+  }
+}
+
+/** Builds a state machine from the chunks of a snapshot. */
+export class SnapshotRestorer {
+  readonly #parts: KvStateMachineParts;
+  #revision: Revision | null = null;
+  #session: number | null = null;
+  #userCompactedBelow: Revision | null = null;
+  #hasOtherKeys = false;
+
+  /** Begins with an empty state. `limits` are those of the client sessions; the default is in base/limits.ts. */
+  constructor(limits?: ClientSessionLimits) {
+    this.#parts = createEmptyStateMachineParts(limits);
+  }
+
+  /** Adds the next chunk of the snapshot to the state. Throws for an invalid chunk, and for chunks in the wrong order. */
+  add(bytes: Buffer): void {
+    const { leases, sessions, sum, versions } = this.#parts;
+    decodeSnapshotChunk(bytes, {
+      state: (at) => {
+        if (this.#revision !== null) throw new RangeError('the state comes first, and once');
+        this.#revision = asRevision(at);
+      },
+      session: (session) => {
+        this.#checkState();
+        this.#session = session.id;
+        sessions.restore(session);
+      },
+      reply: (sequence, reply) => {
+        this.#checkState();
+        if (this.#session === null) throw new RangeError('an answer belongs to a session');
+        sessions.restoreReply(this.#session, sequence, reply);
+      },
+      key: (key, record, chunk) => {
+        this.#checkState();
+        versions.restore(key, record, chunk);
+        if (record.lease !== 0) leases.attach(record.lease, key);
+        if (record.lease !== 0 || !record.isText) this.#hasOtherKeys = true;
+      },
+      transactions: (below) => {
+        this.#checkState();
+        if (this.#userCompactedBelow !== null) throw new RangeError('the use of transactions is told once');
+        this.#userCompactedBelow = asRevision(below);
+        sum.add(hashTransactionsAppliedMarker(below));
+      },
+      lease: (id, ttlMs) => {
+        if (this.#userCompactedBelow === null) throw new RangeError('leases come after the use of transactions');
+        leases.restore(id, ttlMs);
+      },
+    });
+  }
+
+  /** Returns the restored state machine. Throws if its state does not match the summary in the snapshot's footer. */
+  finish({ keys, sessions, hash }: SnapshotCountsAndHash): KvStateMachine {
+    if (this.#revision === null) throw new RangeError('the snapshot has no state');
+    this.#parts.versions.restored();
+    const lost = this.#parts.leases.findUnrestored();
+    if (lost !== null) throw new RangeError(`a key ends with lease ${lost}, which is missing`);
+    if (this.#hasOtherKeys && this.#userCompactedBelow === null) throw new RangeError('the use of transactions is missing');
+    const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow };
+    const machine = new KvStateMachine({ ...this.#parts, ...state });
+    if (machine.size !== keys || machine.sessionCount !== sessions) {
+      throw new RangeError(`${keys} keys and ${sessions} sessions were announced, others came`);
+    }
+    if (machine.hash() !== hash) throw new RangeError('the state is another than the one that was announced');
+    return machine;
+  }
+
+  #checkState(): void {
+    if (this.#revision === null) throw new RangeError('the state comes first, and once');
+  }
+}

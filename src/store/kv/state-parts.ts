@@ -1,0 +1,194 @@
+/** Hashes the parts of the store's state: each key, session, kept reply and lease, and the revision. */
+import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
+import type { KeyValue, KvCommandRefusalReason, KvCommandReply, TransactionOperationResult } from './commands.ts';
+import { StateHasher, type StateHashSum } from './state-hash.ts';
+
+/** First input of the hash of each part of the store's state, so that parts of different kinds never have equal input. */
+const KIND = { key: 1, session: 2, reply: 3, revision: 4, lease: 5, transactions: 6 } as const;
+const REPLY = {
+  put: 1,
+  delete: 2,
+  cas: 3,
+  session: 4,
+  'session-expired': 5,
+  transaction: 6,
+  lease: 7,
+  revoked: 8,
+  compacted: 9,
+  refused: 10,
+} as const;
+const RESULT = { put: 1, delete: 2, range: 3 } as const;
+const REFUSAL: Readonly<Record<KvCommandRefusalReason, number>> = {
+  'lease-not-found': 1,
+  'too-many-leases': 2,
+  'duplicate-key': 3,
+  'too-many-changes': 4,
+  'reads-too-large': 5,
+  compacted: 6,
+  'future-revision': 7,
+};
+
+/** The hasher that all functions for parts of the state share and return. Its hash is valid only until the next call. */
+const hash = new StateHasher();
+
+export function hashKeyValue(kv: KeyValue): StateHasher {
+  begin(KIND.key);
+  addKeyValue(kv);
+  return hash;
+}
+
+function addKeyValue({ key, value, createRevision, modRevision, version, lease = 0 }: KeyValue): void {
+  hash.text(key);
+  addValue(value);
+  hash.number(createRevision);
+  hash.number(modRevision);
+  hash.number(version);
+  if (lease !== 0) hash.number(lease);
+}
+
+function addValue(value: string): void {
+  if (!isNonUtf8ByteText(value)) {
+    hash.text(value);
+    return;
+  }
+  const { buffer, byteOffset, byteLength } = textToBytes(value);
+  hash.bytes(new DataView(buffer, byteOffset, byteLength), 0, byteLength);
+}
+
+/** Metadata that a key's hash includes besides key and value. */
+export interface HashedKeyMetadata {
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly valueBytes: number;
+  /** Id of the key's lease; 0 for none. */
+  readonly lease: number;
+}
+
+/** Hashes a key whose value is given as bytes: `facts.valueBytes` bytes at offset `valueAt` in `view`. */
+export function hashKeyWithPackedValue(key: string, view: DataView, valueAt: number, facts: HashedKeyMetadata): StateHasher {
+  begin(KIND.key);
+  hash.text(key);
+  return valuePart(view, valueAt, facts);
+}
+
+/** Like `hashKeyWithPackedValue`, but the key is also given as bytes: `keyBytes` bytes at offset `keyAt` in `keys`. */
+export function hashPackedKeyValue(
+  keys: DataView,
+  keyAt: number,
+  keyBytes: number,
+  view: DataView,
+  valueAt: number,
+  facts: HashedKeyMetadata,
+): StateHasher {
+  begin(KIND.key);
+  hash.bytes(keys, keyAt, keyBytes);
+  return valuePart(view, valueAt, facts);
+}
+
+function valuePart(view: DataView, valueAt: number, facts: HashedKeyMetadata): StateHasher {
+  hash.bytes(view, valueAt, facts.valueBytes);
+  hash.number(facts.createRevision);
+  hash.number(facts.modRevision);
+  hash.number(facts.version);
+  if (facts.lease !== 0) hash.number(facts.lease);
+  return hash;
+}
+
+export function hashClientSession(id: number, usedAt: number, forgotten: number): StateHasher {
+  begin(KIND.session);
+  hash.number(id);
+  hash.number(usedAt);
+  hash.number(forgotten);
+  return hash;
+}
+
+export function hashLease(id: number, ttlMs: number): StateHasher {
+  begin(KIND.lease);
+  hash.number(id);
+  hash.number(ttlMs);
+  return hash;
+}
+
+/**
+ * Hashes the fact that a store has applied an extended command, such as a transaction (commands.ts), together with its compacted
+ * revision.
+ */
+export function hashTransactionsAppliedMarker(compactedBelow: number): StateHasher {
+  begin(KIND.transactions);
+  hash.number(compactedBelow);
+  return hash;
+}
+
+export function hashSessionReply(session: number, sequence: number, reply: KvCommandReply): StateHasher {
+  begin(KIND.reply);
+  hash.number(session);
+  hash.number(sequence);
+  hash.number(REPLY[reply.type]);
+  switch (reply.type) {
+    case 'put':
+      hash.number(reply.revision);
+      break;
+    case 'delete':
+      hash.number(reply.deleted ? 1 : 0);
+      hash.number(reply.revision);
+      break;
+    case 'cas':
+      hash.number(reply.swapped ? 1 : 0);
+      hash.number(reply.current === null ? 0 : 1);
+      addValue(reply.current ?? '');
+      hash.number(reply.revision);
+      break;
+    case 'session':
+      hash.number(reply.session);
+      break;
+    case 'transaction':
+      hash.number(reply.succeeded ? 1 : 0);
+      hash.number(reply.revision);
+      for (const result of reply.results) addResult(result);
+      break;
+    case 'lease':
+      hash.number(reply.lease);
+      hash.number(reply.ttlMs);
+      break;
+    case 'revoked':
+      hash.number(reply.revoked ? 1 : 0);
+      hash.number(reply.deleted);
+      hash.number(reply.revision);
+      break;
+    case 'compacted':
+      hash.number(reply.compactedBelow);
+      hash.number(reply.revision);
+      break;
+    case 'refused':
+      hash.number(REFUSAL[reply.reason]);
+      hash.number(reply.revision);
+  }
+  return hash;
+}
+
+function addResult(result: TransactionOperationResult): void {
+  hash.number(RESULT[result.type]);
+  if (result.type === 'delete') hash.number(result.deleted);
+  if (result.type !== 'range') return;
+  hash.number(result.count);
+  hash.number(result.more ? 1 : 0);
+  hash.number(result.kvs.length);
+  for (const kv of result.kvs) addKeyValue(kv);
+}
+
+/**
+ * Computes the hash of the store's whole state from the sum of the hashes of all parts, and the revision, which also changes with
+ * each deletion.
+ */
+export function combineKvHashSumWithRevision(parts: StateHashSum, revision: number): number {
+  begin(KIND.revision);
+  hash.number(revision);
+  hash.number(parts.value());
+  return hash.value();
+}
+
+function begin(kind: number): void {
+  hash.reset();
+  hash.number(kind);
+}

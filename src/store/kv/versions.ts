@@ -1,0 +1,396 @@
+/**
+ * Stores the keys with their versions. One skip list has the newest version of each key. A version that a write
+ * replaces or deletes is dropped, unless a reader has pinned a revision at which it is visible. Then it moves to a
+ * second list, which is empty without pins. So a pin costs memory only for the keys that are written while it exists,
+ * and does not slow down reads of the newest state.
+ */
+
+import { assert } from '../../base/assert.ts';
+import type { Revision } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { createSeededRandom } from '../../base/random.ts';
+import { attachLeaseToKeyValue, type KeyValue } from './commands.ts';
+import { compareKeys, smallestKeyAfter } from './key-order.ts';
+import type { OffHeapMemoryPage } from './memory/blocks.ts';
+import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
+import { PackedValueStore } from './memory/packed-values.ts';
+import { KeyPositionCache } from './position-cache.ts';
+import type { KeyRankIndex } from './prefix-usage.ts';
+import { type ReadonlySkipList, SkipList } from './skip-list.ts';
+import type { SnapshotKeyRecord } from './snapshot-records.ts';
+import { StateHashSum } from './state-hash.ts';
+
+/** An old version of a key, which readers see at revisions in [kv.modRevision, until). */
+interface PastVersion {
+  readonly kv: KeyValue;
+  readonly until: Revision;
+}
+
+/**
+ * Makes the store keep the key versions that are visible at one revision, for a reader. `lapsed` is true if the store has
+ * cancelled the pin, because too much was written since.
+ */
+export interface RevisionPin {
+  readonly revision: Revision;
+  readonly lapsed: boolean;
+}
+interface HeldPin {
+  readonly revision: Revision;
+  readonly lasting: boolean;
+  lapsed: boolean;
+  /** The pin's reader has finished with all keys before this one, so their old versions are not kept for it. */
+  from: string;
+}
+
+/**
+ * Maximum number of keys that a scan at an older revision skips in one call, which takes one or two milliseconds. At the limit it
+ * pauses.
+ */
+const MAX_PASSED = 1_024;
+
+/**
+ * Returned by a scan at an older revision that has skipped the maximum number of keys for one call. The next call continues at
+ * `from`.
+ */
+export class PausedKeyScan {
+  readonly from: string;
+
+  constructor(from: string) {
+    this.from = from;
+  }
+}
+
+/** Estimated memory that the store needs for each key, besides the key's text and value. */
+const KEY_OVERHEAD_BYTES = 128;
+/**
+ * Number of keys that each write checks for old versions that no reader needs, while the removal of such versions is in progress.
+ */
+const SWEEP_STEP = 8;
+const SEED = 0x5eed;
+
+/**
+ * Creates the new version of a key after a put; `before` is null if the key did not exist. Reuses the key's string to save
+ * memory.
+ */
+export function createKeyValueAfterPut(
+  before: KeyValue | null,
+  key: string,
+  value: string,
+  at: Revision,
+  lease: number,
+): KeyValue {
+  if (before === null) return attachLeaseToKeyValue({ key, value, createRevision: at, modRevision: at, version: 1 }, lease);
+  const { createRevision, version } = before;
+  return attachLeaseToKeyValue({ key: before.key, value, createRevision, modRevision: at, version: version + 1 }, lease);
+}
+
+export class VersionedKeyStore {
+  readonly #values: PackedValueStore;
+  readonly #newest: SkipList<KeyValue>;
+  /** Cache from a key to its slot in the skip list, plus 1. A slot takes one memory access less than a position in the list. */
+  readonly #places = new KeyPositionCache((place) => this.#newest.keyInSlot(place - 1));
+  #past = new SkipList<PastVersion[]>(createSeededRandom(SEED));
+  #pastVersions = 0;
+  /** Pins of readers, which keep old key versions, in ascending order of revision. */
+  #pins: HeldPin[] = [];
+  /** Key at which the removal of old versions that no reader needs continues; null if no removal is in progress. */
+  #sweepFrom: string | null = null;
+  readonly #maxPastVersions: number;
+  /** Total length of all keys in the store, in UTF-16 units. */
+  #keyUnits = 0;
+
+  /**
+   * Creates an empty store. It adds the hashes of all keys to `sum`, the hash of the store's state, and keeps it up to date. If
+   * readers need more than `maxPastVersions` old versions, the oldest pin that is not `lasting` is cancelled.
+   */
+  constructor(maxPastVersions: number = LIMITS.pinnedVersions, sum: StateHashSum = new StateHashSum()) {
+    this.#values = new PackedValueStore(sum);
+    this.#newest = new SkipList<KeyValue>(createSeededRandom(SEED), null, this.#values);
+    this.#maxPastVersions = maxPastVersions;
+  }
+
+  /** The newest version of each key, for reading only. */
+  get newest(): ReadonlySkipList<KeyValue> {
+    return this.#newest;
+  }
+
+  /** Approximate memory of the newest version of all keys in bytes: equal on all replicas. */
+  get dataBytes(): number {
+    return this.#values.valueBytes + this.#keyUnits + KEY_OVERHEAD_BYTES * this.#newest.size;
+  }
+
+  /** The store's keys by rank, with the size of each value. The values themselves are not read. */
+  get ranked(): KeyRankIndex {
+    const list = this.#newest;
+    const at = (rank: number): { readonly key: string; readonly valueBytes: number } => {
+      const place = list.placeOf(rank);
+      return { key: list.keyAt(place), valueBytes: this.#values.record(list.slotAt(place)).valueBytes };
+    };
+    return { size: list.size, rank: (key) => list.rank(key), at };
+  }
+
+  get pins(): number {
+    return this.#pins.length;
+  }
+
+  /** Number of old key versions that the store keeps for readers at older revisions. */
+  get pastVersions(): number {
+    return this.#pastVersions;
+  }
+
+  get(key: string): KeyValue | null {
+    const slot = this.#find(key);
+    return slot === null ? null : this.#newest.payloadInSlot(slot);
+  }
+
+  /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 stands for none. */
+  put(key: string, value: string, at: Revision, lease = 0): { readonly kv: KeyValue; readonly previous: KeyValue | null } {
+    const place = this.#places.find(key);
+    if (place === 0) return this.#putUnplaced(key, value, at, lease);
+    const previous = this.#newest.payloadInSlot(place - 1);
+    const kv = createKeyValueAfterPut(previous, key, value, at, lease);
+    this.#values.set(place - 1, kv);
+    this.#keep(previous, at);
+    return { kv, previous };
+  }
+
+  /** Writes a key that is new, or whose position the cache does not have. */
+  #putUnplaced(
+    key: string,
+    value: string,
+    at: Revision,
+    lease: number,
+  ): { readonly kv: KeyValue; readonly previous: KeyValue | null } {
+    let kv = createKeyValueAfterPut(null, key, value, at, lease);
+    const previous = this.#newest.update(key, (before) => {
+      if (before !== null) kv = createKeyValueAfterPut(before, key, value, at, lease);
+      return kv;
+    });
+    this.#remember(key, this.#newest.slotAt(this.#newest.touched));
+    if (previous === null) this.#keyUnits += key.length;
+    else this.#keep(previous, at);
+    return { kv, previous };
+  }
+
+  /** Adds a key from a chunk of a snapshot to the store. Keys must be restored in ascending order. */
+  restore(key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void {
+    const slot = this.#newest.appendSlot(key);
+    this.#keyUnits += key.length;
+    this.#values.restore(slot, key, record, chunk);
+    this.#places.gather(key, slot + 1, this.#newest.size);
+  }
+
+  /** Completes the restore from a snapshot: from then on, all keys can be read. */
+  restored(): void {
+    this.#places.settle(this.#newest.size);
+  }
+
+  /** Deletes a key and returns its last version; null if it does not exist. `at` is the revision of the deletion. */
+  delete(key: string, at: Revision): KeyValue | null {
+    const before = this.#newest.delete(key);
+    if (before === null) return null;
+    this.#keyUnits -= key.length;
+    this.#keep(before, at);
+    return before;
+  }
+
+  /**
+   * Makes the store keep its state at `now`, which is the newest revision, for a reader until `unpin` is called. A `lasting` pin
+   * is never cancelled, however much is written.
+   */
+  pin(now: Revision, lasting = false): RevisionPin {
+    const newest = this.#pins.at(-1);
+    assert(newest === undefined || newest.revision <= now, 'revisions only grow', () => ({ pinned: newest, now }));
+    const pin: HeldPin = { revision: now, lasting, lapsed: false, from: '' };
+    this.#pins.push(pin);
+    return pin;
+  }
+
+  /** Ends a reader's pin: the store may drop the old versions that only this pin needs. Ending a pin twice is harmless. */
+  unpin(pin: RevisionPin): void {
+    const left = this.#pins.filter((each) => each !== pin);
+    if (left.length === this.#pins.length) return;
+    this.#pins = left;
+    if (left.length > 0) {
+      this.#sweepFrom = '';
+      return;
+    }
+    this.#past = new SkipList<PastVersion[]>(createSeededRandom(SEED));
+    this.#pastVersions = 0;
+    this.#sweepFrom = null;
+  }
+
+  /** Returns the key as it was at the revision of `pin`, which must neither have lapsed nor ended. */
+  getAt(key: string, pin: RevisionPin): KeyValue | null {
+    const kv = this.get(key);
+    if (kv !== null && kv.modRevision <= pin.revision) return kv;
+    return versionAt(this.#past.find(key), pin.revision);
+  }
+
+  /**
+   * Returns a function that iterates over the keys that existed at the revision of `pin`. Each call returns the first
+   * key at or after `from`, or null if there is none before `end`. `from` must not decrease between calls.
+   */
+  walkAt(pin: RevisionPin): (from: string, end: string | null) => KeyValue | null {
+    const next = this.#walk(
+      pin,
+      (slot, key) => this.#values.get(slot, key),
+      (kv) => kv,
+    );
+    return (start, end) => {
+      for (let from = start; ; ) {
+        const found = next(from, end);
+        if (!(found instanceof PausedKeyScan)) return found;
+        ({ from } = found);
+      }
+    };
+  }
+
+  /**
+   * Like `walkAt`, but returns the values as bytes, which are valid until the next change of the store. After skipping
+   * many keys that are newer than the pin, a call returns the key to continue from, so that the event loop is not
+   * blocked. The pin serves only this iteration: old versions of keys before `from` are dropped.
+   */
+  packedWalkAt(pin: RevisionPin): (from: string, end: string | null) => PackedKeyValue | PausedKeyScan | null {
+    const held = this.#pins.find((each) => each === pin);
+    const next = this.#walk(pin, (slot, key) => ({ key, ...this.#values.record(slot) }), packKeyValue);
+    return (from, end) => {
+      if (held !== undefined) held.from = from;
+      return next(from, end);
+    };
+  }
+
+  #walk<T>(
+    pin: RevisionPin,
+    ofNewest: (slot: number, key: string) => T,
+    ofPast: (kv: KeyValue) => T,
+  ): (from: string, end: string | null) => T | PausedKeyScan | null {
+    const newest = new Walker(this.#newest);
+    const past = new Walker(this.#past);
+    return (start, end) => {
+      let from = start;
+      for (let steps = 0; steps < MAX_PASSED; steps += 1) {
+        newest.move(from);
+        past.move(from);
+        const key = lesser(newest.key, past.key);
+        if (key === null || (end !== null && compareKeys(key, end) >= 0)) return null;
+        const slot = newest.key === key ? newest.slot : null;
+        if (slot !== null && this.#values.modRevision(slot) <= pin.revision) return ofNewest(slot, key);
+        const former = past.key === key ? versionAt(past.payload, pin.revision) : null;
+        if (former !== null) return ofPast(former);
+        from = smallestKeyAfter(key);
+      }
+      return new PausedKeyScan(from);
+    };
+  }
+
+  #find(key: string): number | null {
+    const known = this.#places.find(key);
+    if (known !== 0) return known - 1;
+    const place = this.#newest.seek(key);
+    if (place === 0 || this.#newest.keyAt(place) !== key) return null;
+    const slot = this.#newest.slotAt(place);
+    this.#remember(key, slot);
+    return slot;
+  }
+
+  #remember(key: string, slot: number): void {
+    this.#places.add(key, slot + 1, this.#newest.size);
+  }
+
+  #keep(kv: KeyValue, until: Revision): void {
+    this.#sweep();
+    if (!this.#isWanted(kv)) return;
+    const versions = this.#past.find(kv.key);
+    if (versions === null) this.#past.set(kv.key, [{ kv, until }]);
+    else versions.push({ kv, until });
+    this.#pastVersions += 1;
+    // While old key versions are being removed, no reader's pin is cancelled, because the removal frees memory faster than writes
+    // use it.
+    if (this.#pastVersions <= this.#maxPastVersions || this.#sweepFrom !== null) return;
+    const oldest = this.#pins.find(({ lasting }) => !lasting);
+    if (oldest === undefined) return;
+    oldest.lapsed = true;
+    this.unpin(oldest);
+  }
+
+  /**
+   * Whether a reader still needs this key version, which a write is replacing: it is visible at a pinned revision, and the reader
+   * has not yet passed the key.
+   */
+  #isWanted({ key, modRevision }: KeyValue): boolean {
+    for (let at = this.#pins.length - 1; at >= 0; at -= 1) {
+      const pin = this.#pins[at];
+      if (pin === undefined || pin.revision < modRevision) return false;
+      if (compareKeys(key, pin.from) >= 0) return true;
+    }
+    return false;
+  }
+
+  /** Drops old key versions that no reader needs, a few keys at a time, so that ending a pin never blocks the event loop. */
+  #sweep(): void {
+    if (this.#sweepFrom === null) return;
+    for (let i = 0; i < SWEEP_STEP; i += 1) {
+      const place = this.#past.seek(this.#sweepFrom);
+      if (place === 0) {
+        this.#sweepFrom = null;
+        return;
+      }
+      const key = this.#past.keyAt(place);
+      const versions = this.#past.payloadAt(place);
+      const seen = versions.filter((version) => this.#isSeen(version));
+      this.#pastVersions -= versions.length - seen.length;
+      if (seen.length === 0) this.#past.delete(key);
+      else if (seen.length < versions.length) this.#past.set(key, seen);
+      this.#sweepFrom = smallestKeyAfter(key);
+    }
+  }
+
+  #isSeen({ kv, until }: PastVersion): boolean {
+    return this.#pins.some((pin) => pin.revision >= kv.modRevision && pin.revision < until);
+  }
+}
+
+function versionAt(versions: readonly PastVersion[] | null, at: Revision): KeyValue | null {
+  return versions?.find(({ kv, until }) => kv.modRevision <= at && at < until)?.kv ?? null;
+}
+
+function lesser(a: string | null, b: string | null): string | null {
+  if (a === null) return b;
+  if (b === null) return a;
+  return compareKeys(a, b) <= 0 ? a : b;
+}
+
+/**
+ * Finds keys of a skip list in ascending order without searching anew for each, as long as the list does not change meanwhile.
+ */
+class Walker<T extends object> {
+  readonly #list: SkipList<T>;
+  #place = 0;
+  #edits = -1;
+
+  constructor(list: SkipList<T>) {
+    this.#list = list;
+  }
+
+  /** Moves forward to the first key of the skip list at or after `from`. */
+  move(from: string): void {
+    if (this.#edits !== this.#list.edits) {
+      this.#place = this.#list.seek(from);
+      this.#edits = this.#list.edits;
+    }
+    while (this.#place !== 0 && compareKeys(this.#list.keyAt(this.#place), from) < 0) this.#place = this.#list.next(this.#place);
+  }
+
+  get key(): string | null {
+    return this.#place === 0 ? null : this.#list.keyAt(this.#place);
+  }
+
+  get slot(): number | null {
+    return this.#place === 0 ? null : this.#list.slotAt(this.#place);
+  }
+
+  get payload(): T | null {
+    return this.#place === 0 ? null : this.#list.payloadAt(this.#place);
+  }
+}

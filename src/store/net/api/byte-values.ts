@@ -1,0 +1,34 @@
+/**
+ * Converts values between the store, where a string represents any bytes (base/byte-text.ts), and JSON-RPC, where bytes
+ * that are not UTF-8 are base64.
+ */
+import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../../base/byte-text.ts';
+import type { KeyValue } from '../../kv/commands.ts';
+
+export interface EncodedResponseKeyValue extends KeyValue {
+  readonly base64?: string;
+}
+
+/** Decodes the value in a validated request, which is text, or base64 for bytes that are not UTF-8. */
+export function decodeRequestValue({
+  value = '',
+  base64,
+}: {
+  readonly value?: string | undefined;
+  readonly base64?: string | undefined;
+}): string {
+  return base64 === undefined ? value : bytesToText(Buffer.from(base64, 'base64'));
+}
+
+export function encodeResponseKeyValue(kv: KeyValue): EncodedResponseKeyValue {
+  return isNonUtf8ByteText(kv.value) ? { ...kv, value: '', base64: toBase64(kv.value) } : kv;
+}
+
+/** Encodes a key's current value for the response to `kv.cas`: as text, or as base64 if it is not UTF-8. */
+export function encodeCasCurrentValue(current: string): { readonly current: string; readonly base64?: string } {
+  return isNonUtf8ByteText(current) ? { current: '', base64: toBase64(current) } : { current };
+}
+
+function toBase64(value: string): string {
+  return textToBytes(value).toString('base64');
+}

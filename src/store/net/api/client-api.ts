@@ -1,0 +1,246 @@
+/**
+ * RPC handlers for the methods of clients and admins. They receive validated parameters, and return results or throw RpcErrors.
+ */
+import { asRevision, type NodeId } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { KvCommandReply, RangeQuery } from '../../kv/commands.ts';
+import type { KeyVersion } from '../../kv/history.ts';
+import type { MembershipChange } from '../../raft/members/change.ts';
+import type { LinearizableReadMode } from '../../raft/messages.ts';
+import { parseRpcParams } from '../../wire/check.ts';
+import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodResult } from '../../wire/methods.ts';
+import { getOpenRpcDocument } from '../../wire/openrpc.ts';
+import type { RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
+import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import { encodeCasCurrentValue, encodeResponseKeyValue } from './byte-values.ts';
+import type { LeaderForwarder } from './forwarder.ts';
+import { LeaderCallRouter } from './leader-call.ts';
+import { createLeaseRpcHandlers } from './lease-api.ts';
+import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } from './replicated-calls.ts';
+import type { NodeAdminService, NodeKvService } from './service.ts';
+import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
+import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
+import { KeyWatchRegistry } from './watches.ts';
+
+export interface PublicRpcHandlerDependencies {
+  readonly self: NodeId;
+  readonly clusterId: string;
+  readonly service: NodeKvService;
+  readonly admin: NodeAdminService;
+  readonly forwarder: Pick<LeaderForwarder, 'call'>;
+}
+
+type Methods = {
+  readonly [M in RpcMethodName as (typeof RPC_METHODS)[M]['role'] extends 'client' | 'admin' ? M : never]: (
+    params: RpcMethodParams<M>,
+    connection: RpcSocket,
+  ) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>;
+};
+
+/** Creates the RPC handlers shared by all client and admin connections. */
+export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): ReadonlyMap<string, RpcHandler> {
+  const router = new LeaderCallRouter(options.self, options.service, options.forwarder);
+  const calls = new ReplicatedCallRunner(options.service, router);
+  const methods: Methods = {
+    ...readMethods(options.service, router),
+    ...writeMethods(options.service, calls),
+    ...createTransactionRpcHandlers(options.service, calls),
+    ...createLeaseRpcHandlers(options.service, calls),
+    ...watchMethods(options.service),
+    ...nodeMethods(options),
+    ...adminMethods(options.admin),
+    ...memberMethods(options.admin),
+  };
+  return new Map(
+    Object.entries(methods).map(([name, run]) => [name, guarded(name as keyof Methods, run as (...args: never[]) => unknown)]),
+  );
+}
+
+/**
+ * Wraps the handler of an RPC method. The caller's role is checked before the parameters, so that unauthorized callers learn
+ * nothing about the method.
+ */
+function guarded(name: keyof Methods, run: (...args: never[]) => unknown): RpcHandler {
+  const forAdmins = RPC_METHODS[name].role === 'admin';
+  return (params: unknown, { role, connection }: RpcCallContext) => {
+    if (forAdmins && role !== 'admin') throw new RpcError('FORBIDDEN');
+    return run(parseRpcParams(name, params) as never, connection as never);
+  };
+}
+
+type KvReadMethodName = 'kv.get' | 'kv.range' | 'kv.history';
+
+function readMethods(service: NodeKvService, router: LeaderCallRouter): Pick<Methods, KvReadMethodName> {
+  const read = <M extends KvReadMethodName>(method: M, params: RpcMethodParams<M>, answer: () => RpcMethodResult<M>) => {
+    if (params.consistency === 'stale') {
+      const unfitness = 'diverged' in params && params.diverged === true ? null : service.unfitness();
+      if (unfitness !== null) throw unfitness;
+      return answer();
+    }
+    return router.run(method, params, 'read', async (deadlineMs) => {
+      await service.read(deadlineMs, pathOf(params));
+      return answer();
+    }) as Promise<RpcMethodResult<M>>;
+  };
+  return {
+    'kv.get': (params) =>
+      read('kv.get', params, () => {
+        const kv = service.get(params.key, params.revision ?? null);
+        return { kv: kv && encodeResponseKeyValue(kv), revision: params.revision ?? asRevision(service.revision()) };
+      }),
+    'kv.range': (params) =>
+      read('kv.range', params, () => {
+        const { kvs, count, more, revision } = service.range(rangeQuery(params), params.revision ?? null);
+        return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision };
+      }),
+    'kv.history': (params) =>
+      read('kv.history', params, () => {
+        const { versions, ...rest } = service.history({
+          key: params.key,
+          limit: params.limit ?? 0,
+          before: params.before ?? null,
+        });
+        return { versions: versions.map(encodeVersion), ...rest };
+      }),
+  };
+}
+
+function encodeVersion(version: KeyVersion): KeyVersion {
+  return version.type === 'put' ? { ...version, kv: encodeResponseKeyValue(version.kv) } : version;
+}
+
+type KvWriteMethodName = 'kv.put' | 'kv.delete' | 'kv.cas' | 'session.open';
+
+function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner): Pick<Methods, KvWriteMethodName> {
+  return {
+    'kv.put': (params) => {
+      const command = createReplicatedPutCommand(params);
+      return calls.write('kv.put', params, command, (reply, { index, term }) => {
+        const { revision } = expectStoreReplyType(reply, command.type);
+        return { revision, index, term };
+      });
+    },
+    'kv.delete': (params) =>
+      calls.write('kv.delete', params, { type: 'delete', key: params.key, request: extractSessionRequestId(params) }, (reply) => {
+        const { deleted, revision } = expectStoreReplyType(reply, 'delete');
+        return { deleted, revision };
+      }),
+    'kv.cas': (params) => {
+      const { key, expect, value } = params;
+      return calls.write(
+        'kv.cas',
+        params,
+        { type: 'cas', key, expect, value, request: extractSessionRequestId(params) },
+        (reply) => {
+          const { swapped, current, revision } = expectStoreReplyType(reply, 'cas');
+          return { swapped, ...(current === null ? { current } : encodeCasCurrentValue(current)), revision };
+        },
+      );
+    },
+    'session.open': (params, { callerName }) =>
+      calls.write('session.open', params, { type: 'open-session' }, (reply) => nameSession(service, reply, callerName)),
+  };
+}
+
+function nameSession(service: NodeKvService, reply: KvCommandReply, name: string | null): RpcMethodResult<'session.open'> {
+  const { session } = expectStoreReplyType(reply, 'session');
+  if (name !== null) service.nameSession(session, name);
+  return { session };
+}
+
+/**
+ * Determines how a linearizable read is served. A lease read is served only by the leader. Any other read is served by this node
+ * if it may be forwarded, else only by the leader.
+ */
+function pathOf({ consistency, forward }: { readonly consistency: string; readonly forward: boolean }): LinearizableReadMode {
+  if (consistency === 'lease') return 'lease';
+  return forward ? 'here' : 'leader';
+}
+
+function rangeQuery(params: RpcMethodParams<'kv.range'>): RangeQuery {
+  const { start = '', end = null, prefix = null, limit = 0, reverse = false, keysOnly = false, countOnly = false } = params;
+  return { start, end, prefix, limit, reverse, keysOnly, countOnly };
+}
+
+type WatchMethodName = 'kv.watch' | 'kv.unwatch';
+
+function watchMethods(service: NodeKvService): Pick<Methods, WatchMethodName> {
+  const watches = new KeyWatchRegistry(service);
+  return {
+    'kv.watch': (params, connection) => watches.open(connection, params),
+    'kv.unwatch': ({ watch }, connection) => ({ ended: watches.close(connection, watch) }),
+  };
+}
+
+/**
+ * Characters that separate the levels of a key hierarchy, as in `users/anna`. They apply if a call of `kv.usage` names no
+ * separators.
+ */
+const DEFAULT_SEPARATORS = '/:.';
+
+type NodeMethodName = 'kv.usage' | 'node.status' | 'node.log' | 'node.subscribe' | 'cluster.members' | 'rpc.discover';
+
+function nodeMethods({ clusterId, self, service }: PublicRpcHandlerDependencies): Pick<Methods, NodeMethodName> {
+  const subscriptions = new NodeEventSubscriptionRegistry(service);
+  return {
+    // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
+    'node.status': () => service.status() as RpcMethodResult<'node.status'>,
+    'kv.usage': ({ prefix = '', separators = DEFAULT_SEPARATORS }) =>
+      service.usage(prefix, separators) as RpcMethodResult<'kv.usage'>,
+    'node.log': ({ from, limit }) => ({ rows: [...service.logRows(from, limit)] }),
+    'node.subscribe': ({ topics }, connection) => {
+      subscriptions.replace(connection, topics);
+      return { subscribed: topics };
+    },
+    'cluster.members': () => ({ self, clusterId, members: [...service.members()] }),
+    'rpc.discover': () => getOpenRpcDocument(),
+  };
+}
+
+type AdminMethodName = 'fault.set' | 'fault.clear' | 'fault.stall' | 'cluster.transferLeadership' | 'cluster.campaign';
+
+function adminMethods(admin: NodeAdminService): Pick<Methods, AdminMethodName> {
+  return {
+    'fault.set': ({ plan }) => {
+      admin.setFaults(plan);
+      return { rules: plan.links.length + plan.disks.length + plan.clocks.length };
+    },
+    'fault.clear': () => {
+      admin.clearFaults();
+      return {};
+    },
+    'fault.stall': ({ ms }) => {
+      admin.stall(ms);
+      return {};
+    },
+    'cluster.transferLeadership': ({ to }) => {
+      admin.transfer(to);
+      return {};
+    },
+    'cluster.campaign': () => {
+      admin.campaign();
+      return {};
+    },
+  };
+}
+
+type MemberMethodName = 'cluster.addMember' | 'cluster.promoteMember' | 'cluster.removeMember' | 'cluster.updateMember';
+
+function memberMethods(admin: NodeAdminService): Pick<Methods, MemberMethodName> {
+  const run = async (
+    change: MembershipChange,
+    { deadlineMs = LIMITS.requestDeadlineMs, force = false }: RpcMethodParams<'cluster.promoteMember'>,
+  ): Promise<RpcMethodResult<'cluster.promoteMember'>> => {
+    const { configuration, index } = await admin.changeMembers(change, force, deadlineMs);
+    const { learners, outgoing, voters } = configuration;
+    return { configuration: { voters, outgoing, learners }, index } as RpcMethodResult<'cluster.promoteMember'>;
+  };
+  return {
+    'cluster.addMember': ({ id, url, learner = false, ...rest }) =>
+      run({ type: 'add', id, url, staysLearner: learner }, { id, ...rest }),
+    'cluster.promoteMember': (params) => run({ type: 'promote', id: params.id }, params),
+    'cluster.removeMember': (params) => run({ type: 'remove', id: params.id }, params),
+    'cluster.updateMember': ({ id, url, ...rest }) => run({ type: 'update', id, url }, { id, ...rest }),
+  };
+}

@@ -1,0 +1,93 @@
+/** Forwards calls of clients from a follower to the leader, over the follower's own connection. */
+import type { NodeId } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { connectRpcSocket, type WebSocketDialOptions } from '../connect.ts';
+import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import type { RpcSocket } from '../rpc/rpc-socket.ts';
+
+/** What injected link faults do to a forwarded call: drop it, or deliver copies, each after its delay in milliseconds. */
+export type ForwardedCallFaultDecision = 'drop' | { readonly delaysMs: readonly number[] };
+
+export interface LeaderForwarderOptions {
+  readonly self: NodeId;
+  /**
+   * Access token with the role `client`, with which a follower forwards calls. A forwarded call thus may do no more than the
+   * client could.
+   */
+  readonly token: string;
+  readonly tls: WebSocketDialOptions['tls'];
+  /** Decides whether injected link faults drop or delay a message of a forwarded call. */
+  readonly fate: (from: NodeId, to: NodeId) => ForwardedCallFaultDecision;
+  readonly log: NetworkLogger;
+}
+
+export interface LeaderAddress {
+  readonly id: NodeId;
+  readonly url: string;
+}
+
+export class LeaderForwarder {
+  readonly #options: LeaderForwarderOptions;
+  readonly #sockets = new Map<NodeId, Promise<RpcSocket>>();
+  #closed = false;
+
+  constructor(options: LeaderForwarderOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Forwards a client's call to the leader and resolves with the result. Rejects with the leader's RpcError, with a definite one
+   * if the leader could not be reached at all, or with UNKNOWN_OUTCOME if the call was sent but no response came in time.
+   */
+  async call(leader: LeaderAddress, method: string, params: object, deadlineMs: number): Promise<unknown> {
+    const until = performance.now() + deadlineMs;
+    const { self, fate } = this.#options;
+    const there = fate(self, leader.id);
+    if (there === 'drop') return vanished(until);
+    const socket = await this.#socketTo(leader, deadlineMs);
+    await pause(delayOf(there));
+    const result = await socket.request(method, params, Math.max(1, until - performance.now()));
+    const back = fate(leader.id, self);
+    if (back === 'drop') return vanished(until);
+    await pause(delayOf(back));
+    if (performance.now() > until) throw new RpcError('UNKNOWN_OUTCOME');
+    return result;
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const socket of this.#sockets.values()) socket.then((open) => open.close()).catch(() => {});
+    this.#sockets.clear();
+  }
+
+  #socketTo(leader: LeaderAddress, timeoutMs: number): Promise<RpcSocket> {
+    if (this.#closed) return Promise.reject(new RpcError('SHUTTING_DOWN'));
+    const known = this.#sockets.get(leader.id);
+    if (known !== undefined) return known;
+    const { token, tls, log } = this.#options;
+    const forget = (): void => {
+      if (this.#sockets.get(leader.id) === opening) this.#sockets.delete(leader.id);
+    };
+    const opening = connectRpcSocket(
+      { url: leader.url, node: leader.id, token, tls: tls ?? null, timeoutMs },
+      { handlers: new Map(), log, onClose: forget },
+    );
+    this.#sockets.set(leader.id, opening);
+    opening.catch(forget);
+    return opening;
+  }
+}
+
+/** Simulates that a link fault dropped a forwarded call: the caller gets no response until its deadline. */
+async function vanished(until: number): Promise<never> {
+  await pause(until - performance.now());
+  throw new RpcError('UNKNOWN_OUTCOME');
+}
+
+function delayOf(fate: Exclude<ForwardedCallFaultDecision, 'drop'>): number {
+  return fate.delaysMs[0] ?? 0;
+}
+
+function pause(ms: number): Promise<void> {
+  return ms > 0 ? new Promise((resolve) => setTimeout(resolve, ms)) : Promise.resolve();
+}

@@ -1,0 +1,106 @@
+/** Routes calls: runs them on this node if it may answer them, and forwards to the leader what only the leader may answer. */
+import type { NodeId } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { LeaderForwarder } from './forwarder.ts';
+import { LeaderWaitQueue } from './leader-wait.ts';
+import type { NodeKvService } from './service.ts';
+
+interface Forwardable {
+  readonly deadlineMs?: number | undefined;
+  readonly forward: boolean;
+}
+
+export type CallAccessKind = 'read' | 'write';
+/** Answers a client's call on this node, without forwarding it to the leader. */
+export type LocalNodeCallHandler = (deadlineMs: number) => Promise<unknown>;
+
+interface LeadersCall {
+  readonly method: string;
+  readonly params: Forwardable;
+  readonly effect: CallAccessKind;
+  readonly local: LocalNodeCallHandler;
+}
+
+export class LeaderCallRouter {
+  readonly #self: NodeId;
+  readonly #service: Pick<NodeKvService, 'leader'>;
+  readonly #forwarder: Pick<LeaderForwarder, 'call'>;
+  readonly #leaderWait: LeaderWaitQueue;
+  /**
+   * Whether this node refused the last call that it tried to answer itself, because another node leads. Calls are then forwarded
+   * at once. Initially true.
+   */
+  #refusedHere = true;
+
+  constructor(self: NodeId, service: Pick<NodeKvService, 'leader'>, forwarder: Pick<LeaderForwarder, 'call'>) {
+    this.#self = self;
+    this.#service = service;
+    this.#forwarder = forwarder;
+    this.#leaderWait = new LeaderWaitQueue(() => service.leader() !== null);
+  }
+
+  /**
+   * Runs a client's call with `local`. If this node does not lead, forwards the call to the leader, or waits for one, until the
+   * deadline. A write is repeated only after a definite refusal, so nothing is done twice; a read after any failure to answer. A
+   * read starts on this node, where `local` asks the leader only for an index. If that fails, the whole read is forwarded to the
+   * leader.
+   */
+  async run(method: string, params: Forwardable, effect: CallAccessKind, local: LocalNodeCallHandler): Promise<unknown> {
+    const call = { method, params, effect, local };
+    const deadlineMs = params.deadlineMs ?? LIMITS.requestDeadlineMs;
+    const until = performance.now() + deadlineMs;
+    try {
+      // The first attempt to answer a call is made outside of the retry loop, because nearly every call succeeds at once.
+      return await (effect === 'read' && params.forward ? local(deadlineMs) : this.#attempt(call, deadlineMs));
+    } catch (error) {
+      if (!mayAskAgain(error, call)) throw error;
+      return this.#askAgain(call, until, error);
+    }
+  }
+
+  /** Retries a client's call until the time `until`, after the first attempt was refused with `refusal`. */
+  async #askAgain(call: LeadersCall, until: number, refusal: unknown): Promise<unknown> {
+    let leaderIsKnown = call.effect === 'read' && this.#service.leader() !== null;
+    for (;;) {
+      if (!leaderIsKnown && !(await this.#leaderWait.wait(until))) throw noQuorum(refusal);
+      leaderIsKnown = false;
+      try {
+        return await this.#attempt(call, until - performance.now());
+      } catch (error) {
+        if (!mayAskAgain(error, call)) throw error;
+      }
+    }
+  }
+
+  async #attempt({ method, params, local }: LeadersCall, remainingMs: number): Promise<unknown> {
+    // The leader is looked up only after this node has refused a call because it does not lead. This saves a busy leader the
+    // lookup for each call.
+    const leader = this.#refusedHere ? this.#service.leader() : null;
+    if (leader !== null && leader.id !== this.#self && params.forward) {
+      const forwarded = { ...params, forward: false, deadlineMs: Math.max(1, Math.floor(remainingMs)) };
+      return this.#forwarder.call(leader, method, forwarded, remainingMs);
+    }
+    try {
+      const answer = await local(remainingMs);
+      this.#refusedHere = false;
+      return answer;
+    } catch (error) {
+      this.#refusedHere = error instanceof RpcError && error.kind === 'NOT_LEADER';
+      throw error;
+    }
+  }
+}
+
+/** Creates the NO_QUORUM error for a call that found no leader in time, with the details of this node's last refusal, if any. */
+function noQuorum(refusal: unknown): RpcError {
+  const detail = refusal instanceof RpcError ? refusal.data.detail : undefined;
+  return new RpcError('NO_QUORUM', detail === undefined ? {} : { detail });
+}
+
+/** Whether a failed client call can be tried again: nothing was done, or repeating it is harmless. */
+function mayAskAgain(error: unknown, { params, effect }: LeadersCall): boolean {
+  if (!params.forward || !(error instanceof RpcError)) return false;
+  const { kind } = error;
+  return kind === 'NOT_LEADER' || kind === 'NO_QUORUM' || (effect === 'read' && kind === 'UNKNOWN_OUTCOME');
+}

@@ -1,0 +1,72 @@
+/** RPC handlers for leases. Only the leader knows the remaining time of a lease, so only it answers calls about that. */
+import { asMillis } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { compareKeys } from '../../kv/key-order.ts';
+import { maxJsonStringBytes } from '../../kv/range.ts';
+import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCallRunner } from './replicated-calls.ts';
+import type { GrantedLeaseStatus, NodeKvService } from './service.ts';
+
+type LeaseMethods = {
+  readonly [M in Extract<RpcMethodName, `lease.${string}`>]: (params: RpcMethodParams<M>) => Promise<RpcMethodResult<M>>;
+};
+
+export function createLeaseRpcHandlers(
+  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases'>,
+  calls: ReplicatedCallRunner,
+): LeaseMethods {
+  return {
+    'lease.grant': (params) =>
+      calls.write(
+        'lease.grant',
+        params,
+        { type: 'grant-lease', ttlMs: params.ttlMs, request: extractSessionRequestId(params) },
+        (reply) => {
+          const { lease, ttlMs } = expectStoreReplyType(reply, 'lease');
+          return { lease, ttlMs: asMillis(ttlMs) };
+        },
+      ),
+    'lease.revoke': (params) =>
+      calls.write(
+        'lease.revoke',
+        params,
+        { type: 'revoke-lease', lease: params.lease, request: extractSessionRequestId(params) },
+        (reply) => {
+          const { deleted, revision, revoked } = expectStoreReplyType(reply, 'revoked');
+          return { revoked, deleted, revision };
+        },
+      ),
+    'lease.keepAlive': (params) =>
+      calls.read('lease.keepAlive', params, async (deadlineMs) => ({
+        leases: [...(await service.keepAlive(params.leases, deadlineMs))],
+      })),
+    'lease.timeToLive': (params) =>
+      calls.read('lease.timeToLive', params, async (deadlineMs) => {
+        const status = await service.lease(params.lease, deadlineMs);
+        if (status === null) throw new RpcError('LEASE_NOT_FOUND');
+        return params.keys === true ? { ...rowOf(status), keys: keysOf(status) } : rowOf(status);
+      }),
+    'lease.list': (params) =>
+      calls.read('lease.list', params, async (deadlineMs) => {
+        const { after = 0, limit = LIMITS.leasesPerCall } = params;
+        const { count, leases, more } = await service.leases(after, limit, deadlineMs);
+        return { leases: leases.map(rowOf), more, count };
+      }),
+  };
+}
+
+function rowOf({ lease, ttlMs, remainingMs, keys }: GrantedLeaseStatus) {
+  return { lease, ttlMs, remainingMs, keyCount: keys.size };
+}
+
+/** Returns the sorted keys of a lease, at most as many as fit into one response. */
+function keysOf({ keys }: GrantedLeaseStatus): string[] {
+  let bytes = 0;
+  const sorted = [...keys].sort(compareKeys);
+  const tooMany = sorted.findIndex((key) => {
+    bytes += maxJsonStringBytes(key);
+    return bytes > LIMITS.rangeBytes;
+  });
+  return tooMany < 0 ? sorted : sorted.slice(0, tooMany);
+}

@@ -1,0 +1,120 @@
+/** Runs calls that only the leader can complete. The leader proposes the command, and the store's reply becomes the response. */
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import {
+  isTransactionLeaseOrCompactCommand,
+  type KvCommand,
+  type KvCommandRefusalReason,
+  type KvCommandReply,
+  type SessionRequestId,
+} from '../../kv/commands.ts';
+import { explainMemberBlockingFeatures } from '../../raft/members/features.ts';
+import type { LogEntryId } from '../../raft/stored-state.ts';
+import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import type { LeaderCallRouter } from './leader-call.ts';
+import type { NodeKvService } from './service.ts';
+
+type ForwardedMethodName = {
+  [M in RpcMethodName]: RpcMethodParams<M> extends { readonly forward: boolean } ? M : never;
+}[RpcMethodName];
+
+export class ReplicatedCallRunner {
+  readonly #service: Pick<NodeKvService, 'propose' | 'leader'>;
+  readonly #router: Pick<LeaderCallRouter, 'run'>;
+
+  constructor(service: Pick<NodeKvService, 'propose' | 'leader'>, router: Pick<LeaderCallRouter, 'run'>) {
+    this.#service = service;
+    this.#router = router;
+  }
+
+  /**
+   * Proposes a client's write to the Raft log. `answer` converts the store's reply to the result of the call. If the call was
+   * forwarded, the leader's result is returned unchanged.
+   */
+  write<M extends ForwardedMethodName>(
+    method: M,
+    params: RpcMethodParams<M>,
+    command: KvCommand,
+    answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M>,
+  ): Promise<RpcMethodResult<M>> {
+    const needsTransactionFeature = isTransactionLeaseOrCompactCommand(command);
+    const answered = this.#router.run(method, params, 'write', async (deadlineMs) => {
+      const { reply, at } = await this.#service.propose(command, deadlineMs);
+      return answer(reply, at);
+    });
+    return (needsTransactionFeature ? this.#blameOlderLeader(method, answered) : answered) as Promise<RpcMethodResult<M>>;
+  }
+
+  /**
+   * Runs a client's read that a leader of release c33900a does not support. `local` rejects with NOT_LEADER on a node that does
+   * not lead.
+   */
+  read<M extends ForwardedMethodName>(
+    method: M,
+    params: RpcMethodParams<M>,
+    local: (deadlineMs: number) => Promise<RpcMethodResult<M>>,
+  ): Promise<RpcMethodResult<M>> {
+    return this.#blameOlderLeader(method, this.#router.run(method, params, 'read', local)) as Promise<RpcMethodResult<M>>;
+  }
+
+  /**
+   * Turns the error of a leader of release c33900a into UPGRADE_NEEDED. Such a leader knows neither the new methods nor
+   * the new parameters of `kv.put`, which this node has already validated.
+   */
+  async #blameOlderLeader(method: ForwardedMethodName, answered: Promise<unknown>): Promise<unknown> {
+    try {
+      return await answered;
+    } catch (error) {
+      const unknownKind = method === 'kv.put' ? 'INVALID_PARAMS' : 'METHOD_NOT_FOUND';
+      if (!(error instanceof RpcError) || error.kind !== unknownKind) throw error;
+      const leader = this.#service.leader()?.id ?? 'the leader';
+      throw new RpcError('UPGRADE_NEEDED', { detail: explainMemberBlockingFeatures({ id: leader, isOlder: true }) });
+    }
+  }
+}
+
+/**
+ * Returns the store's reply to a replicated command, which must be of this type. A refusal or an expired session is thrown as an
+ * RpcError.
+ */
+export function expectStoreReplyType<Type extends KvCommandReply['type']>(
+  reply: KvCommandReply,
+  type: Type,
+): Extract<KvCommandReply, { readonly type: Type }> {
+  if (reply.type === 'session-expired') throw new RpcError('SESSION_EXPIRED');
+  if (reply.type === 'refused') throw refusalError(reply.reason, reply.revision);
+  if (reply.type !== type) throw new Error(`the store answered ${reply.type} to ${type}`);
+  return reply as Extract<KvCommandReply, { readonly type: Type }>;
+}
+
+function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError {
+  switch (reason) {
+    case 'lease-not-found':
+      return new RpcError('LEASE_NOT_FOUND');
+    case 'too-many-leases':
+      return new RpcError('TOO_LARGE', {
+        detail: `there are ${LIMITS.leases} leases already: revoke some, or wait until they end`,
+      });
+    case 'duplicate-key':
+      return new RpcError('INVALID_PARAMS', { detail: 'a transaction may change each key only once' });
+    case 'too-many-changes':
+      return new RpcError('TOO_LARGE', {
+        detail: `a revision may change ${LIMITS.changesPerRevision} keys, and a lease may have as many`,
+      });
+    case 'reads-too-large':
+      return new RpcError('TOO_LARGE', { detail: 'what the transaction reads does not fit into one answer: set a `limit`' });
+    case 'compacted':
+      return new RpcError('COMPACTED', { detail: 'the history before this revision is compacted already' });
+    case 'future-revision':
+      return new RpcError('INVALID_PARAMS', { detail: `this revision is yet to come; the newest is ${newest}` });
+  }
+}
+
+export function extractSessionRequestId(params: {
+  readonly session?: number | undefined;
+  readonly sequence?: number | undefined;
+  readonly acknowledged?: number | undefined;
+}): SessionRequestId | null {
+  const { session, sequence, acknowledged = 0 } = params;
+  return session === undefined || sequence === undefined ? null : { session, sequence, acknowledged };
+}

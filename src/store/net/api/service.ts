@@ -1,0 +1,133 @@
+/** The interface between the network layer and the node behind it. All failures are RpcErrors. */
+import type { LogIndex, Millis, NodeId, Revision } from '../../../base/brand.ts';
+import type { RpcError } from '../../../base/errors.ts';
+import type { ActiveFaultRules } from '../../fault/plan.ts';
+import type { KeyValue, KvCommand, KvCommandReply, RangeQuery, RangeResult, TransactionCommand } from '../../kv/commands.ts';
+import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
+import type { HistoryResult, KeyHistoryQuery } from '../../kv/key-history.ts';
+import type { PrefixUsage, PrefixUsageReport } from '../../kv/prefix-usage.ts';
+import type { MembershipChange } from '../../raft/members/change.ts';
+import type { LinearizableReadMode } from '../../raft/messages.ts';
+import type { LogEntryId, MembershipConfiguration } from '../../raft/stored-state.ts';
+import type { LeaseRenewalResult } from '../../replica/lease-keeper.ts';
+import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../replica/status.ts';
+
+/** Reply of the store to a command that was replicated and applied, with the index and term of its log entry. */
+export interface AppliedCommandReply {
+  readonly reply: KvCommandReply;
+  readonly at: LogEntryId;
+}
+
+export interface MemberAddress {
+  readonly id: NodeId;
+  readonly url: string;
+}
+
+export interface ClusterMember extends MemberAddress {
+  /** Role of the member in the cluster's configuration. `leaving`: the member is being removed. */
+  readonly role: 'voter' | 'learner' | 'leaving';
+}
+
+/** The cluster's configuration after a membership change, and the index of the log entry that started the change. */
+export interface MembershipChangeReply {
+  readonly configuration: MembershipConfiguration;
+  readonly index: LogIndex;
+}
+
+export interface PrefixUsageAnswer extends Omit<PrefixUsageReport, 'rows'> {
+  readonly rows: readonly (Omit<PrefixUsage, 'writers'> & {
+    readonly writers: readonly { readonly session: number | null; readonly name: string | null; readonly writes: number }[];
+  })[];
+}
+
+/** State of a lease, including its remaining time, which only the leader knows. */
+export interface GrantedLeaseStatus {
+  readonly lease: number;
+  readonly ttlMs: Millis;
+  /** Time until the lease expires; 0 while its expiry is being replicated. */
+  readonly remainingMs: Millis;
+  readonly keys: ReadonlySet<string>;
+}
+
+export interface LeasePage {
+  readonly leases: readonly GrantedLeaseStatus[];
+  readonly more: boolean;
+  /** Total number of leases in the store, including those that are not in this page. */
+  readonly count: number;
+}
+
+export interface NodeKvService {
+  /**
+   * Replicates a command of a client and resolves once it is applied. Rejects with NOT_LEADER (definite) if this node does not
+   * lead, with OVERLOADED or NO_QUORUM, or with UNKNOWN_OUTCOME after `deadlineMs`.
+   */
+  propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply>;
+  /**
+   * Resolves when this node may answer a linearizable read from its own state. Only a leader may, or with the `path` `here`
+   * also a follower, which first asks the leader for an index. Rejects with NOT_LEADER or NO_QUORUM, both definite.
+   */
+  read(deadlineMs: number, path: LinearizableReadMode): Promise<void>;
+  /**
+   * Renews leases: their full time to live starts again at the call. Rejects with NOT_LEADER or NO_QUORUM, both
+   * definite, as do `lease` and `leases`.
+   */
+  keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]>;
+  lease(lease: number, deadlineMs: number): Promise<GrantedLeaseStatus | null>;
+  /** Lists up to `limit` leases with ids above `after`, in ascending order. Only the leader can answer. */
+  leases(after: number, limit: number, deadlineMs: number): Promise<LeasePage>;
+  /**
+   * Reads a key from this node's own state, at a revision, or the latest with null. Throws COMPACTED for compacted revisions and
+   * INVALID_PARAMS for future ones.
+   */
+  get(key: string, at: Revision | null): KeyValue | null;
+  range(query: RangeQuery, at: Revision | null): RangeResult;
+  /** Evaluates a read-only transaction on this node's own state, without a log entry. */
+  readTransaction(command: TransactionCommand): KvCommandReply;
+  history(query: KeyHistoryQuery): HistoryResult;
+  /** Returns the storage usage of the prefixes one level below `prefix` in the key hierarchy, from this node's own state. */
+  usage(prefix: string, separators: string): PrefixUsageAnswer;
+  /**
+   * Records the name of the access token with which a client session was opened, so that the usage report can name the clients
+   * that write.
+   */
+  nameSession(session: number, name: string): void;
+  /** Revision of the latest change that this node has applied. */
+  revision(): number;
+  /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
+  unfitness(): RpcError | null;
+  status(): MemberStatus;
+  logRows(from: LogIndex, limit: number): readonly LogRow[];
+  /**
+   * Subscribes to events of this node. `send` may be called with past events before this returns. Returns a function that ends
+   * the subscription.
+   */
+  subscribe(topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void;
+  /**
+   * Returns the recent changes of keys that this node has applied. Do not keep the returned object: installing a snapshot
+   * replaces it.
+   */
+  changes(): ReadonlyRevisionHistory;
+  /**
+   * Calls `listener` after the store has changed, at most once per turn of the event loop. Returns a function that
+   * removes the listener.
+   */
+  onChange(listener: () => void): () => void;
+  /** Returns the leader that this node knows, possibly itself; null if it knows none. */
+  leader(): MemberAddress | null;
+  /** Returns all members of the cluster, including this node. */
+  members(): readonly ClusterMember[];
+}
+
+export interface NodeAdminService {
+  /** Replaces this node's plan of injected faults. Throws FORBIDDEN if fault injection is off. */
+  setFaults(plan: ActiveFaultRules): void;
+  clearFaults(): void;
+  /** Injects a fault: blocks this node's event loop once for `ms` milliseconds. Throws FORBIDDEN if fault injection is off. */
+  stall(ms: number): void;
+  transfer(to: NodeId): void;
+  campaign(): void;
+  /**
+   * Resolves once the membership change is complete. Rejects with NOT_LEADER, MEMBERSHIP_REFUSED, NO_QUORUM or UNKNOWN_OUTCOME.
+   */
+  changeMembers(change: MembershipChange, isForced: boolean, deadlineMs: number): Promise<MembershipChangeReply>;
+}

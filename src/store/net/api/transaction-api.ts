@@ -1,0 +1,95 @@
+/** RPC handlers for transactions and compaction. */
+import { asRevision } from '../../../base/brand.ts';
+import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
+import {
+  isReadOnlyTransaction,
+  type KvCommand,
+  type KvCommandReply,
+  type TransactionCommand,
+  type TransactionKeyComparison,
+  type TransactionOperation,
+  type TransactionOperationResult,
+} from '../../kv/commands.ts';
+import { singleKeyRange } from '../../kv/key-order.ts';
+import { resolveKeyRange } from '../../kv/range.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
+import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCallRunner } from './replicated-calls.ts';
+import type { NodeKvService } from './service.ts';
+
+type PutCommand = Extract<KvCommand, { readonly type: 'put' }>;
+type TransactionParams = RpcMethodParams<'kv.txn'>;
+
+export function createTransactionRpcHandlers(
+  service: Pick<NodeKvService, 'read' | 'readTransaction'>,
+  calls: ReplicatedCallRunner,
+) {
+  return {
+    'kv.txn': (params: TransactionParams): Promise<RpcMethodResult<'kv.txn'>> => {
+      const command = createReplicatedTransactionCommand(params);
+      if (!isReadOnlyTransaction(command)) return calls.write('kv.txn', params, command, encodeTransactionReply);
+      return calls.read('kv.txn', params, async (deadlineMs) => {
+        await service.read(deadlineMs, params.forward ? 'here' : 'leader');
+        return encodeTransactionReply(service.readTransaction(command));
+      });
+    },
+    'kv.compact': (params: RpcMethodParams<'kv.compact'>): Promise<RpcMethodResult<'kv.compact'>> =>
+      calls.write(
+        'kv.compact',
+        params,
+        { type: 'compact', revision: asRevision(params.revision), request: extractSessionRequestId(params) },
+        (reply) => {
+          const { compactedBelow, revision } = expectStoreReplyType(reply, 'compacted');
+          return { compactedBelow, revision };
+        },
+      ),
+  };
+}
+
+/** Creates the store's command for a client's put. With a lease, or with a value that is not UTF-8, it is a transaction. */
+export function createReplicatedPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand | TransactionCommand {
+  const { key, lease = null } = params;
+  const value = decodeRequestValue(params);
+  const request = extractSessionRequestId(params);
+  if (lease === null && !isNonUtf8ByteText(value)) return { type: 'put', key, value, request };
+  return { type: 'transaction', compares: [], success: [{ type: 'put', key, value, lease }], failure: [], request };
+}
+
+export function createReplicatedTransactionCommand(params: TransactionParams): TransactionCommand {
+  const { compare, failure, success } = params;
+  return {
+    type: 'transaction',
+    compares: compare.map(comparisonOf),
+    success: success.map(operationOf),
+    failure: failure.map(operationOf),
+    request: extractSessionRequestId(params),
+  };
+}
+
+function comparisonOf(comparison: TransactionParams['compare'][number]): TransactionKeyComparison {
+  const { key, result } = comparison;
+  return comparison.target === 'value'
+    ? { key, result, target: 'value', operand: decodeRequestValue(comparison) }
+    : { key, result, target: comparison.target, operand: comparison.operand };
+}
+
+function operationOf(operation: TransactionParams['success'][number]): TransactionOperation {
+  if (operation.type === 'put') {
+    const { key, lease = null } = operation;
+    return { type: 'put', key, value: decodeRequestValue(operation), lease };
+  }
+  const { key, start = '', end = null, prefix = null } = operation;
+  const range = key === undefined ? { start, end, prefix } : { ...singleKeyRange(key), prefix: null };
+  if (operation.type === 'delete') return { type: 'delete', ...resolveKeyRange(range) };
+  const { limit = 0, reverse = false, keysOnly = false, countOnly = false } = operation;
+  return { type: 'range', query: { ...range, limit, reverse, keysOnly, countOnly } };
+}
+
+export function encodeTransactionReply(reply: KvCommandReply): RpcMethodResult<'kv.txn'> {
+  const { results, revision, succeeded } = expectStoreReplyType(reply, 'transaction');
+  return { succeeded, revision, results: results.map(encodeResult) };
+}
+
+function encodeResult(result: TransactionOperationResult): RpcMethodResult<'kv.txn'>['results'][number] {
+  return result.type === 'range' ? { ...result, kvs: result.kvs.map(encodeResponseKeyValue) } : result;
+}

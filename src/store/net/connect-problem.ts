@@ -1,0 +1,54 @@
+/** Describes why a connection failed, with a hint for the user, and verifies the certificates of nodes. */
+import type { PeerCertificate } from 'node:tls';
+import type { NodeId } from '../../base/brand.ts';
+
+const PROBLEMS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'nothing listens there',
+  ENOTFOUND: 'there is no host of that name',
+  EHOSTUNREACH: 'there is no route to that host',
+  CERT_HAS_EXPIRED: 'its certificate has expired',
+  CERT_NOT_YET_VALID: 'its certificate is not valid yet: compare the clocks',
+  ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate does not name this address',
+};
+const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'CERT_SIGNATURE_FAILURE',
+]);
+/** Matches OpenSSL's error messages for a server that does not respond with TLS, such as one that listens for plain HTTP. */
+const NO_TLS = /wrong version number|packet length too long|unknown protocol/i;
+const ABRUPT_END: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'HPE_INVALID_CONSTANT', 'HPE_INVALID_VERSION']);
+
+/** Describes why a connection to `url` failed. `error` is from the system, from TLS or from the HTTP parser. */
+export function describeConnectError(url: string, error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
+  const isSecure = url.startsWith('wss:');
+  if (UNKNOWN_AUTHORITY.has(code))
+    return `its certificate is from an authority that is not trusted here (${code}); name the authority of the cluster`;
+  if (isSecure && NO_TLS.test(error.message)) return 'it does not speak TLS: write ws:// instead of wss://';
+  if (ABRUPT_END.has(code)) {
+    const hint = isSecure
+      ? 'if it speaks no TLS, write ws:// instead of wss://'
+      : 'if it speaks TLS, write wss:// instead of ws://';
+    return `it hung up (${code}): ${hint}`;
+  }
+  const words = Object.hasOwn(PROBLEMS, code) ? PROBLEMS[code] : undefined;
+  return words === undefined ? code || error.message : `${words} (${code})`;
+}
+
+/**
+ * Returns a certificate check for a client that knows which node must answer. The cluster's certificate authority
+ * vouches for the names of its nodes, so a certificate with the node's name need not contain the address.
+ */
+export function createNodeCertificateVerifier(node: NodeId): (host: string, certificate: PeerCertificate) => Error | undefined {
+  return (host, certificate) => {
+    const names = (certificate.subjectaltname ?? '').split(', ');
+    return names.includes(`DNS:${node}`)
+      ? undefined
+      : process.getBuiltinModule('node:tls').checkServerIdentity(host, certificate);
+  };
+}

@@ -1,0 +1,137 @@
+/** Opens WebSocket connections to nodes, for clients, forwarded requests and peers. */
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { WebSocket } from 'ws';
+import type { NodeId } from '../../base/brand.ts';
+import { type ErrorKind, RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { createNodeCertificateVerifier, describeConnectError } from './connect-problem.ts';
+import { CLIENT_FEATURE_HEADERS, rememberConnectionFeatures } from './rpc/connection-features.ts';
+import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
+import { RpcSocket } from './rpc/rpc-socket.ts';
+import { webSocketLimitOptions, webSocketMaskOptions } from './ws-limits.ts';
+
+const MAX_REASON_LENGTH = 1_024;
+const FORBIDDEN = 403;
+
+export interface WebSocketDialOptions {
+  /** URL of the node to connect to: `ws://HOST:PORT/` or `wss://HOST:PORT/`. */
+  readonly url: string;
+  readonly token: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** PEM texts for a `wss:` URL: the certificate authority to trust, and the certificate and key that a peer presents. */
+  readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string } | null;
+  /** Id of the node that must answer. Its certificate may name this id instead of the address. */
+  readonly node?: NodeId;
+  /** Timeout in milliseconds for opening the connection, from the DNS lookup to the WebSocket upgrade. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /**
+   * Called if the node refuses the connection with HTTP 403, with the reason that the node has sent. It is called
+   * before the promise rejects.
+   */
+  readonly onRefused?: (reason: string, headers: IncomingHttpHeaders) => void;
+}
+
+/**
+ * Opens a connection to a node. The RpcSocket listens before the first frame can arrive. Rejects with an RpcError:
+ * UNAUTHENTICATED or FORBIDDEN if the node refused, OVERLOADED if it accepts no more connections, NO_QUORUM if it cannot be
+ * reached. No request was sent, so the failure is always definite.
+ */
+export function connectRpcSocket(
+  options: WebSocketDialOptions,
+  rpc: Omit<RpcSocketOptions, 'role'> & { role?: RpcSocketOptions['role'] },
+): Promise<RpcSocket> {
+  return dialWebSocket(options, (socket) => new RpcSocket(socket, { role: 'server', ...rpc }));
+}
+
+/** Opens a WebSocket to a node and passes it to `take` before any frame is read. Resolves with the result of `take`. */
+export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socket: WebSocket) => Taken): Promise<Taken> {
+  const { url, token, headers, tls, node, timeoutMs = LIMITS.handshakeMs, signal, onRefused } = options;
+  return new Promise((resolve, reject) => {
+    let socket: WebSocket;
+    try {
+      socket = new WebSocket(url, {
+        ...webSocketLimitOptions(LIMITS.replyFrameBytes),
+        ...webSocketMaskOptions(url),
+        ...(tls ?? {}),
+        ...(node === undefined ? {} : { checkServerIdentity: createNodeCertificateVerifier(node) }),
+        headers: { ...CLIENT_FEATURE_HEADERS, ...headers, Authorization: `Bearer ${token.trim()}` },
+        followRedirects: false,
+        minVersion: 'TLSv1.3',
+      });
+    } catch (error) {
+      reject(unreachableNode(url, describeConnectError(url, error)));
+      return;
+    }
+    const abort = (): void => socket.terminate();
+    // One timeout covers the DNS lookup, the connection, TLS and the WebSocket upgrade.
+    const limit = setTimeout(() => {
+      settled();
+      reject(unreachableNode(url, `no answer within ${timeoutMs} ms`));
+      socket.terminate();
+    }, timeoutMs);
+    const settled = (): void => {
+      clearTimeout(limit);
+      signal?.removeEventListener('abort', abort);
+    };
+    signal?.addEventListener('abort', abort, { once: true });
+    socket.once('upgrade', (response) => rememberConnectionFeatures(socket, response.socket, response.headers));
+    let status = 0;
+    socket.once('unexpected-response', (request, response) => {
+      status = response.statusCode ?? 0;
+      const end = (): void => {
+        request.destroy();
+        settled();
+        reject(refusedBy(url, status));
+      };
+      if (onRefused === undefined || status !== FORBIDDEN) end();
+      else
+        readReason(response, (reason) => {
+          onRefused(reason, response.headers);
+          end();
+        });
+    });
+    socket.on('error', (error) => {
+      settled();
+      // If the error comes after the connection has opened, this has no effect: the promise is already resolved, and the socket's
+      // new owner listens for errors.
+      reject(status === 0 ? unreachableNode(url, describeConnectError(url, error)) : refusedBy(url, status));
+    });
+    socket.once('open', () => {
+      settled();
+      resolve(take(socket));
+    });
+  });
+}
+
+/** Reads the first line of a node's refusal. If the response never ends, the timeout of the handshake ends the connection. */
+function readReason(response: IncomingMessage, done: (reason: string) => void): void {
+  let text = '';
+  response.setEncoding('utf8');
+  response.on('data', (part: string) => {
+    text = `${text}${part}`.slice(0, MAX_REASON_LENGTH);
+  });
+  response.once('end', () => done(text.split('\n')[0] ?? ''));
+}
+
+function unreachableNode(url: string, problem: string): RpcError {
+  return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${problem}` });
+}
+
+const KIND_BY_STATUS: ReadonlyMap<number, ErrorKind> = new Map([
+  [401, 'UNAUTHENTICATED'],
+  [403, 'FORBIDDEN'],
+  [503, 'OVERLOADED'],
+]);
+
+const REASON_BY_STATUS: ReadonlyMap<number, string> = new Map([
+  [401, 'it does not know this token; take the token file of the same cluster'],
+  [503, 'it has no room for more connections'],
+]);
+
+function refusedBy(url: string, status: number): RpcError {
+  const kind = KIND_BY_STATUS.get(status) ?? 'NO_QUORUM';
+  const reason = REASON_BY_STATUS.get(status);
+  const detail = `${url} refused the connection (HTTP ${status})${reason === undefined ? '' : `: ${reason}`}`;
+  return new RpcError(kind, { detail });
+}

@@ -1,0 +1,230 @@
+/** Authorizes connections on the HTTP upgrade, before a WebSocket exists. */
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { isIP } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { hasVoterListConflict, type VoterList } from '../raft/member-list.ts';
+import {
+  decodeMemberListHttpHeader,
+  describeMemberListConflict,
+  describeUnknownMember,
+  MEMBER_LIST_HTTP_HEADER,
+} from './peers/member-list-header.ts';
+
+/** An access token that a caller presents to a node. Its name says what it is for: "backup", "billing". */
+export interface AccessToken {
+  readonly role: 'client' | 'admin' | 'peer';
+  readonly token: string;
+  readonly name: string;
+}
+
+/** The authenticated caller of a node: a client or an admin, with the name of its access token, or a peer. */
+export type AuthenticatedCaller =
+  | { readonly role: 'client' | 'admin'; readonly name: string }
+  | { readonly role: 'peer'; readonly node: NodeId };
+
+export const PEER_HANDSHAKE_HEADERS = {
+  cluster: 'x-raftkv-cluster',
+  node: 'x-raftkv-node',
+  target: 'x-raftkv-target',
+  leases: 'x-raftkv-leases',
+} as const;
+
+/** The voter list that a peer has sent in its handshake; null if it sent none. */
+export interface PeerReportedMembers {
+  readonly peer: NodeId;
+  readonly list: VoterList | null;
+}
+
+export type HandshakeAuthResult =
+  | { readonly ok: true; readonly identity: AuthenticatedCaller; readonly told?: PeerReportedMembers }
+  /**
+   * The node refuses the connection with an HTTP status. `hint` explains the reason to a person, but never tells an
+   * unauthenticated caller which value would be accepted.
+   */
+  | { readonly ok: false; readonly status: number; readonly hint: string; readonly told?: PeerReportedMembers };
+
+export interface HandshakeAuthConfig {
+  readonly self: NodeId;
+  readonly clusterId: string;
+  /** Ids of all members of the cluster, including this node. Only these are accepted as peers. */
+  readonly members: readonly NodeId[];
+  /** Returns this node's voter list, to compare with the one that a peer sends in its handshake. Absent: no comparison. */
+  readonly memberList?: () => VoterList;
+  readonly tokens: readonly AccessToken[];
+  /**
+   * Host names, besides the loopback ones, that a request to this node may have in its Host header; in lower case, without port.
+   */
+  readonly hostNames: readonly string[];
+  /**
+   * Whether voters withhold their votes while a leader's read lease may be valid. All members must do the same:
+   * otherwise a lease would prove nothing.
+   */
+  readonly leases?: boolean;
+  /** Whether peers must prove their node id by a certificate, besides the token. */
+  readonly peerCertificates: boolean;
+}
+
+const LOOPBACK_NAMES: readonly string[] = ['127.0.0.1', '[::1]', 'localhost'];
+const MAX_HEADERS = 100;
+const VISIBLE = /^[!-~]{1,64}$/;
+const BEARER = /^bearer ([A-Za-z0-9._~+/=-]{1,256})$/i;
+
+export class HandshakeAuthenticator {
+  readonly #rules: HandshakeAuthConfig;
+  #hostNames: ReadonlySet<string> = new Set();
+  #members: readonly NodeId[] = [];
+  #digests: readonly { readonly token: AccessToken; readonly digest: Buffer }[] = [];
+
+  constructor(rules: HandshakeAuthConfig) {
+    this.#rules = rules;
+    this.replaceMembers(rules.members, rules.hostNames);
+    this.replaceTokens(rules.tokens);
+  }
+
+  /** Replaces the access tokens that this node accepts in new handshakes. Open connections stay open. */
+  replaceTokens(tokens: readonly AccessToken[]): void {
+    this.#digests = tokens.map((token) => ({ token, digest: digestOf(token.token) }));
+  }
+
+  /** Replaces the peers and host names that this node accepts in new handshakes. Open connections stay open. */
+  replaceMembers(members: readonly NodeId[], hostNames: readonly string[]): void {
+    this.#members = members;
+    this.#hostNames = new Set([...LOOPBACK_NAMES, ...hostNames]);
+  }
+
+  judge(request: IncomingMessage): HandshakeAuthResult {
+    const refusal = this.#misuse(request);
+    if (refusal !== null) return refusal;
+    const token = this.#tokenOf(request.headers.authorization);
+    if (token === null) return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
+    const { role, name } = token;
+    return role === 'peer' ? this.#judgePeer(request) : { ok: true, identity: { role, name } };
+  }
+
+  /**
+   * Decides whether this node answers a plain HTTP request for a page. `role` is that of the request's token; null without a
+   * valid one.
+   */
+  judgePage(
+    request: IncomingMessage,
+  ):
+    | { readonly ok: true; readonly role: AuthenticatedCaller['role'] | null }
+    | { readonly ok: false; readonly status: number; readonly hint: string } {
+    const { headers } = request;
+    const name = hostName(headers.host ?? '');
+    // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and unlike a name it cannot be
+    // redirected by DNS rebinding.
+    if (!this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
+      return refuse(403, 'not called by a name of this node');
+    if (isAskedByOtherPage(headers)) return refuse(403, 'pages of another origin are not welcome here');
+    return { ok: true, role: this.#tokenOf(headers.authorization)?.role ?? null };
+  }
+
+  /**
+   * Rejects WebSocket handshakes that no client of this store sends, such as those of web pages or of programs with a wrong port.
+   */
+  #misuse({ headers, method, url, rawHeaders }: IncomingMessage): HandshakeAuthResult | null {
+    if (rawHeaders.length > 2 * MAX_HEADERS) return refuse(431, 'too many headers');
+    // Rejects requests that call this node by an unknown host name: an attacker can make a domain point to this machine (DNS
+    // rebinding).
+    if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, 'not called by a name of this node');
+    // Rejects web pages of other origins: any page may open a WebSocket to this machine, and browsers send its origin.
+    if (!isOwnPage(headers)) return refuse(403, 'pages of another origin are not welcome here');
+    if (method !== 'GET') return refuse(405, 'a WebSocket handshake is a GET');
+    if (url !== '/') return refuse(404, 'the only path is "/", without a query; the token belongs in the Authorization header');
+    if (headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined) {
+      return refuse(400, 'a WebSocket handshake has no body');
+    }
+    return null;
+  }
+
+  /**
+   * Finds the access token that a request presents. It is compared with every accepted token, so that the duration reveals
+   * nothing.
+   */
+  #tokenOf(authorization: string | undefined): AccessToken | null {
+    const text = BEARER.exec(authorization ?? '')?.[1];
+    if (text === undefined) return null;
+    const presented = digestOf(text);
+    let found: AccessToken | null = null;
+    for (const { token, digest } of this.#digests) if (timingSafeEqual(digest, presented)) found = token;
+    return found;
+  }
+
+  #judgePeer({ headers, socket }: IncomingMessage): HandshakeAuthResult {
+    const { self, clusterId, leases = false, memberList, peerCertificates } = this.#rules;
+    const members = this.#members;
+    if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) return refuse(403, 'a peer of another cluster');
+    if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) return refuse(403, 'this is another node than the one that was meant');
+    if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases)
+      return refuse(403, 'leaseReads must be the same at all members');
+    const name = headers[PEER_HANDSHAKE_HEADERS.node];
+    if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'not the name of a peer');
+    if (peerCertificates && !hasCertificateFor(name, socket as TLSSocket)) return refuse(403, 'no certificate of that member');
+    const peer = asNodeId(name);
+    const told = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
+    if (!members.includes(peer)) return { ...refuse(403, describeUnknownMember(peer, self, members)), told };
+    const own = memberList?.() ?? null;
+    if (own !== null && told.list !== null && hasVoterListConflict(told.list, own))
+      return { ...refuse(403, describeMemberListConflict(peer, told.list, self, own)), told };
+    return { ok: true, identity: { role: 'peer', node: peer }, told };
+  }
+}
+
+function refuse(status: number, hint: string): Extract<HandshakeAuthResult, { ok: false }> {
+  return { ok: false, status, hint };
+}
+
+function digestOf(token: string): Buffer {
+  return createHash('sha256').update(token).digest();
+}
+
+/**
+ * Whether a WebSocket handshake is from a program, which sends no browser headers, or from a page that this host and port has
+ * served.
+ */
+function isOwnPage(headers: IncomingHttpHeaders): boolean {
+  const { host = '', origin } = headers;
+  if (origin === undefined) return !Object.keys(headers).some((name) => name.startsWith('sec-fetch-'));
+  return (
+    URL.canParse(origin) && URL.canParse(`http://${host}`) && new URL(origin).host === hostOf(new URL(origin).protocol, host)
+  );
+}
+
+/**
+ * Whether a browser sends this request for a page of another site. Requests of programs and from the address bar have no such
+ * page.
+ */
+function isAskedByOtherPage(headers: IncomingHttpHeaders): boolean {
+  const site = headers['sec-fetch-site'];
+  return (
+    (site !== undefined && site !== 'same-origin' && site !== 'none') || (headers.origin !== undefined && !isOwnPage(headers))
+  );
+}
+
+/**
+ * Normalizes a request's Host header like `URL.host`, without the protocol's default port, to compare it with the page's origin.
+ */
+function hostOf(protocol: string, host: string): string {
+  return new URL(`${protocol}//${host}`).host;
+}
+
+/**
+ * Returns a request's Host header without the port and in lower case, to check it against this node's names. An IPv6 address
+ * keeps its brackets.
+ */
+function hostName(host: string): string {
+  return host.toLowerCase().replace(/:\d*$/, '');
+}
+
+/**
+ * Whether the cluster's certificate authority signed the peer's certificate, and the certificate has the peer's node id as a DNS
+ * subject alternative name.
+ */
+function hasCertificateFor(name: string, socket: TLSSocket): boolean {
+  if (socket.authorized !== true) return false;
+  const names = socket.getPeerCertificate().subjectaltname ?? '';
+  return names.split(', ').includes(`DNS:${name}`);
+}

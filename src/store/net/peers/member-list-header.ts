@@ -1,0 +1,47 @@
+/**
+ * Encodes a node's voter list as a header of the peer handshake, and describes conflicts between the lists of two nodes
+ * (docs/decisions/0011-member-lists.md).
+ */
+import { asLogIndex, asNodeId, type NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { VoterList } from '../../raft/member-list.ts';
+
+export const MEMBER_LIST_HTTP_HEADER = 'x-raftkv-members';
+
+/**
+ * Format of the header with a node's voter list: the log index of the list and the voters' names, for example `0 n1,n2,n3`. Names
+ * are percent-encoded, so they may have any characters.
+ */
+const TEXT = /^(\d{1,15}) ([!-+\--~]+(?:,[!-+\--~]+)*)$/;
+
+export function encodeMemberListHttpHeader({ since, voters }: VoterList): string {
+  return `${since} ${voters.map(encodeURIComponent).join(',')}`;
+}
+
+/** Decodes the handshake header with a peer's voter list. Returns null if it is missing, as from release c33900a, or invalid. */
+export function decodeMemberListHttpHeader(header: unknown): VoterList | null {
+  const [, since, names] = TEXT.exec(typeof header === 'string' ? header : '') ?? [];
+  if (since === undefined || names === undefined) return null;
+  const voters = names.split(',');
+  if (voters.length > LIMITS.maxNodes) return null;
+  try {
+    return { since: asLogIndex(Number(since)), voters: voters.map((name) => asNodeId(decodeURIComponent(name))) };
+  } catch {
+    return null;
+  }
+}
+
+export function describeUnknownMember(peer: NodeId, self: NodeId, members: readonly NodeId[]): string {
+  return `${peer} is not a member: ${self} has ${namesOf(members)} as members; raftkv-tui member add adds a node`;
+}
+
+export function describeMemberListConflict(peer: NodeId, told: VoterList, self: NodeId, own: VoterList): string {
+  const lists = `${peer} counts ${namesOf(told.voters)} as voters, ${self} counts ${namesOf(own.voters)}`;
+  return `${lists}: correct \`members\` in the node.json that is wrong, and restart that node`;
+}
+
+/**
+ * Formats the names of voters for a message. They are percent-encoded, because a name received from a peer may have any
+ * characters.
+ */
+const namesOf = (names: readonly NodeId[]): string => names.map(encodeURIComponent).join(', ');

@@ -1,0 +1,201 @@
+/** The outgoing connection of this node to one peer, reopened when it breaks. */
+import type { IncomingHttpHeaders } from 'node:http';
+import type { NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { VoterList } from '../../raft/member-list.ts';
+import type { RaftMessage } from '../../raft/messages.ts';
+import { dialWebSocket } from '../connect.ts';
+import { PEER_HANDSHAKE_HEADERS } from '../handshake.ts';
+import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './member-list-header.ts';
+import { PeerSocket } from './peer-socket.ts';
+
+export interface PeerAddress {
+  readonly id: NodeId;
+  readonly url: string;
+}
+
+export interface OutboundPeerLinkOptions {
+  readonly self: NodeId;
+  readonly peer: PeerAddress;
+  readonly clusterId: string;
+  /** Whether this node withholds its vote while a leader's read lease may be valid. The peer must do the same. */
+  readonly leases?: boolean;
+  readonly token: string;
+  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
+  readonly random: RandomSource;
+  readonly log: NetworkLogger;
+  readonly onOpen: () => void;
+  /** Called when the open connection to the peer is lost. */
+  readonly onLost: () => void;
+  readonly pingMs: number;
+  /** Returns this node's voter list, which is sent to the peer in the handshake. Absent: none is sent. */
+  readonly memberList?: () => VoterList;
+  /** Called when the peer has refused this node's connection, with the peer's voter list. */
+  readonly onMembersTold?: (peer: NodeId, list: VoterList) => void;
+}
+
+const FIRST_RETRY_MS = 20;
+const LAST_RETRY_MS = 1_000;
+
+export class OutboundPeerLink {
+  readonly #options: OutboundPeerLinkOptions;
+  readonly #stop = new AbortController();
+  #socket: PeerSocket | null = null;
+  #dialling = false;
+  #retry: NodeJS.Timeout | null = null;
+  #retryMs = FIRST_RETRY_MS;
+  /**
+   * The last failure to connect to the peer that was logged as a warning, so that it is not repeated; null after a successful
+   * connection.
+   */
+  #lastProblem: string | null = null;
+  #refusal: string | null = null;
+  /** The peer's new URL after a membership change; null while the original one is valid. */
+  #newUrl: string | null = null;
+  /** Number of failed attempts in a row to connect to the peer. */
+  #failures = 0;
+
+  constructor(options: OutboundPeerLinkOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Sets a new URL for the peer. Failed attempts alternate between it and the original URL, because a whole cluster may
+   * have moved while it was down. An open connection stays: the peer closes it when it moves.
+   */
+  set url(url: string) {
+    if (url === (this.#newUrl ?? this.#options.peer.url)) return;
+    this.#newUrl = url;
+    this.#failures = 0;
+    this.dialNow();
+  }
+
+  get isOpen(): boolean {
+    return this.#socket?.isOpen ?? false;
+  }
+
+  /** The peer's reason for refusing this node's last connection; null if it did not refuse it. */
+  get refusal(): string | null {
+    return this.#refusal;
+  }
+
+  get rttMs(): number | null {
+    return this.#socket?.rttMs ?? null;
+  }
+
+  get queuedBytes(): number {
+    return this.#socket?.bufferedBytes ?? 0;
+  }
+
+  /** Sends a Raft message to the peer. Returns false if the connection is closed or full; the message is then dropped. */
+  send(message: RaftMessage): boolean {
+    return this.#socket?.send(message) ?? false;
+  }
+
+  /**
+   * Connects to the peer without waiting for the next retry, unless a connection is open. Called at the start, and when the peer
+   * has just connected to this node.
+   */
+  dialNow(): void {
+    this.#retryMs = FIRST_RETRY_MS;
+    if (this.#dialling || this.isOpen || this.#stop.signal.aborted) return;
+    if (this.#retry !== null) clearTimeout(this.#retry);
+    this.#retry = null;
+    this.#dialling = true;
+    void this.#dial();
+  }
+
+  close(): void {
+    this.#stop.abort();
+    if (this.#retry !== null) clearTimeout(this.#retry);
+    this.#socket?.close();
+  }
+
+  /** Opens the connection to the peer. Never rejects: after a failure, it is tried again later. */
+  async #dial(): Promise<void> {
+    const { self, peer, clusterId, leases = false, memberList, token, tls, log } = this.#options;
+    const headers = {
+      [PEER_HANDSHAKE_HEADERS.cluster]: clusterId,
+      [PEER_HANDSHAKE_HEADERS.node]: self,
+      [PEER_HANDSHAKE_HEADERS.target]: peer.id,
+      [PEER_HANDSHAKE_HEADERS.leases]: leases ? 'on' : 'off',
+      ...(memberList === undefined ? {} : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
+    };
+    const onRefused = (reason: string, answered: IncomingHttpHeaders): void => this.#refused(reason, answered);
+    try {
+      await dialWebSocket(
+        { url: this.#nextUrl(), node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
+        (socket) => {
+          // Opens the outgoing connection to the peer. Each connection carries Raft messages in one direction; the peer replies
+          // over its own.
+          this.#socket = new PeerSocket(socket, {
+            self,
+            peer: peer.id,
+            pingMs: this.#options.pingMs,
+            log,
+            onClose: () => this.#lost(),
+          });
+        },
+      );
+      this.#dialling = false;
+      this.#failures = 0;
+      this.#refusal = null;
+      this.#retryMs = FIRST_RETRY_MS;
+      this.#lastProblem = null;
+      if (this.#stop.signal.aborted) this.#socket?.close();
+      else if (this.isOpen) this.#options.onOpen();
+    } catch (error) {
+      this.#dialling = false;
+      this.#failures += 1;
+      this.#tellFailure(error instanceof Error ? error.message : String(error));
+      this.#retryLater();
+    }
+  }
+
+  #nextUrl(): string {
+    const first = this.#options.peer.url;
+    return this.#failures % 2 === 0 ? (this.#newUrl ?? first) : first;
+  }
+
+  /**
+   * Logs a failed attempt to connect to the peer. A new reason is logged as a warning only after several retries, because the
+   * peer may still be starting.
+   */
+  #tellFailure(problem: string): void {
+    const isNews = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= LAST_RETRY_MS;
+    if (isNews) this.#lastProblem = problem;
+    this.#options.log(isNews ? 'warn' : 'debug', 'peer not reached', { peer: this.#options.peer.id, problem });
+  }
+
+  #refused(reason: string, headers: IncomingHttpHeaders): void {
+    const { log, onMembersTold, peer } = this.#options;
+    if (reason !== this.#refusal) log('warn', 'a peer refuses this node', { peer: peer.id, reason });
+    this.#refusal = reason;
+    const list = decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]);
+    if (list !== null) onMembersTold?.(peer.id, list);
+  }
+
+  #lost(): void {
+    this.#socket = null;
+    if (this.#stop.signal.aborted) return;
+    this.#options.onLost();
+    this.#retryLater();
+  }
+
+  /**
+   * Schedules the next attempt to connect to the peer. Delays grow by half each time, with jitter, so that two nodes that restart
+   * together do not retry at the same times.
+   */
+  #retryLater(): void {
+    if (this.#stop.signal.aborted || this.#retry !== null || this.isOpen) return;
+    const wait = this.#retryMs * (0.5 + this.#options.random.next());
+    this.#retryMs = Math.min(LAST_RETRY_MS, this.#retryMs * 1.5);
+    this.#retry = setTimeout(() => {
+      const retryMs = this.#retryMs;
+      this.#retry = null;
+      this.dialNow();
+      this.#retryMs = retryMs;
+    }, wait);
+  }
+}

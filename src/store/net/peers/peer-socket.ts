@@ -1,0 +1,122 @@
+/** A connection between two nodes: Raft messages as JSON-RPC 2.0 notifications over one WebSocket. */
+import type { WebSocket } from 'ws';
+import type { NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
+import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../wire/raft-frames.ts';
+import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-writer.ts';
+import { ConnectionLivenessMonitor } from '../rpc/liveness.ts';
+import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+
+export interface PeerSocketOptions {
+  readonly self: NodeId;
+  readonly peer: NodeId;
+  readonly pingMs: number;
+  readonly log: NetworkLogger;
+  /** Called with each valid Raft message that names this peer as its sender. Without it, received messages are ignored. */
+  readonly onMessage?: (message: RaftMessage) => void;
+  readonly onClose: () => void;
+}
+
+const POLICY_VIOLATION = 1008;
+const UNSUPPORTED_DATA = 1003;
+
+/** Exchanges Raft messages with a peer over an open WebSocket. From then on, only this object may use the socket. */
+export class PeerSocket {
+  readonly #socket: WebSocket;
+  readonly #options: PeerSocketOptions;
+  readonly #writer: WebSocketFrameWriter;
+  readonly #liveness: ConnectionLivenessMonitor;
+  /** The last message sent to the peer, if it was an append reply. While it is still unsent, a newer reply may replace it. */
+  #lastReply: AppendReply | null = null;
+
+  constructor(socket: WebSocket, options: PeerSocketOptions) {
+    const { peer, pingMs, log } = options;
+    this.#socket = socket;
+    this.#options = options;
+    this.#writer = new WebSocketFrameWriter(socket);
+    socket.on('message', (data, isBinary) => {
+      if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
+      else this.#receive(data.toString());
+    });
+    // A protocol error of the peer is only logged: the socket then closes, which is handled by the listener for `close`.
+    socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
+    socket.on('close', () => {
+      this.#liveness.stop();
+      options.onClose();
+    });
+    this.#liveness = new ConnectionLivenessMonitor(socket, {
+      everyMs: pingMs,
+      measures: true,
+      paused: () => false,
+      onDead: (why) => this.#abort(why),
+    });
+  }
+
+  get isOpen(): boolean {
+    return this.#socket.readyState === this.#socket.OPEN;
+  }
+
+  /** Bytes for the peer that were written but that the operating system has not yet accepted. */
+  get bufferedBytes(): number {
+    return this.#writer.bufferedBytes;
+  }
+
+  /** Mean round-trip time to the peer in milliseconds; null before the first was measured. */
+  get rttMs(): number | null {
+    return this.#liveness.rttMs;
+  }
+
+  /** Sends a Raft message to the peer. Returns false if the connection is closed or its buffer is full. */
+  send(message: RaftMessage): boolean {
+    if (!this.isOpen) return false;
+    const text = encodeRaftMessageAsJsonRpc(message);
+    if (this.bufferedBytes + text.length > LIMITS.peerSendBufferBytes) return false;
+    const reply = message.type === 'append-reply' ? message : null;
+    const isReplacement = reply !== null && this.#lastReply !== null && supersedes(reply, this.#lastReply);
+    if (!(isReplacement && this.#writer.replaceLast(text))) this.#writer.write(text);
+    this.#lastReply = reply;
+    return true;
+  }
+
+  /** Closes the connection to the peer with a closing handshake. The socket is terminated if the peer does not answer in time. */
+  close(code?: number, reason?: string): void {
+    flushQueuedWebSocketFrames();
+    this.#socket.close(code, reason);
+  }
+
+  /** Closes the connection to the peer at once, without a closing handshake. */
+  terminate(): void {
+    this.#socket.terminate();
+  }
+
+  #receive(text: string): void {
+    // Raft messages that arrive after this node has closed the connection are ignored.
+    if (!this.isOpen) return;
+    this.#liveness.heard();
+    const { onMessage, self, peer, log } = this.#options;
+    const frame = decodeRaftMessagesFromJsonRpc(text, peer, self);
+    if (!frame.ok) {
+      // After an invalid message, the connection to the peer is closed: the peer runs the same program and would repeat the
+      // message.
+      log('warn', 'bad message from a peer', { peer, problem: frame.problem });
+      this.close(POLICY_VIOLATION, 'bad message');
+      return;
+    }
+    if (onMessage !== undefined) for (const message of frame.messages) onMessage(message);
+  }
+
+  #abort(why: string): void {
+    this.#options.log('info', 'connection cut', { peer: this.#options.peer, why });
+    this.#socket.terminate();
+  }
+}
+
+/**
+ * Whether the append reply `next` makes the unsent reply `last` unnecessary. A follower that has synced several appends at once
+ * acknowledges only the newest.
+ */
+function supersedes(next: AppendReply, last: AppendReply): boolean {
+  if (next.matched === null || last.matched === null || next.term !== last.term) return false;
+  return next.matched >= last.matched && next.readRound >= last.readRound;
+}

@@ -1,0 +1,240 @@
+/** Transports Raft messages between nodes: one outgoing and one incoming connection per peer. */
+
+import type { WebSocket } from 'ws';
+import { assert } from '../../../base/assert.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { VoterList } from '../../raft/member-list.ts';
+import type { RaftMessage } from '../../raft/messages.ts';
+import type { PeerConnectionStatus, RaftTransport } from '../../replica/ports.ts';
+import { flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
+import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { OutboundPeerLink, type PeerAddress } from './peer-link.ts';
+import { PeerSocket } from './peer-socket.ts';
+
+export interface PeerTransportOptions {
+  readonly self: NodeId;
+  readonly clusterId: string;
+  /** Whether this node withholds its vote while a leader's read lease may be valid. All members must do the same. */
+  readonly leases?: boolean;
+  readonly token: string;
+  /** Ids and addresses of the other nodes of the cluster. */
+  readonly peers: readonly PeerAddress[];
+  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
+  readonly random: RandomSource;
+  readonly log: NetworkLogger;
+  /** Called with each valid Raft message from a peer, whose identity was authenticated. */
+  readonly onMessage: (message: RaftMessage) => void;
+  /** Called when this node's outgoing connection to a peer is open, so that Raft messages can be sent to it. */
+  readonly onPeerOpen?: (peer: NodeId) => void;
+  /** Called when this node's connections with a peer are open in both directions. `peers` is the number of such peers. */
+  readonly onReached?: (peers: number) => void;
+  /** Called when the connection with a peer breaks. Further losses are reported only after a connection has opened again. */
+  readonly onPeerClosed?: (peer: NodeId) => void;
+  /** Returns this node's voter list, which the peers compare with theirs. Without it, no list is sent. */
+  readonly memberList?: () => VoterList;
+  /** Called when a peer has refused this node's connection, with the peer's voter list. */
+  readonly onMembersTold?: (peer: NodeId, list: VoterList) => void;
+  /** Interval in milliseconds at which the latency of the connection to each peer is measured. Default 1,000. */
+  readonly pingMs?: number;
+  /**
+   * Milliseconds for which this node stays connected with a removed member, so that the member learns of its removal. Default
+   * 5,000.
+   */
+  readonly farewellMs?: number;
+}
+
+const PING_MS = 1_000;
+const FAREWELL_MS = 5_000;
+
+interface Peer {
+  readonly link: OutboundPeerLink;
+  incoming: PeerSocket | null;
+  /** Whether the loss of the peer's connection was already reported. Reset when a connection opens again. */
+  lossTold: boolean;
+  /** Timer that closes the connections of a peer that was removed from the cluster; null while it is a member. */
+  farewell: NodeJS.Timeout | null;
+}
+
+export class PeerTransport implements RaftTransport {
+  readonly #options: PeerTransportOptions;
+  readonly #peers = new Map<NodeId, Peer>();
+  /** Members without a known address for which a warning was logged, so that it is not repeated. */
+  readonly #unreachable = new Set<NodeId>();
+  #started = false;
+  #closed = false;
+
+  constructor(options: PeerTransportOptions) {
+    this.#options = options;
+    for (const peer of options.peers) {
+      assert(peer.id !== options.self, 'a node is not its own peer');
+      this.#addPeer(peer);
+    }
+  }
+
+  /** Connects this node to all peers. Call it once this node accepts connections, because the peers connect back at once. */
+  start(): void {
+    this.#started = true;
+    for (const { link } of this.#peers.values()) link.dialNow();
+  }
+
+  /**
+   * Updates this node's connections to the members of the current configuration, given with their URLs. This node may be among
+   * them.
+   */
+  replaceMembers(members: ReadonlyMap<NodeId, string>): void {
+    if (this.#closed) return;
+    for (const [id, url] of members) {
+      if (id === this.#options.self) continue;
+      const peer = this.#peers.get(id);
+      if (peer === undefined) {
+        const { link } = this.#addPeer({ id, url });
+        if (this.#started) link.dialNow();
+        continue;
+      }
+      if (peer.farewell !== null) clearTimeout(peer.farewell);
+      peer.farewell = null;
+      peer.link.url = url;
+    }
+    const { farewellMs = FAREWELL_MS } = this.#options;
+    for (const [id, peer] of this.#peers) {
+      if (!members.has(id)) peer.farewell ??= setTimeout(() => this.#removePeer(id, peer), farewellMs).unref();
+    }
+  }
+
+  /**
+   * Sends a Raft message to a peer. It is dropped if the connection is down or its buffer is full; the Raft protocol tolerates
+   * lost messages.
+   */
+  send(message: RaftMessage): void {
+    const { self, log } = this.#options;
+    assert(message.to !== self, 'no message to this node itself', () => message);
+    const peer = this.#peers.get(message.to);
+    if (peer !== undefined) peer.link.send(message);
+    else if (!this.#unreachable.has(message.to)) {
+      // The cluster's configuration has a member whose address this node does not know. The message to it is dropped, and a
+      // warning is logged once.
+      this.#unreachable.add(message.to);
+      log('warn', `${message.to} is a member, but node.json has no address of it: add it to \`members\``);
+    }
+  }
+
+  flush(): void {
+    flushQueuedWebSocketFrames();
+  }
+
+  /**
+   * Accepts a connection that a peer has opened, after the handshake has verified its id. It replaces an older
+   * connection from this peer.
+   */
+  accept(id: NodeId, socket: WebSocket): void {
+    const peer = this.#peers.get(id);
+    if (peer === undefined || this.#closed) {
+      socket.terminate();
+      return;
+    }
+    const replaced = peer.incoming;
+    const { self, log, onMessage, pingMs = PING_MS } = this.#options;
+    const incoming = new PeerSocket(socket, {
+      self,
+      peer: id,
+      pingMs,
+      log,
+      onMessage,
+      onClose: () => {
+        if (peer.incoming !== incoming) return;
+        peer.incoming = null;
+        this.#lost(id, peer);
+      },
+    });
+    peer.incoming = incoming;
+    peer.lossTold = false;
+    this.#tellReached(peer);
+    replaced?.terminate();
+    // The peer has just connected, so it is alive: this node connects back without waiting for its next retry.
+    peer.link.dialNow();
+  }
+
+  links(): readonly PeerConnectionStatus[] {
+    return [...this.#peers].map(([peer, { link }]) => ({
+      peer,
+      connected: link.isOpen,
+      rttMs: link.rttMs,
+      queuedBytes: link.queuedBytes,
+      ...(link.refusal === null ? {} : { refusal: link.refusal }),
+    }));
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const peer of this.#peers.values()) closePeer(peer);
+  }
+
+  #addPeer(address: PeerAddress): Peer {
+    const peer = { link: this.#createLink(address), incoming: null, lossTold: false, farewell: null };
+    this.#peers.set(address.id, peer);
+    this.#unreachable.delete(address.id);
+    return peer;
+  }
+
+  #removePeer(id: NodeId, peer: Peer): void {
+    this.#peers.delete(id);
+    closePeer(peer);
+  }
+
+  #createLink(peer: PeerAddress): OutboundPeerLink {
+    const { self, clusterId, leases = false, memberList, onMembersTold, random, log } = this.#options;
+    const options = this.#options;
+    return new OutboundPeerLink({
+      self,
+      peer,
+      clusterId,
+      leases,
+      // The peer token is read for each connection attempt, since it may have been replaced.
+      get token() {
+        return options.token;
+      },
+      get tls() {
+        return options.tls;
+      },
+      log,
+      random: random.fork(peer.id),
+      pingMs: this.#options.pingMs ?? PING_MS,
+      ...(memberList === undefined ? {} : { memberList }),
+      ...(onMembersTold === undefined ? {} : { onMembersTold }),
+      onOpen: () => {
+        const entry = this.#peers.get(peer.id);
+        if (entry !== undefined) entry.lossTold = false;
+        this.#options.onPeerOpen?.(peer.id);
+        if (entry !== undefined) this.#tellReached(entry);
+      },
+      onLost: () => {
+        const entry = this.#peers.get(peer.id);
+        if (entry !== undefined) this.#lost(peer.id, entry);
+      },
+    });
+  }
+
+  #tellReached(peer: Peer): void {
+    if (!isReached(peer)) return;
+    this.#options.onReached?.([...this.#peers.values()].filter(isReached).length);
+  }
+
+  #lost(id: NodeId, peer: Peer): void {
+    if (this.#closed || peer.lossTold) return;
+    peer.lossTold = true;
+    this.#options.onPeerClosed?.(id);
+  }
+}
+
+function closePeer(peer: Peer): void {
+  const { farewell, incoming, link } = peer;
+  if (farewell !== null) clearTimeout(farewell);
+  peer.incoming = null;
+  link.close();
+  incoming?.close();
+}
+
+function isReached({ link, incoming }: Peer): boolean {
+  return link.isOpen && incoming !== null;
+}

@@ -1,0 +1,112 @@
+/**
+ * Runs the calls that one connection receives, with the server part of the library json-rpc-2.0, and serializes the responses.
+ */
+import { randomUUID } from 'node:crypto';
+import { type JSONRPCErrorResponse, JSONRPCServer } from 'json-rpc-2.0';
+import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
+import type { InvalidJsonRpcRequest, JsonRpcId, JsonRpcRequest, ParsedRpcFrame } from '../../wire/guard.ts';
+import type { RpcCallContext, RpcSocketOptions } from './rpc-handler.ts';
+import { buildRpcErrorResponse } from './wire-errors.ts';
+
+export type RpcCallFrame = Extract<ParsedRpcFrame, { readonly type: 'calls' }>;
+
+export interface IncomingCallDispatcherOptions extends Pick<RpcSocketOptions, 'handlers' | 'log' | 'onBug'> {
+  readonly context: RpcCallContext;
+  /**
+   * Whether the caller accepts the responses to a batch of calls one by one. Otherwise a batch is answered by one array (JSON-RPC
+   * 2.0 §6).
+   */
+  readonly answersSingly: boolean;
+  /** Sends a response to the caller. With `joins` it may be combined with others in one frame. */
+  readonly reply: (text: string, joins: boolean) => void;
+  /** Called if the response to a call cannot be serialized as JSON. */
+  readonly onUnwritable: () => void;
+}
+
+export class IncomingCallDispatcher {
+  readonly #options: IncomingCallDispatcherOptions;
+  readonly #server: JSONRPCServer<RpcCallContext>;
+
+  constructor(options: IncomingCallDispatcherOptions) {
+    this.#options = options;
+    // Replaces the default error listener of the library json-rpc-2.0, which would print received text with console.warn over the
+    // terminal's content.
+    this.#server = new JSONRPCServer<RpcCallContext>({ errorListener: () => {} });
+    this.#server.mapErrorToJSONRPCErrorResponse = (id, error) => this.#failure(id, error);
+    this.#server.handleMethodNotFound = ({ id }) =>
+      Promise.resolve(id === undefined ? null : errorResponse(id, 'METHOD_NOT_FOUND'));
+    for (const [name, handler] of options.handlers) this.#server.addMethod(name, handler);
+  }
+
+  /**
+   * Runs the calls of a received frame. `onEnd` is called with the number of calls that have just ended, repeatedly until all
+   * have.
+   */
+  dispatch({ calls, batch, refused = [] }: RpcCallFrame, onEnd: (calls: number) => void): void {
+    if (batch && !this.#options.answersSingly) {
+      void this.#answerBatch(calls, refused).finally(() => onEnd(calls.length));
+      return;
+    }
+    for (const call of calls) {
+      void this.#server.receive(call, this.#options.context).then((answer) => {
+        onEnd(1);
+        if (answer !== null) this.#reply(answer, true);
+      });
+    }
+    for (const problem of refused) this.#reply(refusalOf(problem), true);
+  }
+
+  /** Answers each call of a received frame with the same error, for example OVERLOADED. */
+  refuse({ calls, batch, refused = [] }: RpcCallFrame, kind: ErrorKind, data: ErrorData): void {
+    const answers = [
+      ...calls.flatMap(({ id }) => (id === undefined ? [] : [errorResponse(id, kind, data)])),
+      ...refused.map(refusalOf),
+    ];
+    if (batch && !this.#options.answersSingly) {
+      if (answers.length > 0) this.#reply(answers, false);
+    } else for (const answer of answers) this.#reply(answer, true);
+  }
+
+  async #answerBatch(calls: readonly JsonRpcRequest[], refused: readonly InvalidJsonRpcRequest[]): Promise<void> {
+    const answers = calls.length === 0 ? null : await this.#server.receive([...calls], this.#options.context);
+    const all = [answers ?? [], refused.map(refusalOf)].flat(2);
+    // The response to a JSON-RPC batch is an array, even if only one call gets a response. A batch of notifications gets none.
+    if (all.length > 0) this.#reply(all, false);
+  }
+
+  #reply(answer: object, joins: boolean): void {
+    const { log, onBug, onUnwritable, reply } = this.#options;
+    let text: string;
+    try {
+      text = JSON.stringify(answer);
+    } catch (error) {
+      log('error', 'an answer could not be written', { detail: String(error) });
+      onBug?.(error);
+      onUnwritable();
+      return;
+    }
+    reply(text, joins);
+  }
+
+  /**
+   * Converts an error that an RPC handler has thrown to a response. An RpcError is sent as it is. Any other error is a bug: the
+   * caller gets only an incident id, which is also in the log.
+   */
+  #failure(id: JsonRpcId | null, error: unknown): JSONRPCErrorResponse {
+    if (error instanceof RpcError) return errorResponse(id, error.kind, error.data);
+    const incident = randomUUID();
+    const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    this.#options.log('error', 'a handler failed', { incident, detail });
+    this.#options.onBug?.(error);
+    return errorResponse(id, 'INTERNAL', { detail: `incident ${incident}` });
+  }
+}
+
+function errorResponse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData = {}): JSONRPCErrorResponse {
+  return buildRpcErrorResponse(id, kind, data) as JSONRPCErrorResponse;
+}
+
+/** Creates the error response to an invalid call in a JSON-RPC batch, whose other calls are answered normally. */
+function refusalOf({ id, kind, detail }: InvalidJsonRpcRequest): JSONRPCErrorResponse {
+  return errorResponse(id, kind, { detail });
+}

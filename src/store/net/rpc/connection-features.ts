@@ -1,0 +1,70 @@
+/** Features that both ends of a connection exchange in the handshake: maximum frame size, and support for batches. */
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Duplex } from 'node:stream';
+import type { WebSocket } from 'ws';
+import { LIMITS } from '../../../base/limits.ts';
+
+const FRAME_BYTES = 'x-raftkv-frame-bytes';
+const BATCH_CALLS = 'x-raftkv-batch-calls';
+
+/** Headers of a client's WebSocket upgrade request that tell the server how many calls the client accepts in one frame. */
+export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}` } as const;
+
+/**
+ * Headers of a server's WebSocket upgrade response that tell the client the maximum frame size, and how many calls fit in one
+ * frame.
+ */
+export const SERVER_FEATURE_HEADER_LINES: readonly string[] = [
+  `${FRAME_BYTES}: ${LIMITS.frameBytes}`,
+  `${BATCH_CALLS}: ${LIMITS.batchCalls}`,
+];
+
+export interface ConnectionFeatures {
+  /** Whether the other end has reported any feature in the handshake, as all releases after c33900a do. */
+  readonly isTold: boolean;
+  /** Maximum size in bytes of a frame that the other end accepts; null if it did not report one. */
+  readonly frameBytes: number | null;
+  /**
+   * Maximum number of calls or responses that may be combined in one frame to the other end. Each call of such a batch
+   * is answered separately. 1 if the other end did not report a number: it gets batches only as responses to its own
+   * JSON-RPC 2.0 batches.
+   */
+  readonly batchCalls: number;
+  /**
+   * The TCP or TLS stream that carries the WebSocket, so that several frames can be sent in one system call; null if it is
+   * unknown.
+   */
+  readonly stream: Duplex | null;
+}
+
+const NO_FEATURES: ConnectionFeatures = { isTold: false, frameBytes: null, batchCalls: 1, stream: null };
+const features = new WeakMap<WebSocket, ConnectionFeatures>();
+
+/** Stores which features the other end of `socket` has reported in its handshake `headers`. */
+export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, headers: IncomingHttpHeaders): void {
+  const frameBytes = countIn(headers[FRAME_BYTES]);
+  features.set(socket, {
+    isTold: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
+    frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
+    batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
+    stream,
+  });
+}
+
+export function connectionFeatures(socket: WebSocket): ConnectionFeatures {
+  return features.get(socket) ?? NO_FEATURES;
+}
+
+/** Returns why the other end would reject a frame of this size; null if it would accept it. */
+export function findFrameSizeProblem(socket: WebSocket, bytes: number): string | null {
+  const { frameBytes } = connectionFeatures(socket);
+  const most = frameBytes ?? LIMITS.untoldFrameBytes;
+  if (bytes <= most) return null;
+  const reader = frameBytes === null ? 'this node, of an older release, takes' : 'a node takes';
+  return `The call takes ${bytes} bytes as JSON, where a control character takes 6; ${reader} ${most}.`;
+}
+
+function countIn(header: string | string[] | undefined): number | null {
+  const count = Number(header);
+  return Number.isSafeInteger(count) && count > 0 ? count : null;
+}

@@ -1,0 +1,94 @@
+/**
+ * Sends text frames. All frames written in one turn of the event loop are sent in one system call, and combined into as
+ * few frames as the other end allows, because system calls and frames cost more than most RPC calls.
+ */
+import type { WebSocket } from 'ws';
+import { LIMITS } from '../../../base/limits.ts';
+import { type ConnectionFeatures, connectionFeatures } from './connection-features.ts';
+
+/**
+ * Maximum size of several calls or responses in one frame, in UTF-16 units. A text has no more JSON tokens than units, so such a
+ * frame never exceeds the token limit.
+ */
+const BATCH_UNITS = LIMITS.frameTokens;
+
+/** Calls or responses that are sent together in one frame. */
+interface Batch {
+  readonly texts: string[];
+  readonly takesMore: boolean;
+  units: number;
+}
+
+/** Connections with unsent frames, which are sent at the end of the current turn of the event loop. */
+let waiting: WebSocketFrameWriter[] = [];
+
+/** Sends the written frames of all connections at once, instead of at the end of the current turn of the event loop. */
+export function flushQueuedWebSocketFrames(): void {
+  const writers = waiting;
+  waiting = [];
+  for (const writer of writers) writer.flush();
+}
+
+export class WebSocketFrameWriter {
+  readonly #socket: WebSocket;
+  readonly #features: ConnectionFeatures;
+  #batches: Batch[] = [];
+  #units = 0;
+
+  constructor(socket: WebSocket) {
+    this.#socket = socket;
+    this.#features = connectionFeatures(socket);
+  }
+
+  /** Bytes for this connection that were written but that the operating system has not yet accepted. */
+  get bufferedBytes(): number {
+    return this.#socket.bufferedAmount + this.#units;
+  }
+
+  /**
+   * Sends `text` at the end of the current turn of the event loop, in the order in which texts are written. With `joins` it may
+   * share a frame with other such texts: a request with requests, a response with responses. Texts that are unsent when the
+   * connection closes are lost.
+   */
+  write(text: string, joins = false): void {
+    // Schedules the sending of all written frames. `nextTick` runs after all promises that are already settled, so the responses
+    // of a whole turn are sent together.
+    if (this.#batches.length === 0 && waiting.push(this) === 1)
+      queueMicrotask(() => process.nextTick(flushQueuedWebSocketFrames));
+    this.#units += text.length;
+    const last = this.#batches.at(-1);
+    if (joins && last?.takesMore === true && this.#hasRoom(last, text)) {
+      last.texts.push(text);
+      last.units += text.length + 1;
+    } else this.#batches.push({ texts: [text], takesMore: joins, units: text.length });
+  }
+
+  /** Replaces the last text that was written to this connection. Returns false if it was already sent. */
+  replaceLast(text: string): boolean {
+    const last = this.#batches.at(-1);
+    const replaced = last?.texts.pop();
+    if (last === undefined || replaced === undefined) return false;
+    last.texts.push(text);
+    last.units += text.length - replaced.length;
+    this.#units += text.length - replaced.length;
+    return true;
+  }
+
+  flush(): void {
+    const batches = this.#batches;
+    this.#batches = [];
+    this.#units = 0;
+    const { stream } = this.#features;
+    stream?.cork();
+    for (const { texts } of batches) {
+      // Stops sending frames if the WebSocket is closing: no frame may follow the close frame.
+      if (this.#socket.readyState !== this.#socket.OPEN) break;
+      this.#socket.send(texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`);
+    }
+    stream?.uncork();
+  }
+
+  #hasRoom({ texts, units }: Batch, text: string): boolean {
+    return texts.length < this.#features.batchCalls && units + text.length < BATCH_UNITS;
+  }
+}

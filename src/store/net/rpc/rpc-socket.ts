@@ -1,0 +1,222 @@
+/** A JSON-RPC 2.0 connection over a WebSocket. Both ends can make calls; sizes, rates and buffers are limited. */
+
+import { Buffer } from 'node:buffer';
+import type { WebSocket } from 'ws';
+import type { NodeId } from '../../../base/brand.ts';
+import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { type JsonRpcId, parseRpcFrame } from '../../wire/guard.ts';
+import { IncomingCallDispatcher, type RpcCallFrame } from './call-dispatcher.ts';
+import { connectionFeatures, findFrameSizeProblem } from './connection-features.ts';
+import { ConnectionFrameAdmission } from './frame-admission.ts';
+import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from './frame-writer.ts';
+import { ConnectionLivenessMonitor } from './liveness.ts';
+import { OutgoingRpcCalls, type UnsentCallReason } from './outgoing-calls.ts';
+import type { RpcSocketOptions } from './rpc-handler.ts';
+import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
+import { buildRpcErrorResponse } from './wire-errors.ts';
+
+/** Milliseconds after which an overloaded node suggests to retry a call, in its OVERLOADED errors. */
+export const OVERLOADED_RETRY_AFTER_MS = 50;
+const TRY_AGAIN_LATER = 1013;
+const POLICY_VIOLATION = 1008;
+const UNSUPPORTED_DATA = 1003;
+
+/** Sends and receives JSON-RPC calls over an open WebSocket. From then on, only this object may use the socket. */
+export class RpcSocket {
+  readonly role: RemoteEndpointRole;
+  readonly peer: NodeId | null;
+  /** Name of the access token that the other end has presented; null if it has not presented one. */
+  readonly callerName: string | null;
+  readonly #socket: WebSocket;
+  readonly #options: RpcSocketOptions;
+  readonly #limits: RpcConnectionLimits;
+  readonly #admission: ConnectionFrameAdmission;
+  readonly #dispatcher: IncomingCallDispatcher;
+  readonly #calls: OutgoingRpcCalls;
+  readonly #writer: WebSocketFrameWriter;
+  readonly #liveness: ConnectionLivenessMonitor;
+  readonly #closeListeners: (() => void)[] = [];
+  #badFrames = 0;
+
+  constructor(socket: WebSocket, options: RpcSocketOptions) {
+    const { handlers, admission, log, onBug, role, peer = null } = options;
+    this.#socket = socket;
+    this.#options = options;
+    this.role = role;
+    this.peer = peer;
+    this.callerName = options.callerName ?? null;
+    this.#limits = { ...rpcLimitsForRole(role), ...options.limits };
+    this.#writer = new WebSocketFrameWriter(socket);
+    this.#calls = new OutgoingRpcCalls((call) => this.#sendCall(call));
+    this.#dispatcher = new IncomingCallDispatcher({
+      handlers,
+      log,
+      ...(onBug === undefined ? {} : { onBug }),
+      context: { role, peer, connection: this },
+      answersSingly: connectionFeatures(socket).batchCalls > 1,
+      reply: (text, joins) => this.#reply(text, joins),
+      onUnwritable: () => this.#abort('an answer could not be written'),
+    });
+    const bounds = { calls: this.#limits.inflightCalls, bytes: this.#limits.inflightBytes };
+    this.#admission = new ConnectionFrameAdmission(socket, bounds, admission, {
+      serve: (frame) => this.#read(frame, (calls) => this.#serve(calls, frame.length)),
+      refuse: (frame) =>
+        this.#read(frame, (calls) => this.#dispatcher.refuse(calls, 'OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS })),
+    });
+    this.#liveness = new ConnectionLivenessMonitor(socket, {
+      everyMs: this.#limits.pingMs,
+      measures: false,
+      paused: () => socket.isPaused,
+      onDead: (why) => this.#abort(why),
+    });
+    this.#listen();
+  }
+
+  get isOpen(): boolean {
+    return this.#socket.readyState === this.#socket.OPEN;
+  }
+
+  /** Bytes for this connection that were written but that the operating system has not yet accepted. */
+  get bufferedBytes(): number {
+    return this.#writer.bufferedBytes;
+  }
+
+  /**
+   * Whether the other end has reported features in the handshake, such as its maximum frame size. Clients of release c33900a and
+   * other programs do not.
+   */
+  get toldFeatures(): boolean {
+    return connectionFeatures(this.#socket).isTold;
+  }
+
+  /** Number of calls that this end has made and that have no response yet. */
+  get pendingRequests(): number {
+    return this.#calls.size;
+  }
+
+  /** Mean round-trip time of the connection in milliseconds; null before the first was measured. */
+  get rttMs(): number | null {
+    return this.#liveness.rttMs;
+  }
+
+  /**
+   * Calls a method of the other end and resolves with the result, which is not validated. Rejects with an RpcError: the
+   * one that the other end has sent; UNKNOWN_OUTCOME if no response came within `deadlineMs` or the connection closed
+   * after sending; a definite kind if nothing was sent.
+   */
+  request(method: string, params: object, deadlineMs: number = LIMITS.requestDeadlineMs): Promise<unknown> {
+    if (!this.isOpen) return Promise.reject(new RpcError('NO_QUORUM', { detail: 'The connection is closed; nothing was sent.' }));
+    if (this.#calls.size >= this.#limits.pendingRequests)
+      return Promise.reject(new RpcError('OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS }));
+    return this.#calls.request(method, params, deadlineMs);
+  }
+
+  /**
+   * Sends a notification to the other end, which gets no response. Returns false if it was not sent, because the connection is
+   * closed or its buffer is full.
+   */
+  notify(method: string, params: object): boolean {
+    return this.#send(JSON.stringify({ jsonrpc: '2.0', method, params }), false);
+  }
+
+  /** Calls `listener` once when the connection has closed, or at once if it is already closed. */
+  whenClosed(listener: () => void): void {
+    if (this.#socket.readyState === this.#socket.CLOSED) listener();
+    else this.#closeListeners.push(listener);
+  }
+
+  /** Closes the connection with a closing handshake. The socket is terminated if the other end does not answer in time. */
+  close(code = 1000, reason = ''): void {
+    flushQueuedWebSocketFrames();
+    this.#socket.close(code, reason);
+  }
+
+  /** Closes the connection at once, without a closing handshake. */
+  terminate(): void {
+    this.#socket.terminate();
+  }
+
+  #listen(): void {
+    const { log, role } = this.#options;
+    this.#socket.on('message', (data: Buffer, isBinary) => {
+      this.#liveness.heard();
+      if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
+      else this.#admission.receive(data);
+    });
+    // A protocol error of the other end is only logged: the socket then closes, which is handled by the listener for `close`.
+    this.#socket.on('error', (error) => log('debug', 'socket error', { role, error: error.message }));
+    this.#socket.on('close', (code, reason) => this.#closed(code, reason.toString()));
+  }
+
+  #read(data: Buffer, onCalls: (calls: RpcCallFrame) => void): void {
+    // Frames that arrive after this end has closed the connection are ignored.
+    if (!this.isOpen) return;
+    const frame = parseRpcFrame(data.toString(), this.#limits.frames);
+    if (frame.type === 'calls') onCalls(frame);
+    else if (frame.type === 'replies') for (const reply of frame.replies) this.#calls.settle(reply);
+    else this.#refuse(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
+  }
+
+  #serve(frame: RpcCallFrame, bytes: number): void {
+    const { length } = frame.calls;
+    if (!this.#admission.begin(length, bytes)) {
+      this.close(TRY_AGAIN_LATER, 'too many calls in flight');
+      return;
+    }
+    let left = length;
+    this.#dispatcher.dispatch(frame, (ended) => {
+      left -= ended;
+      this.#admission.end(ended, left === 0 ? bytes : 0);
+    });
+    if (frame.refused !== undefined) this.#countBadFrame(false);
+  }
+
+  #refuse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData, fatal: boolean): void {
+    this.#options.log('debug', 'frame refused', { role: this.role, peer: this.peer, kind, ...data });
+    if (this.role === 'client' || this.role === 'admin') this.#reply(JSON.stringify(buildRpcErrorResponse(id, kind, data)), true);
+    this.#countBadFrame(fatal);
+  }
+
+  /**
+   * Counts an invalid frame, and closes the connection after too many. For a peer or a server one is enough: it runs this program
+   * too, and would repeat the error.
+   */
+  #countBadFrame(fatal: boolean): void {
+    this.#badFrames += 1;
+    const hopeless = fatal || this.role === 'peer' || this.role === 'server' || this.#badFrames > LIMITS.badFrames;
+    if (hopeless) this.close(POLICY_VIOLATION, 'bad frame');
+  }
+
+  #reply(text: string, joins: boolean): void {
+    if (this.isOpen && !this.#send(text, joins)) this.#abort('answers are not being read');
+  }
+
+  #sendCall(call: string): UnsentCallReason | null {
+    // Checks that a call is not too large for the server. The exact size is computed only for long calls, since a UTF-16 unit
+    // takes at most three bytes. Nodes make no calls to clients, so only calls to a server are checked.
+    const isSmall = call.length * 3 <= LIMITS.untoldFrameBytes || this.role !== 'server';
+    const detail = isSmall ? null : findFrameSizeProblem(this.#socket, Buffer.byteLength(call));
+    if (detail !== null) return { kind: 'TOO_LARGE', data: { detail } };
+    return this.#send(call, true) ? null : { kind: 'OVERLOADED', data: { retryAfterMs: OVERLOADED_RETRY_AFTER_MS } };
+  }
+
+  #send(text: string, joins: boolean): boolean {
+    if (!this.isOpen || this.bufferedBytes + text.length > this.#limits.sendBufferBytes) return false;
+    this.#writer.write(text, joins);
+    return true;
+  }
+
+  #abort(why: string): void {
+    this.#options.log('info', 'connection cut', { role: this.role, peer: this.peer, why });
+    this.#socket.terminate();
+  }
+
+  #closed(code: number, reason: string): void {
+    this.#liveness.stop();
+    this.#admission.close();
+    this.#calls.close();
+    this.#options.onClose?.(code, reason);
+    for (const listener of this.#closeListeners) listener();
+  }
+}

@@ -1,0 +1,334 @@
+/**
+ * The WebSocket server of a node: one port for clients, admins and peers. It limits the number and duration of
+ * handshakes, and refuses web pages of other origins.
+ */
+import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http';
+import type { Server as HttpsServer } from 'node:https';
+import type { AddressInfo, Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { type WebSocket, WebSocketServer } from 'ws';
+import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { VoterList } from '../raft/member-list.ts';
+import {
+  type AccessToken,
+  type AuthenticatedCaller,
+  type HandshakeAuthConfig,
+  HandshakeAuthenticator,
+  type HandshakeAuthResult,
+  PEER_HANDSHAKE_HEADERS,
+} from './handshake.ts';
+import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
+import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
+import { rememberConnectionFeatures, SERVER_FEATURE_HEADER_LINES } from './rpc/connection-features.ts';
+import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
+import type { NetworkLogger } from './rpc/rpc-handler.ts';
+import { isLoopbackHost, webSocketLimitOptions } from './ws-limits.ts';
+
+// Loads node:http with `getBuiltinModule` instead of an import statement, which would read every export. One of them is a getter
+// that loads an HTTP client, which takes 40 ms at each start.
+const { createServer, STATUS_CODES } = process.getBuiltinModule('node:http');
+
+export interface TlsCredentials {
+  /** Certificate of this node, as PEM text. Peers must present one that the authority `ca` has signed. */
+  readonly cert: string;
+  readonly key: string;
+  readonly ca: string;
+}
+
+export interface ServerConnectionLimits {
+  readonly handshakeMs: number;
+  readonly connections: number;
+  readonly unauthenticatedSockets: number;
+}
+
+export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'peerCertificates'> {
+  readonly host: string;
+  /** The port on which this node listens; 0 chooses a free one. */
+  readonly port: number;
+  readonly tls: TlsCredentials | null;
+  readonly limits?: Partial<ServerConnectionLimits>;
+  readonly log: NetworkLogger;
+  /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
+  readonly onMembersTold?: (peer: NodeId, list: VoterList | null) => void;
+  /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
+  readonly pages?: HttpPageHandler;
+  /**
+   * Called with each accepted connection. It must add its listeners to the socket before it returns, because frames may
+   * arrive at once.
+   */
+  readonly onConnection: (socket: WebSocket, identity: AuthenticatedCaller) => void;
+}
+
+/**
+ * Thrown if a node without TLS is to listen on an address that other machines can reach. Without TLS, only addresses of this
+ * machine are allowed.
+ */
+export class InsecureListenError extends Error {
+  override readonly name = 'InsecureListenError';
+}
+
+/**
+ * Number of a node's connections that are reserved for peers, so that many clients cannot keep the nodes from reaching each
+ * other.
+ */
+const RESERVED_FOR_PEERS = 32;
+const LOGGED_REFUSALS = 20;
+const GOING_AWAY = 1001;
+const CLOSE_MS = 1_000;
+const BACKLOG = 511;
+
+/**
+ * Starts a node's WebSocket server, and resolves once it listens. Rejects with InsecureListenError or with the system's error,
+ * such as EADDRINUSE.
+ */
+export async function startWebSocketServer(options: NodeWebSocketServerOptions): Promise<NodeWebSocketServer> {
+  if (options.tls === null && !isLoopbackHost(options.host)) {
+    throw new InsecureListenError(`refusing to listen on ${options.host} without TLS: give certFile, keyFile and caFile`);
+  }
+  const server = new NodeWebSocketServer(options);
+  await server.start();
+  return server;
+}
+
+export class NodeWebSocketServer {
+  readonly #options: NodeWebSocketServerOptions;
+  readonly #limits: ServerConnectionLimits;
+  readonly #handshake: HandshakeAuthenticator;
+  readonly #http: Server;
+  readonly #clients = new WebSocketServer({ noServer: true, clientTracking: false, ...webSocketLimitOptions(LIMITS.frameBytes) });
+  readonly #peers = new WebSocketServer({
+    noServer: true,
+    clientTracking: false,
+    ...webSocketLimitOptions(LIMITS.peerFrameBytes),
+  });
+  readonly #open = new Set<WebSocket>();
+  /**
+   * Unauthenticated sockets in order of arrival, by remote address and port. The socket is not the key: under TLS, the
+   * accepted socket differs from that of the request.
+   */
+  readonly #strangers = new Map<string, { readonly socket: Socket; readonly timer: NodeJS.Timeout }>();
+  #port = 0;
+  #clientCount = 0;
+  #closing = false;
+  /** Refused handshakes that were logged in the current minute, by address, node and reason, so that none is logged twice. */
+  readonly #refusals = new Set<string>();
+  #refusalsSince = 0;
+
+  constructor(options: NodeWebSocketServerOptions) {
+    this.#options = options;
+    const { tls } = options;
+    this.#limits = {
+      handshakeMs: LIMITS.handshakeMs,
+      connections: LIMITS.connections,
+      unauthenticatedSockets: LIMITS.unauthenticatedSockets,
+      ...options.limits,
+    };
+    this.#handshake = new HandshakeAuthenticator({
+      ...options,
+      hostNames: [...options.hostNames, this.#listenName],
+      peerCertificates: tls !== null,
+    });
+    this.#http = this.#createHttp(tls);
+    this.#clients.on('headers', (headers) => headers.push(...SERVER_FEATURE_HEADER_LINES));
+  }
+
+  /** The listening address of this node as clients write it in the Host header: IPv6 in brackets, names in lower case. */
+  get #listenName(): string {
+    const { host } = this.#options;
+    return host.includes(':') ? `[${host}]` : host.toLowerCase();
+  }
+
+  /** The port on which this node listens; 0 before it is bound. */
+  get port(): number {
+    return this.#port;
+  }
+
+  get connections(): number {
+    return this.#open.size;
+  }
+
+  start(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#http.once('error', reject);
+      const { host, port } = this.#options;
+      this.#http.listen({ host, port, backlog: BACKLOG }, () => {
+        this.#http.off('error', reject);
+        this.#port = (this.#http.address() as AddressInfo).port;
+        this.#http.on('error', (error) => this.#options.log('error', 'server error', { error: error.message }));
+        resolve();
+      });
+    });
+  }
+
+  /** Replaces the peers and host names that this node accepts in later handshakes. */
+  replaceMembers(members: readonly NodeId[], hostNames: readonly string[]): void {
+    this.#handshake.replaceMembers(members, [...hostNames, this.#listenName]);
+  }
+
+  /** Replaces the access tokens and certificates of this node for later handshakes. Open connections stay open. */
+  replaceCredentials(tokens: readonly AccessToken[], tls: TlsCredentials | null): void {
+    this.#handshake.replaceTokens(tokens);
+    if (tls !== null && 'setSecureContext' in this.#http)
+      (this.#http as HttpsServer).setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
+  }
+
+  /**
+   * Stops the node's WebSocket server: closes all connections and the port. Connections that do not complete the closing
+   * handshake in time are terminated.
+   */
+  async close(): Promise<void> {
+    this.#closing = true;
+    const closed = new Promise<void>((resolve) => this.#http.close(() => resolve()));
+    for (const { socket } of [...this.#strangers.values()]) socket.destroy();
+    flushQueuedWebSocketFrames();
+    for (const socket of this.#open) socket.close(GOING_AWAY, 'the node is shutting down');
+    const cut = setTimeout(() => {
+      for (const socket of this.#open) socket.terminate();
+      this.#http.closeAllConnections();
+    }, CLOSE_MS);
+    await closed;
+    clearTimeout(cut);
+  }
+
+  #createHttp(tls: TlsCredentials | null): Server {
+    const { handshakeMs, connections, unauthenticatedSockets } = this.#limits;
+    const httpOptions: ServerOptions = {
+      maxHeaderSize: LIMITS.headerBytes,
+      headersTimeout: handshakeMs,
+      requestTimeout: handshakeMs,
+      connectionsCheckingInterval: Math.min(1_000, handshakeMs),
+      keepAlive: true,
+      noDelay: true,
+    };
+    const answer = (request: IncomingMessage, response: ServerResponse) => void this.#answerPlain(request, response);
+    const http =
+      tls === null
+        ? createServer(httpOptions, answer)
+        : process
+            .getBuiltinModule('node:https')
+            .createServer(
+              { ...httpOptions, ...tls, minVersion: 'TLSv1.3', requestCert: true, rejectUnauthorized: false },
+              answer,
+            );
+    http.maxConnections = connections + unauthenticatedSockets;
+    http.on('connection', (socket: Socket) => this.#arrived(socket));
+    http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket, head));
+    http.on('clientError', (_error, socket) => socket.destroy());
+    return http;
+  }
+
+  /** Registers a socket that has not authenticated yet. Their number and lifetime are limited; the oldest is closed first. */
+  #arrived(socket: Socket): void {
+    // Errors of an unauthenticated socket are ignored: the other end has reset the connection.
+    socket.on('error', () => {});
+    if (this.#closing) {
+      socket.destroy();
+      return;
+    }
+    const address = addressOf(socket);
+    this.#strangers.set(address, { socket, timer: setTimeout(() => socket.destroy(), this.#limits.handshakeMs) });
+    socket.once('close', () => this.#known(address));
+    if (this.#strangers.size <= this.#limits.unauthenticatedSockets) return;
+    const [oldest] = this.#strangers.values();
+    oldest?.socket.destroy();
+  }
+
+  #known(address: string): void {
+    clearTimeout(this.#strangers.get(address)?.timer);
+    this.#strangers.delete(address);
+  }
+
+  async #answerPlain(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const access = this.#handshake.judgePage(request);
+    if (!access.ok) return sendHttpPage(response, createTextHttpPage(access.status, `${access.hint}\n`));
+    const { pathname } = new URL(request.url ?? '/', 'http://node');
+    const isRead = request.method === 'GET' || request.method === 'HEAD';
+    const page = isRead
+      ? ((await this.#options.pages?.(pathname, access.role).catch(() => createTextHttpPage(500, 'the page failed\n'))) ?? null)
+      : null;
+    if (page !== null) return sendHttpPage(response, page, page.status === 401 ? { 'WWW-Authenticate': 'Bearer' } : {});
+    const hint = 'this port speaks JSON-RPC 2.0 over WebSocket; see docs/protocol.md\n';
+    sendHttpPage(response, createTextHttpPage(426, hint), { Upgrade: 'websocket' });
+  }
+
+  #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    // Ignores errors of the socket during the handshake, until the WebSocket adds its own listener. Under TLS, this socket is not
+    // the accepted one, which already has a listener.
+    socket.on('error', () => {});
+    const verdict = this.#handshake.judge(request);
+    if (verdict.told !== undefined) this.#options.onMembersTold?.(verdict.told.peer, verdict.told.list);
+    if (!verdict.ok) {
+      this.#noteRefusal(request, verdict);
+      refuseHttp(socket, verdict.status, verdict.hint, this.#refusalHeaders(verdict));
+      return;
+    }
+    const isPeer = verdict.identity.role === 'peer';
+    if (this.#closing || (!isPeer && this.#clientCount >= this.#limits.connections - RESERVED_FOR_PEERS)) {
+      refuseHttp(socket, 503, 'no room for more connections', { 'Retry-After': '1' });
+      return;
+    }
+    const server = isPeer ? this.#peers : this.#clients;
+    server.handleUpgrade(request, socket, head, (webSocket) => {
+      this.#known(addressOf(request.socket));
+      rememberConnectionFeatures(webSocket, socket, request.headers);
+      this.#admit(webSocket, verdict.identity);
+    });
+  }
+
+  /** Creates the HTTP headers for a refused handshake. A refused peer gets this node's voter list. */
+  #refusalHeaders({ status, told }: HandshakeAuthResult & { ok: false }): Readonly<Record<string, string>> {
+    if (status === 401) return { 'WWW-Authenticate': 'Bearer' };
+    const { memberList } = this.#options;
+    return told === undefined || memberList === undefined
+      ? {}
+      : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) };
+  }
+
+  /**
+   * Logs a refused handshake once a minute for each caller and reason, and at most LOGGED_REFUSALS a minute in total: a
+   * peer retries every second, and a flood would fill the disk.
+   */
+  #noteRefusal({ headers, socket }: IncomingMessage, { hint, status }: HandshakeAuthResult & { ok: false }): void {
+    const now = performance.now();
+    if (now - this.#refusalsSince > 60_000) {
+      this.#refusalsSince = now;
+      this.#refusals.clear();
+    }
+    const address = socket.remoteAddress ?? 'unknown';
+    const node = headers[PEER_HANDSHAKE_HEADERS.node];
+    const key = `${address} ${String(node)} ${hint}`;
+    if (this.#refusals.has(key) || this.#refusals.size >= LOGGED_REFUSALS) return;
+    this.#refusals.add(key);
+    const name = typeof node === 'string' ? { node: node.slice(0, 64) } : {};
+    this.#options.log('info', 'handshake refused', { status, hint, address, ...name });
+  }
+
+  #admit(webSocket: WebSocket, identity: AuthenticatedCaller): void {
+    const counts = identity.role === 'peer' ? 0 : 1;
+    this.#open.add(webSocket);
+    this.#clientCount += counts;
+    webSocket.once('close', () => {
+      this.#open.delete(webSocket);
+      this.#clientCount -= counts;
+    });
+    this.#options.onConnection(webSocket, identity);
+  }
+}
+
+function addressOf({ remoteAddress, remotePort }: Socket): string {
+  return `${remoteAddress} ${remotePort}`;
+}
+
+/** Refuses a WebSocket handshake: sends a plain HTTP response with the reason and closes the socket. */
+function refuseHttp(socket: Duplex, status: number, hint: string, headers: Readonly<Record<string, string>> = {}): void {
+  const body = `${hint}\n`;
+  const lines = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`,
+    'Connection: close',
+    'Content-Type: text/plain; charset=utf-8',
+    `Content-Length: ${Buffer.byteLength(body)}`,
+    ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
+  ];
+  socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`);
+}

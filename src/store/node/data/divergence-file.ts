@@ -1,0 +1,52 @@
+/**
+ * Records in the data directory that a node's state differs from the majority's, so that the node stays stopped after a
+ * restart. The record is gone once the node gets an empty data directory.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { asLogIndex, asNodeId } from '../../../base/brand.ts';
+import type { StateDivergence } from '../../replica/divergence.ts';
+import type { ErrorFirstCallback } from '../../replica/ports.ts';
+import { writeFileAtomically } from '../../storage/directory.ts';
+import type { Disk } from '../../storage/disk.ts';
+
+const NAME = 'diverged.json';
+
+/**
+ * Reads the record that this node's state differs from the majority's; null if there is no such file. An unreadable
+ * file counts as a difference, since it exists for no other reason.
+ */
+export function readDivergenceFile(dataDir: string): StateDivergence | null {
+  let text: string;
+  try {
+    text = readFileSync(join(dataDir, NAME), 'utf8');
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
+    text = '';
+  }
+  const { index, from } = parsed(text);
+  return {
+    index: asLogIndex(Number.isSafeInteger(index) ? Number(index) : 0),
+    from: Array.isArray(from) ? from.map((id) => asNodeId(String(id))) : [],
+    stopped: true,
+  };
+}
+
+/** Writes the record that this node's state differs from the majority's. It is durable once `done` is called without an error. */
+export function writeDivergenceFile(
+  disk: Disk,
+  dataDir: string,
+  { index, from }: StateDivergence,
+  done: ErrorFirstCallback,
+): void {
+  writeFileAtomically(disk, dataDir, NAME, Buffer.from(`${JSON.stringify({ index, from })}\n`), done);
+}
+
+function parsed(text: string): { readonly index?: unknown; readonly from?: unknown } {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === 'object' && value !== null ? value : {};
+  } catch {
+    return {};
+  }
+}

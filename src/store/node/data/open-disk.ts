@@ -1,0 +1,146 @@
+/**
+ * Opens the data directory of a node: first the lock, then the disk with injected faults, then the log. Closes them in
+ * the reverse order.
+ */
+import { randomInt } from 'node:crypto';
+import { mkdirSync, statSync } from 'node:fs';
+import { asNodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { createSeededRandom } from '../../../base/random.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
+import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../../replica/ports.ts';
+import type { StorageOpenProgress } from '../../storage/directory-context.ts';
+import type { DirectoryLock } from '../../storage/lock.ts';
+import { nodeFsDisk } from '../../storage/node-disk.ts';
+import { LOG_PREALLOCATION_BYTES, openRaftLogStore } from '../../storage/open-log-store.ts';
+import type { LogSegmentSizeLimits } from '../../storage/wal/segment-writer.ts';
+import { NodeFaultInjector } from '../faults/node-faults.ts';
+import { DiskOperationLog } from '../faults/operation-log.ts';
+import { OperationRecordingDisk } from '../faults/recorded-disk.ts';
+import type { LoadedNodeConfig } from '../load-config.ts';
+import { type NodeLogger, STARTUP_LOG_PREFIX } from '../node-log.ts';
+import { systemClock } from '../real-clock.ts';
+import { acquireDataDirLock } from './data-lock.ts';
+
+/** Milliseconds after which the node retries a write that failed because its disk is full. */
+const ROOM_PAUSE_MS = 200;
+/** Interval in milliseconds at which a node checks whether its disk is full. */
+const WATCH_PAUSE_MS = 1_000;
+/** Bytes of disk space reserved for votes and for the first entries of new leaders; see store/storage/reserve.ts. */
+const RESERVE_BYTES = 256 * 1_024;
+/**
+ * Milliseconds from a sync of the log until the node updates its durable mark, a small file with the number of the last synced
+ * batch.
+ */
+const MARK_PAUSE_MS = 50;
+const PROGRESS_EVERY_MS = 1_000;
+
+export interface NodeStorageHandles {
+  readonly lock: DirectoryLock;
+  readonly faults: NodeFaultInjector;
+  readonly logStore: RaftLogStore;
+  readonly snapshots: SnapshotStore;
+  /** From now on, calls `listener` after each sync of the log, with the sync's duration. */
+  observeSyncs(listener: (milliseconds: number) => void): void;
+}
+
+/**
+ * The opened storage of a node and the state read from it. Do not keep a reference to `recovered`: it contains the whole log and
+ * state.
+ */
+export interface RecoveredNodeStorage {
+  readonly opened: NodeStorageHandles;
+  readonly recovered: RecoveredNodeState;
+}
+
+export async function openNodeStorage(
+  { config, dataDir, operationLog }: LoadedNodeConfig,
+  acceptLoss: boolean,
+  log: NodeLogger,
+  maxFileBytes: number | null = null,
+): Promise<RecoveredNodeStorage> {
+  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  const lock = await acquireDataDirLock(dataDir);
+  if (!lock.coversContainers)
+    log('warn', 'the file system supports no sockets: use this directory in one container only', { dataDir });
+  const self = asNodeId(config.id);
+  const disk =
+    operationLog === null
+      ? nodeFsDisk
+      : new OperationRecordingDisk(nodeFsDisk, DiskOperationLog.open(operationLog, dataDir), dataDir);
+  const random = createSeededRandom(randomInt(2 ** 32));
+  const faults = new NodeFaultInjector({ self, random, clock: systemClock, disk, enabled: config.faults?.enabled === true });
+  return new Promise((resolve, reject) => {
+    const { dataClusterId: clusterId = config.clusterId, members } = config;
+    const alone = members.length === 1;
+    const pause = (again: () => void): void => void setTimeout(again, ROOM_PAUSE_MS);
+    const markPause = (again: () => void): void => void setTimeout(again, MARK_PAUSE_MS);
+    const onProgress = progressTold(log);
+    const identity = { clusterId, nodeId: self };
+    const watchPause = (again: () => void): void => void setTimeout(again, WATCH_PAUSE_MS).unref();
+    let onSync: (milliseconds: number) => void = () => {};
+    const observeSyncs = (listener: typeof onSync): void => {
+      onSync = listener;
+    };
+    const pauses = { pause, watchPause, markPause };
+    const options = {
+      disk: faults.disk,
+      dir: dataDir,
+      ...identity,
+      alone,
+      acceptLoss,
+      ...pauses,
+      ...(maxFileBytes === null ? {} : { limits: segmentSizesWithin(maxFileBytes) }),
+      reserveBytes: RESERVE_BYTES,
+      onProgress,
+      onSync: (milliseconds: number) => onSync(milliseconds),
+    };
+    openRaftLogStore(options, (error, value) => {
+      if (value !== null)
+        resolve({
+          opened: { lock, faults, logStore: value.store, snapshots: value.snapshots, observeSyncs },
+          recovered: value.recovered,
+        });
+      else void lock.release().finally(() => reject(error));
+    });
+  });
+}
+
+/**
+ * Returns the sizes of log segments for a limit on file sizes. A segment may exceed its size by preallocated zeros and by the
+ * last batch of entries.
+ */
+function segmentSizesWithin(maxFileBytes: number): LogSegmentSizeLimits {
+  const segmentBytes = Math.min(LIMITS.segmentBytes, Math.floor(maxFileBytes / 2));
+  return { segmentBytes, aheadBytes: Math.min(LOG_PREALLOCATION_BYTES, Math.floor(segmentBytes / 4)) };
+}
+
+export async function closeNodeStorage({ lock, logStore, faults }: NodeStorageHandles): Promise<void> {
+  // Ends all injected faults before the storage is closed, since an injected disk hang would block the close.
+  faults.set(NO_ACTIVE_FAULT_RULES);
+  faults.stop();
+  await new Promise<void>((resolve) => logStore.close(() => resolve()));
+  await lock.release();
+}
+
+/** Returns a callback that logs the progress of reading a large store, for the launcher that waits for this node. */
+function progressTold(log: NodeLogger): (progress: StorageOpenProgress) => void {
+  let toldAt = systemClock.now();
+  let isSlow = false;
+  return (progress) => {
+    const isDue = systemClock.now() - toldAt >= PROGRESS_EVERY_MS;
+    if (progress.reading === 'snapshot' && isDue) {
+      toldAt = systemClock.now();
+      isSlow = true;
+      const { file, readBytes } = progress;
+      const sizeBytes = statSync(file, { throwIfNoEntry: false })?.size ?? readBytes;
+      const percent = Math.round((100 * readBytes) / Math.max(1, sizeBytes));
+      log('info', `${STARTUP_LOG_PREFIX}: loading snapshot ${percent} %`, { file, readBytes, sizeBytes });
+    } else if (progress.reading === 'nothing' && isDue) {
+      toldAt = systemClock.now();
+      log('info', `${STARTUP_LOG_PREFIX}: making its directory, ${progress.steps} of ${progress.of} steps`);
+    } else if (progress.reading === 'log' && (isSlow || isDue)) {
+      log('info', `${STARTUP_LOG_PREFIX}: reading the log`, { segments: progress.segments, bytes: progress.bytes });
+    }
+  };
+}

@@ -1,0 +1,75 @@
+/** Applies injected faults to a node's links, disk, clocks and event loop. */
+import { asMillis, type NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import { LinkFaultApplier } from '../../fault/link-filter.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
+import type { CancelFunction, ReplicaClock } from '../../replica/ports.ts';
+import type { Disk } from '../../storage/disk.ts';
+import { FaultyClock } from './faulty-clock.ts';
+import { FaultyDisk } from './faulty-disk.ts';
+
+export interface NodeFaultInjectorDependencies {
+  readonly self: NodeId;
+  readonly random: RandomSource;
+  /** The machine's own clock, without faults. It decides when faults end and when delayed messages are delivered. */
+  readonly clock: ReplicaClock;
+  readonly disk: Disk;
+  /** Whether faults can be injected into this node. False: the node uses the disk and the clock of the machine directly. */
+  readonly enabled: boolean;
+}
+
+export class NodeFaultInjector {
+  readonly links: LinkFaultApplier;
+  readonly disk: Disk;
+  readonly clock: ReplicaClock;
+  readonly #parts: NodeFaultInjectorDependencies;
+  readonly #faultyDisk: FaultyDisk;
+  readonly #faultyClock: FaultyClock;
+  #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
+  #cancel: CancelFunction = () => {};
+
+  constructor(parts: NodeFaultInjectorDependencies) {
+    const { self, random, clock, disk, enabled } = parts;
+    this.#parts = parts;
+    this.links = new LinkFaultApplier(self, clock, random.fork('links'));
+    const after = (ms: number, run: () => void): void => void clock.after(asMillis(ms), run);
+    this.#faultyDisk = new FaultyDisk({ inner: disk, random: random.fork('disk'), after });
+    this.#faultyClock = new FaultyClock(clock);
+    this.disk = enabled ? this.#faultyDisk : disk;
+    this.clock = enabled ? this.#faultyClock : clock;
+  }
+
+  /** Replaces all faults that are injected into this node by those of a new plan. */
+  set(plan: ActiveFaultRules): void {
+    this.#plan = plan;
+    this.links.setPlan(plan);
+    this.#apply();
+  }
+
+  /** Cancels the timer that ends injected faults at their time; the faults themselves stay active. */
+  stop(): void {
+    this.#cancel();
+  }
+
+  #apply(): void {
+    this.#cancel();
+    const { self, clock } = this.#parts;
+    const now = clock.wallTime();
+    const mine = <T extends { readonly node: NodeId | '*'; readonly until: number | null }>(faults: readonly T[]): readonly T[] =>
+      faults.filter(({ node, until }) => (node === '*' || node === self) && (until === null || until > now));
+    const [disks, clocks] = [mine(this.#plan.disks), mine(this.#plan.clocks)];
+    this.#faultyDisk.set(disks);
+    this.#faultyClock.set({
+      rate: clocks.reduce((product, { rate }) => product * rate, 1),
+      offsetMs: clocks.reduce((sum, { offsetMs }) => sum + offsetMs, 0),
+    });
+    const ends = [...disks, ...clocks].map(({ until }) => until).filter((until) => until !== null);
+    if (ends.length > 0) this.#cancel = clock.after(asMillis(Math.min(...ends) - now), () => this.#apply());
+  }
+}
+
+/** Blocks the node's event loop for `ms` milliseconds, like a long computation or a garbage collection. */
+export function blockEventLoop(clock: ReplicaClock, ms: number): void {
+  const end = clock.now() + ms;
+  while (clock.now() < end);
+}

@@ -1,0 +1,89 @@
+/**
+ * Refuses writes before the data takes so much memory that the process ends. All nodes hold the same data, so a memory
+ * limit that ends one would end them all. Reads and deletes continue. Only the leader checks this, before it appends a
+ * write to its log; entries in the log are applied everywhere.
+ */
+
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import type { StorageLimitWarning } from '../replica/status.ts';
+import type { MemoryLimitUsage } from './memory-limits.ts';
+
+/** Share of a memory limit above which writes are refused. The rest is for reads, deletes and snapshots. */
+const REFUSED_SHARE = 0.85;
+/** Share of the amount at which writes are refused. Once the data has reached it, the node warns. */
+const WARNED_SHARE = 0.8;
+/** Milliseconds for which a measurement of the process's memory is used before a new one is made. */
+const MAX_AGE_MS = 100;
+
+export interface StorageGrowthGuardOptions {
+  readonly id: string;
+  /** Maximum size of the stored data in bytes, beyond which writes are refused; null for no quota. */
+  readonly quotaBytes: number | null;
+  readonly now: () => number;
+  readonly readMemory: (dataBytes: number) => readonly MemoryLimitUsage[];
+  /** Called when the node begins to warn of a full quota or memory, begins to refuse writes, or when both are over (null). */
+  readonly onChange: (shortage: StorageLimitWarning | null) => void;
+}
+
+export class StorageGrowthGuard {
+  readonly #options: StorageGrowthGuardOptions;
+  #readAt = Number.NEGATIVE_INFINITY;
+  #memory: StorageLimitWarning | null = null;
+  #told = '';
+
+  constructor(options: StorageGrowthGuardOptions) {
+    this.#options = options;
+  }
+
+  get quotaBytes(): number | null {
+    return this.#options.quotaBytes;
+  }
+
+  refuses(dataBytes: number): boolean {
+    return this.shortage(dataBytes)?.refusesWrites === true;
+  }
+
+  /** Returns whether the stored data has nearly or completely used up the quota or the memory; null if neither is the case. */
+  shortage(dataBytes: number): StorageLimitWarning | null {
+    const quota = this.#ofQuota(dataBytes);
+    const shortage = quota?.refusesWrites === true ? quota : this.#ofMemory(dataBytes, quota);
+    const state = shortage === null ? '' : String(shortage.refusesWrites);
+    if (state !== this.#told) {
+      this.#told = state;
+      this.#options.onChange(shortage);
+    }
+    return shortage;
+  }
+
+  #ofQuota(dataBytes: number): StorageLimitWarning | null {
+    const { id, quotaBytes } = this.#options;
+    if (quotaBytes === null || dataBytes < WARNED_SHARE * quotaBytes) return null;
+    const refusesWrites = dataBytes >= quotaBytes;
+    return {
+      refusesWrites,
+      detail: `The data of ${id} take ${formatByteSize(dataBytes)} of a quota of ${formatByteSize(quotaBytes)}`,
+    };
+  }
+
+  /**
+   * Returns the shortage of memory if it is so severe that writes are refused. Else returns `otherwise` (the shortage of the
+   * quota), or the milder shortage of memory if `otherwise` is null.
+   */
+  #ofMemory(dataBytes: number, otherwise: StorageLimitWarning | null): StorageLimitWarning | null {
+    const now = this.#options.now();
+    if (now - this.#readAt >= MAX_AGE_MS) {
+      this.#readAt = now;
+      this.#memory = this.#measured(dataBytes);
+    }
+    return this.#memory?.refusesWrites === true ? this.#memory : (otherwise ?? this.#memory);
+  }
+
+  #measured(dataBytes: number): StorageLimitWarning | null {
+    const shareOf = ({ usedBytes, limitBytes }: MemoryLimitUsage): number => usedBytes / Math.max(1, limitBytes);
+    const [worst] = this.#options.readMemory(dataBytes).toSorted((a, b) => shareOf(b) - shareOf(a));
+    if (worst === undefined || shareOf(worst) < WARNED_SHARE * REFUSED_SHARE) return null;
+    const { limit, limitBytes, usedBytes } = worst;
+    const detail = `${this.#options.id} takes ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
+    return { refusesWrites: shareOf(worst) >= REFUSED_SHARE, detail };
+  }
+}

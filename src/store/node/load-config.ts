@@ -1,0 +1,178 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
+import type { AccessToken } from '../net/handshake.ts';
+import { parseAccessTokens } from './access-tokens.ts';
+import { NodeConfig } from './config.ts';
+import { describeNodeConfigMistakes } from './config-mistakes.ts';
+import { chooseInitialMembers, describeManualMemberListEdit, readMembersFile } from './members-file.ts';
+import { readSecretFile } from './secret-file.ts';
+
+/** An error for an invalid configuration of a node. The message says how to correct it. */
+export class NodeConfigError extends Error {
+  override readonly name = 'ConfigError';
+}
+
+export interface LoadedNodeConfig {
+  readonly config: NodeConfig;
+  readonly dataDir: string;
+  readonly planFile: string | null;
+  readonly operationLog: string | null;
+  /** The access tokens that this node itself sends to others: the first token of each token file. */
+  readonly tokens: { readonly client: string; readonly admin: string; readonly peer: string };
+  /** All access tokens that this node accepts. */
+  readonly accessTokens: readonly AccessToken[];
+  readonly tls: { readonly cert: string; readonly key: string; readonly ca: string } | null;
+  /**
+   * The folder of the configuration file, where the node writes members.json. Absent for a local cluster, which needs
+   * no such file.
+   */
+  readonly folder?: string;
+  /**
+   * `members` as written in the node's configuration file. `config.members` has those with which the node starts, which may be
+   * newer.
+   */
+  readonly configuredMembers?: NodeConfig['members'];
+  /** Warnings about a valid but unsafe configuration, such as a secret file that a group can read. */
+  readonly warnings?: readonly string[];
+}
+
+/**
+ * Reads and checks a node's configuration and the secret files that it names. Throws a NodeConfigError with all
+ * mistakes. It reads synchronously, because nothing else runs yet, and loading Node's promise-based file system API
+ * would take longer than all these reads.
+ */
+export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
+  const folder = dirname(resolve(file));
+  const at = (path: string): string => resolve(folder, path);
+  const value = parseJson(file, readText(file));
+  // Checks the node's configuration. `jitless` stops Zod from generating code for the schema, which pays off only from about the
+  // hundredth value on.
+  const checked = NodeConfig.safeParse(value, { jitless: true });
+  const files = new ConfigFileReader();
+  const accessTokens = readTokens(value, at, files);
+  const tls = readTls(value, at, files);
+  // Whether the node belongs to a local cluster. It then needs no members.json, because its node.json is rewritten whenever the
+  // members change.
+  const isLocal = checked.success && checked.data.faults?.enabled === true;
+  const known = isLocal ? null : readMembersFile(folder);
+  const edited = checked.success ? describeManualMemberListEdit(checked.data.members, known) : null;
+  const mistakes = [...describeNodeConfigMistakes(value, checked), ...(edited === null ? [] : [edited]), ...files.mistakes()];
+  if (!checked.success || mistakes.length > 0) throw new NodeConfigError(`${file}: ${mistakes.join('; ')}`);
+  const config = { ...checked.data, members: chooseInitialMembers(checked.data.members, known) };
+  const ownToken = (role: AccessToken['role']): string => accessTokens.find((each) => each.role === role)?.token ?? '';
+  const { enabled = false, planFile = null, operationLog } = config.faults ?? {};
+  return {
+    config,
+    dataDir: at(config.dataDir),
+    planFile: planFile === null ? null : at(planFile),
+    operationLog: enabled && operationLog !== undefined ? at(operationLog) : null,
+    tokens: { client: ownToken('client'), admin: ownToken('admin'), peer: ownToken('peer') },
+    accessTokens,
+    tls,
+    ...(isLocal ? {} : { folder }),
+    configuredMembers: checked.data.members,
+    warnings: files.warnings,
+  };
+}
+
+/** Reads the files that a node's configuration names, and collects the errors in them. */
+class ConfigFileReader {
+  readonly warnings: string[] = [];
+  readonly #mistakes: string[] = [];
+  readonly #openToOthers: string[] = [];
+
+  /**
+   * Lists all errors in the files that the configuration names. Files that other users may read come first, in one message with
+   * the command that corrects them.
+   */
+  mistakes(): readonly string[] {
+    const open = this.#openToOthers;
+    if (open.length === 0) return this.#mistakes;
+    return [`${open.join(', ')} may be read by others; run: chmod 600 ${open.join(' ')}`, ...this.#mistakes];
+  }
+
+  add(mistake: string): void {
+    this.#mistakes.push(mistake);
+  }
+
+  /** Reads a text file that the configuration names. If it is unreadable, records the error and returns an empty text. */
+  text(path: string): string {
+    try {
+      return readFileSync(path, 'utf8');
+    } catch (error) {
+      this.add(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}`);
+      return '';
+    }
+  }
+
+  /** Reads a file with an access token or a private key; null if it is unusable. */
+  secret(path: string): string | null {
+    const found = readSecretFile(path);
+    if (found.warning !== null) this.warnings.push(found.warning);
+    if (found.problem === 'open-to-others') this.#openToOthers.push(path);
+    else if (found.problem !== null) this.add(found.problem);
+    return found.text;
+  }
+
+  tokens(path: string, role: AccessToken['role']): readonly AccessToken[] {
+    const text = this.secret(path);
+    if (text === null) return [];
+    try {
+      return parseAccessTokens(text, role);
+    } catch (error) {
+      const problem = error instanceof Error ? error.message : String(error);
+      this.add(`${path} ${problem}; make a token with: openssl rand -hex 32 > ${path}`);
+      return [];
+    }
+  }
+}
+
+type ResolvePath = (path: string) => string;
+
+/** Reads the access tokens even if other parts of the configuration are invalid, so that all errors are found at once. */
+function readTokens(value: unknown, at: ResolvePath, files: ConfigFileReader): readonly AccessToken[] {
+  const named = NodeConfig.pick({ tokens: true }).strip().safeParse(value, { jitless: true });
+  if (!named.success) return [];
+  const { client, admin, peer } = named.data.tokens;
+  const tokens = [...files.tokens(at(client), 'client'), ...files.tokens(at(admin), 'admin'), ...files.tokens(at(peer), 'peer')];
+  if (new Set(tokens.map(({ token }) => token)).size < tokens.length) files.add('all tokens must differ');
+  return tokens;
+}
+
+function readTls(value: unknown, at: ResolvePath, files: ConfigFileReader): LoadedNodeConfig['tls'] {
+  const named = NodeConfig.pick({ tls: true }).strip().safeParse(value, { jitless: true });
+  if (!named.success || named.data.tls === undefined) return null;
+  const { certFile, keyFile, caFile } = named.data.tls;
+  const cert = files.text(at(certFile));
+  const key = files.secret(at(keyFile)) ?? '';
+  if (cert !== '' && key !== '' && !belongTogether(cert, key)) files.add(`${at(keyFile)} is not the key of ${at(certFile)}`);
+  return { cert, key, ca: files.text(at(caFile)) };
+}
+
+/** Whether a TLS certificate and a private key, both PEM, belong together. */
+function belongTogether(cert: string, key: string): boolean {
+  try {
+    return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+  } catch {
+    return false;
+  }
+}
+
+function parseJson(file: string, text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    const found = findJsonSyntaxProblem(text);
+    throw new NodeConfigError(`${file} is not JSON: line ${found?.line}: ${found?.problem}.`);
+  }
+}
+
+function readText(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    throw new NodeConfigError(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}

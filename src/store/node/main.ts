@@ -1,0 +1,58 @@
+import { InvariantViolation } from '../../base/assert.ts';
+import { loadNodeConfig, NodeConfigError } from './load-config.ts';
+import { createNodeLogger, ignoreStreamErrors } from './node-log.ts';
+import { createSupervisorReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './ready-descriptor.ts';
+import { type NodeStartConfirmations, type RunningNode, startNodeInThisProcess } from './start-node.ts';
+import { notifySystemd } from './systemd.ts';
+
+/** Exit codes of a node process, after sysexits.h. The command `start` describes them in words. */
+const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;
+
+/** Runs one node in the foreground until SIGTERM or SIGINT; resolves with the exit code. */
+export async function runNodeUntilSignal(configFile: string, confirmed: NodeStartConfirmations = {}): Promise<number> {
+  ignoreStreamErrors(process.stdout);
+  const stopped = Promise.withResolvers<number>();
+  let node: RunningNode | null = null;
+  const log = createNodeLogger(configFile);
+  const fatal = (error: Error): void => {
+    const bug = error instanceof InvariantViolation || error.name === 'TypeError';
+    log('error', 'fatal', { error: error.message, stack: error.stack });
+    // Exits at once, without closing anything: a node must acknowledge nothing more after a disk error or a bug.
+    process.exit(bug ? EXIT.bug : EXIT.disk);
+  };
+  process.on('unhandledRejection', (reason) => fatal(reason instanceof Error ? reason : new Error(String(reason))));
+  process.on('uncaughtException', fatal);
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    process.once(signal, () => {
+      log('info', 'stopping', { signal });
+      notifySystemd('stopping', log);
+      // If the signal arrives while the node is still reading its store, the process ends at once, since the node has
+      // acknowledged nothing.
+      if (node === null) return stopped.resolve(EXIT.ok);
+      node.stop().then(() => stopped.resolve(EXIT.ok), fatal);
+    });
+  }
+  process.on('SIGHUP', () => {
+    const keep = (error: Error): void =>
+      log('error', 'cannot read tokens and certificates again: the old ones stay in use', { error: error.message });
+    loadNodeConfig(configFile).then((loaded) => node?.replaceCredentials(loaded), keep);
+  });
+  try {
+    const onServing = createSupervisorReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
+    const config = await loadNodeConfig(configFile);
+    const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }).then((started) => {
+      node = started;
+      notifySystemd('ready', log);
+    });
+    await Promise.race([starting, stopped.promise]);
+  } catch (error) {
+    const { message } = error instanceof Error ? error : new Error(String(error));
+    log('error', 'cannot start', { error: message });
+    return error instanceof NodeConfigError ? EXIT.config : isDiskError(error) ? EXIT.disk : EXIT.failed;
+  }
+  return stopped.promise;
+}
+
+function isDiskError(error: unknown): boolean {
+  return error instanceof Error && error.name === 'StorageError';
+}

@@ -1,0 +1,103 @@
+/**
+ * Reads and writes members.json, which is next to a node's node.json and contains the members of the current configuration. A
+ * node that has lost its disk starts with them, since `members` in node.json may be years old. The file also shows whether
+ * `members` was edited by hand.
+ */
+import { readFileSync } from 'node:fs';
+import { z } from 'zod';
+import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { writeFileAtomically } from '../storage/directory.ts';
+import { nodeFsDisk } from '../storage/node-disk.ts';
+import type { NodeConfig } from './config.ts';
+import type { NodeLogger } from './node-log.ts';
+
+export const MEMBERS_FILE_NAME = 'members.json';
+
+type Members = NodeConfig['members'];
+
+const members = z.array(z.strictObject({ id: z.string(), url: z.string() })).max(LIMITS.maxNodes);
+/**
+ * Content of a node's members.json. `members`: the current cluster members. `configured`: `members` of node.json at the time of
+ * writing.
+ */
+const MembersFile = z.strictObject({ members, configured: members });
+export type MembersFileContents = z.infer<typeof MembersFile>;
+
+/** Reads the node's members.json, which contains the current cluster members; null if it is missing or invalid. */
+export function readMembersFile(folder: string): MembersFileContents | null {
+  try {
+    return MembersFile.parse(JSON.parse(readFileSync(`${folder}/${MEMBERS_FILE_NAME}`, 'utf8')));
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Returns the members with which a node starts if its log has no configuration. Editing node.json can correct their addresses,
+ * but not their names.
+ */
+export function chooseInitialMembers(configured: Members, known: MembersFileContents | null): Members {
+  if (known === null || !hasSameNames(configured, known.configured)) return configured;
+  const before = new Map(known.configured.map(({ id, url }) => [id, url]));
+  const corrected = new Map(configured.filter(({ id, url }) => before.get(id) !== url).map(({ id, url }) => [id, url]));
+  return known.members.map(({ id, url }) => ({ id, url: corrected.get(id) ?? url }));
+}
+
+/** If names in `members` of node.json were edited by hand, returns a message with the commands to use instead; null otherwise. */
+export function describeManualMemberListEdit(configured: Members, known: MembersFileContents | null): string | null {
+  if (known === null || hasSameNames(configured, known.configured) || hasSameNames(configured, known.members)) return null;
+  const [ids, present] = [configured, known.members].map((list) => list.map(({ id }) => id));
+  const added = configured.filter(({ id }) => present?.includes(id) === false);
+  const removed = present?.filter((id) => ids?.includes(id) === false) ?? [];
+  const commands = [
+    ...added.map(({ id, url }) => `raftkv-tui member add ${id}=${new URL(url).host}`),
+    ...removed.map((id) => `raftkv-tui member remove ${id}`),
+  ];
+  const before = known.configured.map(({ id }) => id).join(', ');
+  return `members: was edited. Members change while the cluster runs, with: ${commands.join('; ')}. Put ${before} back here`;
+}
+
+/** Writes members.json after each change of the cluster members. If several changes wait, only the newest list is written. */
+export class MembersFileWriter {
+  readonly #folder: string;
+  readonly #configured: Members;
+  readonly #log: NodeLogger;
+  #written: string;
+  #next: string | null = null;
+  #isWriting = false;
+
+  constructor(folder: string, configured: Members, log: NodeLogger) {
+    this.#folder = folder;
+    this.#configured = configured;
+    this.#log = log;
+    const known = readMembersFile(folder);
+    this.#written = known === null ? '' : format(known);
+  }
+
+  update(present: ReadonlyMap<NodeId, string>): void {
+    this.#next = format({ members: [...present].map(([id, url]) => ({ id, url })), configured: this.#configured });
+    this.#write();
+  }
+
+  #write(): void {
+    const text = this.#next;
+    if (this.#isWriting || text === null || text === this.#written) return;
+    this.#isWriting = true;
+    writeFileAtomically(nodeFsDisk, this.#folder, MEMBERS_FILE_NAME, Buffer.from(text), (error) => {
+      this.#isWriting = false;
+      this.#written = text;
+      if (error !== null) {
+        const detail = { error: error.message, folder: this.#folder };
+        this.#log('warn', `${MEMBERS_FILE_NAME} cannot be written: keep \`members\` in node.json up to date by hand`, detail);
+      }
+      this.#write();
+    });
+  }
+}
+
+const format = (known: MembersFileContents): string => `${JSON.stringify(known, null, 2)}\n`;
+
+function hasSameNames(one: Members, other: Members): boolean {
+  return one.length === other.length && one.every(({ id }) => other.some((each) => each.id === id));
+}

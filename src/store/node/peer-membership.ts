@@ -1,0 +1,41 @@
+/**
+ * Updates a node's connections when the cluster members change: the peers' ids and URLs, and the host names under which this node
+ * accepts connections.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { PeerTransport } from '../net/peers/peer-transport.ts';
+import type { NodeWebSocketServer } from '../net/server.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
+import { MembersFileWriter } from './members-file.ts';
+import type { NodeLogger } from './node-log.ts';
+
+/** The URL of each cluster member, including this node, by member id. */
+type Members = ReadonlyMap<NodeId, string>;
+
+export class PeerConnectionMembershipUpdater {
+  readonly #config: LoadedNodeConfig['config'];
+  readonly #peers: PeerTransport;
+  readonly #file: MembersFileWriter | null;
+
+  constructor({ config, configuredMembers = config.members, folder }: LoadedNodeConfig, peers: PeerTransport, log: NodeLogger) {
+    this.#config = config;
+    this.#peers = peers;
+    this.#file = folder === undefined ? null : new MembersFileWriter(folder, configuredMembers, log);
+  }
+
+  /** Returns the member ids and host names by which the node's server authorizes peers and clients. */
+  serverOptions(members: Members): { readonly members: readonly NodeId[]; readonly hostNames: readonly string[] } {
+    const { hostNames = [], members: initial } = this.#config;
+    const urls = [...members.values(), ...initial.map(({ url }) => url)];
+    const names = [...urls.map((url) => new URL(url).hostname), ...hostNames];
+    return { members: [...members.keys()], hostNames: names.map((name) => name.toLowerCase()) };
+  }
+
+  /** Updates the node's connections to a new list of cluster members. `server` is null until the node listens on its port. */
+  follow(members: Members, server: NodeWebSocketServer | null): void {
+    const options = this.serverOptions(members);
+    this.#peers.replaceMembers(members);
+    server?.replaceMembers(options.members, options.hostNames);
+    this.#file?.update(members);
+  }
+}

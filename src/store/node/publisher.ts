@@ -1,0 +1,150 @@
+import { asWallClockTime, type NodeId } from '../../base/brand.ts';
+import type { RaftEvent } from '../raft/messages.ts';
+import type { MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
+
+const STATUS_EVERY_MS = 100;
+/**
+ * Minimum interval in milliseconds at which a node sends its status to watchers if only log indexes have changed, as under load.
+ */
+const RUNNING_EVERY_MS = 200;
+/**
+ * Milliseconds after an event for which a node sends its status at the shortest interval, so that consoles show effects
+ * immediately.
+ */
+const LIVELY_MS = 5_000;
+/**
+ * Interval in milliseconds at which a node sends an unchanged status again, so that a watcher can tell an idle node from a lost
+ * one.
+ */
+const REPEAT_EVERY_MS = 1_000;
+/** Number of past events that a node sends to a new watcher. */
+const REPLAYED_EVENTS = 128;
+/**
+ * Milliseconds without a heartbeat after which a follower is close to an election. From then on its status also
+ * includes the election timer.
+ */
+const ELECTION_IS_NEAR_MS = 160;
+
+type Listener = (event: NodeEvent) => void;
+
+/**
+ * Sends a node's events to its watchers, such as consoles, at once. Sends the node's status at every change of role and, if it
+ * has changed, up to ten times a second.
+ */
+export class NodeEventPublisher {
+  readonly #node: NodeId;
+  readonly #status: () => MemberStatus;
+  readonly #watchers = new Map<Listener, ReadonlySet<NodeEventTopic>>();
+  readonly #changeListeners = new Set<() => void>();
+  #past: NodeEvent[] = [];
+  #seq = 0;
+  #timer: NodeJS.Timeout | null = null;
+  #lastPrint: Print = { standing: '', positions: '' };
+  #lastSent = 0;
+  #happened = Number.NEGATIVE_INFINITY;
+
+  constructor(node: NodeId, status: () => MemberStatus) {
+    this.#node = node;
+    this.#status = status;
+  }
+
+  subscribe(topics: readonly NodeEventTopic[], listener: Listener): () => void {
+    this.#watchers.set(listener, new Set(topics));
+    for (const event of this.#past) if (topics.includes(event.topic)) listener(event);
+    if (topics.includes('status')) listener(this.#statusEvent(this.#status()));
+    this.#timer ??= setInterval(() => this.#publishStatus(), STATUS_EVERY_MS);
+    return () => {
+      this.#watchers.delete(listener);
+      if (this.#watchers.size > 0 || this.#timer === null) return;
+      clearInterval(this.#timer);
+      this.#timer = null;
+    };
+  }
+
+  raft(event: RaftEvent): void {
+    // Sends the status at once after a role change, so that consoles see the result of an election immediately.
+    if (event.type === 'role' && this.#watchers.size > 0) this.#publishStatus();
+    this.#seq += 1;
+    this.#tell({ topic: 'raft', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), event });
+  }
+
+  fault(text: string): void {
+    this.#seq += 1;
+    this.#tell({ topic: 'fault', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), text });
+  }
+
+  /** Registers a listener that is called after changes of the key-value store; watches of keys use it. */
+  onChange(listener: () => void): () => void {
+    this.#changeListeners.add(listener);
+    return () => this.#changeListeners.delete(listener);
+  }
+
+  changed(): void {
+    for (const listener of this.#changeListeners) listener();
+  }
+
+  stop(): void {
+    this.#changeListeners.clear();
+    this.#watchers.clear();
+    if (this.#timer !== null) clearInterval(this.#timer);
+    this.#timer = null;
+  }
+
+  #tell(event: NodeEvent): void {
+    this.#happened = performance.now();
+    this.#past.push(event);
+    if (this.#past.length > 2 * REPLAYED_EVENTS) this.#past = this.#past.slice(-REPLAYED_EVENTS);
+    this.#send(event);
+  }
+
+  #send(event: NodeEvent): void {
+    for (const [listener, topics] of this.#watchers) if (topics.has(event.topic)) listener(event);
+  }
+
+  #publishStatus(): void {
+    const status = this.#status();
+    const print = printOf(status);
+    const now = performance.now();
+    const { standing, positions } = this.#lastPrint;
+    if (print.standing !== standing) this.#happened = now;
+    const isLively = now - this.#happened < LIVELY_MS;
+    const pause = print.positions === positions ? REPEAT_EVERY_MS : isLively ? 0 : RUNNING_EVERY_MS;
+    // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire early.
+    if (print.standing === standing && now - this.#lastSent + STATUS_EVERY_MS / 2 < pause) return;
+    this.#lastPrint = print;
+    this.#lastSent = now;
+    this.#send(this.#statusEvent(status));
+  }
+
+  #statusEvent(status: MemberStatus): NodeEvent {
+    return { topic: 'status', node: this.#node, time: asWallClockTime(Date.now()), status };
+  }
+}
+
+/**
+ * The parts of a node's status whose change makes the node send it: all except clocks, memory and the timers of an idle cluster.
+ */
+interface Print {
+  /** Status fields that do not change while the cluster is healthy, as JSON. */
+  readonly standing: string;
+  readonly positions: string;
+}
+
+function printOf(status: MemberStatus): Print {
+  const { role, term, votedFor, leader, votes, transferTo, repairing, waitsFor, divergence, peers, links, queues } = status;
+  const { lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision } = status;
+  const waited = status.election?.elapsedMs ?? 0;
+  return {
+    standing: JSON.stringify([
+      [role, term, votedFor, leader, votes, transferTo, repairing, waitsFor, divergence],
+      waited > ELECTION_IS_NEAR_MS ? Math.round(waited) : 0,
+      peers.map((peer) => [peer.id, peer.state]),
+      links.map((link) => [link.peer, link.connected]),
+    ]),
+    positions: JSON.stringify([
+      [lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision],
+      peers.map((peer) => [peer.matchIndex, peer.nextIndex]),
+      queues,
+    ]),
+  };
+}

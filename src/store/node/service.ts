@@ -1,0 +1,363 @@
+import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId, type Revision } from '../../base/brand.ts';
+import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../fault/plan.ts';
+import { encodeKvCommand } from '../kv/command-text.ts';
+import {
+  isTransactionLeaseOrCompactCommand,
+  type KeyValue,
+  type KvCommand,
+  type KvCommandReply,
+  type RangeQuery,
+  type RangeResult,
+  type TransactionCommand,
+} from '../kv/commands.ts';
+import type { ReadonlyRevisionHistory } from '../kv/history.ts';
+import type { HistoryResult, KeyHistoryQuery } from '../kv/key-history.ts';
+import type { Lease } from '../kv/leases.ts';
+import type {
+  AppliedCommandReply,
+  ClusterMember,
+  GrantedLeaseStatus,
+  LeasePage,
+  MemberAddress,
+  MembershipChangeReply,
+  NodeAdminService,
+  NodeKvService,
+  PrefixUsageAnswer,
+} from '../net/api/service.ts';
+import type { MembershipChange } from '../raft/members/change.ts';
+import type { LinearizableReadMode } from '../raft/messages.ts';
+import { describeStateDivergence } from '../replica/divergence.ts';
+import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
+import { formatRaftLogRow } from '../replica/log-row.ts';
+import type { MembershipChangeOutcome } from '../replica/membership.ts';
+import type { PeerConnectionStatus, RaftLogStore, ReplicaClock } from '../replica/ports.ts';
+import type { KvReplica } from '../replica/replica.ts';
+import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
+import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/waiting.ts';
+import { exceedsUtf8Bytes } from '../wire/utf8.ts';
+import type { StorageGrowthGuard } from './growth-guard.ts';
+import type { EventLoopDelayMonitor } from './health.ts';
+import type { NodeEventPublisher } from './publisher.ts';
+
+/**
+ * Error message for a write whose keys and values do not fit into one log record. A single value always fits, but `cas` has two
+ * values and a transaction may have many.
+ */
+const TOO_LARGE_TOGETHER = `All keys and values of one write together may take ${LIMITS.recordBytes} bytes, with what the log adds.`;
+
+/**
+ * Whether a command may need more memory, so that it is refused when memory is short. Others, such as deletes, ends of leases and
+ * compactions, are always accepted.
+ */
+function growsStore(command: KvCommand): boolean {
+  if (command.type !== 'transaction') return command.type === 'put' || command.type === 'cas' || command.type === 'grant-lease';
+  return [...command.success, ...command.failure].some(({ type }) => type === 'put');
+}
+
+/** Injects faults into this node. Both methods throw FORBIDDEN if fault injection is disabled. */
+export interface NodeFaultController {
+  set(plan: ActiveFaultRules): void;
+  /** Blocks the node's event loop for this many milliseconds, like a long computation. */
+  stall(ms: number): void;
+}
+
+export interface ReplicaRequestServiceOptions {
+  readonly id: NodeId;
+  readonly cluster: string;
+  /** Version of raftkv-tui that this node runs, for its status. */
+  readonly version: string;
+  /** Path of the node's data directory, for messages to people. */
+  readonly dataDir: string;
+  readonly replica: KvReplica;
+  readonly logStore: RaftLogStore;
+  readonly links: () => readonly PeerConnectionStatus[];
+  readonly loop: EventLoopDelayMonitor;
+  /** The node's clock, by which the deadlines of requests are measured. Injected clock faults affect it. */
+  readonly clock: ReplicaClock;
+  readonly growth: Pick<StorageGrowthGuard, 'quotaBytes' | 'shortage'>;
+  readonly startedAt: Millis;
+  /** Returns when the node's TLS certificate for new connections expires, in milliseconds since 1970; null without TLS. */
+  readonly certificateEndsAt: () => number | null;
+}
+
+/** Collects the status of this node, with which it answers the request `node.status`. */
+export function collectMemberStatus(parts: ReplicaRequestServiceOptions): MemberStatus {
+  const { replica } = parts;
+  const certificateEndsAt = parts.certificateEndsAt();
+  const core = replica.coreStatus();
+  const shortage = parts.growth.shortage(replica.machine.dataBytes);
+  const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
+  return {
+    ...core,
+    version: parts.version,
+    cluster: parts.cluster,
+    appliedIndex: replica.appliedIndex,
+    revision: replica.machine.revision,
+    keys: replica.machine.size,
+    sessions: replica.machine.sessionCount,
+    leases: replica.machine.leases.size,
+    tail: { first, terms: replica.entries(first, LIMITS.logTailEntries).map((entry) => entry.term) },
+    checkpoints: replica.checkpoints(),
+    ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
+    links: parts.links(),
+    queues: replica.queues(),
+    loopDelay: parts.loop.delay(),
+    sync: parts.logStore.syncTimes(),
+    memoryBytes: process.memoryUsage.rss(),
+    processor: processorTime(),
+    ...(parts.logStore.isFull ? { fullDisk: { dir: parts.dataDir } } : {}),
+    dataBytes: replica.machine.dataBytes,
+    ...(parts.growth.quotaBytes === null ? {} : { quotaBytes: parts.growth.quotaBytes }),
+    ...(shortage === null ? {} : { shortage }),
+    ...(certificateEndsAt === null ? {} : { certificateEndsAt }),
+    wallTime: Date.now(),
+    uptimeMs: asMillis(Math.round(performance.now() - parts.startedAt)),
+  };
+}
+
+function processorTime() {
+  const { user, system } = process.cpuUsage();
+  return { userMs: user / 1_000, systemMs: system / 1_000 };
+}
+
+/** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
+export class ReplicaRequestService implements NodeKvService, NodeAdminService {
+  readonly #parts: ReplicaRequestServiceOptions;
+  readonly #publisher: NodeEventPublisher;
+  readonly #faults: NodeFaultController;
+  /** Name of the access token with which each client session was opened on this node, by session id. */
+  readonly #sessionNames = new Map<number, string>();
+
+  constructor(parts: ReplicaRequestServiceOptions, publisher: NodeEventPublisher, faults: NodeFaultController) {
+    this.#parts = parts;
+    this.#publisher = publisher;
+    this.#faults = faults;
+  }
+
+  propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
+    const data = encodeKvCommand(command);
+    if (exceedsUtf8Bytes(data, LIMITS.recordBytes))
+      return Promise.reject(new RpcError('TOO_LARGE', { detail: TOO_LARGE_TOGETHER }));
+    return new Promise((resolve, reject) => {
+      const done = (outcome: ProposalOutcome): void => {
+        if (outcome.ok) resolve(outcome);
+        else if (outcome.detail !== undefined) reject(new RpcError(outcome.error, { detail: outcome.detail }));
+        else reject(this.#refusal(outcome.error));
+      };
+      this.#parts.replica.propose(data, this.#deadline(deadlineMs), done, {
+        growsStore: growsStore(command),
+        needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
+      });
+    });
+  }
+
+  read(deadlineMs: number, path: LinearizableReadMode): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const done = (outcome: LinearizableReadOutcome): void => {
+        if (outcome.ok) resolve();
+        else reject(this.#refusal(outcome.error));
+      };
+      this.#parts.replica.read(this.#deadline(deadlineMs), done, path);
+    });
+  }
+
+  keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
+    return new Promise((resolve, reject) => {
+      this.#parts.replica.leases.keepAlive(leases, this.#deadline(deadlineMs), (outcome) => {
+        if (outcome.ok) resolve(outcome.leases);
+        else reject(this.#refusal(outcome.error));
+      });
+    });
+  }
+
+  async lease(lease: number, deadlineMs: number): Promise<GrantedLeaseStatus | null> {
+    await this.#confirmLeader(deadlineMs);
+    const found = this.#parts.replica.machine.leases.get(lease);
+    return found === undefined ? null : this.#leaseStatus(found);
+  }
+
+  async leases(after: number, limit: number, deadlineMs: number): Promise<LeasePage> {
+    await this.#confirmLeader(deadlineMs);
+    const { leases } = this.#parts.replica.machine;
+    const found: GrantedLeaseStatus[] = [];
+    for (const lease of leases.values()) {
+      if (lease.id <= after) continue;
+      if (found.length === limit) return { leases: found, more: true, count: leases.size };
+      found.push(this.#leaseStatus(lease));
+    }
+    return { leases: found, more: false, count: leases.size };
+  }
+
+  /**
+   * Resolves once a majority has confirmed that this node is still the leader. Fails with NOT_LEADER until the node, as a new
+   * leader, has applied an entry of its own term: before, it does not know when leases expire.
+   */
+  async #confirmLeader(deadlineMs: number): Promise<void> {
+    await this.read(deadlineMs, 'leader');
+    if (!this.#parts.replica.leases.isCounting) throw this.#refusal('NOT_LEADER');
+  }
+
+  #leaseStatus({ id, keys, ttlMs }: Lease): GrantedLeaseStatus {
+    const remainingMs = this.#parts.replica.leases.remainingMs(id) ?? asMillis(0);
+    return { lease: id, ttlMs: asMillis(ttlMs), remainingMs, keys };
+  }
+
+  get(key: string, at: Revision | null): KeyValue | null {
+    const machine = this.#filledMachine();
+    return at === null ? machine.get(key) : machine.getAt(key, at);
+  }
+
+  range(query: RangeQuery, at: Revision | null): RangeResult {
+    const machine = this.#filledMachine();
+    return at === null ? machine.range(query) : machine.rangeAt(query, at);
+  }
+
+  readTransaction(command: TransactionCommand): KvCommandReply {
+    return this.#filledMachine().readTransaction(command);
+  }
+
+  history(query: KeyHistoryQuery): HistoryResult {
+    return this.#filledMachine().keyHistory(query);
+  }
+
+  usage(prefix: string, separators: string): PrefixUsageAnswer {
+    const { recentWrites, rows, since, keys } = this.#filledMachine().prefixUsage(prefix, separators);
+    const named = rows.map((row) => ({
+      ...row,
+      writers: row.writers.map(({ session, writes }) => ({
+        session,
+        writes,
+        name: this.#sessionNames.get(session ?? 0) ?? null,
+      })),
+    }));
+    return { rows: named, keys, recentWrites, since };
+  }
+
+  nameSession(session: number, name: string): void {
+    this.#sessionNames.set(session, name);
+    if (this.#sessionNames.size > LIMITS.sessions) this.#sessionNames.delete(this.#sessionNames.keys().next().value ?? 0);
+  }
+
+  revision(): number {
+    return this.#parts.replica.machine.revision;
+  }
+
+  unfitness(): RpcError | null {
+    const { divergence } = this.#parts.replica.states;
+    if (divergence?.stopped !== true) return null;
+    return new RpcError('NO_QUORUM', { detail: describeStateDivergence(this.#parts.id, divergence) });
+  }
+
+  status(): MemberStatus {
+    return collectMemberStatus(this.#parts);
+  }
+
+  logRows(from: LogIndex, limit: number): readonly LogRow[] {
+    const { compactedIndex } = this.#parts.replica.coreStatus();
+    if (from <= compactedIndex) throw new RpcError('COMPACTED', { detail: `the log is compacted up to entry ${compactedIndex}` });
+    return this.#parts.replica.entries(from, limit).map(formatRaftLogRow);
+  }
+
+  subscribe(topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void {
+    return this.#publisher.subscribe(topics, send);
+  }
+
+  changes(): ReadonlyRevisionHistory {
+    return this.#parts.replica.machine.history;
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.#publisher.onChange(listener);
+  }
+
+  members(): readonly ClusterMember[] {
+    const { learners, outgoing, voters } = this.#parts.replica.coreStatus().configuration;
+    const roleOf = (id: NodeId): ClusterMember['role'] => {
+      if (voters.includes(id)) return 'voter';
+      return outgoing.includes(id) || !learners.includes(id) ? 'leaving' : 'learner';
+    };
+    return [...this.#parts.replica.members.addresses].map(([id, url]) => ({ id, url, role: roleOf(id) }));
+  }
+
+  leader(): MemberAddress | null {
+    const { leader } = this.#parts.replica.coreStatus();
+    const url = leader === null ? undefined : this.#parts.replica.members.addresses.get(leader);
+    return leader === null || url === undefined ? null : { id: leader, url };
+  }
+
+  setFaults(plan: ActiveFaultRules): void {
+    this.#faults.set(plan);
+  }
+
+  clearFaults(): void {
+    this.#faults.set(NO_ACTIVE_FAULT_RULES);
+  }
+
+  stall(ms: number): void {
+    this.#faults.stall(ms);
+  }
+
+  transfer(to: NodeId): void {
+    const status = this.#parts.replica.coreStatus();
+    if (status.role !== 'leader') throw this.#refusal('NOT_LEADER');
+    if (!status.configuration.voters.includes(to)) {
+      throw new RpcError('INVALID_PARAMS', { detail: `${to} is not a voter of this cluster` });
+    }
+    this.#parts.replica.transferLeadership(to);
+  }
+
+  campaign(): void {
+    this.#parts.replica.campaign();
+  }
+
+  changeMembers(change: MembershipChange, isForced: boolean, deadlineMs: number): Promise<MembershipChangeReply> {
+    return new Promise((resolve, reject) => {
+      const done = (outcome: MembershipChangeOutcome): void => {
+        if (outcome.ok) resolve({ configuration: outcome.configuration, index: outcome.at.index });
+        else if (outcome.refusal === null) reject(this.#refusal(outcome.error));
+        else reject(new RpcError(outcome.error, { detail: outcome.refusal.detail, reason: outcome.refusal.reason }));
+      };
+      this.#parts.replica.members.change({ change, isForced, deadline: this.#deadline(deadlineMs), done });
+    });
+  }
+
+  /**
+   * Returns the node's key-value state machine for a read. A node with a new, empty disk refuses even stale reads, so that the
+   * client asks another node.
+   */
+  #filledMachine(): KvReplica['machine'] {
+    const { machine } = this.#parts.replica;
+    const waitsFor = machine.revision > 0 ? undefined : this.#parts.replica.coreStatus().waitsFor;
+    if (waitsFor !== undefined) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
+    return machine;
+  }
+
+  #refusal(kind: ErrorKind): RpcError {
+    const disk = this.#parts.logStore.isFull ? `The disk of ${this.#parts.id} is full: ${this.#parts.dataDir}.` : '';
+    if (kind === 'NOT_LEADER') {
+      const leader = this.leader();
+      const detail = this.#whyNoLeader(disk, leader === null);
+      return new RpcError(kind, { leader: leader?.id ?? null, url: leader?.url ?? null, ...(detail !== null && { detail }) });
+    }
+    const shortage = kind === 'STORAGE_FULL' ? this.#parts.growth.shortage(this.#parts.replica.machine.dataBytes) : null;
+    if (shortage?.refusesWrites === true)
+      return new RpcError(kind, { detail: `${shortage.detail}. Reads and deletes go on.`, reason: 'over-limit' });
+    if (disk !== '' && kind === 'STORAGE_FULL') return new RpcError(kind, { detail: `${disk} Reads and deletes go on.` });
+    if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
+    return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: 50 }) : new RpcError(kind);
+  }
+
+  #whyNoLeader(disk: string, isLeaderless: boolean): string | null {
+    const { waitsFor } = this.#parts.replica.coreStatus();
+    const unfit = this.unfitness()?.message;
+    if (unfit !== undefined) return unfit;
+    if (waitsFor !== undefined) return `${waitsFor}.`;
+    return disk === '' || !isLeaderless ? null : `${RPC_ERRORS.NOT_LEADER.message} ${disk}`;
+  }
+
+  #deadline(fromNowMs: number): Millis {
+    return asMillis(this.#parts.clock.now() + fromNowMs);
+  }
+}

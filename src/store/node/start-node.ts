@@ -1,0 +1,393 @@
+/** Starts one node: first its disk, then the replica, the port and the connections to peers. Stops them in the reverse order. */
+
+import { randomInt } from 'node:crypto';
+import { InvariantViolation } from '../../base/assert.ts';
+import { asMillis, asNodeId, type Millis, type NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { createSeededRandom, type RandomSource } from '../../base/random.ts';
+import { readProgramVersion } from '../../base/text/program-version.ts';
+import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
+import { revisionHistoryLimitsForChanges } from '../kv/history.ts';
+import { createPublicRpcHandlers } from '../net/api/client-api.ts';
+import { LeaderForwarder } from '../net/api/forwarder.ts';
+import { PeerTransport } from '../net/peers/peer-transport.ts';
+import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
+import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
+import { RpcSocket } from '../net/rpc/rpc-socket.ts';
+import { type NodeWebSocketServer, startWebSocketServer } from '../net/server.ts';
+import { describeStateDivergence, type StateDivergence } from '../replica/divergence.ts';
+import type { RecoveredNodeState } from '../replica/ports.ts';
+import { KvReplica } from '../replica/replica.ts';
+import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
+import type { MemberStatus, StorageLimitWarning } from '../replica/status.ts';
+import { initialMembershipConfiguration } from './config.ts';
+import { NodeCredentials } from './credentials.ts';
+import { readDivergenceFile, writeDivergenceFile } from './data/divergence-file.ts';
+import { hasFirstStartConfirmedFile, writeFirstStartConfirmedFile } from './data/first-start-mark.ts';
+import { closeNodeStorage, type NodeStorageHandles, openNodeStorage, type RecoveredNodeStorage } from './data/open-disk.ts';
+import { isNodeStateEmpty, logDamageFoundInStorage, refuseNewClusterFlagWithData } from './data/recovered-state.ts';
+import { AdminNodeFaultController } from './faults/published-faults.ts';
+import { StorageGrowthGuard } from './growth-guard.ts';
+import { EventLoopDelayMonitor } from './health.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
+import { MemoryLimitMonitor } from './memory-limits.ts';
+import type { NodePrometheusMetrics } from './metrics.ts';
+import { createNodeLogger, type NodeLogger } from './node-log.ts';
+import { PeerConnectionMembershipUpdater } from './peer-membership.ts';
+import { NodeEventPublisher } from './publisher.ts';
+import { createRepeatSuppressingLogger } from './quiet-log.ts';
+import { systemClock } from './real-clock.ts';
+import { collectMemberStatus, ReplicaRequestService, type ReplicaRequestServiceOptions } from './service.ts';
+import { createNodeHttpStatusPages } from './status-pages.ts';
+
+export interface RunningNode {
+  readonly id: NodeId;
+  readonly port: number;
+  /** Uses new access tokens and TLS certificates from now on; other changes of the configuration are ignored. */
+  replaceCredentials(loaded: LoadedNodeConfig): void;
+  /** Stops the node: fails all waiting calls, closes the port and the log, and releases the data directory. */
+  stop(): Promise<void>;
+}
+
+/** Upper bound of the random number that identifies one start of the node; `randomInt` allows no wider range. */
+const MAX_INCARNATION = 2 ** 48 - 1;
+
+/** What an operator has confirmed for this start of the node. Default: nothing. */
+export interface NodeStartConfirmations {
+  /**
+   * The operator accepts that log entries are lost: the node starts with the undamaged part of its log, although no other node
+   * has the rest.
+   */
+  readonly acceptLoss?: boolean;
+  /** The operator confirms that the cluster is new, so an empty data directory does not mean that data was lost. */
+  readonly isNewCluster?: boolean;
+}
+
+export interface NodeStartOptions extends NodeStartConfirmations {
+  readonly onFatal: (error: Error) => void;
+  /** Called with the term each time this node has become leader and can answer linearizable reads. */
+  readonly onServing?: ((term: number) => void) | null;
+}
+
+/**
+ * Starts a node. Rejects with StorageError, DirectoryLockHeldError, InsecureListenError or a system error, after closing
+ * everything it had opened.
+ */
+export async function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
+  const startedAt = systemClock.now();
+  const log = createRepeatSuppressingLogger(createNodeLogger(loaded.config.id), loaded.config.logLevel);
+  for (const warning of loaded.warnings ?? []) log('warn', warning);
+  const memory = new MemoryLimitMonitor(countNodesHere(loaded.config));
+  const { opened, recovered } = await openNodeStorage(loaded, hooks.acceptLoss ?? false, log, memory.fileBytes);
+  logDamageFoundInStorage(log, recovered);
+  try {
+    if (hooks.isNewCluster === true) {
+      refuseNewClusterFlagWithData(loaded, recovered);
+      writeFirstStartConfirmedFile(opened.faults.disk, loaded.dataDir, log);
+    }
+    const node = new NodeParts(loaded, { opened, recovered, memory }, log, hooks, startedAt);
+    await node.open();
+    const { entries, hardState, snapshot, tornBytes } = recovered;
+    const from = snapshot?.snapshot.last.index ?? 0;
+    log('info', 'serving', { port: node.port, snapshot: from, entries: entries.length, term: hardState.term, tornBytes });
+    return node;
+  } catch (error) {
+    await closeNodeStorage(opened);
+    throw error;
+  }
+}
+
+/** Returns how many cluster members run on this machine and share its memory. */
+function countNodesHere({ listen, members }: LoadedNodeConfig['config']): number {
+  return listen.host === '127.0.0.1' ? members.filter(({ url }) => new URL(url).hostname === '127.0.0.1').length : 1;
+}
+
+class NodeParts implements RunningNode {
+  readonly id: NodeId;
+  readonly #loaded: LoadedNodeConfig;
+  readonly #credentials: NodeCredentials;
+  readonly #opened: NodeStorageHandles;
+  readonly #log: NodeLogger;
+  readonly #hooks: NodeStartOptions;
+  readonly #peers: PeerTransport;
+  readonly #replica: KvReplica;
+  readonly #growth: StorageGrowthGuard;
+  readonly #publisher: NodeEventPublisher;
+  readonly #loop = new EventLoopDelayMonitor();
+  readonly #faults: AdminNodeFaultController;
+  readonly #forwarder: LeaderForwarder;
+  readonly #handlers: ReadonlyMap<string, RpcHandler>;
+  readonly #membership: PeerConnectionMembershipUpdater;
+  #server: NodeWebSocketServer | null = null;
+  readonly #readStatus: () => MemberStatus;
+  #metrics: Promise<NodePrometheusMetrics> | null = null;
+  #begun = false;
+
+  constructor(
+    loaded: LoadedNodeConfig,
+    { opened, recovered, memory }: RecoveredNodeStorage & { readonly memory: MemoryLimitMonitor },
+    log: NodeLogger,
+    hooks: NodeStartOptions,
+    startedAt: Millis,
+  ) {
+    const { config } = loaded;
+    const { clusterId } = config;
+    const random = createSeededRandom(randomInt(2 ** 32));
+    this.id = asNodeId(config.id);
+    this.#loaded = loaded;
+    this.#opened = opened;
+    this.#log = log;
+    this.#hooks = hooks;
+    this.#credentials = new NodeCredentials(loaded, log);
+    this.#peers = this.#createPeers(random);
+    this.#membership = new PeerConnectionMembershipUpdater(loaded, this.#peers, log);
+    this.#growth = new StorageGrowthGuard({
+      id: config.id,
+      quotaBytes: config.quotaBytes ?? null,
+      now: () => systemClock.now(),
+      readMemory: (dataBytes) => memory.uses(dataBytes),
+      onChange: (shortage) => this.#tellShortage(shortage),
+    });
+    this.#replica = this.#createReplica(random, recovered, hooks.onFatal);
+    const parts: ReplicaRequestServiceOptions = {
+      id: this.id,
+      cluster: config.clusterName,
+      version: readProgramVersion(),
+      dataDir: loaded.dataDir,
+      replica: this.#replica,
+      logStore: opened.logStore,
+      links: () => this.#peers.links(),
+      loop: this.#loop,
+      clock: opened.faults.clock,
+      growth: this.#growth,
+      startedAt,
+      certificateEndsAt: () => this.#credentials.certificateEndsAt,
+    };
+    this.#readStatus = () => collectMemberStatus(parts);
+    this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
+    const credentials = this.#credentials;
+    this.#forwarder = new LeaderForwarder({
+      self: this.id,
+      get token() {
+        return credentials.current.tokens.client;
+      },
+      get tls() {
+        const { tls } = credentials.current;
+        return tls && { ca: tls.ca };
+      },
+      fate: (from, to) => opened.faults.links.fate(from, to),
+      log: this.#wireLog,
+    });
+    this.#faults = new AdminNodeFaultController({
+      enabled: config.faults?.enabled === true,
+      injector: opened.faults,
+      publisher: this.#publisher,
+      log,
+    });
+    const service = new ReplicaRequestService(parts, this.#publisher, this.#faults);
+    this.#handlers = createPublicRpcHandlers({ self: this.id, clusterId, service, admin: service, forwarder: this.#forwarder });
+  }
+
+  get port(): number {
+    return this.#server?.port ?? 0;
+  }
+
+  async open(): Promise<void> {
+    const { accessTokens, config, tls, planFile } = this.#loaded;
+    if (planFile !== null) this.#faults.readPlan(planFile);
+    const admission = new CallAdmissionController(DEFAULT_CALL_ADMISSION_LIMITS, systemClock);
+    this.#server = await startWebSocketServer({
+      ...config.listen,
+      tls,
+      self: this.id,
+      clusterId: config.clusterId,
+      ...this.#membership.serverOptions(this.#replica.members.addresses),
+      memberList: () => this.#replica.memberList,
+      onMembersTold: (peer, list) => this.#replica.membersTold(peer, list),
+      leases: config.leaseReads === true,
+      tokens: accessTokens,
+      log: this.#wireLog,
+      pages: createNodeHttpStatusPages({
+        version: readProgramVersion(),
+        status: this.#readStatus,
+        metrics: () => this.#collectMetrics(),
+        openMetrics: config.openMetrics === true,
+      }),
+      onConnection: (socket, identity) => {
+        if (identity.role === 'peer') this.#peers.accept(identity.node, socket);
+        else {
+          const { name, role } = identity;
+          new RpcSocket(socket, {
+            role,
+            callerName: name,
+            handlers: this.#handlers,
+            admission,
+            log: this.#wireLog,
+            onBug: this.#onBug,
+          });
+        }
+      },
+    });
+    this.#peers.start();
+    void this.#collectMetrics();
+    // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
+    // opening it.
+    this.#tellServing();
+  }
+
+  replaceCredentials(loaded: LoadedNodeConfig): void {
+    this.#credentials.replace(loaded);
+    this.#server?.replaceCredentials(loaded.accessTokens, loaded.tls);
+  }
+
+  async stop(): Promise<void> {
+    this.#credentials.stop();
+    this.#replica.stop();
+    this.#publisher.stop();
+    this.#loop.stop();
+    this.#forwarder.close();
+    this.#peers.close();
+    await this.#server?.close();
+    await closeNodeStorage(this.#opened);
+  }
+
+  /** Loads the metrics module only after the node has started, so that it does not delay the start. */
+  #collectMetrics(): Promise<NodePrometheusMetrics> {
+    this.#metrics ??= import('./metrics.ts').then(({ NodePrometheusMetrics }) => {
+      const metrics = new NodePrometheusMetrics(this.#readStatus);
+      this.#opened.observeSyncs((milliseconds) => metrics.observeSync(milliseconds));
+      return metrics;
+    });
+    return this.#metrics;
+  }
+
+  /**
+   * Handles an unexpected error in a request handler. Such an error affects only its own call, but a violated invariant stops the
+   * node.
+   */
+  readonly #onBug = (error: unknown): void => {
+    if (error instanceof InvariantViolation) this.#hooks.onFatal(error);
+  };
+
+  readonly #wireLog = (
+    level: 'debug' | 'info' | 'warn' | 'error',
+    message: string,
+    detail?: Readonly<Record<string, unknown>>,
+  ): void => {
+    if (level !== 'debug') this.#log(level, message, detail);
+  };
+
+  #createPeers(random: RandomSource): PeerTransport {
+    const { config } = this.#loaded;
+    const credentials = this.#credentials;
+    return new PeerTransport({
+      self: this.id,
+      clusterId: config.clusterId,
+      leases: config.leaseReads === true,
+      get token() {
+        return credentials.current.tokens.peer;
+      },
+      peers: config.members.filter(({ id }) => id !== config.id).map(({ id, url }) => ({ id: asNodeId(id), url })),
+      get tls() {
+        return credentials.current.tls;
+      },
+      random: random.fork('peers'),
+      log: this.#wireLog,
+      onMessage: (message) => this.#replica.receive(message),
+      memberList: () => this.#replica.memberList,
+      onMembersTold: (peer, list) => this.#replica.membersTold(peer, list),
+      onPeerOpen: (peer) => this.#replica.peerOpened(peer),
+      onReached: (peers) => this.#beginCluster(peers),
+      onPeerClosed: (peer) => this.#replica.peerClosed(peer),
+    });
+  }
+
+  /** Lets the first member of a new cluster campaign as soon as it is connected to a majority. */
+  #beginCluster(reached: number): void {
+    const { members } = this.#loaded.config;
+    if (this.#begun || this.#hooks.isNewCluster !== true || members[0]?.id !== this.id || 1 + reached <= members.length / 2)
+      return;
+    this.#begun = true;
+    this.#replica.campaign();
+  }
+
+  /**
+   * Reports that this node can serve, through `onServing`, once a linearizable read succeeds: the leader has then committed an
+   * entry of its own term.
+   */
+  #tellServing(): void {
+    const { onServing = null } = this.#hooks;
+    const { role, term } = this.#replica.coreStatus();
+    if (onServing === null || this.#server === null || role !== 'leader') return;
+    const deadline = asMillis(this.#opened.faults.clock.now() + LIMITS.requestDeadlineMs);
+    this.#replica.read(deadline, ({ ok }) => {
+      if (ok) onServing(term);
+    });
+  }
+
+  #createReplica(random: RandomSource, recovered: RecoveredNodeState, onFatal: (error: Error) => void): KvReplica {
+    const { config } = this.#loaded;
+    const divergence = readDivergenceFile(this.#loaded.dataDir);
+    if (divergence !== null) this.#log('error', describeStateDivergence(this.id, divergence), { ...divergence });
+    const electionMs = config.electionMs ?? LIMITS.electionMs;
+    const voters = config.members.map(({ id }) => asNodeId(id));
+    return new KvReplica({
+      id: this.id,
+      configuration: initialMembershipConfiguration(config),
+      version: readProgramVersion(),
+      recovered,
+      clock: this.#opened.faults.clock,
+      random: random.fork('raft'),
+      logStore: this.#opened.logStore,
+      snapshots: this.#opened.snapshots,
+      snapshotPolicy:
+        config.snapshotEntries === undefined
+          ? staggeredSnapshotPolicy(voters.indexOf(this.id), voters.length)
+          : frequentSnapshotPolicy(config.snapshotEntries),
+      ...(config.historyChanges === undefined ? {} : { historyLimits: revisionHistoryLimitsForChanges(config.historyChanges) }),
+      refusesGrowth: (dataBytes) => this.#growth.refuses(dataBytes),
+      transport: new FaultyRaftTransport(this.#peers, this.#opened.faults.links, systemClock),
+      incarnation: randomInt(MAX_INCARNATION),
+      isNewCluster:
+        this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartConfirmedFile(this.#loaded.dataDir)),
+      heartbeatMs: config.heartbeatMs ?? LIMITS.heartbeatMs,
+      electionMs,
+      ...(config.leaseReads === true ? { leaseMs: electionMs * LIMITS.leaseShare } : {}),
+      divergence,
+      onMembers: (members) => this.#membership.follow(members, this.#server),
+      onDivergence: (divergence) => this.#tellDivergence(divergence),
+      onChange: () => this.#publisher.changed(),
+      onEvent: (event) => {
+        this.#publisher.raft(event);
+        void this.#metrics?.then((metrics) => metrics.observeRaftEvent(event));
+        if (event.type === 'repair' && event.state === 'done')
+          this.#log('info', 'repaired: the log is complete again', { since: event.since });
+        if (event.type === 'snapshot') this.#log('info', 'snapshot', { ...event, type: undefined });
+        if (event.type !== 'role') return;
+        this.#log('info', 'role', { ...event, type: undefined });
+        if (event.role === 'leader') this.#tellServing();
+      },
+      onTrouble: (error) => this.#log('warn', 'a snapshot failed and will be repeated', { error: error.message }),
+      onFatal,
+    });
+  }
+
+  #tellShortage(shortage: StorageLimitWarning | null): void {
+    if (shortage === null) this.#log('info', 'below the quota again: writes are accepted');
+    else if (shortage.refusesWrites) this.#log('error', `${shortage.detail}: writes are refused, apart from deletes`);
+    else this.#log('warn', `${shortage.detail}: beyond it, writes are refused`);
+  }
+
+  #tellDivergence(divergence: StateDivergence | null): void {
+    if (divergence === null) {
+      this.#log('info', 'the data agrees with the other nodes again');
+      return;
+    }
+    const text = describeStateDivergence(this.id, divergence);
+    this.#log(divergence.stopped ? 'error' : 'warn', text, { ...divergence });
+    if (!divergence.stopped) return;
+    writeDivergenceFile(this.#opened.faults.disk, this.#loaded.dataDir, divergence, (error) => {
+      if (error !== null) this.#log('warn', 'cannot save the divergence for the next start', { error: error.message });
+    });
+  }
+}

@@ -1,0 +1,34 @@
+/** Builds the Raft status of a member: role, log indexes, and the progress of its peers. */
+import { asLogIndex, type Millis } from '../../base/brand.ts';
+import type { RaftStatus } from './messages.ts';
+import type { RaftRoleHandler } from './roles/role-handler.ts';
+import type { RaftState } from './state.ts';
+
+export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now: Millis): RaftStatus {
+  const { log, timer, term, votedFor, commitIndex } = state;
+  const role = state.roleName(handler.role);
+  const { votes, peers, transferTo } = handler;
+  const { isSilent, reason: waitsFor } = state.emptyDisk;
+  const { learners, outgoing, voters } = state.membership.current;
+  const hasTimer = role !== 'leader' && role !== 'learner' && !isSilent;
+  return {
+    id: state.id,
+    role,
+    term,
+    votedFor,
+    leader: state.leaderHint,
+    configuration: { voters, outgoing, learners },
+    lastIndex: log.lastIndex,
+    lastTerm: log.last.term,
+    commitIndex,
+    snapshotIndex: state.snapshot?.last.index ?? asLogIndex(0),
+    compactedIndex: log.offset.index,
+    durableIndex: state.durability.durableIndex,
+    repairing: state.repairing || state.emptyDisk.isSilent,
+    ...(waitsFor === null ? {} : { waitsFor }),
+    election: hasTimer ? { elapsedMs: timer.elapsedMs(now), timeoutMs: timer.timeoutMs } : null,
+    votes: votes && { granted: [...votes.granted], refused: [...votes.refused] },
+    peers,
+    transferTo,
+  };
+}

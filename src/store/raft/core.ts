@@ -1,0 +1,358 @@
+/**
+ * The Raft core of one member, without I/O, clock or randomness. Inputs enter through `step`, `propose` and `readIndex`; effects
+ * leave as one Ready. Time is an argument, compared only with deadlines.
+ */
+import { assert, assertUnreachable } from '../../base/assert.ts';
+import { asMillis, type LogIndex, type Millis, type NodeId, type Term, type WallClockTime } from '../../base/brand.ts';
+import { createRaftStatus } from './core-status.ts';
+import { dispatchRaftMessage } from './deliver.ts';
+import { mayStandForElection } from './eligibility.ts';
+import type { VoterList } from './member-list.ts';
+import { listMemberAddresses, type MembershipChange, type MembershipChangeStartResult } from './members/change.ts';
+import type { MemberWithoutFeature } from './members/features.ts';
+import type {
+  LinearizableReadMode,
+  ProposalAppendResult,
+  RaftCoreInput,
+  RaftMessage,
+  RaftReady,
+  RaftStatus,
+  ReadIndexResult,
+  ReadIndexTicket,
+} from './messages.ts';
+import type { RaftCoreOptions } from './options.ts';
+import { RaftReadyAssembler } from './ready.ts';
+import { type ElectionStage, RaftCandidateRoleHandler } from './roles/candidate.ts';
+import { RaftFollowerRoleHandler } from './roles/follower.ts';
+import { RaftLeaderRoleHandler } from './roles/leader.ts';
+import type { RaftRoleHandler } from './roles/role-handler.ts';
+import { answerVoteRequest } from './roles/voting.ts';
+import { RaftState } from './state.ts';
+import type { LogEntry, MembershipConfiguration, SnapshotMetadata, StoredSnapshot } from './stored-state.ts';
+import { isWellFormedRaftMessage } from './well-formed.ts';
+
+export class RaftCore {
+  readonly #state: RaftState;
+  #role: RaftRoleHandler;
+  readonly #ready: RaftReadyAssembler;
+  /** Whether the combined effects of all inputs so far have been processed, as they must be before a Ready. */
+  #isSettled = false;
+  #lastTicket: ReadIndexTicket = 0;
+
+  constructor(options: RaftCoreOptions) {
+    this.#state = new RaftState(options, {
+      follow: (term, reason) => this.#follow(term, reason),
+      campaign: (stage, reason) => this.#campaign(stage, reason),
+      lead: (reason) => this.#lead(reason),
+    });
+    this.#role = new RaftFollowerRoleHandler(this.#state);
+    this.#ready = new RaftReadyAssembler(this.#state);
+    // A node that is the only voter has no leader to wait for, so it campaigns at the first tick.
+    if (!this.#state.isAlone) this.#state.timer.restart(options.now);
+  }
+
+  /** Time at which the Raft core needs its next tick; Infinity for never. Ticks may come later or more often. */
+  get deadline(): Millis {
+    const { emptyDisk, hellos } = this.#state;
+    return asMillis(emptyDisk.isSilent ? hellos.deadline : Math.min(this.#role.deadline, hellos.deadline));
+  }
+
+  /** The list of voters that this member knows, which it sends to the other members. */
+  get memberList(): VoterList {
+    return this.#state.memberList;
+  }
+
+  get commitIndex(): LogIndex {
+    return this.#state.commitIndex;
+  }
+
+  get durableIndex(): LogIndex {
+    return this.#state.durability.durableIndex;
+  }
+
+  /** Whether this node is a leader with a reachable follower that is far behind. */
+  get hasStragglers(): boolean {
+    return this.#role.hasStragglers;
+  }
+
+  /**
+   * Processes one input of the Raft core. A peer's message is obeyed, refused or ignored, whatever it contains; only a bug in
+   * this program throws InvariantViolation.
+   */
+  step(now: Millis, input: RaftCoreInput): void {
+    this.#turnTo(now);
+    switch (input.type) {
+      case 'tick':
+        this.#state.hellos.tick();
+        if (!this.#state.emptyDisk.isSilent) this.#role.tick();
+        break;
+      case 'message':
+        this.#receive(input.message);
+        break;
+      case 'persisted':
+      case 'no-room':
+      case 'room':
+        this.#hearDisk(input);
+        break;
+      case 'peer-opened':
+        this.#state.hellos.onPeerOpened(input.peer);
+        break;
+      case 'members-told':
+        this.#state.toldLists.set(input.peer, input.list);
+        if (input.list === null) this.#state.hellos.onSilentMember(input.peer);
+        this.#role.tick();
+        break;
+      case 'peer-closed':
+        this.#state.hellos.onPeerClosed(input.peer);
+        this.#role.onPeerClosed(input.peer);
+        break;
+      case 'snapshot-taken':
+        this.#state.compact(input.snapshot, this.#role.release(input.upTo));
+        this.#state.outbox.tell({ type: 'snapshot', index: input.snapshot.last.index, state: 'taken', peer: null });
+        break;
+      case 'snapshot-received':
+        this.#install(input.snapshot);
+        break;
+      case 'snapshot-unreadable':
+        this.#role.onSnapshotUnreadable(input.to, input.last);
+        break;
+      case 'state-diverged':
+        this.#state.hasDiverged = true;
+        if (!(this.#role instanceof RaftFollowerRoleHandler))
+          this.#follow(this.#state.term, 'its state differs from the majority');
+        break;
+      case 'transfer-leadership':
+        if (this.#role instanceof RaftLeaderRoleHandler) this.#role.handOver(input.to);
+        break;
+      case 'campaign':
+        if (this.#mayCampaign()) this.#campaign('pre-vote', 'asked to');
+        break;
+      default:
+        assertUnreachable(input);
+    }
+  }
+
+  #hearDisk(input: Extract<RaftCoreInput, { readonly type: 'persisted' | 'no-room' | 'room' }>): void {
+    const { durability, emptyDisk, now } = this.#state;
+    if (input.type === 'room') {
+      durability.tryAgain();
+      return;
+    }
+    if (input.type === 'no-room') durability.refuse(input.seq, now);
+    else {
+      durability.confirm(input.seq);
+      emptyDisk.onPersisted();
+    }
+    this.#role.onPersisted();
+  }
+
+  /** Appends a command to the leader's log. Its client gets no response before the entry is committed. */
+  propose(now: Millis, time: WallClockTime, data: string): ProposalAppendResult {
+    this.#turnTo(now);
+    if (this.#role instanceof RaftLeaderRoleHandler) return this.#role.propose(time, data);
+    return { ok: false, reason: 'not-leader', leader: this.#state.leaderHint };
+  }
+
+  /** Begins a change of the cluster's members. `isForced`: permits also a change after which writes may stop for a while. */
+  changeMembers(now: Millis, change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
+    this.#turnTo(now);
+    return this.#role instanceof RaftLeaderRoleHandler
+      ? this.#role.changeMembers(change, isForced)
+      : { ok: false, reason: 'not-leader' };
+  }
+
+  /** Notes that the replicated state needs this feature. From then on, no member without it is given a vote. */
+  requireFeature(feature: string): void {
+    this.#state.requiredFeatures.add(feature);
+  }
+
+  /**
+   * On a leader: returns a member that is not known to support `feature`, so log entries must not use it yet. Null if there is
+   * none.
+   */
+  memberWithout(feature: string): MemberWithoutFeature | null {
+    return this.#role instanceof RaftLeaderRoleHandler ? this.#role.memberWithout(feature) : null;
+  }
+
+  /** The URL of each member in the newest configuration of this node's log. */
+  get addresses(): ReadonlyMap<NodeId, string> {
+    return listMemberAddresses(this.configuration, this.#state.configuredAddresses);
+  }
+
+  /**
+   * The newest member configuration in this node's log. A change of the members replaces the object, so it can be detected by
+   * identity.
+   */
+  get configuration(): MembershipConfiguration {
+    return this.#state.membership.current;
+  }
+
+  /** Begins a linearizable read. Its ticket later appears in a Ready, in `grantedReads` or `failedReads`. */
+  readIndex(now: Millis, path: LinearizableReadMode = 'leader'): ReadIndexResult {
+    this.#turnTo(now);
+    const role = this.#role;
+    const mayAnswer =
+      role instanceof RaftLeaderRoleHandler || (path === 'here' && role instanceof RaftFollowerRoleHandler && role.mayAskLeader);
+    if (!mayAnswer) return { ok: false, leader: this.#state.leaderHint };
+    this.#lastTicket += 1;
+    if (path === 'lease' && role instanceof RaftLeaderRoleHandler && role.holdsLease) role.grantByLease(this.#lastTicket);
+    else role.readIndex(this.#lastTicket);
+    return { ok: true, ticket: this.#lastTicket };
+  }
+
+  /** Whether the Raft core has effects to carry out. Newly committed entries count only if `takesCommitted` is true. */
+  hasReady(takesCommitted = true): boolean {
+    this.#settle();
+    return this.#ready.hasNext(takesCommitted);
+  }
+
+  /** Returns the effects of the Raft core since the last Ready. They must be carried out in the order of the fields. */
+  ready(takesCommitted = true): RaftReady {
+    this.#settle();
+    return this.#ready.next(takesCommitted);
+  }
+
+  status(now: Millis): RaftStatus {
+    return createRaftStatus(this.#state, this.#role, now);
+  }
+
+  /** Reads up to `limit` entries of this node's log, starting at index `from`. */
+  entries(from: LogIndex, limit: number): readonly LogEntry[] {
+    return this.#state.log.slice(from, limit);
+  }
+
+  /**
+   * Metadata for a snapshot of the state after entry `index`. Null if the entry is not in the log or not committed, or if the
+   * list of members is not certain yet.
+   */
+  snapshotHead(index: LogIndex): SnapshotMetadata | null {
+    const { commitIndex, hasKnownLeader, id, log, membership } = this.#state;
+    const entry = index > commitIndex ? null : log.entry(index);
+    // No snapshot is taken while the list of members is uncertain: the snapshot would keep a wrong list after its correction.
+    if (entry === null || !membership.isProven(index, hasKnownLeader ? id : null)) return null;
+    return { last: { index, term: entry.term }, time: entry.time, ...membership.at(index) };
+  }
+
+  /** Size of the log entry at `index`: UTF-16 units of its data; null for an entry that is not in the log. */
+  unitsAt(index: LogIndex): number | null {
+    return this.#state.log.unitsAt(index);
+  }
+
+  /** The term of the log entry at `index`, 0 for index 0, null for an entry that is not in the log. */
+  termAt(index: LogIndex): Term | null {
+    return this.#state.log.termAt(index);
+  }
+
+  /** Sets the time for the next input. A clock that jumps back is ignored, since deadlines would move into the future. */
+  #turnTo(now: Millis): void {
+    this.#isSettled = false;
+    if (now > this.#state.now) this.#state.now = now;
+  }
+
+  /**
+   * Processes a message from a peer: first the rules for terms, which are the same in every role (Raft §5.1 and figure 2, "Rules
+   * for Servers"), then those of the role.
+   */
+  #receive(message: RaftMessage): void {
+    const state = this.#state;
+    if (message.type === 'state-hash' || !isWellFormedRaftMessage(message, state.id)) return;
+    if (message.type === 'hello') {
+      state.hellos.onHello(message);
+      state.emptyDisk.decide(message);
+      this.#role.onHello(message);
+      return;
+    }
+    if (state.emptyDisk.isSilent) return;
+    if (message.type === 'vote-request') {
+      answerVoteRequest(state, message);
+      return;
+    }
+    const isGrantedPreVote = message.type === 'vote-reply' && message.preVote && message.granted;
+    // A granted pre-vote names a term that no member has adopted yet, so this node does not adopt it either.
+    if (message.term > state.term && !isGrantedPreVote) {
+      this.#follow(message.term, `${message.from} is in term ${message.term}`);
+    }
+    if (message.term < state.term) {
+      if (message.type === 'append-request' || message.type === 'install-snapshot') this.#tellNewerTerm(message.from);
+      // A refused pre-vote names the voter's own term, which may be older than this node's. It still counts as an answer.
+      if (message.type !== 'vote-reply' || !message.preVote) return;
+    }
+    // A message from a leader of the current term tells a candidate that another node won this election (Raft §5.2).
+    const isFromLeader = message.type === 'append-request' || message.type === 'install-snapshot';
+    if (isFromLeader && this.#role instanceof RaftCandidateRoleHandler) this.#follow(state.term, `${message.from} leads`);
+    dispatchRaftMessage(message, this.#role);
+  }
+
+  /**
+   * Tells an old leader about the newer term. Otherwise this node, which keeps the newer term, would never be led again. The old
+   * leader may lead the newer term when it gets this message, so the message confirms no read round: both terms use the same
+   * round numbers.
+   */
+  #tellNewerTerm(to: NodeId): void {
+    const { id: from, log, outbox, term } = this.#state;
+    const { index, term: lastTerm } = log.last;
+    outbox.send({ type: 'append-reply', from, to, term, matched: null, hint: { index, term: lastTerm }, readRound: 0 });
+  }
+
+  /** Processes the combined effects of all inputs to the Raft core since the last Ready. */
+  #settle(): void {
+    if (this.#isSettled) return;
+    this.#state.checkRepaired();
+    this.#role.beforeReady();
+    this.#isSettled = true;
+  }
+
+  /**
+   * Installs a leader's snapshot that is completely on this node's disk. The snapshot was committed, whichever node leads now.
+   * But the log may have received the same entries meanwhile; then the state must not go back in time (etcd#18055), and valid
+   * entries at the end of the log must not be lost.
+   */
+  #install(snapshot: StoredSnapshot): void {
+    const state = this.#state;
+    const { last } = snapshot;
+    if (!(this.#role instanceof RaftFollowerRoleHandler) || last.index <= state.commitIndex) return;
+    if (state.log.holds(last)) {
+      state.commitTo(last.index);
+      return;
+    }
+    state.restore(snapshot);
+    state.outbox.tell({ type: 'snapshot', index: last.index, state: 'installed', peer: state.leaderHint });
+    this.#role.confirmInstalled();
+  }
+
+  #mayCampaign(): boolean {
+    return mayStandForElection(this.#state) && !(this.#role instanceof RaftLeaderRoleHandler);
+  }
+
+  #follow(term: Term, reason: string): void {
+    const state = this.#state;
+    const changes = !(this.#role instanceof RaftFollowerRoleHandler);
+    if (changes) {
+      this.#role.leave();
+      this.#role = new RaftFollowerRoleHandler(state);
+    }
+    if (term > state.term) state.adoptTerm(term);
+    if (changes) state.tellRole('follower', reason);
+  }
+
+  #campaign(stage: ElectionStage, reason: string): void {
+    const state = this.#state;
+    this.#role.leave();
+    state.suspectLeader();
+    const candidate = new RaftCandidateRoleHandler(state, stage);
+    this.#role = candidate;
+    candidate.start(reason);
+  }
+
+  #lead(reason: string): void {
+    const state = this.#state;
+    assert(state.votedFor === state.id, 'a leader has voted for itself', () => [state.term, state.votedFor]);
+    const leader = new RaftLeaderRoleHandler(state);
+    this.#role.leave();
+    this.#role = leader;
+    leader.start();
+    state.tellRole('leader', reason);
+  }
+}
+
+export type { RaftCoreLimits, RaftCoreOptions } from './options.ts';

@@ -1,0 +1,159 @@
+/**
+ * Tracks how much of the Raft log and hard state is durable on this node's disk, while Readys are handed out and not yet all
+ * confirmed.
+ */
+import { assert } from '../../base/assert.ts';
+import { asLogIndex, asMillis, type LogIndex, logIndexBefore, type Millis } from '../../base/brand.ts';
+import type { RaftPersistBatch } from './messages.ts';
+import type { HardState } from './stored-state.ts';
+
+interface Outstanding {
+  readonly seq: number;
+  readonly handedAt: Millis;
+  readonly persist: boolean;
+  readonly hardState: HardState | null;
+  /**
+   * Index up to which the log on disk equals the log in memory once this batch is written. Decreases if the log is truncated
+   * meanwhile.
+   */
+  through: LogIndex;
+}
+
+const NEVER = asMillis(Number.POSITIVE_INFINITY);
+
+export class RaftDiskDurabilityTracker {
+  readonly #stallMs: number;
+  readonly #outstanding: Outstanding[] = [];
+  #hardState: HardState;
+  #durableIndex: LogIndex;
+  #handedState: HardState;
+  #handedIndex: LogIndex;
+  /** Time since which log entries have waited because the disk is full; null if none wait. */
+  #lacksRoomSince: Millis | null = null;
+  /** Whether log entries are held back from writing, since the disk is full. */
+  #holdsBack = false;
+
+  /**
+   * Begins with the state recovered from disk. `stallMs`: the disk counts as stuck if a write takes longer than this many
+   * milliseconds.
+   */
+  constructor(hardState: HardState, lastIndex: LogIndex, stallMs: number) {
+    this.#hardState = hardState;
+    this.#handedState = hardState;
+    this.#durableIndex = lastIndex;
+    this.#handedIndex = lastIndex;
+    this.#stallMs = stallMs;
+  }
+
+  /** The hard state (term and vote) that is on this node's disk. */
+  get hardState(): HardState {
+    return this.#hardState;
+  }
+
+  /** Index up to which the log on this node's disk equals the log in memory. */
+  get durableIndex(): LogIndex {
+    return this.#durableIndex;
+  }
+
+  /** Index up to which the log was handed out for writing to disk. */
+  get handedIndex(): LogIndex {
+    return this.#handedIndex;
+  }
+
+  get handedState(): HardState {
+    return this.#handedState;
+  }
+
+  /** Time from which the disk counts as stuck if its oldest unconfirmed write is not confirmed; Infinity if there is none. */
+  get stalledFrom(): Millis {
+    const oldest = this.#outstanding.find(({ persist }) => persist);
+    return oldest === undefined ? NEVER : asMillis(oldest.handedAt + this.#stallMs);
+  }
+
+  /**
+   * Time from which log entries have waited too long for free disk space. A leader then steps down. Infinity if no entries wait.
+   */
+  get hopelessFrom(): Millis {
+    return this.#lacksRoomSince === null ? NEVER : asMillis(this.#lacksRoomSince + this.#stallMs);
+  }
+
+  get lacksRoom(): boolean {
+    return this.#lacksRoomSince !== null;
+  }
+
+  get holdsBack(): boolean {
+    return this.#holdsBack;
+  }
+
+  /** Whether a batch that was handed out for writing to disk is not confirmed yet. */
+  get isBehind(): boolean {
+    return this.#outstanding.length > 0;
+  }
+
+  /**
+   * Registers a batch of Raft state that was handed out for writing to disk. An empty batch is confirmed with the one before it.
+   */
+  handOut(seq: number, now: Millis, batch: RaftPersistBatch | null, lastIndex: LogIndex): void {
+    if (batch?.hardState) this.#handedState = batch.hardState;
+    this.#handedIndex = lastIndex;
+    if (batch === null && !this.isBehind) return;
+    const hardState = batch?.hardState ?? null;
+    this.#outstanding.push({ seq, handedAt: now, persist: batch !== null, hardState, through: lastIndex });
+  }
+
+  /** Notes that Ready number `seq` is durable on disk. */
+  confirm(seq: number): void {
+    const oldest = this.#outstanding.shift();
+    assert(oldest !== undefined && oldest.seq === seq, 'Readys are confirmed one by one, in order', () => [oldest?.seq, seq]);
+    if (oldest.hardState !== null) this.#hardState = oldest.hardState;
+    if (oldest.through <= this.#durableIndex) return;
+    this.#durableIndex = oldest.through;
+    this.#lacksRoomSince = null;
+  }
+
+  /**
+   * Notes that the disk is full: the term and the vote of Ready number `seq` are on disk, but not its entries. Entries that were
+   * handed out later will not fit either.
+   */
+  refuse(seq: number, now: Millis): void {
+    const oldest = this.#outstanding[0];
+    if (oldest !== undefined) oldest.through = asLogIndex(0);
+    this.confirm(seq);
+    this.#lacksRoomSince ??= now;
+    this.#holdsBack = true;
+    this.#handedIndex = this.#durableIndex;
+    for (const each of this.#outstanding) if (each.through > this.#durableIndex) each.through = this.#durableIndex;
+  }
+
+  /** Permits again to write the log entries that were held back on a full disk, since it may have free space. */
+  tryAgain(): void {
+    this.#holdsBack = false;
+  }
+
+  /** Restarts the log after a snapshot that is already on disk. Log entries that are still being written no longer count. */
+  restore(last: LogIndex): void {
+    this.#durableIndex = last;
+    this.#handedIndex = last;
+    this.#lacksRoomSince = null;
+    this.#holdsBack = false;
+    for (const each of this.#outstanding) each.through = asLogIndex(0);
+  }
+
+  /**
+   * Removes the log entries from index `from` on. Unfinished writes of them must not count for the entries that replace them.
+   * This holds even if an entry with the same index and term comes back later: on disk, another one may precede it.
+   */
+  truncate(from: LogIndex): void {
+    const kept = logIndexBefore(from);
+    if (this.#durableIndex > kept) this.#durableIndex = kept;
+    if (this.#handedIndex > kept) this.#handedIndex = kept;
+    for (const each of this.#outstanding) if (each.through > kept) each.through = kept;
+    if (kept > this.#durableIndex) return;
+    this.#lacksRoomSince = null;
+    this.#holdsBack = false;
+  }
+}
+
+export function isSameHardState(a: HardState, b: HardState): boolean {
+  return a.term === b.term && a.votedFor === b.votedFor && a.repairFrom === b.repairFrom && a.boundMs === b.boundMs;
+}

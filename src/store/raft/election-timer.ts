@@ -1,0 +1,80 @@
+/**
+ * Decides when a node campaigns to become leader. The timeout is random, so that candidates seldom collide (Raft §5.2), and short
+ * when the leader is known to be gone.
+ */
+import { asMillis, type Millis } from '../../base/brand.ts';
+import type { RandomSource } from '../../base/random.ts';
+
+export class ElectionTimer {
+  readonly #random: RandomSource;
+  readonly #electionMs: number;
+  readonly #hurryMs: number;
+  #startedAt: Millis;
+  #timeoutMs: Millis = asMillis(0);
+  #bounds: readonly [fromMs: number, toMs: number];
+  /** Number of campaigns since the leader's connection closed, while the election timeout is shortened; null if it is not. */
+  #hurried: number | null = null;
+
+  /** Creates an election timer that expires at once. A member with peers restarts it, to wait for a leader. */
+  constructor(random: RandomSource, now: Millis, electionMs: number, hurryMs: number) {
+    this.#random = random;
+    this.#startedAt = now;
+    this.#electionMs = electionMs;
+    this.#bounds = [electionMs, 2 * electionMs];
+    this.#hurryMs = Math.max(1, hurryMs);
+  }
+
+  get deadline(): Millis {
+    return asMillis(this.#startedAt + this.#timeoutMs);
+  }
+
+  get timeoutMs(): Millis {
+    return this.#timeoutMs;
+  }
+
+  elapsedMs(now: Millis): Millis {
+    return asMillis(Math.max(0, now - this.#startedAt));
+  }
+
+  /** Waits a whole new random election timeout, since a leader was heard or this node gave its vote to a candidate. */
+  restart(now: Millis): void {
+    this.#hurried = null;
+    this.#arm(now, this.#electionMs, 2 * this.#electionMs);
+  }
+
+  /**
+   * Shortens the election timeout, since the leader's connection closed. The delay is random, because all followers see it close
+   * at the same moment. It begins after `boundMs`, when no lease relies on this node's vote any more.
+   */
+  hurry(now: Millis, boundMs = 0): void {
+    this.#hurried = 0;
+    this.#arm(now, boundMs, boundMs + this.#hurryMs);
+  }
+
+  /**
+   * Sets the time that a new campaign gets. After the leader's connection closed, the first attempts are short. They may fail:
+   * other members may see the connection close a moment later and refuse now, or two candidates may split the votes. Each attempt
+   * gets twice as long as the one before until the ordinary election timeout is reached. So some attempt has enough time, however
+   * slow the links are.
+   */
+  nextAttempt(now: Millis): void {
+    const shortest = this.#hurryMs * 2 ** (this.#hurried ?? 0);
+    if (this.#hurried === null || shortest >= this.#electionMs) {
+      this.restart(now);
+      return;
+    }
+    this.#hurried += 1;
+    this.#arm(now, shortest, 2 * shortest);
+  }
+
+  /** Restarts the time limit of a campaign when it goes from the pre-vote to the vote. */
+  secondRound(now: Millis): void {
+    this.#arm(now, ...this.#bounds);
+  }
+
+  #arm(now: Millis, fromMs: number, toMs: number): void {
+    this.#startedAt = now;
+    this.#bounds = [fromMs, toMs];
+    this.#timeoutMs = asMillis(this.#random.integer(fromMs, Math.max(fromMs + 1, toMs)));
+  }
+}

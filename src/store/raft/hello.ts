@@ -1,0 +1,203 @@
+/**
+ * Exchange of hellos, in which members of the cluster describe themselves. Each process repeats its hello to every member until
+ * it is answered, so lost messages, restarts and late connections have the same result.
+ */
+import { asMillis, type Millis, type NodeId, type Term } from '../../base/brand.ts';
+import type { RaftLog } from './log/log.ts';
+import type { MembershipHistory } from './log/membership.ts';
+import { SUPPORTED_RAFT_FEATURES } from './members/features.ts';
+import type { MemberHello, RaftDiskDataState, RaftHelloRoundId } from './messages.ts';
+import type { RaftOutputBuffer } from './outbox.ts';
+
+/** Factor by which the interval between repeated hellos to other members grows. */
+const BACKOFF = 2;
+const NEVER = asMillis(Number.POSITIVE_INFINITY);
+
+/** State of a member that its hellos contain, or that determines when they are sent. */
+export interface RaftHelloSenderState {
+  readonly id: NodeId;
+  readonly now: Millis;
+  readonly term: Term;
+  readonly heartbeatMs: number;
+  readonly electionMs: number;
+  readonly disk: RaftDiskDataState;
+  readonly leaderHint: NodeId | null;
+  readonly log: RaftLog;
+  readonly membership: MembershipHistory;
+  readonly emptyDisk: { readonly hasQuestions: boolean; readonly members: readonly NodeId[] };
+  readonly outbox: RaftOutputBuffer;
+}
+
+export class MemberHelloExchange {
+  readonly #state: RaftHelloSenderState;
+  /** Number that identifies this process in its hellos; null if it sends and answers none. */
+  readonly #incarnation: number | null;
+  readonly #version: string;
+  #round = 1;
+  /** The newest hello of each member that answered a hello of this process. */
+  readonly #answered = new Map<NodeId, MemberHello>();
+  /** Round, disk state and features from the latest hello of each node, members and others. */
+  readonly #questions = new Map<NodeId, RaftHelloRoundId & Pick<MemberHello, 'disk' | 'features'>>();
+  /** Members that run release c33900a: they have opened a connection without the facts that newer releases send. */
+  readonly #silent = new Set<NodeId>();
+  /** Time at which the hello is repeated to the members that have not answered; Infinity once all have. */
+  #nextAt: Millis;
+  #waitMs: number;
+  #members: readonly NodeId[];
+
+  constructor(state: RaftHelloSenderState, incarnation: number | null, version = '0.0.0') {
+    this.#state = state;
+    this.#incarnation = incarnation;
+    this.#version = version;
+    this.#members = state.membership.members;
+    this.#nextAt = incarnation === null ? NEVER : state.now;
+    this.#waitMs = state.heartbeatMs;
+  }
+
+  get deadline(): Millis {
+    return this.#nextAt;
+  }
+
+  /** The latest hello with which `member` answered this process; null if it has not answered or runs release c33900a. */
+  of(member: NodeId): MemberHello | null {
+    return this.#answered.get(member) ?? null;
+  }
+
+  /** Features that `member` supports beyond release c33900a; null if it has not reported any. */
+  featuresOf(member: NodeId): readonly string[] | null {
+    return this.#questions.get(member)?.features ?? null;
+  }
+
+  /** Whether `member` last reported that its disk is empty or has lost entries. It may have recovered them since. */
+  lacksEntries(member: NodeId): boolean {
+    return (this.#questions.get(member)?.disk ?? 'whole') !== 'whole';
+  }
+
+  /** Whether `member` runs release c33900a, which sends no hello with facts about itself. */
+  isSilent(member: NodeId): boolean {
+    return this.#silent.has(member);
+  }
+
+  /** Notes that `member` runs release c33900a, which sends no hello. */
+  onSilentMember(member: NodeId): void {
+    this.#silent.add(member);
+    this.#questions.delete(member);
+    this.#forget(member);
+  }
+
+  /** Number of the current hello round. A new round asks all members again. */
+  get round(): number {
+    return this.#round;
+  }
+
+  /** Whether all other members have answered the latest hello round. */
+  get isRoundComplete(): boolean {
+    return this.#unanswered.length === 0;
+  }
+
+  /** Whether every other node among `members` has answered a hello of this process. */
+  haveAll(members: readonly NodeId[]): boolean {
+    return members.every((member) => member === this.#state.id || this.#answered.has(member));
+  }
+
+  tick(): void {
+    const { electionMs, emptyDisk, now } = this.#state;
+    if (now < this.#nextAt) return;
+    const asked = emptyDisk.hasQuestions ? this.#others : this.#unanswered;
+    if (emptyDisk.hasQuestions && this.isRoundComplete) this.#round += 1;
+    for (const member of asked) this.#send(member, true);
+    this.#nextAt = asked.length === 0 ? NEVER : asMillis(now + this.#waitMs);
+    this.#waitMs = Math.min(2 * electionMs, BACKOFF * this.#waitMs);
+  }
+
+  /** Starts a new hello round: asks all other members again, even those that have answered. */
+  askAgain(): void {
+    this.#round += 1;
+    for (const member of this.#others) this.#send(member);
+  }
+
+  /** Adapts to a possible change of the members: new ones are sent a hello at the next tick. */
+  followMembers(): void {
+    const { members } = this.#state.membership;
+    if (members === this.#members) return;
+    this.#members = members;
+    if (this.#incarnation === null || this.isRoundComplete) return;
+    this.#waitMs = this.#state.heartbeatMs;
+    this.#nextAt = this.#state.now;
+  }
+
+  /**
+   * Tells a learner with an empty disk that it never had a vote. A majority has confirmed this node as leader since the learner
+   * asked.
+   */
+  confirmFirstStart(learner: NodeId): void {
+    this.#send(learner, false, true);
+  }
+
+  /** Forgets that `peer` sends no hello, since its next process may run another release. */
+  onPeerClosed(peer: NodeId): void {
+    this.#silent.delete(peer);
+  }
+
+  onPeerOpened(peer: NodeId): void {
+    if (this.#lacks(peer)) this.#send(peer);
+  }
+
+  onHello(hello: MemberHello): void {
+    if (this.#incarnation === null) return;
+    const { answers, asks, disk, features, from, incarnation, round } = hello;
+    this.#questions.set(from, { incarnation, round, disk, features });
+    this.#silent.delete(from);
+    if (answers?.incarnation === this.#incarnation) this.#answered.set(from, hello);
+    // The hello comes from a new process of the member, so the answers of its former process are void.
+    else if (this.#answered.get(from)?.incarnation !== incarnation) this.#forget(from);
+    if (asks) this.#send(from);
+  }
+
+  #lacks(member: NodeId): boolean {
+    return this.#answered.get(member)?.answers?.round !== this.#round;
+  }
+
+  get #others(): readonly NodeId[] {
+    const { emptyDisk, id, membership } = this.#state;
+    const members = emptyDisk.hasQuestions ? emptyDisk.members : membership.members;
+    return members.filter((member) => member !== id);
+  }
+
+  get #unanswered(): readonly NodeId[] {
+    return this.#others.filter((member) => this.#lacks(member));
+  }
+
+  #forget(member: NodeId): void {
+    if (!this.#answered.delete(member)) return;
+    this.#waitMs = this.#state.heartbeatMs;
+    this.#nextAt = asMillis(this.#state.now + this.#waitMs);
+  }
+
+  #send(to: NodeId, asks = this.#lacks(to), isFirstStart = false): void {
+    if (this.#incarnation === null) return;
+    const { disk, electionMs, id: from, leaderHint, log, membership, outbox, term } = this.#state;
+    const question = this.#questions.get(to) ?? null;
+    // The receiver's log misses entries, perhaps also the one that names the members. The hello therefore includes them.
+    const tellsMembers = question !== null && question.disk !== 'whole' && membership.since > 0;
+    outbox.send({
+      type: 'hello',
+      from,
+      to,
+      term,
+      incarnation: this.#incarnation,
+      round: this.#round,
+      answers: question === null ? null : { incarnation: question.incarnation, round: question.round },
+      asks,
+      electionMs: asMillis(electionMs),
+      disk,
+      lastIndex: log.lastIndex,
+      lastTerm: log.last.term,
+      leads: leaderHint === from,
+      features: SUPPORTED_RAFT_FEATURES,
+      version: this.#version,
+      members: tellsMembers ? { since: membership.since, configuration: membership.current } : null,
+      isFirstStart,
+    });
+  }
+}

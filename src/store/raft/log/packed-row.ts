@@ -1,0 +1,61 @@
+/** Log entries that a starting node has read from disk. They are packed as bytes at once, without an object for each. */
+import { assert } from '../../../base/assert.ts';
+import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
+import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import type { PackedLogEntries } from './packed-entries.ts';
+
+/** Log entries in the order of their indexes, without a gap, to be read one by one; an array of them also qualifies. */
+export interface LogEntrySequence extends Iterable<LogEntry> {
+  readonly length: number;
+}
+
+/** Packed log entries as a sequence that begins after index `before`. */
+export class PackedLogEntrySequence implements LogEntrySequence {
+  readonly packed: PackedLogEntries;
+  readonly before: LogIndex;
+
+  constructor(packed: PackedLogEntries, before: LogIndex) {
+    this.packed = packed;
+    this.before = before;
+  }
+
+  get length(): number {
+    return this.packed.length;
+  }
+
+  *[Symbol.iterator](): IterableIterator<LogEntry> {
+    for (let place = 0; place < this.length; place += 1) yield this.#entry(place);
+  }
+
+  /** Iterates over the entries that change the member configuration, of which there are few. */
+  *configurations(): IterableIterator<LogEntry> {
+    for (let place = 0; place < this.length; place += 1) {
+      if (this.packed.kindAt(place) === 'config') yield this.#entry(place);
+    }
+  }
+
+  /**
+   * Removes the first `count` log entries. Returns the remaining ones, and the id of the last removed entry, which they follow.
+   */
+  without(count: number): { readonly entries: PackedLogEntrySequence; readonly offset: LogEntryId } {
+    const index = asLogIndex(this.before + count);
+    const offset = { index, term: this.packed.termAt(count - 1) };
+    this.packed.drop(count);
+    return { entries: new PackedLogEntrySequence(this.packed, index), offset };
+  }
+
+  /** Checks that the recovered log follows the entry `offset` without a gap, and that its terms never decrease. */
+  check(offset: LogEntryId): void {
+    assert(this.before === offset.index, 'the recovered log has no gap', () => [offset, this.before]);
+    let previous = offset.term;
+    for (let place = 0; place < this.length; place += 1) {
+      const at = this.packed.termAt(place);
+      assert(at >= previous, 'terms in the recovered log never fall', () => [previous, this.before + 1 + place]);
+      previous = at;
+    }
+  }
+
+  #entry(place: number): LogEntry {
+    return this.packed.get(place, asLogIndex(this.before + 1 + place));
+  }
+}

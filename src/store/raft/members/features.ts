@@ -1,0 +1,31 @@
+/**
+ * Raft features beyond release c33900a, which members report in hellos. New kinds of log entries, peer messages and snapshot
+ * fields are used only once every member supports them.
+ */
+
+import type { NodeId } from '../../../base/brand.ts';
+
+/**
+ * Feature name for member changes: configurations with addresses in the log and in snapshots, and joint configurations that any
+ * leader completes.
+ */
+export const MEMBER_CHANGE_RAFT_FEATURE = 'members';
+
+/** Feature name for transactions, leases and compaction: their commands in log entries, and their state in snapshots. */
+export const TRANSACTIONS_RAFT_FEATURE = 'transactions';
+
+export const SUPPORTED_RAFT_FEATURES: readonly string[] = [MEMBER_CHANGE_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE];
+
+/** A member that is not known to support a feature, which therefore cannot be used yet. */
+export interface MemberWithoutFeature {
+  readonly id: NodeId;
+  /** Whether the member runs an older release. False: it has not reported its features yet, and may be starting. */
+  readonly isOlder: boolean;
+}
+
+/** Explains which member prevents the use of transactions and leases, and what to do. */
+export function explainMemberBlockingFeatures({ id, isOlder }: { readonly id: string; readonly isOlder: boolean }): string {
+  return isOlder
+    ? `${id} runs an older release, which does not understand transactions and leases: update it first.`
+    : `${id} has not reported whether it understands transactions and leases: start it or update it, or remove it first.`;
+}

@@ -1,0 +1,77 @@
+/** Collects the effects of the Raft core since the last Ready. */
+import type { LogIndex } from '../../base/brand.ts';
+import type { InstallSnapshot, RaftEvent, RaftMessage, ReadIndexTicket, SnapshotPieceToSend } from './messages.ts';
+import type { LogEntryId } from './stored-state.ts';
+
+interface Contents {
+  readonly messages: RaftMessage[];
+  readonly messagesAfterPersist: RaftMessage[];
+  readonly piecesToSend: SnapshotPieceToSend[];
+  readonly piecesReceived: InstallSnapshot[];
+  readonly grantedReads: { readonly ticket: ReadIndexTicket; readonly index: LogIndex }[];
+  readonly failedReads: ReadIndexTicket[];
+  readonly truncated: LogEntryId[];
+  readonly events: RaftEvent[];
+}
+
+const nothing = (): Contents => ({
+  messages: [],
+  messagesAfterPersist: [],
+  piecesToSend: [],
+  piecesReceived: [],
+  grantedReads: [],
+  failedReads: [],
+  truncated: [],
+  events: [],
+});
+
+export class RaftOutputBuffer {
+  #contents = nothing();
+
+  /** Sends a message that promises nothing. It may leave before the Raft state is durable on disk. */
+  send(message: RaftMessage): void {
+    this.#contents.messages.push(message);
+  }
+
+  /** Sends a message that is a promise, such as a vote. It leaves only when all that the core has decided so far is durable. */
+  promise(message: RaftMessage): void {
+    this.#contents.messagesAfterPersist.push(message);
+  }
+
+  sendPiece(piece: SnapshotPieceToSend): void {
+    this.#contents.piecesToSend.push(piece);
+  }
+
+  store(piece: InstallSnapshot): void {
+    this.#contents.piecesReceived.push(piece);
+  }
+
+  grant(tickets: readonly ReadIndexTicket[], index: LogIndex): void {
+    for (const ticket of tickets) this.#contents.grantedReads.push({ ticket, index });
+  }
+
+  fail(tickets: readonly ReadIndexTicket[]): void {
+    this.#contents.failedReads.push(...tickets);
+  }
+
+  proposalDropped(id: LogEntryId): void {
+    this.#contents.truncated.push(id);
+  }
+
+  tell(event: RaftEvent): void {
+    this.#contents.events.push(event);
+  }
+
+  get isEmpty(): boolean {
+    const { messages, messagesAfterPersist, piecesToSend, piecesReceived } = this.#contents;
+    const { grantedReads, failedReads, truncated, events } = this.#contents;
+    const travelling = messages.length + messagesAfterPersist.length + piecesToSend.length + piecesReceived.length;
+    return travelling + grantedReads.length + failedReads.length + truncated.length + events.length === 0;
+  }
+
+  take(): Contents {
+    const contents = this.#contents;
+    this.#contents = nothing();
+    return contents;
+  }
+}

@@ -1,0 +1,117 @@
+/** A candidate's election, or the pre-vote that finds out whether it could be won (Raft §5.2; dissertation §9.6). */
+import { assert } from '../../../base/assert.ts';
+import { type Millis, type NodeId, nextTerm } from '../../../base/brand.ts';
+import { mayStandForElection } from '../eligibility.ts';
+import type { VoteReply, VoteRequest } from '../messages.ts';
+import { tallyVotes } from '../quorum.ts';
+import type { RaftState } from '../state.ts';
+import { RaftRoleHandler } from './role-handler.ts';
+
+export type ElectionStage = 'pre-vote' | 'vote' | 'transfer';
+
+export class RaftCandidateRoleHandler extends RaftRoleHandler {
+  readonly role: 'pre-candidate' | 'candidate';
+  readonly #state: RaftState;
+  readonly #stage: ElectionStage;
+  readonly #granted = new Set<NodeId>();
+  readonly #refused = new Set<NodeId>();
+
+  constructor(state: RaftState, stage: ElectionStage) {
+    super();
+    this.#state = state;
+    this.#stage = stage;
+    this.role = stage === 'pre-vote' ? 'pre-candidate' : 'candidate';
+  }
+
+  get deadline(): Millis {
+    return this.#state.timer.deadline;
+  }
+
+  override get votes() {
+    return { granted: this.#granted, refused: this.#refused };
+  }
+
+  /** Starts the election: asks all voters for their votes. Call it only after the Raft core has taken this role. */
+  start(reason: string): void {
+    const state = this.#state;
+    assert(state.mayBeNeeded && !state.lacksVote, 'only those who may vote campaign');
+    assert(this.#stage !== 'vote' || state.boundMs === 0, 'nobody votes while a lease may rest on its vote', () => state.boundMs);
+    state.forgetUnstored();
+    if (this.#stage === 'vote') state.timer.secondRound(state.now);
+    else state.timer.nextAttempt(state.now);
+    if (this.role === 'candidate') {
+      state.adoptTerm(nextTerm(state.term));
+      state.castVote(state.id);
+    }
+    const preVote = this.role === 'pre-candidate';
+    const asked = preVote ? nextTerm(state.term) : state.term;
+    state.outbox.tell({ type: 'election', term: asked, preVote, reason });
+    state.tellRole(this.role, reason);
+    for (const to of state.membership.members) {
+      if (to === state.id || !state.membership.isVoter(to)) continue;
+      const { index, term } = state.log.last;
+      const request: VoteRequest = {
+        type: 'vote-request',
+        from: state.id,
+        to,
+        term: asked,
+        last: { index, term },
+        preVote,
+        transfer: this.#stage === 'transfer',
+      };
+      // A request for votes implies that the candidate has voted for itself, which must be durable first. A pre-vote implies no
+      // vote.
+      if (preVote) state.outbox.send(request);
+      else state.outbox.promise(request);
+    }
+    // The candidate's own vote counts like any other: in an election only once it is on disk (see `onPersisted`), in a pre-vote
+    // at once.
+    if (preVote) this.#count(state.id, true);
+  }
+
+  tick(): void {
+    const state = this.#state;
+    if (state.now < state.timer.deadline && !state.hasRival) return;
+    // The election was not won in time. The candidate may not start another one while a lease relies on its vote: a leader that
+    // transfers its leadership releases the vote for a single election.
+    if (!mayStandForElection(state)) {
+      state.timer.restart(state.now);
+      state.become.follow(state.term, whyNotAgain(state));
+      return;
+    }
+    state.become.campaign('pre-vote', this.role === 'candidate' ? 'nobody won the election' : 'too few answered the pre-vote');
+  }
+
+  override onVoteReply(reply: VoteReply): void {
+    const { term, membership, outbox } = this.#state;
+    const isMine = reply.preVote === (this.role === 'pre-candidate') && membership.isVoter(reply.from);
+    if (!isMine || this.#granted.has(reply.from) || this.#refused.has(reply.from)) return;
+    // A granted vote counts only for the term that it names. A granted pre-vote names the term of the election that would follow.
+    const wanted = reply.preVote ? nextTerm(term) : term;
+    if (reply.granted && reply.term !== wanted) return;
+    const { from, preVote, granted, refusal } = reply;
+    outbox.tell({ type: 'vote-received', from, term: wanted, preVote, granted, refusal });
+    this.#count(from, granted);
+  }
+
+  override onPersisted(): void {
+    const { durability, id, term } = this.#state;
+    if (this.role === 'candidate' && durability.hardState.term === term && !this.#granted.has(id)) this.#count(id, true);
+  }
+
+  #count(voter: NodeId, granted: boolean): void {
+    const { become, lacksVote, membership, term } = this.#state;
+    (granted ? this.#granted : this.#refused).add(voter);
+    const result = tallyVotes(membership.current, this.#granted, this.#refused);
+    const voters = [...this.#granted].join(', ');
+    if (result === 'lost') become.follow(term, `refused by ${[...this.#refused].join(', ')}`);
+    else if (result === 'won' && this.role === 'candidate') become.lead(`elected by ${voters}`);
+    else if (result === 'won' && lacksVote) become.follow(term, 'the log misses entries');
+    else if (result === 'won') become.campaign('vote', `encouraged by ${voters}`);
+  }
+}
+
+function whyNotAgain({ hasRival, storageStalled }: RaftState): string {
+  if (storageStalled) return 'the disk is stuck';
+  return hasRival ? 'members that count other voters may elect another leader' : 'a lease may rest on its vote';
+}

@@ -1,0 +1,235 @@
+/**
+ * A follower copies the leader's log, and campaigns when the leader is silent (Raft §5.2, §5.3). A learner only copies the log.
+ */
+import { assert } from '../../../base/assert.ts';
+import { asLogIndex, asMillis, type LogIndex, logIndexAfter, type Millis, type NodeId } from '../../../base/brand.ts';
+import { isFitToLead, mayStandForElection } from '../eligibility.ts';
+import type { AppendRequest, InstallSnapshot, ReadIndexReply, ReadIndexTicket, TimeoutNow } from '../messages.ts';
+import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
+import type { LogEntryId } from '../stored-state.ts';
+import { FollowerReadIndexRequests } from './follower-reads.ts';
+import { RaftRoleHandler } from './role-handler.ts';
+
+export class RaftFollowerRoleHandler extends RaftRoleHandler {
+  readonly role = 'follower';
+  readonly #state: RaftState;
+  readonly #reads: FollowerReadIndexRequests;
+  /** When this node last promised a leader to withhold its vote, and the leader's term and read round. */
+  #promised = { term: 0, round: 0, at: 0 };
+
+  constructor(state: RaftState) {
+    super();
+    this.#state = state;
+    this.#reads = new FollowerReadIndexRequests(state);
+  }
+
+  get deadline(): Millis {
+    return asMillis(Math.min(this.#state.mayBeNeeded ? this.#state.timer.deadline : NO_DEADLINE_MS, this.#reads.deadline));
+  }
+
+  /** Whether this follower knows a leader that it can ask for the index of a linearizable read. */
+  get mayAskLeader(): boolean {
+    return this.#state.leaderHint !== null;
+  }
+
+  readIndex(ticket: ReadIndexTicket): void {
+    this.#reads.add(ticket);
+  }
+
+  override onReadIndexReply(reply: ReadIndexReply): void {
+    this.#reads.answered(reply);
+  }
+
+  override beforeReady(): void {
+    this.#reads.ask();
+  }
+
+  override leave(): void {
+    this.#reads.leave();
+  }
+
+  tick(): void {
+    const state = this.#state;
+    this.#reads.tick();
+    if (!state.mayBeNeeded || state.now < state.timer.deadline) return;
+    if (mayStandForElection(state)) {
+      state.become.campaign('pre-vote', silence(state));
+      return;
+    }
+    state.suspectLeader();
+    state.timer.restart(state.now);
+  }
+
+  override onPeerClosed(peer: NodeId): void {
+    const state = this.#state;
+    if (peer !== state.leaderHint) return;
+    state.suspectLeader();
+    state.timer.hurry(state.now, state.boundMs);
+    state.tellRole('follower', `the connection to ${peer} closed`);
+  }
+
+  override onTimeoutNow(message: TimeoutNow): void {
+    const state = this.#state;
+    // A leader that transfers its leadership has given up its lease, so this node may vote although it promised to withhold its
+    // vote.
+    if (message.from !== state.leader || !isFitToLead(state)) return;
+    state.become.campaign('transfer', `${message.from} hands over`);
+  }
+
+  override onAppendRequest(received: AppendRequest): void {
+    const state = this.#state;
+    const request = this.#beyondOffset(received);
+    // A term has only one leader, so an append request from a second one is invalid.
+    if (state.leader !== null && state.leader !== request.from) return;
+    if (this.#contradictsCommitted(request)) {
+      // The request contradicts committed entries. If it comes from the current leader, committed entries differ, and the process
+      // stops before more is lost. From any other sender it proves nothing and is ignored.
+      assert(state.leader === null, 'the leader agrees with what is committed', () => [
+        request.from,
+        request.previous,
+        state.commitIndex,
+      ]);
+      return;
+    }
+    this.#heard(request.from);
+    if (!state.log.agreesWith(request.previous)) {
+      this.#refuse(request);
+      return;
+    }
+    this.#store(request);
+    const covered = logIndexAfter(request.previous.index, request.entries.length);
+    // A follower commits only up to the entries that this message covers: later entries in its log may be from another leader
+    // (Raft figure 2).
+    state.commitTo(asLogIndex(Math.min(request.commit, covered)));
+    this.#confirm(request, covered);
+  }
+
+  /**
+   * Returns the append request without entries that this node has compacted: they are committed and must not be appended again
+   * (willemt/raft#118).
+   */
+  #beyondOffset(request: AppendRequest): AppendRequest {
+    const { offset } = this.#state.log;
+    const skipped = offset.index - request.previous.index;
+    if (skipped <= 0) return request;
+    const last = request.entries[skipped - 1];
+    if (last === undefined) return request;
+    return { ...request, previous: { index: last.index, term: last.term }, entries: request.entries.slice(skipped) };
+  }
+
+  override onInstallSnapshot(piece: InstallSnapshot): void {
+    const state = this.#state;
+    if (state.leader !== null && state.leader !== piece.from) return;
+    this.#heard(piece.from);
+    const { last } = piece.snapshot;
+    // If this node already has all entries that the offered snapshot covers, it says so, and the leader continues with entries.
+    if (last.index > state.commitIndex && state.log.holds(last)) state.commitTo(last.index);
+    if (last.index <= state.commitIndex) this.confirmInstalled();
+    else state.outbox.store(piece);
+  }
+
+  /** Tells the leader that its snapshot is installed. The message is sent once this is durable. */
+  confirmInstalled(): void {
+    const { commitIndex, durability, id: from, leader, log, outbox, term } = this.#state;
+    if (leader === null) return;
+    const matched = durability.lacksRoom ? asLogIndex(Math.min(commitIndex, durability.durableIndex)) : commitIndex;
+    const { index, term: lastTerm } = log.last;
+    outbox.promise({ type: 'append-reply', from, to: leader, term, matched, hint: { index, term: lastTerm }, readRound: 0 });
+  }
+
+  #heard(leader: NodeId): void {
+    const state = this.#state;
+    const isNews = state.leaderHint === null;
+    state.acknowledgeLeader(leader);
+    state.isNeededLearner = false;
+    state.timer.restart(state.now);
+    if (isNews) state.tellRole('follower', `${leader} leads term ${state.term}`);
+  }
+
+  #contradictsCommitted({ previous, entries }: AppendRequest): boolean {
+    const { log, commitIndex } = this.#state;
+    if (previous.index > commitIndex) return false;
+    if (!log.agreesWith(previous)) return true;
+    const first = entries[log.firstNew(entries)];
+    return first !== undefined && first.index <= commitIndex;
+  }
+
+  /**
+   * Appends the leader's entries that this log does not have. Only entries that truly differ are truncated, so late and repeated
+   * messages do no harm (Raft §5.3).
+   */
+  #store({ from, entries }: AppendRequest): void {
+    const state = this.#state;
+    const firstNew = state.log.firstNew(entries);
+    const conflict = entries[firstNew]?.index;
+    if (conflict === undefined) return;
+    const { lastIndex } = state.log;
+    if (conflict <= lastIndex) {
+      state.truncate(conflict);
+      state.outbox.tell({ type: 'truncated', from: conflict, to: lastIndex, leader: from });
+    }
+    for (let place = firstNew; place < entries.length; place += 1) {
+      const entry = entries[place];
+      if (entry !== undefined) state.append(entry);
+    }
+  }
+
+  #refuse(request: AppendRequest): void {
+    const { log } = this.#state;
+    this.#reply(request, null, log.lastUpTo(request.previous.index, request.previous.term), false);
+  }
+
+  /**
+   * Answers an append request. An acknowledgement promises that the entries are on disk. The answer to a heartbeat must not wait
+   * for a slow disk, so it claims only what is already there.
+   */
+  #confirm(request: AppendRequest, covered: LogIndex): void {
+    const { durability, log, term } = this.#state;
+    const mayGoNow = request.entries.length === 0 && durability.hardState.term === term;
+    // On a full disk, new entries are held back from writing, so the follower acknowledges only what is already there.
+    const isStoredOnly = mayGoNow || durability.lacksRoom;
+    const matched = isStoredOnly ? asLogIndex(Math.min(covered, durability.durableIndex)) : covered;
+    this.#reply(request, matched, log.last, !mayGoNow);
+  }
+
+  #reply(request: AppendRequest, matched: LogIndex | null, hint: LogEntryId, isPromise: boolean): void {
+    const { id, term, outbox } = this.#state;
+    const { from: to, readRound } = request;
+    const reply = {
+      type: 'append-reply',
+      from: id,
+      to,
+      term,
+      matched,
+      hint: { index: hint.index, term: hint.term },
+      readRound,
+    } as const;
+    if (isPromise) outbox.promise(reply);
+    else outbox.send(reply);
+    this.#promiseVote(request);
+  }
+
+  /**
+   * Promises the leader to withhold this node's vote, so that the leader can hold a lease. It does so for each heartbeat, but not
+   * for each additional read round.
+   */
+  #promiseVote({ from: to, readRound }: AppendRequest): void {
+    const { durability, electionMs, hardState, heartbeatMs, hellos, id: from, isVoter, leaseMs, now, outbox, term } = this.#state;
+    if (leaseMs === 0 || !isVoter || hellos.of(to) === null) return;
+    const last = this.#promised;
+    if (last.term === term && (readRound <= last.round || now - last.at < heartbeatMs / 2)) return;
+    this.#promised = { term, round: readRound, at: now };
+    const promise = { type: 'lease-promise', from, to, term, readRound, boundMs: asMillis(electionMs) } as const;
+    const { boundMs, term: durableTerm } = durability.hardState;
+    // The promise leaves only when its duration is on disk, so that a later process of this member also keeps it.
+    if (durableTerm === term && boundMs === hardState.boundMs) outbox.send(promise);
+    else outbox.promise(promise);
+  }
+}
+
+function silence(state: RaftState): string {
+  if (state.isAlone) return 'alone in the cluster';
+  if (state.leader === null) return 'no leader in sight';
+  if (state.leaderHint === null) return `${state.leader} seems to be gone`;
+  return `no word from ${state.leader} for ${Math.round(state.quietMs)} ms`;
+}

@@ -1,0 +1,325 @@
+/** The leader role: replicates the log, commits by majority, confirms reads, and steps down when it cannot (Raft §5.3, §5.4). */
+import { assert } from '../../../base/assert.ts';
+import {
+  asLogIndex,
+  asMillis,
+  type LogIndex,
+  logIndexAfter,
+  logIndexBefore,
+  type Millis,
+  type NodeId,
+  type WallClockTime,
+} from '../../../base/brand.ts';
+import type { MembershipChange, MembershipChangeStartResult } from '../members/change.ts';
+import type { MemberWithoutFeature } from '../members/features.ts';
+import type {
+  AppendReply,
+  InstallSnapshotReply,
+  LeaderLeaseAck,
+  MemberHello,
+  PeerReplicationStatus,
+  ProposalAppendResult,
+  ReadIndexRequest,
+  ReadIndexTicket,
+} from '../messages.ts';
+import { highestQuorumValue, quorumMatchIndex } from '../quorum.ts';
+import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
+import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import { LeaderFollowerTable } from './follower-table.ts';
+import { LeaderReadConfirmer } from './leader-reads.ts';
+import { LeaderLease } from './lease.ts';
+import { MembershipChanger } from './membership-changer.ts';
+import type { PeerReplicationTracker } from './progress.ts';
+import { RaftRoleHandler } from './role-handler.ts';
+import { canSendEntries, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
+import { LeadershipTransfer } from './transfer.ts';
+
+export class RaftLeaderRoleHandler extends RaftRoleHandler {
+  readonly role = 'leader';
+  readonly #state: RaftState;
+  readonly #reads: LeaderReadConfirmer;
+  readonly #lease: LeaderLease;
+  readonly #transfer: LeadershipTransfer;
+  readonly #followers: LeaderFollowerTable;
+  readonly #changer: MembershipChanger;
+  #heartbeatAt: Millis;
+  #quorumCheckAt: Millis;
+  #heartbeatDue = false;
+  /** Whether this leader is removed from the cluster: the configuration without it is committed. */
+  #hasLeft = false;
+  /** Time at which followers are sent the commit index in a message of its own, unless an append request carries it earlier. */
+  #commitNotifyAt: Millis = asMillis(0);
+  /** Size of the data in log entries that are not committed yet, in UTF-16 units. It is limited. */
+  #uncommittedBytes: number;
+
+  constructor(state: RaftState) {
+    super();
+    this.#state = state;
+    this.#lease = new LeaderLease(state.leaseMs, state.electionMs);
+    this.#transfer = new LeadershipTransfer(state, () => this.#lease.giveUp());
+    this.#followers = new LeaderFollowerTable(state, () => this.#lease.onVotersChanged());
+    this.#reads = new LeaderReadConfirmer(state, this.#lease, () => this.#followers.byId);
+    this.#changer = this.#createChanger();
+    this.#heartbeatAt = asMillis(state.now + state.heartbeatMs);
+    this.#quorumCheckAt = asMillis(state.now + state.electionMs);
+    this.#uncommittedBytes = state.log.bytesAfter(state.commitIndex);
+  }
+
+  /** Begins to lead: appends an empty entry. Only an entry of its own term tells a leader what is committed (Raft §5.4.2, §8). */
+  start(): void {
+    const { log, id } = this.#state;
+    this.#followers.followMembership();
+    this.#state.acknowledgeLeader(id);
+    this.#append({ kind: 'noop', data: '', time: log.lastTime });
+  }
+
+  get deadline(): Millis {
+    const { durability } = this.#state;
+    const own = Math.min(durability.stalledFrom, durability.hopelessFrom, this.#reads.deadline, this.#transfer.deadline);
+    const hasPeers = this.#followers.byId.size > 0;
+    const commitNotifyAt = this.#commitNotifyAt > this.#state.now ? this.#commitNotifyAt : NO_DEADLINE_MS;
+    return asMillis(
+      hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, commitNotifyAt, this.#reads.pollDeadline) : own,
+    );
+  }
+
+  override get peers(): readonly PeerReplicationStatus[] {
+    return [...this.#followers.byId.values()].map((progress) => progress.status(this.#state.now));
+  }
+
+  override get transferTo(): NodeId | null {
+    return this.#transfer.target;
+  }
+
+  propose(time: WallClockTime, data: string): ProposalAppendResult {
+    const { commitIndex, id, limits, log } = this.#state;
+    if (this.#transfer.target !== null) return { ok: false, reason: 'transferring', leader: id };
+    const isFull =
+      log.lastIndex - commitIndex >= limits.uncommittedEntries ||
+      (this.#uncommittedBytes > 0 && this.#uncommittedBytes + data.length > limits.uncommittedBytes);
+    if (isFull) return { ok: false, reason: 'backlog-full', leader: id };
+    return { ok: true, at: this.#append({ kind: 'command', data, time }) };
+  }
+
+  readIndex(ticket: ReadIndexTicket): void {
+    this.#reads.add(ticket);
+  }
+
+  override onLeasePromise(promise: LeaderLeaseAck): void {
+    this.#lease.promised(promise, this.#state.id, this.#state.membership.current);
+  }
+
+  override onHello({ disk, from }: MemberHello): void {
+    if (disk !== 'empty') return;
+    this.#lease.forget(from);
+    if (!this.#state.membership.current.learners.includes(from)) return;
+    // The learner's disk is empty, so entries acknowledged with its former disk must not make it a voter. It has to acknowledge
+    // them again.
+    this.#followers.get(from)?.becomeProbe();
+    this.#reads.add({ learner: from });
+  }
+
+  changeMembers(change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
+    return this.#changer.propose(change, isForced);
+  }
+
+  memberWithout(feature: string): MemberWithoutFeature | null {
+    return this.#changer.memberWithout(feature);
+  }
+
+  /**
+   * Whether the leader may answer reads by itself, because it holds a lease. The lease was confirmed after an entry of this term
+   * was committed, so the leader knows all acknowledged entries.
+   */
+  get holdsLease(): boolean {
+    return this.#lease.holds(this.#state.now);
+  }
+
+  grantByLease(ticket: ReadIndexTicket): void {
+    this.#state.outbox.grant([ticket], this.#state.commitIndex);
+  }
+
+  override onReadIndexRequest({ from, read }: ReadIndexRequest): void {
+    this.#reads.add({ from, read });
+  }
+
+  handOver(target: NodeId): void {
+    this.#transfer.start(target, this.#followers.get(target));
+  }
+
+  tick(): void {
+    const state = this.#state;
+    const { now, electionMs, become, term } = state;
+    if (state.storageStalled) {
+      become.follow(term, `the disk has not answered for ${2 * electionMs} ms`);
+      return;
+    }
+    if (state.isAlone && state.hasRival) {
+      become.follow(term, 'another node counts this one as a member of a larger cluster');
+      return;
+    }
+    if (state.storageHopeless) {
+      become.follow(term, `the disk has been full for ${2 * electionMs} ms`);
+      return;
+    }
+    if (now >= this.#quorumCheckAt && !this.#hearsQuorum()) {
+      become.follow(term, `no majority heard for ${electionMs} ms`);
+      return;
+    }
+    this.#transfer.tick();
+    this.#reads.expire();
+    if (now < this.#heartbeatAt) return;
+    this.#heartbeatDue = true;
+    this.#heartbeatAt = asMillis(now + state.heartbeatMs);
+  }
+
+  override onPersisted(): void {
+    this.#advanceCommit();
+  }
+
+  override onPeerClosed(peer: NodeId): void {
+    this.#followers.get(peer)?.disconnected();
+  }
+
+  override onInstallSnapshotReply({ from, last, next }: InstallSnapshotReply): void {
+    const progress = this.#followers.get(from);
+    if (progress === undefined) return;
+    progress.heardAt = this.#state.now;
+    progress.pieceAnswered(last, next, this.#state.now, this.#state.electionMs);
+  }
+
+  override onSnapshotUnreadable(peer: NodeId, last: LogEntryId): void {
+    const progress = this.#followers.get(peer);
+    if (progress?.snapshot?.last.index === last.index) progress.becomeProbe();
+  }
+
+  override release(upTo: LogIndex): LogIndex {
+    return this.#followers.compactionLimit(upTo);
+  }
+
+  override get hasStragglers(): boolean {
+    return this.#followers.hasStragglers;
+  }
+
+  override onAppendReply(reply: AppendReply): void {
+    const progress = this.#followers.get(reply.from);
+    if (progress === undefined) return;
+    const { log, now } = this.#state;
+    progress.heardAt = now;
+    this.#reads.confirm(progress, reply.readRound);
+    if (reply.matched === null) {
+      const agree = log.lastUpTo(reply.hint.index, reply.hint.term).index;
+      this.#reads.isInDoubt = progress.refused(agree, reply.readRound);
+      return;
+    }
+    if (reply.matched > log.lastIndex) return;
+    // The follower's log ends before the leader's log begins, and before the end of the snapshot that is being sent. It still
+    // needs the snapshot.
+    if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0)) return;
+    const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
+    if (progress.accepted(reply.matched, held)) this.#advanceCommit();
+    this.#transfer.caughtUp(progress);
+  }
+
+  /** Sends the followers everything that the leader has collected since the last Ready, as one round of messages. */
+  override beforeReady(): void {
+    this.#hasLeft = this.#changer.advance();
+    // When this leader has been removed, a last heartbeat tells the others that the change is committed.
+    if (this.#hasLeft) this.#heartbeatDue = true;
+    this.#followers.followMembership();
+    this.#reads.startRound(this.#heartbeatDue);
+    const { commitIndex, now } = this.#state;
+    const isCommitNotifyDue = now >= this.#commitNotifyAt;
+    let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
+    for (const progress of this.#followers.byId.values()) {
+      let sent = false;
+      sendSnapshotPieces(this.#state, progress);
+      while (canSendEntries(this.#state, progress)) {
+        // Followers usually need the same log entries, so one copy serves all.
+        if (shared === null || shared.from !== progress.nextIndex) shared = nextAppendBatch(this.#state, progress);
+        this.#sendAppend(progress, shared.entries, shared.bytes);
+        sent = true;
+      }
+      const owed = isCommitNotifyDue && progress.lacksCommit(commitIndex);
+      if (!sent && (this.#heartbeatDue || owed || this.#reads.owesRound(progress))) this.#sendAppend(progress, [], 0);
+    }
+    this.#reads.sent();
+    if (this.#heartbeatDue) this.#transfer.remind();
+    this.#heartbeatDue = false;
+    if (this.#hasLeft) this.#state.become.follow(this.#state.term, `${this.#state.id} is no member any more`);
+  }
+
+  override leave(): void {
+    this.#transfer.leave();
+    this.#reads.abandon();
+    this.#state.timer.restart(this.#state.now);
+    this.#state.suspectLeader();
+  }
+
+  #append({ kind, data, time }: Pick<LogEntry, 'kind' | 'data' | 'time'>): LogEntryId {
+    const { log, term } = this.#state;
+    const index = logIndexAfter(log.lastIndex);
+    this.#state.append({ index, term, time: time > log.lastTime ? time : log.lastTime, kind, data });
+    this.#uncommittedBytes += data.length;
+    return { index, term };
+  }
+
+  /**
+   * Commits the entries that a majority has on disk, if the last of them is of this term: an older entry may be on a majority of
+   * disks and still be replaced (Raft §5.4.2, figure 8). The leader's own disk counts like any other, up to the entries that are
+   * durable.
+   */
+  #advanceCommit(): void {
+    const state = this.#state;
+    const { commitIndex, durability, log, membership } = state;
+    const reached = quorumMatchIndex(membership.current, (id) =>
+      id === state.id ? durability.durableIndex : (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),
+    );
+    if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
+    // The next append request usually tells followers the new commit index soon enough. A message of its own would cost as much,
+    // so it is delayed.
+    if (state.now >= this.#commitNotifyAt) this.#commitNotifyAt = asMillis(state.now + state.limits.commitNotifyDelayMs);
+    for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
+      this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
+    assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);
+    state.commitTo(reached);
+  }
+
+  #hearsQuorum(): boolean {
+    const { electionMs, id, membership, now } = this.#state;
+    const heardAt = highestQuorumValue(membership.current, (peer) =>
+      peer === id ? now : (this.#followers.get(peer)?.heardAt ?? 0),
+    );
+    this.#quorumCheckAt = asMillis(heardAt + electionMs);
+    return now < this.#quorumCheckAt;
+  }
+
+  #sendAppend(progress: PeerReplicationTracker, entries: readonly LogEntry[], bytes: number): void {
+    const { commitIndex: commit, id, log, outbox, term } = this.#state;
+    // A follower that needs a snapshot is asked about the oldest entry that the leader still knows. Its answer confirms reads, or
+    // shows that it no longer needs the snapshot.
+    const index = asLogIndex(Math.max(log.offset.index, logIndexBefore(progress.nextIndex)));
+    const previousTerm = log.termAt(index);
+    assert(previousTerm !== null, 'the entry before the next one is in the log', () => [progress.id, index]);
+    const readRound = this.#reads.round;
+    const previous = { index, term: previousTerm };
+    outbox.send({ type: 'append-request', from: id, to: progress.id, term, previous, entries, commit, readRound });
+    progress.sent(entries.length, bytes, commit, readRound);
+  }
+
+  #createChanger(): MembershipChanger {
+    const transfer = this.#transfer;
+    return new MembershipChanger(this.#state, {
+      progressOf: (peer) => this.#followers.get(peer),
+      append: (data) => this.#append({ kind: 'config', data, time: this.#state.log.lastTime }),
+      handOver: (to) => this.handOver(to),
+      startRound: () => {
+        this.#heartbeatDue = true;
+        return this.#reads.requestRound();
+      },
+      get transferTo() {
+        return transfer.target;
+      },
+    });
+  }
+}

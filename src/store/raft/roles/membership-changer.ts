@@ -1,0 +1,253 @@
+/**
+ * The leader's part of changing the cluster's members: one change at a time, by joint consensus if the voters change (Raft §6).
+ * Any leader completes a change that another one began. docs/decisions/0012-membership.md has the rules and their proof.
+ */
+import { asLogIndex, asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import { serializeMembershipConfiguration } from '../log/membership.ts';
+import {
+  computeConfigurationAfterJoint,
+  computeNextMembership,
+  listMemberAddresses,
+  type MembershipChange,
+  type MembershipChangeStartResult,
+  type MembershipRefusal,
+} from '../members/change.ts';
+import { MEMBER_CHANGE_RAFT_FEATURE, type MemberWithoutFeature } from '../members/features.ts';
+import { listMemberIds, tallyVotes } from '../quorum.ts';
+import type { RaftState } from '../state.ts';
+import type { LogEntryId, MembershipConfiguration } from '../stored-state.ts';
+import type { PeerReplicationTracker } from './progress.ts';
+
+/** Functions of the leader that a change of the cluster's members uses. */
+export interface MembershipChangerDependencies {
+  progressOf(peer: NodeId): PeerReplicationTracker | undefined;
+  /** Appends a 'config' entry with this member configuration to the leader's log. */
+  append(data: string): LogEntryId;
+  handOver(to: NodeId): void;
+  /**
+   * Sends a message to all members and returns the number of its read round. A member that confirms this round is known to
+   * respond now.
+   */
+  startRound(): number;
+  readonly transferTo: NodeId | null;
+}
+
+const NO_REFUSALS: ReadonlySet<NodeId> = new Set();
+
+/** A round in which the leader asks all members whether they respond, before it removes one of them. */
+interface MemberInquiry {
+  readonly round: number;
+  /** Time at which members that have not responded count as unreachable. */
+  readonly waitUntil: Millis;
+}
+
+export class MembershipChanger {
+  readonly #state: RaftState;
+  readonly #ports: MembershipChangerDependencies;
+  readonly #ledSince: Millis;
+  /** Whether this leader, which is being removed, has tried to transfer its leadership. */
+  #hasHandedOver = false;
+  #inquiry: MemberInquiry | null = null;
+
+  constructor(state: RaftState, ports: MembershipChangerDependencies) {
+    this.#state = state;
+    this.#ports = ports;
+    this.#ledSince = state.now;
+  }
+
+  /**
+   * Begins a change of the cluster's members, or refuses it. `isForced`: permits also a change after which writes may stop for a
+   * while.
+   */
+  propose(change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
+    const { membership } = this.#state;
+    if (!this.#mayChange || this.#ports.transferTo !== null) return { ok: false, reason: 'not-yet' };
+    if (this.#isUnderWay)
+      return {
+        ok: false,
+        reason: 'change-under-way',
+        detail: 'Another change of the members is under way: try again in a moment.',
+      };
+    const next = computeNextMembership(this.#withAddresses(membership.current), change);
+    if ('reason' in next) return { ok: false, ...next };
+    const strange = this.#findStrangers(next, change);
+    // Members report their features within moments of their first contact, so a new leader waits before it refuses the change.
+    if (strange !== null && this.#state.now < this.#ledSince + this.#state.electionMs) return { ok: false, reason: 'not-yet' };
+    const refusal = strange ?? (isForced ? null : this.#findRisk(next, change));
+    if (refusal !== null) return { ok: false, ...refusal };
+    if (!isForced && change.type === 'remove' && next.outgoing.length > 0) {
+      const answer = this.#inquire(next);
+      if (answer !== null) return { ok: false, ...answer };
+    }
+    return { ok: true, at: this.#append(next) };
+  }
+
+  /**
+   * Returns a member that has not reported that it supports `feature`. Null if all have, or if the replicated state already needs
+   * the feature.
+   */
+  memberWithout(feature: string): MemberWithoutFeature | null {
+    const { hellos, id: self, membership, requiredFeatures } = this.#state;
+    if (requiredFeatures.has(feature)) return null;
+    const id = listMemberIds(membership.current).find(
+      (member) => member !== self && !hellos.featuresOf(member)?.includes(feature),
+    );
+    if (id === undefined) return null;
+    return { id, isOlder: hellos.featuresOf(id) !== null || hellos.isSilent(id) };
+  }
+
+  /**
+   * Asks all members whether they still respond, before a voter is removed. What the leader knows of a member may be as old as an
+   * election timeout, and its disk may be lost since. With too few complete voters left, the change would never end. Returns null
+   * if enough have responded.
+   */
+  #inquire(next: MembershipConfiguration): MembershipRefusal | { readonly reason: 'not-yet' } | null {
+    const { electionMs, now } = this.#state;
+    // An earlier round of questions whose member change was not repeated in time is out of date.
+    if (this.#inquiry === null || now > this.#inquiry.waitUntil + electionMs) {
+      this.#inquiry = { round: this.#ports.startRound(), waitUntil: asMillis(now + electionMs) };
+    }
+    const { waitUntil, round } = this.#inquiry;
+    const isPresent = (id: NodeId): boolean =>
+      id === this.#state.id || ((this.#ports.progressOf(id)?.readRound ?? 0) >= round && this.#hasAllData(id));
+    const refusal = this.#findMissingQuorum(next, isPresent);
+    if (refusal !== null && now < waitUntil) return { reason: 'not-yet' };
+    this.#inquiry = null;
+    return refusal;
+  }
+
+  /** Whether a member has all committed entries. False for one that reported lost entries, until it has caught up. */
+  #hasAllData(id: NodeId): boolean {
+    const matchIndex = this.#ports.progressOf(id)?.matchIndex ?? asLogIndex(0);
+    return !this.#state.hellos.lacksEntries(id) || matchIndex >= this.#state.commitIndex;
+  }
+
+  /**
+   * Continues the pending change of the members, and promotes learners that have caught up. Returns true once this leader is no
+   * longer a member.
+   */
+  advance(): boolean {
+    const { id, membership } = this.#state;
+    if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;
+    const { current } = membership;
+    if (current.outgoing.length > 0) {
+      if (current.voters.includes(id) || !this.#handsOver()) this.#append(computeConfigurationAfterJoint(current));
+      return false;
+    }
+    if (!current.voters.includes(id)) return !this.#handsOver();
+    this.#promoteNext(current);
+    return false;
+  }
+
+  /**
+   * Whether a member change may start. Before an entry of its own term is committed, a leader does not know the committed
+   * configuration (Ongaro 2015, raft-dev).
+   */
+  get #mayChange(): boolean {
+    const { commitIndex, log, term } = this.#state;
+    return log.termAt(commitIndex) === term;
+  }
+
+  get #isUnderWay(): boolean {
+    const { commitIndex, membership } = this.#state;
+    return membership.since > commitIndex || membership.current.outgoing.length > 0;
+  }
+
+  #append(next: MembershipConfiguration): LogEntryId {
+    return this.#ports.append(serializeMembershipConfiguration(next));
+  }
+
+  /** Adds the members' addresses to the configuration. Before the first change, only the nodes' configuration files have them. */
+  #withAddresses(current: MembershipConfiguration): MembershipConfiguration {
+    return { ...current, addresses: Object.fromEntries(listMemberAddresses(current, this.#state.configuredAddresses)) };
+  }
+
+  /**
+   * Whether this leader, which is being removed, is transferring its leadership to another voter, which then completes the
+   * change. If no voter takes over, this leader completes it.
+   */
+  #handsOver(): boolean {
+    const { transferTo } = this.#ports;
+    if (transferTo !== null || this.#hasHandedOver) return transferTo !== null;
+    this.#hasHandedOver = true;
+    const { current } = this.#state.membership;
+    const matchOf = (id: NodeId): number => this.#ports.progressOf(id)?.matchIndex ?? 0;
+    const [best] = current.voters.filter((id) => this.#answers(id)).toSorted((a, b) => matchOf(b) - matchOf(a));
+    if (best !== undefined) this.#ports.handOver(best);
+    return best !== undefined;
+  }
+
+  #promoteNext(current: MembershipConfiguration): void {
+    const ready = current.joining?.find((id) => this.#hasCaughtUp(id) && this.#understands(id));
+    if (ready === undefined) return;
+    const next = computeNextMembership(current, { type: 'promote', id: ready });
+    if (!('reason' in next) && this.#findRisk(next, { type: 'promote', id: ready }) === null) this.#append(next);
+  }
+
+  #hasCaughtUp(id: NodeId): boolean {
+    const { commitIndex, limits } = this.#state;
+    const progress = this.#ports.progressOf(id);
+    const isClose = progress !== undefined && commitIndex - progress.matchIndex <= limits.appendEntries;
+    return isClose && progress.state === 'replicate' && this.#answers(id);
+  }
+
+  #answers(id: NodeId): boolean {
+    const { electionMs, now } = this.#state;
+    return id === this.#state.id || now - (this.#ports.progressOf(id)?.heardAt ?? 0) <= electionMs;
+  }
+
+  /**
+   * Whether a member supports changes of the members. One that does not respond does so if it was a voter when the members were
+   * changed before. One that responds but reports no features runs release c33900a, which does not.
+   */
+  #understands(id: NodeId): boolean {
+    const { hellos, membership, requiredFeatures } = this.#state;
+    if (id === this.#state.id) return true;
+    const features = hellos.featuresOf(id);
+    if (features !== null)
+      return [MEMBER_CHANGE_RAFT_FEATURE, ...requiredFeatures].every((feature) => features.includes(feature));
+    return !this.#answers(id) && membership.since > 0 && !membership.current.learners.includes(id);
+  }
+
+  /**
+   * Refuses a change if members would silently ignore its log entries, because they run an older release. The member that is
+   * removed or only added is exempt.
+   */
+  #findStrangers(next: MembershipConfiguration, { id, type }: MembershipChange): MembershipRefusal | null {
+    const strangers = listMemberIds(next).filter((member) => {
+      const isExempt = member === id && (type === 'remove' || type === 'add');
+      return !isExempt && !this.#state.membership.current.learners.includes(member) && !this.#understands(member);
+    });
+    const [first] = type === 'promote' && !this.#understands(id) ? [id] : strangers;
+    if (first === undefined) return null;
+    const release =
+      this.#state.hellos.featuresOf(first) === null
+        ? 'release c33900a, which does not understand changes of the members'
+        : 'an older release, which does not understand all that this cluster uses';
+    const detail = this.#answers(first)
+      ? `${first} runs ${release}: update it first.`
+      : `${first} does not answer, so it is not known whether it understands changes of the members: start it, or remove it first.`;
+    return { reason: 'not-understood', detail };
+  }
+
+  /**
+   * Refuses a change after which writes would stop: too few voters of the new configuration respond, or the learner to promote
+   * has not caught up.
+   */
+  #findRisk(next: MembershipConfiguration, { id, type }: MembershipChange): MembershipRefusal | null {
+    if (type === 'promote' && !this.#hasCaughtUp(id)) {
+      const { commitIndex } = this.#state;
+      const behind = commitIndex - (this.#ports.progressOf(id)?.matchIndex ?? asLogIndex(0));
+      return { reason: 'not-caught-up', detail: `${id} is ${behind} entries behind: it gets its vote once it has caught up.` };
+    }
+    return next.outgoing.length === 0 ? null : this.#findMissingQuorum(next, (voter) => this.#answers(voter));
+  }
+
+  #findMissingQuorum(next: MembershipConfiguration, isPresent: (voter: NodeId) => boolean): MembershipRefusal | null {
+    const present = new Set(next.voters.filter(isPresent));
+    if (tallyVotes({ ...next, outgoing: [] }, present, NO_REFUSALS) === 'won') return null;
+    const names = next.voters.filter((voter) => !present.has(voter)).join(', ');
+    const detail = `Writes would stop: of the ${next.voters.length} voters after this change, ${names} would not answer. Start them first.`;
+    return { reason: 'would-stop-writes', detail };
+  }
+}

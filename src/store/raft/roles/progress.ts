@@ -1,0 +1,256 @@
+/** A leader's view of the log of one peer (Raft figure 2, nextIndex and matchIndex). */
+import {
+  asLogIndex,
+  asMillis,
+  type LogIndex,
+  logIndexAfter,
+  logIndexBefore,
+  type Millis,
+  type NodeId,
+} from '../../../base/brand.ts';
+import type { PeerReplicationMode, PeerReplicationStatus } from '../messages.ts';
+import type { LogEntryId, SnapshotContentId } from '../stored-state.ts';
+
+/** Progress of sending a snapshot to a peer, in bytes: how many the peer has, and how many were sent. */
+interface Sending {
+  readonly snapshot: SnapshotContentId;
+  acknowledged: number;
+  /** Offset at which the peer's newest answer wanted the next piece of the snapshot to begin. */
+  wanted: number;
+  sent: number;
+  /** Time at which unanswered pieces of the snapshot are sent again. */
+  waitUntil: Millis;
+}
+
+interface Inflight {
+  readonly last: LogIndex;
+  readonly bytes: number;
+}
+
+/**
+ * A leader's replication state for one peer:
+ * - probe: it is unknown where the two logs meet. Only one append request is sent at a time, and only answers change `nextIndex`.
+ * - replicate: the logs meet. Append requests are sent without waiting, and `nextIndex` runs ahead (dissertation §10.2.2).
+ * - snapshot: the peer needs entries that the leader has compacted. It gets pieces of a snapshot, but no entries.
+ */
+export class PeerReplicationTracker {
+  readonly id: NodeId;
+  #state: PeerReplicationMode = 'probe';
+  #matchIndex = asLogIndex(0);
+  #nextIndex: LogIndex;
+  /**
+   * Whether a probe with log entries is unanswered, so that no other is sent. If it was lost, the answer to a heartbeat ends the
+   * wait.
+   */
+  #probing = false;
+  #inflight: Inflight[] = [];
+  #inflightBytes = 0;
+  #acknowledgedBytes = 0;
+  heardAt: Millis;
+  /** The newest read round that this peer has confirmed. `#readRoundSent` is the newest one that was sent to it. */
+  readRound = 0;
+  #readRoundSent = 0;
+  /** The peer's match index when the newest read round was first sent to it. */
+  #matchAtRound = asLogIndex(0);
+  #commitSent = asLogIndex(0);
+  #sending: Sending | null = null;
+
+  constructor(id: NodeId, nextIndex: LogIndex, now: Millis) {
+    this.id = id;
+    this.#nextIndex = nextIndex;
+    this.heardAt = now;
+  }
+
+  get matchIndex(): LogIndex {
+    return this.#matchIndex;
+  }
+
+  get nextIndex(): LogIndex {
+    return this.#nextIndex;
+  }
+
+  /**
+   * Size of the log entries that the peer has acknowledged since replication began, in UTF-16 units of data. As it grows, a
+   * follower that catches up may have more data in flight.
+   */
+  get acknowledgedBytes(): number {
+    return this.#acknowledgedBytes;
+  }
+
+  get state(): PeerReplicationMode {
+    return this.#state;
+  }
+
+  status(now: Millis): PeerReplicationStatus {
+    const inflight = this.#state === 'replicate' ? this.#inflight.length : Number(this.#probing);
+    const heardAgoMs = asMillis(Math.max(0, now - this.heardAt));
+    const { id, state, matchIndex, nextIndex } = this;
+    return { id, state, matchIndex, nextIndex, inflight, heardAgoMs };
+  }
+
+  maySendEntries(appends: number, bytes: number): boolean {
+    if (this.#state === 'snapshot') return false;
+    if (this.#state === 'probe') return !this.#probing;
+    return this.#inflight.length < appends && this.#inflightBytes < bytes;
+  }
+
+  /** Whether this read round was not yet sent to the peer. */
+  lacksRound(readRound: number): boolean {
+    return this.#readRoundSent < readRound;
+  }
+
+  /** Whether the peer, which replicates without delay, was not yet sent this commit index. */
+  lacksCommit(commit: LogIndex): boolean {
+    return this.#state === 'replicate' && this.#commitSent < commit;
+  }
+
+  /** Whether the peer has not acknowledged the log entry at `index`, or was not yet told that it is committed. */
+  lacksCommitOf(index: LogIndex): boolean {
+    return this.#matchIndex < index || this.#commitSent < index;
+  }
+
+  sent(count: number, bytes: number, commit: LogIndex, readRound: number): void {
+    this.#commitSent = commit;
+    if (readRound > this.#readRoundSent) this.#matchAtRound = this.#matchIndex;
+    this.#readRoundSent = readRound;
+    if (count === 0) return;
+    if (this.#state === 'probe') {
+      this.#probing = true;
+      return;
+    }
+    this.#nextIndex = logIndexAfter(this.#nextIndex, count);
+    this.#inflight.push({ last: logIndexBefore(this.#nextIndex), bytes });
+    this.#inflightBytes += bytes;
+  }
+
+  /**
+   * Processes the peer's acknowledgement: it has the leader's log up to `matched` on disk, and up to `held` at least in memory.
+   * Late and repeated answers change nothing: `matchIndex` decreases only if the peer lost its disk (Raft §5.3). Returns whether
+   * `matchIndex` has increased.
+   */
+  accepted(matched: LogIndex, held: LogIndex): boolean {
+    const rose = matched > this.#matchIndex;
+    if (rose) this.#matchIndex = matched;
+    const known = Math.max(held, this.#matchIndex);
+    if (this.#state !== 'replicate') {
+      this.#state = 'replicate';
+      this.#sending = null;
+      this.#nextIndex = logIndexAfter(asLogIndex(known));
+      this.#commitSent = asLogIndex(0);
+    } else {
+      if (this.#nextIndex <= known) this.#nextIndex = logIndexAfter(asLogIndex(known));
+      this.#freeInflight();
+    }
+    return rose;
+  }
+
+  /**
+   * Processes the peer's answer that its log differs before `nextIndex`; the logs can agree up to `agree` at most. A peer never
+   * rejects entries that it has acknowledged, unless it lost its disk since. So such an answer is either late or means a lost
+   * disk. A lost disk is certain if the answer belongs to a read round that began after the acknowledgement. Returns whether such
+   * a round is needed to decide.
+   */
+  refused(agree: LogIndex, readRound: number): boolean {
+    if (agree < this.#matchIndex) {
+      if (agree >= this.#matchAtRound || readRound < this.#readRoundSent) return true;
+      this.#matchIndex = asLogIndex(0);
+      this.#matchAtRound = asLogIndex(0);
+      if (this.#state !== 'snapshot') this.becomeProbe(logIndexAfter(agree));
+      return false;
+    }
+    const isKnown = this.#state === 'snapshot' || (this.#state === 'probe' && agree >= logIndexBefore(this.#nextIndex));
+    if (!isKnown) this.becomeProbe(logIndexAfter(agree));
+    return false;
+  }
+
+  /**
+   * Notes that the connection to the peer closed. Log entries would be lost, so none are sent until the peer answers a heartbeat.
+   */
+  disconnected(): void {
+    if (this.#sending !== null) {
+      this.#sending.sent = this.#sending.acknowledged;
+      return;
+    }
+    this.becomeProbe();
+    this.#probing = true;
+  }
+
+  /**
+   * Returns to probing for the last log entry that the peer has in common with the leader, since messages in flight may be lost.
+   */
+  becomeProbe(nextIndex: LogIndex = logIndexAfter(this.#matchIndex)): void {
+    this.#state = 'probe';
+    this.#probing = false;
+    this.#sending = null;
+    this.#nextIndex = nextIndex;
+    this.#inflight = [];
+    this.#inflightBytes = 0;
+    this.#acknowledgedBytes = 0;
+  }
+
+  /** The snapshot that is being sent to this peer; null if there is none. */
+  get snapshot(): SnapshotContentId | null {
+    return this.#sending?.snapshot ?? null;
+  }
+
+  /** Begins to send `snapshot` to the peer, since the log entries that it needs are compacted. */
+  becomeSnapshot(snapshot: SnapshotContentId, now: Millis): void {
+    this.becomeProbe(this.#nextIndex);
+    this.#state = 'snapshot';
+    this.#sending = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now };
+  }
+
+  /**
+   * Returns the next piece of the snapshot to send to the peer. Null if enough pieces are unanswered; the leader calls it until
+   * then.
+   */
+  nextPiece(
+    now: Millis,
+    pieceBytes: number,
+    pieces: number,
+    patienceMs: number,
+  ): { readonly offset: number; readonly count: number } | null {
+    const sending = this.#sending;
+    if (sending === null) return null;
+    if (sending.sent > sending.acknowledged && now >= sending.waitUntil) {
+      // A late answer may have acknowledged pieces of the snapshot that the peer has lost since.
+      sending.acknowledged = Math.min(sending.acknowledged, sending.wanted);
+      sending.sent = sending.acknowledged;
+    }
+    const { acknowledged, sent, snapshot } = sending;
+    if (sent >= snapshot.sizeBytes || sent >= acknowledged + pieces * pieceBytes) return null;
+    if (sent === acknowledged) sending.waitUntil = asMillis(now + patienceMs);
+    const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
+    sending.sent += count;
+    return { offset: sent, count };
+  }
+
+  /**
+   * Processes the peer's request for its next piece of the snapshot, which begins at byte `next`: further on, or at 0 if the peer
+   * lost what it had.
+   */
+  pieceAnswered(last: LogEntryId, next: number, now: Millis, patienceMs: number): void {
+    const sending = this.#sending;
+    if (sending === null || sending.snapshot.last.index !== last.index || next > sending.snapshot.sizeBytes) return;
+    sending.wanted = next;
+    if (next > sending.acknowledged) {
+      sending.acknowledged = next;
+      sending.sent = Math.max(sending.sent, next);
+      sending.waitUntil = asMillis(now + patienceMs);
+    } else if (next < sending.acknowledged && next === 0) {
+      sending.acknowledged = 0;
+      sending.sent = 0;
+    }
+  }
+
+  #freeInflight(): void {
+    let freed = 0;
+    for (const { last, bytes } of this.#inflight) {
+      if (last > this.#matchIndex) break;
+      this.#inflightBytes -= bytes;
+      this.#acknowledgedBytes += bytes;
+      freed += 1;
+    }
+    if (freed > 0) this.#inflight.splice(0, freed);
+  }
+}

@@ -1,0 +1,61 @@
+import type { LogIndex, Millis, NodeId } from '../../../base/brand.ts';
+import type {
+  AppendReply,
+  AppendRequest,
+  InstallSnapshot,
+  InstallSnapshotReply,
+  LeaderLeaseAck,
+  MemberHello,
+  PeerReplicationStatus,
+  RaftRole,
+  ReadIndexReply,
+  ReadIndexRequest,
+  TimeoutNow,
+  VoteReply,
+} from '../messages.ts';
+import type { LogEntryId } from '../stored-state.ts';
+
+/**
+ * Base class of the Raft roles (follower, candidate, leader): one method per input, with `state.now` as the time. By default they
+ * do nothing.
+ */
+export abstract class RaftRoleHandler {
+  abstract readonly role: Exclude<RaftRole, 'learner'>;
+  abstract readonly deadline: Millis;
+  abstract tick(): void;
+  /** Messages passed to these methods are of the current term, well formed, and from another member. */
+  onAppendRequest(_request: AppendRequest): void {}
+  onAppendReply(_reply: AppendReply): void {}
+  onLeasePromise(_promise: LeaderLeaseAck): void {}
+  onHello(_hello: MemberHello): void {}
+  onVoteReply(_reply: VoteReply): void {}
+  onInstallSnapshot(_piece: InstallSnapshot): void {}
+  onInstallSnapshotReply(_reply: InstallSnapshotReply): void {}
+  onSnapshotUnreadable(_peer: NodeId, _last: LogEntryId): void {}
+  /** Called before log entries up to `upTo` are compacted. Returns the last index that may be compacted now. */
+  release(upTo: LogIndex): LogIndex {
+    return upTo;
+  }
+  /** Whether this node is a leader with a reachable follower that is catching up. */
+  get hasStragglers(): boolean {
+    return false;
+  }
+  onTimeoutNow(_message: TimeoutNow): void {}
+  onReadIndexRequest(_request: ReadIndexRequest): void {}
+  onReadIndexReply(_reply: ReadIndexReply): void {}
+  onPersisted(): void {}
+  onPeerClosed(_peer: NodeId): void {}
+  /** Called once before every Ready, so that the role sends what it has collected. */
+  beforeReady(): void {}
+  /** Called when the node changes to another role. */
+  leave(): void {}
+  get votes(): { readonly granted: ReadonlySet<NodeId>; readonly refused: ReadonlySet<NodeId> } | null {
+    return null;
+  }
+  get peers(): readonly PeerReplicationStatus[] {
+    return [];
+  }
+  get transferTo(): NodeId | null {
+    return null;
+  }
+}

@@ -1,0 +1,62 @@
+/** Flow control between leader and follower: log entries per message, unacknowledged entries, and pieces of snapshots. */
+import type { LogIndex } from '../../../base/brand.ts';
+import type { RaftState } from '../state.ts';
+import type { LogEntry } from '../stored-state.ts';
+import type { PeerReplicationTracker } from './progress.ts';
+
+/** Whether a follower whose log reaches `index` is so far behind the commit index that no write waits for it. */
+export function isFollowerFarBehindCommit({ commitIndex, limits }: RaftState, index: LogIndex): boolean {
+  return commitIndex - index > limits.uncommittedEntries;
+}
+
+export function canSendEntries(state: RaftState, progress: PeerReplicationTracker): boolean {
+  const { limits, log } = state;
+  // A follower that needs compacted log entries gets a snapshot instead, as soon as it answers.
+  const isInLog = progress.nextIndex > log.offset.index && progress.nextIndex <= log.lastIndex;
+  return isInLog && progress.maySendEntries(limits.inflightAppends, windowBytes(state, progress));
+}
+
+/**
+ * Returns the log entries for the next append request to this follower. Their size is limited, since leader and follower each
+ * process a message in one turn.
+ */
+export function nextAppendBatch(
+  state: RaftState,
+  progress: PeerReplicationTracker,
+): { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } {
+  const { limits, log } = state;
+  const most = isFollowerFarBehindCommit(state, progress.nextIndex) ? limits.catchUpBytes : limits.appendBytes;
+  const bytes = Math.min(most, windowBytes(state, progress));
+  return { from: progress.nextIndex, ...log.batch(progress.nextIndex, limits.appendEntries, bytes) };
+}
+
+/**
+ * Maximum size of the log entries that may be sent to this follower without an acknowledgement, in UTF-16 units of data. While it
+ * catches up, the limit grows with what it has acknowledged.
+ */
+function windowBytes(state: RaftState, progress: PeerReplicationTracker): number {
+  const { firstCatchUpBytes, inflightBytes, inflightCatchUpBytes } = state.limits;
+  if (!isFollowerFarBehindCommit(state, progress.nextIndex)) return inflightBytes;
+  return Math.min(inflightCatchUpBytes, Math.max(firstCatchUpBytes, progress.acknowledgedBytes));
+}
+
+/**
+ * Sends the next pieces of a snapshot to a peer whose missing entries are compacted, if the peer was heard within the last
+ * election timeout.
+ */
+export function sendSnapshotPieces(state: RaftState, progress: PeerReplicationTracker): void {
+  const { electionMs, limits, log, now, outbox, snapshot: newest, term } = state;
+  if (now - progress.heardAt > electionMs) return;
+  if (progress.state !== 'snapshot' && progress.nextIndex <= log.offset.index && newest !== null) {
+    progress.becomeSnapshot(newest, now);
+    outbox.tell({ type: 'snapshot', index: newest.last.index, state: 'sending', peer: progress.id });
+  }
+  const { snapshot } = progress;
+  if (snapshot === null) return;
+  for (;;) {
+    const piece = progress.nextPiece(now, limits.snapshotPieceBytes, limits.inflightPieces, electionMs);
+    if (piece === null) return;
+    const { last, sizeBytes, hash } = snapshot;
+    outbox.sendPiece({ to: progress.id, term, snapshot: { last, sizeBytes, hash }, ...piece });
+  }
+}

@@ -1,0 +1,82 @@
+/** Answers vote requests, with the same rules in every role (Raft §5.2, §5.4.1; pre-vote: dissertation §9.6). */
+import { asTerm } from '../../../base/brand.ts';
+import type { VoteRefusalReason, VoteRequest } from '../messages.ts';
+import type { RaftState } from '../state.ts';
+
+/**
+ * Grants or refuses a vote and sends the answer. Sends none while members with another list of voters may elect another leader. A
+ * pre-vote changes nothing here; for a vote, this node may first adopt the candidate's term.
+ */
+export function answerVoteRequest(state: RaftState, request: VoteRequest): void {
+  if (state.hasRival) return;
+  const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;
+  // While its leader is alive, a follower does not even adopt the candidate's term: otherwise one bad link could depose leader
+  // after leader.
+  if (!request.preVote && request.term > state.term && !sticky) {
+    state.become.follow(request.term, `${request.from} campaigns in term ${request.term}`);
+  }
+  // A leader keeps the log entries for which the disk has no space: only its successor replaces what it has proposed.
+  if (!sticky && state.leader !== state.id) state.forgetUnstored();
+  const refusal = refusalOf(state, request, sticky);
+  const granted = refusal === null;
+  if (granted && !request.preVote) {
+    state.castVote(request.from);
+    state.timer.restart(state.now);
+  }
+  if (refusal === 'log-behind') considerStanding(state);
+  const { id, outbox } = state;
+  const { from, preVote } = request;
+  outbox.tell({ type: 'vote-cast', to: from, term: request.term, preVote, granted, refusal });
+  const reply = {
+    type: 'vote-reply',
+    from: id,
+    to: from,
+    term: replyTerm(state, request, granted),
+    preVote,
+    granted,
+    refusal,
+  } as const;
+  // Only a granted vote must be durable before the answer is sent; a refusal does not wait for the disk.
+  if (granted && !preVote) outbox.promise(reply);
+  else outbox.send(reply);
+}
+
+/**
+ * Decides whether a learner should campaign. Only voters are asked for votes. A learner that is asked is a voter in the
+ * candidate's configuration, which a newer leader has replaced in this log. While that leader is away, the candidate cannot win
+ * without this vote, and this node's log is the newer one: it campaigns itself.
+ */
+function considerStanding(state: RaftState): void {
+  if (state.mayBeNeeded || !state.membership.members.includes(state.id)) return;
+  state.isNeededLearner = true;
+  state.timer.restart(state.now);
+}
+
+/**
+ * Returns the term for the answer to a vote request. A granted pre-vote names the term that was asked about. A refused one names
+ * this node's own term, so that a candidate that fell behind catches up. Answers to a vote name the higher of both, so that a
+ * refusal reaches the election it answers.
+ */
+function replyTerm(state: RaftState, request: VoteRequest, granted: boolean) {
+  if (request.preVote) return granted ? request.term : state.term;
+  return asTerm(Math.max(state.term, request.term));
+}
+
+function refusalOf(state: RaftState, request: VoteRequest, sticky: boolean): VoteRefusalReason | null {
+  if (request.term < state.term) return 'older-term';
+  if (sticky) return state.leaderIsAlive ? 'leader-is-alive' : 'lease-may-hold';
+  if (request.term === state.term && isTaken(state, request)) return 'already-voted';
+  // The lost disk may have voted in any term before the one in which the repair of this node began.
+  if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0)) return 'repairing';
+  // A node whose state differs from the majority's also needs a leader's data. Older releases know no other reason for this.
+  if (state.hasDiverged) return 'repairing';
+  if (!state.log.isCovered(request.last)) return 'log-behind';
+  if (state.storageStalled) return 'storage-stalled';
+  return null;
+}
+
+/** Whether this node's vote of the current term is taken, by another candidate or by a leader that it has accepted. */
+function isTaken(state: RaftState, request: VoteRequest): boolean {
+  if (state.votedFor !== null) return state.votedFor !== request.from;
+  return state.leader !== null && state.leader !== request.from;
+}

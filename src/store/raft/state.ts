@@ -1,0 +1,399 @@
+/** Raft state of one member that is independent of its role. The roles (follower, candidate, leader) read and change it. */
+import { assert } from '../../base/assert.ts';
+import { asLogIndex, type LogIndex, logIndexAfter, type Millis, type NodeId, nextTerm, type Term } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { RaftDiskDurabilityTracker } from './durability.ts';
+import { ElectionTimer } from './election-timer.ts';
+import { EmptyDiskVoteRecovery } from './empty-disk.ts';
+import { MemberHelloExchange } from './hello.ts';
+import { LeaderContact } from './leader-contact.ts';
+import { BEFORE_FIRST_LOG_ENTRY, RaftLog } from './log/log.ts';
+import { MembershipHistory } from './log/membership.ts';
+import { hasRecoveredCommittedEntries } from './log-repair.ts';
+import { PeerVoterLists, type VoterList } from './member-list.ts';
+import type { MemberHello, RaftDiskDataState, RaftRole } from './messages.ts';
+import type { RaftCoreLimits, RaftCoreOptions } from './options.ts';
+import { RaftOutputBuffer } from './outbox.ts';
+import { ReplacedProposalTracker } from './replaced-proposals.ts';
+import { LeaderLeaseVoteRestriction } from './roles/lease.ts';
+import type {
+  HardState,
+  LogEntry,
+  LogEntryId,
+  MembershipConfiguration,
+  SnapshotMetadata,
+  StoredSnapshot,
+} from './stored-state.ts';
+
+/** Changes of the node's role. A role only requests them, as its last action; the Raft core carries them out. */
+export interface RaftRoleTransitionCallbacks {
+  /** Makes this node a follower, and adopts `term` if it is newer. */
+  follow(term: Term, reason: string): void;
+  /** Starts an election. It begins with a pre-vote, except when the leader itself asked for this election. */
+  campaign(stage: 'pre-vote' | 'vote' | 'transfer', reason: string): void;
+  lead(reason: string): void;
+}
+
+export class RaftState {
+  readonly id: NodeId;
+  readonly heartbeatMs: number;
+  readonly electionMs: number;
+  /** Maximum duration of a leader's lease in milliseconds; 0 without leases. */
+  readonly leaseMs: number;
+  readonly limits: RaftCoreLimits;
+  readonly log: RaftLog;
+  readonly membership: MembershipHistory;
+  readonly durability: RaftDiskDurabilityTracker;
+  readonly timer: ElectionTimer;
+  readonly outbox = new RaftOutputBuffer();
+  readonly hellos: MemberHelloExchange;
+  readonly emptyDisk: EmptyDiskVoteRecovery;
+  readonly toldLists: PeerVoterLists;
+  readonly become: RaftRoleTransitionCallbacks;
+
+  now: Millis;
+  /** Whether this node's state machine differs from that of the majority. Its log may differ too, so it must not vote. */
+  hasDiverged = false;
+  /** Features that the replicated state needs. No member without them is given a vote. */
+  readonly requiredFeatures = new Set<string>();
+  /** Whether this node has accepted a leader since its process started, which confirms the member list that the node has. */
+  hasKnownLeader = false;
+  #term: Term;
+  #votedFor: NodeId | null;
+  #commitIndex: LogIndex;
+  readonly #leaderContact: LeaderContact;
+  readonly #binding: LeaderLeaseVoteRestriction;
+  readonly #replaced: ReplacedProposalTracker;
+  /** The members' URLs in this node's own configuration file. They are used as long as the log has none. */
+  readonly configuredAddresses: MembershipConfiguration['addresses'];
+  /** Number of this node's latest read-index request to a leader. */
+  #lastRead: number;
+  #repairFrom: Term | null;
+  #snapshot: StoredSnapshot | null;
+  /** Snapshot that has replaced the log in memory, but not yet on disk; null if there is none. */
+  #reset: StoredSnapshot | null = null;
+
+  constructor(options: RaftCoreOptions, become: RaftRoleTransitionCallbacks) {
+    const { hardState, entries, now, electionMs } = options;
+    this.id = options.id;
+    this.heartbeatMs = options.heartbeatMs;
+    this.electionMs = electionMs;
+    this.leaseMs = options.leaseMs ?? 0;
+    assert(this.leaseMs <= electionMs, 'a lease ends before votes are given away', () => [this.leaseMs, electionMs]);
+    this.limits = { ...LIMITS, ...options.limits };
+    this.#snapshot = options.snapshot ?? null;
+    this.log = new RaftLog(entries, options.offset, this.#snapshot?.time);
+    this.#replaced = new ReplacedProposalTracker(this.log, (id) => this.outbox.proposalDropped(id));
+    const begin: Pick<SnapshotMetadata, 'configuration' | 'configuredAt' | 'last'> = this.#snapshot ?? {
+      configuration: options.configuration,
+      last: BEFORE_FIRST_LOG_ENTRY,
+    };
+    const { configuration, configuredAt, last } = begin;
+    this.membership = new MembershipHistory(configuration, entries, last.index, configuredAt);
+    this.configuredAddresses = options.configuration.addresses;
+    // The disk counts as stuck if a write takes two election timeouts: other members have elected a new leader by then.
+    this.durability = new RaftDiskDurabilityTracker(hardState, this.log.lastIndex, 2 * electionMs);
+    this.timer = new ElectionTimer(options.random, now, electionMs, this.limits.leaderGoneMaxMs);
+    this.become = become;
+    this.now = now;
+    this.hellos = new MemberHelloExchange(this, options.incarnation ?? null, options.version);
+    this.toldLists = new PeerVoterLists(options.id);
+    this.#term = hardState.term;
+    this.#votedFor = hardState.votedFor;
+    this.#commitIndex = asLogIndex(Math.max(options.commitHint, last.index));
+    this.#leaderContact = new LeaderContact(now);
+    const { incarnation, isNewCluster = false } = options;
+    const isConfirmed = incarnation === undefined || isNewCluster || !this.isEmpty || this.isAlone;
+    this.#binding = new LeaderLeaseVoteRestriction(this.leaseMs > 0 ? electionMs : 0, hardState, now);
+    // The numbers of read-index requests start at a random value, so that answers to an earlier process of this node are not
+    // taken for answers to this one.
+    this.#lastRead = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
+    this.#repairFrom = hardState.repairFrom;
+    if (this.#repairFrom !== null) this.outbox.tell({ type: 'repair', since: this.#repairFrom, state: 'begun' });
+    this.emptyDisk = new EmptyDiskVoteRecovery(this, isConfirmed);
+    assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [hardState, this.log.last]);
+    assert(this.log.offset.index <= last.index, 'the log goes on where the snapshot ends, or before', () => [
+      this.log.offset,
+      last,
+    ]);
+    assert(last.index === this.log.offset.index || this.log.holds(last), 'the log holds the end of the snapshot', () => last);
+    assert(options.commitHint <= this.log.lastIndex, 'what was committed was recovered', () => [
+      options.commitHint,
+      this.log.last,
+    ]);
+  }
+
+  get term(): Term {
+    return this.#term;
+  }
+
+  get votedFor(): NodeId | null {
+    return this.#votedFor;
+  }
+
+  get commitIndex(): LogIndex {
+    return this.#commitIndex;
+  }
+
+  /** The accepted leader of the current term, alive or not; null if unknown. */
+  get leader(): NodeId | null {
+    return this.#leaderContact.leader;
+  }
+
+  /** The newest snapshot on this node's disk, to send to followers that need compacted entries; null if there is none. */
+  get snapshot(): StoredSnapshot | null {
+    return this.#snapshot;
+  }
+
+  /** The node to which clients are redirected as leader; null if the leader is unknown or may be gone. */
+  get leaderHint(): NodeId | null {
+    return this.#leaderContact.hint;
+  }
+
+  /**
+   * Milliseconds for which this node must withhold its vote, because a leader's lease may rely on it, even if that leader is
+   * gone; 0 if none does.
+   */
+  get boundMs(): number {
+    return this.isAlone ? 0 : this.#binding.leftMs(this.now);
+  }
+
+  /**
+   * Whether the leader was heard within the minimum election timeout. This node then refuses its vote to others (Raft §6,
+   * dissertation §4.2.3).
+   */
+  get leaderIsAlive(): boolean {
+    return this.leaderHint !== null && (this.leader === this.id || this.quietMs < this.electionMs);
+  }
+
+  /** Milliseconds since this node received the last message of a leader. */
+  get quietMs(): number {
+    return this.now - this.#leaderContact.heardAt;
+  }
+
+  /** Whether the disk is stuck: a write has taken so long that this node cannot keep promises such as votes in time. */
+  get storageStalled(): boolean {
+    return this.now >= this.durability.stalledFrom;
+  }
+
+  /**
+   * Whether log entries have waited too long for space on a full disk. A leader then steps down: without its own disk, it needs
+   * more of the other members to commit them.
+   */
+  get storageHopeless(): boolean {
+    return this.now >= this.durability.hopelessFrom;
+  }
+
+  /**
+   * Removes log entries that found no space on a full disk, as a crash would do: nothing was promised for them. Otherwise a log
+   * for which no disk has space could prevent the election of a leader, or that leader's commits.
+   */
+  forgetUnstored(): void {
+    const from = logIndexAfter(asLogIndex(Math.max(this.#commitIndex, this.durability.durableIndex)));
+    if (this.durability.lacksRoom && from <= this.log.lastIndex) this.truncate(from);
+  }
+
+  get isVoter(): boolean {
+    return this.membership.isVoter(this.id);
+  }
+
+  /**
+   * Whether this learner may have to lead: a candidate that counts it as a voter has an older log, and cannot win without its
+   * vote.
+   */
+  isNeededLearner = false;
+
+  /**
+   * Whether the cluster may need this node as leader. A voter that was removed may still have to commit its own removal, if no
+   * other node has that entry (dissertation §4.2.2).
+   */
+  get mayBeNeeded(): boolean {
+    return this.isNeededLearner || this.isVoter || this.membership.wasVoterSince(this.#commitIndex, this.id);
+  }
+
+  /** Whether this node repairs its log: entries that it acknowledged are missing on its disk. */
+  get repairing(): boolean {
+    return this.#repairFrom !== null;
+  }
+
+  /** Whether the node must not campaign, since it has not recovered its lost entries. */
+  get lacksVote(): boolean {
+    return this.lacksVoteFor(this.log.last);
+  }
+
+  /** Whether the node must refuse a candidate whose log ends in `last`: that log may miss the lost entries. */
+  lacksVoteFor(last: LogEntryId): boolean {
+    return this.repairing && !this.emptyDisk.isSpare && !this.emptyDisk.isCovered(last);
+  }
+
+  get repairFrom(): Term | null {
+    return this.#repairFrom;
+  }
+
+  get hardState(): HardState {
+    const { longestMs } = this.#binding;
+    const known = { term: this.#term, votedFor: this.#votedFor, repairFrom: this.#repairFrom };
+    return longestMs === 0 ? known : { ...known, boundMs: longestMs };
+  }
+
+  get memberList(): VoterList {
+    return this.membership.committedList(this.#commitIndex);
+  }
+
+  /**
+   * Whether other members may elect a leader of their own, because they have another list of voters. This node then takes no part
+   * in elections.
+   */
+  get hasRival(): boolean {
+    return this.toldLists.hasRival(this.memberList);
+  }
+
+  /** Whether nothing was ever written to this node's disk. */
+  get isEmpty(): boolean {
+    return this.#term === 0 && this.log.lastIndex === 0;
+  }
+
+  get disk(): RaftDiskDataState {
+    if (this.isEmpty) return 'empty';
+    return this.repairing ? 'repairing' : 'whole';
+  }
+
+  /** Whether this node is the only voter, and so decides alone. */
+  get isAlone(): boolean {
+    const { outgoing, voters } = this.membership.current;
+    return voters.length === 1 && outgoing.length === 0 && voters[0] === this.id;
+  }
+
+  /**
+   * Adopts the member configuration that another member has sent to this node with an empty disk: its own configuration file may
+   * be out of date.
+   */
+  assumeMembers({ configuration, since }: NonNullable<MemberHello['members']>): void {
+    if (since > this.membership.since && this.log.lastIndex === 0) this.membership.assume(configuration, since);
+    this.hellos.followMembers();
+  }
+
+  /** Adopts a newer term, in which this node has not voted yet and the leader is unknown. */
+  adoptTerm(newer: Term): void {
+    assert(newer > this.#term, 'terms only rise', () => [this.#term, newer]);
+    this.#term = newer;
+    this.#votedFor = null;
+    this.#leaderContact.forget();
+    this.#binding.settle(this.now);
+  }
+
+  castVote(candidate: NodeId): void {
+    assert(this.#votedFor === null || this.#votedFor === candidate, 'one vote a term', () => [
+      this.#term,
+      this.#votedFor,
+      candidate,
+    ]);
+    this.#votedFor = candidate;
+  }
+
+  acknowledgeLeader(leader: NodeId): void {
+    this.#leaderContact.acknowledge(leader, this.now);
+    this.hasKnownLeader = true;
+    if (leader === this.id) this.#replaced.lead(this.#term, this.#commitIndex);
+    else this.#binding.renew(this.now);
+  }
+
+  /** Returns a number for a read-index request that no other request of this node has had. */
+  nextRead(): number {
+    this.#lastRead += 1;
+    return this.#lastRead;
+  }
+
+  suspectLeader(): void {
+    this.#leaderContact.suspect();
+  }
+
+  /** Returns the role to display: a follower without a vote is a learner. */
+  roleName(role: Exclude<RaftRole, 'learner'>): RaftRole {
+    return role === 'follower' && !this.isVoter ? 'learner' : role;
+  }
+
+  tellRole(role: Exclude<RaftRole, 'learner'>, reason: string): void {
+    this.outbox.tell({ type: 'role', role: this.roleName(role), term: this.#term, leader: this.leaderHint, reason });
+  }
+
+  append(entry: LogEntry): void {
+    this.log.append(entry);
+    this.membership.append(entry);
+    this.hellos.followMembers();
+  }
+
+  /** Removes the entries from index `from` on from this node's log, for example because the leader has other entries there. */
+  truncate(from: LogIndex): void {
+    assert(from > this.#commitIndex, 'what is committed is never truncated', () => [this.#commitIndex, from]);
+    this.#replaced.truncated(this.log.truncate(from));
+    this.membership.truncate(from);
+    this.hellos.followMembers();
+    this.durability.truncate(from);
+  }
+
+  /** Removes log entries up to `upTo`, since a snapshot of this node's own state covers them. */
+  compact(snapshot: StoredSnapshot, upTo: LogIndex): void {
+    if (snapshot.last.index > (this.#snapshot?.last.index ?? 0)) this.#snapshot = snapshot;
+    assert(
+      upTo <= snapshot.last.index && snapshot.last.index <= this.#commitIndex,
+      'only what is in a snapshot is forgotten',
+      () => [snapshot.last, upTo, this.#commitIndex],
+    );
+    this.log.compact(upTo);
+    this.membership.compact(upTo);
+  }
+
+  /** Replaces the whole log by a snapshot that a leader has sent (Raft §7). */
+  restore(snapshot: StoredSnapshot): void {
+    const { last, time } = snapshot;
+    assert(last.index > this.#commitIndex, 'a snapshot never takes the state back in time', () => [last, this.#commitIndex]);
+    this.log.restore(last, time);
+    this.membership.restore(snapshot);
+    this.hellos.followMembers();
+    this.durability.restore(last.index);
+    this.#snapshot = snapshot;
+    this.#reset = snapshot;
+    this.#replaced.restored(last.index);
+    this.#commitIndex = last.index;
+    this.#replaced.settle(last.index);
+  }
+
+  /** Returns the snapshot after which the log on disk must restart; null on the next calls. */
+  takeReset(): StoredSnapshot | null {
+    const reset = this.#reset;
+    this.#reset = null;
+    return reset;
+  }
+
+  get hasReset(): boolean {
+    return this.#reset !== null;
+  }
+
+  commitTo(index: LogIndex): void {
+    assert(index <= this.log.lastIndex, 'only what is in the log is committed', () => [index, this.log.last]);
+    if (index <= this.#commitIndex) return;
+    this.#commitIndex = index;
+    this.#replaced.settle(index);
+  }
+
+  /**
+   * Starts the repair of a log that lost entries. The former disk may have voted in any term up to `highest`, so this node votes
+   * only in later ones.
+   */
+  beginRepair(highest: Term): void {
+    this.adoptTerm(highest);
+    this.castVote(this.id);
+    this.#repairFrom = nextTerm(highest);
+    this.outbox.tell({ type: 'repair', since: this.#repairFrom, state: 'begun' });
+  }
+
+  checkRepaired(): void {
+    const since = this.#repairFrom;
+    if (since === null || !hasRecoveredCommittedEntries(this, since)) return;
+    this.#repairFrom = null;
+    this.outbox.tell({ type: 'repair', since, state: 'done' });
+  }
+}
+
+export const NO_DEADLINE_MS = Number.POSITIVE_INFINITY;

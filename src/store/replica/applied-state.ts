@@ -1,0 +1,102 @@
+/** The state machine with all applied entries, and the committed entries that are not applied yet. */
+import { assert } from '../../base/assert.ts';
+import { asLogIndex, type LogIndex } from '../../base/brand.ts';
+import type { KvCommandReply } from '../kv/commands.ts';
+import { createEmptyStateMachineParts, KvStateMachine } from '../kv/machine.ts';
+import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
+import { UnappliedEntryQueue } from './backlog.ts';
+import { ReplicaCatchUpProgress } from './catch-up.ts';
+import { type StateHashCheckpoint, StateHashCheckpoints } from './checkpoints.ts';
+import type { ReplicaOptions } from './options.ts';
+
+/** Maximum number of committed entries that the replica applies in one turn of its loop, which takes about a millisecond. */
+const ENTRIES_PER_TURN = 512;
+
+export class ReplicaAppliedState {
+  readonly #options: Pick<ReplicaOptions, 'clock' | 'historyLimits'>;
+  readonly #entriesPerTurn: number;
+  readonly #backlog = new UnappliedEntryQueue();
+  readonly #checkpoints = new StateHashCheckpoints();
+  readonly progress: ReplicaCatchUpProgress;
+  #machine: KvStateMachine;
+  #index: LogIndex;
+
+  constructor(options: Pick<ReplicaOptions, 'applySlice' | 'clock' | 'historyLimits' | 'recovered' | 'sessionLimits'>) {
+    const { applySlice = ENTRIES_PER_TURN, clock, historyLimits, recovered, sessionLimits } = options;
+    const { commitHint, snapshot } = recovered;
+    // The recovered log and state (`recovered`) are not kept in the options: they would stay in memory.
+    this.#options = { clock, ...(historyLimits === undefined ? {} : { historyLimits }) };
+    this.#entriesPerTurn = applySlice;
+    this.#machine = this.#withHistory(snapshot?.machine ?? new KvStateMachine(createEmptyStateMachineParts(sessionLimits)));
+    this.#index = snapshot?.snapshot.last.index ?? asLogIndex(0);
+    this.progress = new ReplicaCatchUpProgress(commitHint, this.#index);
+  }
+
+  /** The state machine of this replica, with all applied entries. Installing a snapshot replaces the object. */
+  get machine(): KvStateMachine {
+    return this.#machine;
+  }
+
+  /** The index of the last log entry that this replica has applied. */
+  get index(): LogIndex {
+    return this.#index;
+  }
+
+  readonly hash = (): number => this.#machine.hash();
+
+  /**
+   * State hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending by index, to
+   * compare members.
+   */
+  checkpoints(): readonly StateHashCheckpoint[] {
+    return this.#checkpoints.upTo(this.#index, this.#machine.hash());
+  }
+
+  get hasBacklog(): boolean {
+    return this.#backlog.length > 0;
+  }
+
+  /**
+   * Whether more committed entries may be taken from the log to be applied. They stay in its packed form until nearly all earlier
+   * ones are applied.
+   */
+  get takesCommitted(): boolean {
+    return this.#backlog.length < this.#entriesPerTurn;
+  }
+
+  addCommitted(entries: readonly LogEntry[]): void {
+    this.#backlog.push(entries);
+  }
+
+  /**
+   * Applies the oldest committed entries to the state machine, up to the limit per turn. `onApplied` receives a null reply for
+   * entries that Raft itself appended.
+   */
+  applySome(onApplied: (entry: LogEntry, reply: KvCommandReply | null) => void): void {
+    this.#backlog.slice(this.#entriesPerTurn, this.#options.clock, (entry) => {
+      assert(entry.index === this.#index + 1, 'entries are applied one by one, in order', () => ({
+        applied: this.#index,
+        entry: entry.index,
+      }));
+      this.#index = entry.index;
+      const reply = entry.kind === 'command' ? this.#machine.apply(entry.index, entry.data, entry.time).reply : null;
+      this.#checkpoints.applied(entry.index, this.hash);
+      onApplied(entry, reply);
+    });
+    this.progress.applied(this.#index);
+  }
+
+  /** Replaces this replica's whole state at once by that of a snapshot, so that no reader sees parts of both. */
+  install({ last }: StoredSnapshot, machine: KvStateMachine): void {
+    assert(last.index > this.#index, 'a state never goes back in time', () => [this.#index, last]);
+    this.#machine = this.#withHistory(machine);
+    this.#index = last.index;
+    this.#backlog.clear();
+  }
+
+  #withHistory(machine: KvStateMachine): KvStateMachine {
+    const { historyLimits } = this.#options;
+    if (historyLimits !== undefined) machine.limitHistory(historyLimits);
+    return machine;
+  }
+}

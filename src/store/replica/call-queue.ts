@@ -1,0 +1,90 @@
+/**
+ * Client writes and reads that arrived since the replica's last turn. The next turn passes them to the Raft core as one batch.
+ */
+import type { Millis } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { RaftCore } from '../raft/core.ts';
+import { explainMemberBlockingFeatures } from '../raft/members/features.ts';
+import type { ReplicaOptions, ReplicaQueueLimits } from './options.ts';
+import type { ReplicaClock } from './ports.ts';
+import type { PendingClientReplies, QueuedLinearizableRead, QueuedProposal } from './waiting.ts';
+
+export class ProposalAndReadQueue {
+  readonly #core: RaftCore;
+  readonly #waiting: PendingClientReplies;
+  readonly #clock: ReplicaClock;
+  readonly #limits: ReplicaQueueLimits;
+  proposals: QueuedProposal[] = [];
+  reads: QueuedLinearizableRead[] = [];
+
+  constructor(
+    core: RaftCore,
+    waiting: PendingClientReplies,
+    { clock, queueLimits = LIMITS }: Pick<ReplicaOptions, 'clock' | 'queueLimits'>,
+  ) {
+    this.#core = core;
+    this.#waiting = waiting;
+    this.#clock = clock;
+    this.#limits = queueLimits;
+  }
+
+  isFull(queue: 'proposals' | 'reads'): boolean {
+    if (queue === 'proposals') return this.proposals.length >= this.#limits.proposalQueue;
+    return this.reads.length + this.#waiting.reads >= this.#limits.readQueue;
+  }
+
+  /** Passes the queued client calls to the Raft core: proposes the writes, then requests the read indexes for the reads. */
+  handOver(now: Millis): void {
+    if (this.proposals.length > 0) this.#propose(now);
+    if (this.reads.length > 0) this.#read(now);
+  }
+
+  /** Fails all queued client calls with `error`. The outcome is definite: none of them was proposed. */
+  failPendingCalls(error: ErrorKind): void {
+    for (const { done } of this.proposals.splice(0)) done({ ok: false, error });
+    for (const { done } of this.reads.splice(0)) done({ ok: false, error });
+  }
+
+  #propose(now: Millis): void {
+    const time = this.#clock.wallTime();
+    const queued = this.proposals;
+    this.proposals = [];
+    for (const call of queued) {
+      const { data, deadline, done } = call;
+      // A write whose deadline has passed fails without being proposed, so it definitely did not happen.
+      if (deadline <= now) {
+        done({ ok: false, error: 'NO_QUORUM' });
+        continue;
+      }
+      if (!this.#isUnderstood(call, now)) continue;
+      const result = this.#core.propose(now, time, data);
+      if (result.ok) this.#waiting.addProposal(result.at, deadline, done);
+      else done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
+    }
+  }
+
+  /**
+   * Whether all members support the command of a client call. If not, the call is refused, or queued again while a member may
+   * still be starting.
+   */
+  #isUnderstood(call: QueuedProposal, now: Millis): boolean {
+    const { done, needs } = call;
+    const member = needs === null ? null : this.#core.memberWithout(needs.feature);
+    if (needs === null || member === null) return true;
+    if (member.isOlder || now >= needs.waitUntil)
+      done({ ok: false, error: 'UPGRADE_NEEDED', detail: explainMemberBlockingFeatures(member) });
+    else this.proposals.push(call);
+    return false;
+  }
+
+  #read(now: Millis): void {
+    const queued = this.reads;
+    this.reads = [];
+    for (const { path, deadline, done } of queued) {
+      const result = this.#core.readIndex(now, path);
+      if (result.ok) this.#waiting.addRead(result.ticket, deadline, done);
+      else done({ ok: false, error: 'NOT_LEADER' });
+    }
+  }
+}

@@ -1,0 +1,45 @@
+/** Measures how far a member's applied index lags behind the highest commit index that it knows. */
+import type { LogIndex } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+
+/**
+ * A member with fewer committed entries left to apply than this counts as caught up, as for its leader
+ * (store/raft/roles/send-window.ts).
+ */
+const CAUGHT_UP_ENTRIES = LIMITS.uncommittedEntries;
+
+export class ReplicaCatchUpProgress {
+  readonly #committedAtStart: LogIndex;
+  #committed: LogIndex;
+  #applied: LogIndex;
+  #hasFinishedStart = false;
+
+  /**
+   * `committed`: lower bound of the commit index, as recovered from the disk. `applied`: index of the recovered snapshot's last
+   * entry.
+   */
+  constructor(committed: LogIndex, applied: LogIndex) {
+    this.#committedAtStart = committed;
+    this.#committed = committed;
+    this.#applied = applied;
+  }
+
+  get isFarBehind(): boolean {
+    return this.#committed - this.#applied >= CAUGHT_UP_ENTRIES;
+  }
+
+  /** True once this member has applied nearly all entries that were committed before it started. It never becomes false again. */
+  get hasFinishedStart(): boolean {
+    return this.#hasFinishedStart;
+  }
+
+  /** Called with the leader's commit index, to measure how far this member lags. The index may be beyond this member's log. */
+  leaderCommitted(index: LogIndex): void {
+    if (index > this.#committed) this.#committed = index;
+  }
+
+  applied(index: LogIndex): void {
+    this.#applied = index;
+    this.#hasFinishedStart ||= this.#committedAtStart - index < CAUGHT_UP_ENTRIES;
+  }
+}

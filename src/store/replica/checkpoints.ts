@@ -1,0 +1,30 @@
+/** Hashes of the state at certain indexes: members that have applied the same index must have the same state. */
+import type { LogIndex } from '../../base/brand.ts';
+
+export interface StateHashCheckpoint {
+  /** Index of the last log entry in the hashed state. */
+  readonly index: LogIndex;
+  /** Hash of the store's keys, sessions and revision, in [0, 2^53). */
+  readonly hash: number;
+}
+
+/**
+ * Interval in log entries at which each member keeps a hash of its state, so that members with different applied indexes can be
+ * compared.
+ */
+export const STATE_HASH_INTERVAL_ENTRIES = 256;
+const KEPT = 8;
+
+export class StateHashCheckpoints {
+  #kept: readonly StateHashCheckpoint[] = [];
+
+  /** Called after the entry at `index` was applied. Keeps a hash of the state at each multiple of STATE_HASH_INTERVAL_ENTRIES. */
+  applied(index: LogIndex, hash: () => number): void {
+    if (index % STATE_HASH_INTERVAL_ENTRIES === 0) this.#kept = [...this.#kept.slice(1 - KEPT), { index, hash: hash() }];
+  }
+
+  /** Returns the kept state hashes and that of the current state, ascending by index. */
+  upTo(index: LogIndex, hash: number): readonly StateHashCheckpoint[] {
+    return this.#kept.at(-1)?.index === index ? this.#kept : [...this.#kept, { index, hash }];
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * Decides whether this replica's state equals that of the others. Replicas that have applied the same index must have
+ * the same state, so they compare hashes at indexes that all of them choose in the same way. This file does no I/O;
+ * state-exchange.ts sends the messages.
+ */
+import type { LogIndex, NodeId, WallClockTime } from '../../base/brand.ts';
+import { tallyVotes } from '../raft/quorum.ts';
+import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
+
+/**
+ * A member's report for comparing states: the hash of its state after one entry, and the entry's term, so that different entries
+ * at one index are noticed too.
+ */
+export interface StateHashReport extends LogEntryId {
+  readonly hash: number;
+}
+
+/** A difference between this replica's state after the log entry `index` and that of the nodes in `from`. */
+export interface StateDivergence {
+  readonly index: LogIndex;
+  readonly from: readonly NodeId[];
+  /** True if the nodes in `from` are a majority of the voters with equal states: this node then does not serve, vote or lead. */
+  readonly stopped: boolean;
+}
+
+/** Describes a difference between the states of nodes, and the command that fixes it. */
+export function describeStateDivergence(id: string, { index, from, stopped }: StateDivergence): string {
+  const others = from.length === 0 ? 'the others' : from.join(', ');
+  const next = `raftkv-tui refill ${id} shows what only ${id} has, asks, and fills it again from the leader`;
+  if (stopped) return `${id} does not serve: its data after entry ${index} differ from those of ${others}, a majority. ${next}.`;
+  return `${id} has other data after entry ${index} than ${others}, and no majority agrees on either. ${next}.`;
+}
+
+/** Number of state hashes that are kept for each node, to compare them: about a minute of steady writes. */
+const KEPT = 64;
+const SECOND_MS = 1_000;
+/**
+ * Replicas compare their states at each multiple of this log index, besides once a second of log time: after a leader whose clock
+ * was ahead, the time of new entries stands still.
+ */
+const COMPARE_EVERY = 4_096;
+const NO_VOTERS: ReadonlySet<NodeId> = new Set();
+
+export class ReplicaStateComparison {
+  readonly #own = new Map<LogIndex, StateHashReport>();
+  readonly #reported = new Map<NodeId, Map<LogIndex, StateHashReport>>();
+  /**
+   * Log indexes for which other nodes have reported a state hash and which this replica has not applied yet. It compares its own
+   * state there later.
+   */
+  readonly #awaited = new Set<LogIndex>();
+  #nextSecondAt = 0;
+  #due: StateHashReport | null = null;
+  #difference: StateHashReport | null = null;
+
+  /**
+   * Called when a snapshot has replaced this replica's state. `time` is that of the state's last entry, from which the time of
+   * the next comparison follows.
+   */
+  restored(time: WallClockTime): void {
+    this.#nextSecondAt = nextSecond(time);
+  }
+
+  /**
+   * Called after an entry was applied. Replicas compare their states after the first entry of each second of log time: all choose
+   * the same entries, and a busy cluster compares no more often than a quiet one.
+   */
+  applied({ index, term, time }: LogEntry, hash: () => number): void {
+    const isPlace = time >= this.#nextSecondAt || index % COMPARE_EVERY === 0;
+    const isAwaited = this.#awaited.size > 0 && this.#awaited.delete(index);
+    if (!isPlace && !isAwaited) return;
+    this.#nextSecondAt = nextSecond(time);
+    const report = { index, term, hash: hash() };
+    if (isPlace) this.#due = report;
+    this.keep(report);
+  }
+
+  /** Stores a hash of this replica's own state and compares it with the hashes that other nodes have reported. */
+  keep(report: StateHashReport): void {
+    put(this.#own, report);
+    for (const reports of this.#reported.values()) {
+      const other = reports.get(report.index);
+      if (other !== undefined && !isSame(other, report)) this.#difference = report;
+    }
+  }
+
+  /**
+   * Returns the newest hash of this replica's state that must still be sent to the others; null if there is none. Returns each
+   * only once.
+   */
+  takeDue(): StateHashReport | null {
+    const due = this.#due;
+    this.#due = null;
+    return due;
+  }
+
+  /** Returns this replica's newest state hash that differs from another node's; null if there is none. Returns each only once. */
+  takeDifference(): StateHashReport | null {
+    const difference = this.#difference;
+    this.#difference = null;
+    return difference;
+  }
+
+  /**
+   * Compares a state hash that another node has reported. Returns this replica's own hash after the same entry; null if unknown.
+   */
+  heard(from: NodeId, report: StateHashReport, applied: LogIndex): StateHashReport | null {
+    const reports = this.#reported.get(from) ?? new Map<LogIndex, StateHashReport>();
+    this.#reported.set(from, reports);
+    put(reports, report);
+    if (report.index > applied) {
+      this.#awaited.add(report.index);
+      dropOldest(this.#awaited);
+    }
+    const own = this.#own.get(report.index) ?? null;
+    if (own !== null && !isSame(own, report)) this.#difference = own;
+    return own;
+  }
+
+  /**
+   * Decides whether this replica's state is wrong. Equal states of a majority of the voters are right; without such a
+   * majority, no node is known to be wrong. Null: no difference is known, or other nodes are wrong.
+   */
+  verdict(self: NodeId, configuration: MembershipConfiguration): StateDivergence | null {
+    const isMajority = (nodes: readonly NodeId[]): boolean => tallyVotes(configuration, new Set(nodes), NO_VOTERS) === 'won';
+    let undecided: StateDivergence | null = null;
+    let isRight = false;
+    for (const own of [...this.#own.values()].toSorted((one, other) => other.index - one.index)) {
+      const { index } = own;
+      const { equal, different } = this.#groupsAt(own);
+      const majority = different.find(isMajority);
+      if (majority !== undefined) return { index, from: majority.toSorted(), stopped: true };
+      isRight ||= undecided === null && isMajority([self, ...equal]);
+      if (different.length > 0 && !isRight) undecided ??= { index, from: different.flat().toSorted(), stopped: false };
+    }
+    return undecided;
+  }
+
+  /** Groups the other nodes by the state hash that they have reported for the same index. */
+  #groupsAt(own: StateHashReport): { readonly equal: readonly NodeId[]; readonly different: readonly (readonly NodeId[])[] } {
+    const equal: NodeId[] = [];
+    const different = new Map<string, NodeId[]>();
+    for (const [node, reports] of this.#reported) {
+      const report = reports.get(own.index);
+      if (report === undefined) continue;
+      if (isSame(own, report)) equal.push(node);
+      else {
+        const state = `${report.term} ${report.hash}`;
+        different.set(state, [...(different.get(state) ?? []), node]);
+      }
+    }
+    return { equal, different: [...different.values()] };
+  }
+}
+
+const isSame = (one: StateHashReport, other: StateHashReport): boolean => one.term === other.term && one.hash === other.hash;
+
+const nextSecond = (time: number): number => (Math.floor(time / SECOND_MS) + 1) * SECOND_MS;
+
+/** Stores a node's state hash in place of an earlier one for the same index. If there are too many, the oldest is dropped. */
+function put(reports: Map<LogIndex, StateHashReport>, report: StateHashReport): void {
+  reports.delete(report.index);
+  reports.set(report.index, report);
+  dropOldest(reports);
+}
+
+function dropOldest(kept: Map<LogIndex, unknown> | Set<LogIndex>): void {
+  if (kept.size <= KEPT) return;
+  for (const index of kept.keys()) {
+    kept.delete(index);
+    return;
+  }
+}

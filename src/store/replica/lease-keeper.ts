@@ -1,0 +1,217 @@
+/**
+ * Tracks the remaining time of leases. Only the leader does, by its monotonic clock, and no log entry contains it. A new leader
+ * gives each lease its full time to live again, so no lease ends early (docs/decisions/0014-transactions-and-leases.md).
+ */
+import { asMillis, type Millis, type Term } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
+import { TimeOrderedHeap } from '../../base/time-heap.ts';
+import type { KvCommandReply } from '../kv/commands.ts';
+import type { LinearizableReadOutcome } from './waiting.ts';
+
+/**
+ * Result of renewing a lease. `ttlMs`: the lease's time to live, counted from the call; null if the lease has ended or is about
+ * to.
+ */
+export interface LeaseRenewalResult {
+  readonly lease: number;
+  readonly ttlMs: Millis | null;
+}
+export type LeaseKeepAliveOutcome =
+  | { readonly ok: true; readonly leases: readonly LeaseRenewalResult[] }
+  | { readonly ok: false; readonly error: ErrorKind };
+
+export interface LeaseExpirySchedulerDependencies {
+  readonly now: () => Millis;
+  /** Returns the leases in this node's applied state, by id. */
+  readonly leases: () => ReadonlyMap<number, { readonly ttlMs: number }>;
+  /**
+   * Calls `done` once a majority has confirmed that this node is the leader, and everything committed before the call is applied.
+   */
+  readonly confirmLeadership: (deadline: Millis, done: (outcome: LinearizableReadOutcome) => void) => void;
+  /** Proposes to end an expired lease. Calls `done` with true once the lease has ended, or with false if it may still exist. */
+  readonly revoke: (lease: number, done: (hasEnded: boolean) => void) => void;
+}
+
+/** Maximum number of proposed but not yet applied revocations of expired leases. Further expired leases wait. */
+const MAX_REVOCATIONS = 256;
+/** Pause in milliseconds after the revocation of an expired lease has failed. Then it is proposed again. */
+const RETRY_MS = 100;
+/**
+ * If a lease is found expired for more than this many milliseconds, the leader's process was paused. Keep-alives may have waited
+ * too, so all leases get their full time to live again.
+ */
+const STANDSTILL_MS = 1_000;
+/** Expiry times of ended leases are dropped from memory when they outnumber the existing leases by more than this. */
+const MAX_OLD_TIMES = 1_000;
+const NEVER = asMillis(Number.POSITIVE_INFINITY);
+
+export class LeaseExpiryScheduler {
+  readonly #ports: LeaseExpirySchedulerDependencies;
+  /** The term in which this node leads, and so tracks the expiry of leases; null if it does not lead. */
+  #term: Term | null = null;
+  #isCounting = false;
+  readonly #endsAt = new Map<number, Millis>();
+  /**
+   * When to check next whether each lease has expired; `order` is the lease id. A keep-alive changes only `#endsAt`, so a check
+   * may find that the lease lives longer.
+   */
+  readonly #checks = new TimeOrderedHeap();
+  /** Leases that had expired when last checked and must be revoked. A keep-alive may have extended them since. */
+  #due: number[] = [];
+  /** Expired leases whose revocation was proposed. A keep-alive cannot extend them. */
+  readonly #ending = new Set<number>();
+  #revocations = 0;
+  #pausedUntil: Millis = asMillis(0);
+
+  constructor(ports: LeaseExpirySchedulerDependencies) {
+    this.#ports = ports;
+  }
+
+  /** Whether this node tracks lease expiry: it leads and has applied an entry of its own term. */
+  get isCounting(): boolean {
+    return this.#isCounting;
+  }
+
+  /** When the next lease may expire, so that `turn` must be called. */
+  get deadline(): Millis {
+    const canRevoke = this.#due.length > 0 && this.#revocations < MAX_REVOCATIONS;
+    return asMillis(Math.min(this.#checks.first?.at ?? NEVER, canRevoke ? this.#pausedUntil : NEVER));
+  }
+
+  /** Sets the term in which this node leads; null: it does not lead. Only a leader tracks the expiry of leases. */
+  setLeadership(term: Term | null): void {
+    if (term === this.#term) return;
+    this.#term = term;
+    this.#isCounting = false;
+    this.#ending.clear();
+    this.#revocations = 0;
+    this.#pausedUntil = asMillis(0);
+    this.#forgetTimes();
+  }
+
+  /**
+   * Called after a log entry of `term` was applied, which may have granted a lease. `reply` is null for entries that Raft itself
+   * appended.
+   */
+  applied(term: Term, reply: KvCommandReply | null): void {
+    if (this.#isCounting) {
+      if (reply?.type !== 'lease' || this.#endsAt.has(reply.lease)) return;
+      this.#start(reply.lease, this.#ports.now());
+      if (this.#endsAt.size > 2 * this.#ports.leases().size + MAX_OLD_TIMES) this.#dropOldTimes();
+    } else if (term === this.#term) {
+      this.#isCounting = true;
+      this.#startAll();
+    }
+  }
+
+  /**
+   * Renews leases. Calls `done` once a majority has confirmed that this node was still the leader after the call began.
+   * A later leader then gives these leases at least as much time.
+   */
+  keepAlive(leases: readonly number[], deadline: Millis, done: (outcome: LeaseKeepAliveOutcome) => void): void {
+    if (this.#isCounting) for (const id of leases) this.#extend(id);
+    this.#ports.confirmLeadership(deadline, (outcome) => {
+      if (!outcome.ok) done(outcome);
+      else if (!this.#isCounting) done({ ok: false, error: 'NOT_LEADER' });
+      else done({ ok: true, leases: leases.map((lease) => ({ lease, ttlMs: this.#ttlOf(lease) })) });
+    });
+  }
+
+  #extend(id: number): void {
+    const lease = this.#ports.leases().get(id);
+    if (lease !== undefined) this.#endsAt.set(id, asMillis(this.#ports.now() + lease.ttlMs));
+  }
+
+  #ttlOf(id: number): Millis | null {
+    return this.remainingMs(id) === null ? null : asMillis(this.#ports.leases().get(id)?.ttlMs ?? 0);
+  }
+
+  /** Milliseconds until a lease expires; null if it has ended or is about to. */
+  remainingMs(lease: number): Millis | null {
+    const endsAt = this.#endsAt.get(lease);
+    if (endsAt === undefined || this.#ending.has(lease) || !this.#ports.leases().has(lease)) return null;
+    return asMillis(Math.max(0, endsAt - this.#ports.now()));
+  }
+
+  /** Proposes to revoke the leases that have expired at `now`. */
+  turn(now: Millis): void {
+    if (now < this.deadline) return;
+    this.#findDue(now);
+    while (this.#due.length > 0 && this.#revocations < MAX_REVOCATIONS && now >= this.#pausedUntil) this.#endNext(now);
+  }
+
+  #findDue(now: Millis): void {
+    for (let next = this.#checks.first; next !== undefined && next.at <= now; next = this.#checks.first) {
+      const endsAt = this.#endsAt.get(next.order) ?? now;
+      if (endsAt < now - STANDSTILL_MS) {
+        this.#startAll();
+        return;
+      }
+      this.#checks.pop();
+      this.#due.push(next.order);
+    }
+  }
+
+  #endNext(now: Millis): void {
+    const id = this.#due.pop();
+    if (id === undefined) return;
+    const endsAt = this.#endsAt.get(id) ?? now;
+    if (!this.#ports.leases().has(id)) {
+      this.#forget(id);
+    } else if (endsAt > now && !this.#ending.has(id)) {
+      this.#checks.push({ at: endsAt, order: id });
+    } else {
+      const term = this.#term;
+      this.#ending.add(id);
+      this.#revocations += 1;
+      this.#ports.revoke(id, (hasEnded) => {
+        if (term === this.#term) this.#revoked(id, hasEnded);
+      });
+    }
+  }
+
+  #revoked(id: number, hasEnded: boolean): void {
+    this.#revocations -= 1;
+    if (hasEnded) {
+      this.#forget(id);
+      return;
+    }
+    this.#due.push(id);
+    this.#pausedUntil = asMillis(this.#ports.now() + RETRY_MS);
+  }
+
+  #startAll(): void {
+    this.#forgetTimes();
+    const now = this.#ports.now();
+    for (const id of this.#ports.leases().keys()) this.#start(id, now);
+  }
+
+  #start(id: number, now: Millis): void {
+    const lease = this.#ports.leases().get(id);
+    if (lease === undefined) return;
+    const endsAt = asMillis(now + lease.ttlMs);
+    this.#endsAt.set(id, endsAt);
+    this.#checks.push({ at: endsAt, order: id });
+  }
+
+  /** Removes the expiry times of leases that clients revoked; they may be up to a year ahead. */
+  #dropOldTimes(): void {
+    const found = new Set([...this.#due, ...this.#ending]);
+    this.#checks.clear();
+    for (const [id, endsAt] of this.#endsAt) {
+      if (!this.#ports.leases().has(id)) this.#endsAt.delete(id);
+      else if (!found.has(id)) this.#checks.push({ at: endsAt, order: id });
+    }
+  }
+
+  #forget(id: number): void {
+    this.#endsAt.delete(id);
+    this.#ending.delete(id);
+  }
+
+  #forgetTimes(): void {
+    this.#endsAt.clear();
+    this.#checks.clear();
+    this.#due = [];
+  }
+}

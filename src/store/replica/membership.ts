@@ -1,0 +1,149 @@
+/**
+ * Handles membership changes: passes them to the Raft core once it accepts them, and answers the callers when they are complete.
+ */
+import type { Millis, NodeId } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
+import type { RaftCore } from '../raft/core.ts';
+import { parseMembershipConfiguration } from '../raft/log/membership.ts';
+import type { MembershipChange, MembershipRefusal } from '../raft/members/change.ts';
+import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
+
+export type MembershipChangeOutcome =
+  | { readonly ok: true; readonly configuration: MembershipConfiguration; readonly at: LogEntryId }
+  | { readonly ok: false; readonly error: ErrorKind; readonly refusal: MembershipRefusal | null };
+
+export interface QueuedMembershipChangeRequest {
+  readonly change: MembershipChange;
+  /** True allows a membership change after which the cluster may be unable to commit writes. */
+  readonly isForced: boolean;
+  readonly deadline: Millis;
+  readonly done: (outcome: MembershipChangeOutcome) => void;
+}
+
+interface ProposedChange extends QueuedMembershipChangeRequest {
+  readonly at: LogEntryId;
+  /**
+   * The joint configuration of this membership change once it is committed; any leader then completes the change. Null before.
+   */
+  committed: MembershipConfiguration | null;
+}
+
+/** What membership changes need from the replica. */
+export interface ReplicaMembershipDependencies {
+  /** Why membership changes are refused at present; null if they are accepted. */
+  readonly refusal: () => ErrorKind | null;
+  /** Requests a turn of the replica's loop, which proposes the queued membership changes. */
+  readonly schedule: () => void;
+  readonly onMembers: (members: ReadonlyMap<NodeId, string>) => void;
+}
+
+export class ReplicaMembershipChanger {
+  readonly #core: RaftCore;
+  readonly #ports: ReplicaMembershipDependencies;
+  /** The newest cluster configuration that was reported to `onMembers`, so that each is reported once. */
+  #toldConfiguration: MembershipConfiguration | null = null;
+  #addresses: ReadonlyMap<NodeId, string>;
+  #queued: QueuedMembershipChangeRequest[] = [];
+  #proposed: ProposedChange[] = [];
+
+  constructor(core: RaftCore, ports: ReplicaMembershipDependencies) {
+    this.#core = core;
+    this.#ports = ports;
+    this.#addresses = core.addresses;
+  }
+
+  /** The URL of each member in the newest configuration of the cluster. */
+  get addresses(): ReadonlyMap<NodeId, string> {
+    return this.#addresses;
+  }
+
+  /** Queues a membership change. `done` is called exactly once, when the change is complete or has failed. */
+  change(call: QueuedMembershipChangeRequest): void {
+    const error = this.#ports.refusal();
+    if (error !== null) {
+      call.done(refusal(error));
+      return;
+    }
+    this.#queued.push(call);
+    this.#ports.schedule();
+  }
+
+  /**
+   * Reports a new cluster configuration to `onMembers`. This comes before messages are sent, since some may be for new members.
+   */
+  tell(): void {
+    const { configuration } = this.#core;
+    if (configuration === this.#toldConfiguration) return;
+    this.#toldConfiguration = configuration;
+    this.#addresses = this.#core.addresses;
+    this.#ports.onMembers(this.#addresses);
+  }
+
+  /** Proposes the queued membership changes. Called in each turn, since a new leader accepts them only after its first commit. */
+  turn(now: Millis): void {
+    if (this.#queued.length + this.#proposed.length === 0) return;
+    const queued = this.#queued;
+    this.#queued = [];
+    for (const call of queued) this.#propose(call, now);
+    this.#expire(now);
+  }
+
+  /** Called after a log entry was applied. An entry of kind 'config' may complete a membership change. */
+  applied(entry: LogEntry): void {
+    if (entry.kind !== 'config') return;
+    const configuration = parseMembershipConfiguration(entry.data);
+    if (configuration === null) return;
+    const isComplete = configuration.outgoing.length === 0;
+    this.#settle((call) => {
+      if (call.at.index === entry.index && call.at.term !== entry.term) return refusal('NOT_LEADER');
+      if (call.at.index === entry.index) call.committed = configuration;
+      return call.committed !== null && isComplete ? { ok: true, configuration, at: call.at } : null;
+    });
+  }
+
+  /** Called when another entry was committed at the index `at`. The membership change that was proposed there did not happen. */
+  truncated(at: LogEntryId): void {
+    this.#settle((call) => (call.at.index === at.index && call.at.term === at.term ? refusal('NOT_LEADER') : null));
+  }
+
+  /**
+   * Called when this node lost its leadership. Membership changes whose joint configuration is committed succeed, since any
+   * leader completes them.
+   */
+  leadershipLost(): void {
+    this.#settle(({ at, committed }) => committed && { ok: true, configuration: { ...committed, outgoing: [] }, at });
+  }
+
+  failPendingCalls(error: ErrorKind): void {
+    for (const { done } of this.#queued.splice(0)) done(refusal(error));
+    this.#settle(() => refusal('UNKNOWN_OUTCOME'));
+  }
+
+  #propose(call: QueuedMembershipChangeRequest, now: Millis): void {
+    const result = this.#core.changeMembers(now, call.change, call.isForced);
+    if (result.ok) this.#proposed.push({ ...call, at: result.at, committed: null });
+    else if (result.reason === 'not-leader') call.done(refusal('NOT_LEADER'));
+    else if ('detail' in result) call.done({ ok: false, error: 'MEMBERSHIP_REFUSED', refusal: result });
+    else if (now >= call.deadline) call.done(refusal('NO_QUORUM'));
+    else this.#queued.push(call);
+  }
+
+  #expire(now: Millis): void {
+    this.#settle(({ deadline }) => (now >= deadline ? refusal('UNKNOWN_OUTCOME') : null));
+  }
+
+  /** Answers the callers of those membership changes for which `outcomeOf` returns an outcome. */
+  #settle(outcomeOf: (call: ProposedChange) => MembershipChangeOutcome | null): void {
+    const open: ProposedChange[] = [];
+    const ended: (() => void)[] = [];
+    for (const call of this.#proposed) {
+      const outcome = outcomeOf(call);
+      if (outcome === null) open.push(call);
+      else ended.push(() => call.done(outcome));
+    }
+    this.#proposed = open;
+    for (const end of ended) end();
+  }
+}
+
+const refusal = (error: ErrorKind): MembershipChangeOutcome => ({ ok: false, error, refusal: null });

@@ -1,0 +1,90 @@
+/** The options of a replica: its identity, the state recovered from its disk, and its ports. */
+
+import type { NodeId } from '../../base/brand.ts';
+import type { RandomSource } from '../../base/random.ts';
+import type { RevisionHistoryLimits } from '../kv/history.ts';
+import type { ClientSessionLimits } from '../kv/sessions.ts';
+import type { RaftCoreLimits } from '../raft/core.ts';
+import type { RaftEvent } from '../raft/messages.ts';
+import type { MembershipConfiguration } from '../raft/stored-state.ts';
+import type { StateDivergence } from './divergence.ts';
+import type { RaftLogStore, RaftTransport, RecoveredNodeState, ReplicaClock, SnapshotStore } from './ports.ts';
+import type { SnapshotPolicy } from './snapshotter.ts';
+
+/** Maximum numbers of client writes and reads that wait for the replica's next turn. Further calls fail with OVERLOADED. */
+export type ReplicaQueueLimits = { readonly [Name in 'proposalQueue' | 'readQueue']: number };
+
+export interface ReplicaOptions {
+  readonly id: NodeId;
+  readonly configuration: MembershipConfiguration;
+  readonly recovered: RecoveredNodeState;
+  readonly clock: ReplicaClock;
+  readonly random: RandomSource;
+  readonly logStore: RaftLogStore;
+  readonly snapshots: SnapshotStore;
+  /** When this replica takes snapshots. Defaults are in base/limits.ts. */
+  readonly snapshotPolicy?: Partial<SnapshotPolicy>;
+  readonly historyLimits?: RevisionHistoryLimits;
+  /**
+   * Limits for the client sessions of a new store; states loaded from `snapshots` must have the same. Defaults are in
+   * base/limits.ts.
+   */
+  readonly sessionLimits?: ClientSessionLimits;
+  /** Maximum numbers of client calls that wait for the replica's next turn. Defaults are in base/limits.ts. */
+  readonly queueLimits?: ReplicaQueueLimits;
+  /**
+   * Whether to refuse writes that would enlarge a store of `dataBytes` bytes. Refused writes are not logged. Default:
+   * none are refused.
+   */
+  readonly refusesGrowth?: (dataBytes: number) => boolean;
+  readonly transport: RaftTransport;
+  readonly heartbeatMs: number;
+  readonly electionMs: number;
+  /** Duration of the leader's read lease in milliseconds; absent: leaders have none (store/raft/roles/lease.ts). */
+  readonly leaseMs?: number;
+  readonly limits?: Partial<RaftCoreLimits>;
+  /**
+   * A random number that identifies this process in its hello messages to the other members (store/raft/hello.ts). Without it, none are
+   * sent.
+   */
+  readonly incarnation?: number;
+  /** Release of this program, which is reported to the other members and in the node's status. */
+  readonly version?: string;
+  /**
+   * Whether an operator has declared the cluster new, so that this member may vote with an empty disk before it has asked the
+   * others (store/raft/empty-disk.ts).
+   */
+  readonly isNewCluster?: boolean;
+  /** Maximum number of committed entries that the replica applies in one turn of its loop. Default: 512. */
+  readonly applySlice?: number;
+  /**
+   * Called when the cluster's configuration has changed, with the URL of each member including this one. Also called in the first
+   * turn, and always before messages are sent under the new configuration.
+   */
+  readonly onMembers?: (members: ReadonlyMap<NodeId, string>) => void;
+  /** Called when the store has a new revision, at most once in each turn of the replica's loop. */
+  readonly onChange?: () => void;
+  /**
+   * A difference between this member's state and that of the others, which was found before this start. A member that stopped for
+   * it stays stopped.
+   */
+  readonly divergence?: StateDivergence | null;
+  /** Called when this member's state differs from that of others, and with null when it no longer does. A member that stopped for it must stay stopped after a restart. */
+  readonly onDivergence?: (divergence: StateDivergence | null) => void;
+  /** Called with each Raft event of this replica, such as an election, for the log and the console. */
+  readonly onEvent: (event: RaftEvent) => void;
+  /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
+  readonly onTrouble?: (error: Error) => void;
+  /** Called when the disk fails or a Raft invariant is violated. The process must exit. */
+  readonly onFatal: (error: Error) => void;
+}
+
+export interface ProposalAdmissionTraits {
+  /**
+   * Whether the proposed command can enlarge the store. A full disk refuses such commands; others are accepted as long as the log
+   * has any room. Default: true.
+   */
+  readonly growsStore?: boolean;
+  /** Whether release c33900a does not support the command (`isTransactionLeaseOrCompactCommand`). Default: false. */
+  readonly needsTransactionFeature?: boolean;
+}

@@ -1,0 +1,135 @@
+/**
+ * The interfaces of a replica to disk, network and clock. They use callbacks, not promises: the simulator is then a synchronous loop, and
+ * steps of the hot path need no allocation.
+ */
+import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
+import type { KvStateMachine } from '../kv/machine.ts';
+import type { SnapshotChunkSource } from '../kv/snapshot.ts';
+import type { LogEntrySequence } from '../raft/log/packed-row.ts';
+import type { RaftMessage, RaftPersistBatch } from '../raft/messages.ts';
+import type { HardState, LogEntryId, SnapshotContentId, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
+
+export type ErrorFirstCallback<T = void> = (error: Error | null, value: T) => void;
+/** An error-first callback that receives either an error or a value; the other one is null. */
+export type ErrorFirstResultCallback<T> = (...result: [error: null, value: T] | [error: Error, value: null]) => void;
+/** Ends a timer or a subscription; calling it twice is harmless. */
+export type CancelFunction = () => void;
+
+/** Damage that was found in a node's log at startup and removed. The removed bytes are kept in the folder `quarantine`. */
+export interface LogDamageReport {
+  readonly file: string;
+  /** Byte offset of the damage in the log file; null if the whole file is affected. */
+  readonly offset: number | null;
+  readonly detail: string;
+  /** Index of the first log entry that was lost by the damage. The log may never have contained an entry there. */
+  readonly firstLost: LogIndex;
+  /** Paths of the files that keep the bytes removed from the damaged log; none if the log was missing. */
+  readonly quarantined: readonly string[];
+}
+
+/** State that a node reads from its disk at startup. */
+export interface RecoveredNodeState {
+  readonly hardState: HardState;
+  /** The newest snapshot on the disk and its state; null if the store starts empty. */
+  readonly snapshot: { readonly snapshot: StoredSnapshot; readonly machine: KvStateMachine } | null;
+  /** Index and term of the log entry before the first of `entries`. It is not after the last entry of the snapshot. */
+  readonly offset: LogEntryId;
+  /** All recovered log entries after `offset`, without gaps. */
+  readonly entries: LogEntrySequence;
+  /** A lower bound of the commit index at the time when the node stopped or crashed. */
+  readonly commitHint: LogIndex;
+  /**
+   * Bytes of an unfinished last batch that were cut off from the log (kept aside, never acknowledged); 0 if the log ended
+   * cleanly.
+   */
+  readonly tornBytes: number;
+  readonly damage: LogDamageReport | null;
+}
+
+/**
+ * Called when a batch was written to the log. `lacksRoom`: the hard state is durable, but the disk has no room for the entries.
+ * Entries that were appended after them and before this call are not stored either.
+ */
+export type LogAppendCallback = (error: Error | null, lacksRoom?: boolean) => void;
+
+export interface RaftLogStore {
+  /**
+   * Makes a batch of the log durable: hard state first, then entries. Calls back in the order of the calls. Batches that arrive
+   * while the disk works are grouped into the next sync. An error is final: the process must stop (fsync is never retried).
+   */
+  append(batch: RaftPersistBatch, done: LogAppendCallback): void;
+  /**
+   * True if the node's disk has no room for its log to grow. The remaining room is for deletes and for the first entries of new
+   * leaders.
+   */
+  readonly isFull: boolean;
+  /** Removes log segments that are no longer needed, since a snapshot contains all entries up to `upTo`. */
+  compact(upTo: LogIndex, done: ErrorFirstCallback): void;
+  /** Returns how long recent syncs of the log took, in milliseconds, for the node's status. */
+  syncTimes(): { readonly p50Ms: number; readonly p99Ms: number; readonly maxMs: number; readonly count: number };
+  close(done: ErrorFirstCallback): void;
+}
+
+/** A part of a snapshot, as a leader sends it to a follower. */
+export interface SnapshotPiece {
+  readonly snapshot: SnapshotContentId;
+  /** Byte offset of this piece in the snapshot. */
+  readonly offset: number;
+  readonly data: Buffer;
+}
+
+export interface SnapshotReceiveResult {
+  /** Byte offset at which the next piece of the snapshot must begin; 0 after the last piece, and if the snapshot is damaged. */
+  readonly next: number;
+  /**
+   * The received snapshot and its state, once the last piece is stored, the file is durable and its checksums are valid; null
+   * before.
+   */
+  readonly loaded: { readonly snapshot: StoredSnapshot; readonly machine: KvStateMachine } | null;
+}
+
+/** The snapshots in a member's directory. The process survives errors of these methods, since the log still has all entries. */
+export interface SnapshotStore {
+  readonly newest: StoredSnapshot | null;
+  /**
+   * Writes a snapshot of the store from the chunks of `cut`. Calls back when the file is durable and was read back without
+   * errors, or with null if the write was cancelled. Only one snapshot is written at a time.
+   */
+  write(head: SnapshotMetadata, cut: SnapshotChunkSource, done: ErrorFirstResultCallback<StoredSnapshot | null>): CancelFunction;
+  /** Reads up to `count` bytes of a snapshot; fewer at its end. */
+  read(snapshot: SnapshotContentId, offset: number, count: number, done: ErrorFirstResultCallback<Buffer>): void;
+  /**
+   * Stores the next piece of a snapshot that a leader sends. A piece with another offset changes nothing, and the result contains
+   * the expected offset.
+   */
+  receive(piece: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void;
+  /** Removes all but the newest snapshots from the disk. Calls back with the index up to which the log is no longer needed. */
+  retire(done: ErrorFirstResultCallback<LogIndex>): void;
+}
+
+export interface RaftTransport {
+  /** Sends a Raft message without blocking. The message may be dropped, since Raft tolerates lost messages. */
+  send(message: RaftMessage): void;
+  /** Sends queued Raft messages now, instead of at the end of the turn of the event loop. */
+  flush?(): void;
+}
+
+export interface ReplicaClock {
+  /** Returns monotonic time in milliseconds. Elections and everything that matters for safety use only this clock. */
+  now(): Millis;
+  /** Returns wall-clock time, which is stored in log entries. Elections and safety do not depend on it. */
+  wallTime(): WallClockTime;
+  after(delay: Millis, run: () => void): CancelFunction;
+  /** Calls `run` after all network data that have already arrived were read: once per turn of the event loop. */
+  soon(run: () => void): void;
+}
+
+/** State of a node's connection with one peer, as the node's status reports it. */
+export interface PeerConnectionStatus {
+  readonly peer: NodeId;
+  readonly connected: boolean;
+  readonly rttMs: number | null;
+  readonly queuedBytes: number;
+  /** Why the peer refuses this node's connection; absent if it does not refuse it. */
+  readonly refusal?: string | undefined;
+}

@@ -1,0 +1,384 @@
+/**
+ * A running member of the cluster. It connects the Raft core, the store and the ports in one loop: `#turn` and
+ * `#carryOut` are that loop, and the other methods provide its input.
+ */
+import { assert } from '../../base/assert.ts';
+import { asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { encodeKvCommand } from '../kv/command-text.ts';
+import type { KvStateMachine } from '../kv/machine.ts';
+import type { RaftCore } from '../raft/core.ts';
+import type { VoterList } from '../raft/member-list.ts';
+import { TRANSACTIONS_RAFT_FEATURE } from '../raft/members/features.ts';
+import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftReady, RaftStatus } from '../raft/messages.ts';
+import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
+import { ReplicaAppliedState } from './applied-state.ts';
+import { ProposalAndReadQueue } from './call-queue.ts';
+import type { StateHashCheckpoint } from './checkpoints.ts';
+import { createReplicaRaftCore } from './create-core.ts';
+import { FullDiskHandler } from './full-disk.ts';
+import { LeaseExpiryScheduler } from './lease-keeper.ts';
+import { ReplicaMembershipChanger } from './membership.ts';
+import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
+import { RaftReadyPersister } from './persister.ts';
+import type { CancelFunction } from './ports.ts';
+import { SnapshotManager } from './snapshotter.ts';
+import { StateHashExchange } from './state-exchange.ts';
+import { ReplicaLoopTurnScheduler } from './turns.ts';
+import { type LinearizableReadOutcome, PendingClientReplies, type ProposalOutcome } from './waiting.ts';
+
+/** Interval in milliseconds at which client calls whose deadline has passed are failed. */
+const EXPIRY_INTERVAL_MS = asMillis(100);
+
+/**
+ * Milliseconds for which a command that older releases do not support waits for members that have not reported their features.
+ * They may still be starting. Then the command is refused.
+ */
+const FEATURE_REPORT_TIMEOUT_MS = 3_000;
+
+export class KvReplica {
+  readonly #options: Omit<ReplicaOptions, 'recovered'>;
+  readonly #core: RaftCore;
+  readonly #state: ReplicaAppliedState;
+  readonly #turns: ReplicaLoopTurnScheduler;
+  readonly #persister: RaftReadyPersister;
+  readonly #snapshotter: SnapshotManager;
+  readonly #fullDisk: FullDiskHandler;
+  readonly #calls: ProposalAndReadQueue;
+  readonly #waiting = new PendingClientReplies();
+  readonly members: ReplicaMembershipChanger;
+  /** Compares this member's state with that of the other members, to detect a damaged one. */
+  readonly states: StateHashExchange;
+  readonly leases: LeaseExpiryScheduler;
+  #inbox: RaftCoreInput[] = [];
+  #followsLeader = false;
+  #cancelExpiry: CancelFunction | null = null;
+  #stopped = false;
+
+  /**
+   * The recovered log and state (`recovered`) are not kept in the options: the log will be compacted, and the state may be
+   * replaced.
+   */
+  constructor({ recovered, ...options }: ReplicaOptions) {
+    this.#options = options;
+    const { clock, logStore, transport } = options;
+    const accept = (input: RaftCoreInput): void => this.#accept(input);
+    this.#state = new ReplicaAppliedState({ ...options, recovered });
+    this.#turns = new ReplicaLoopTurnScheduler(clock, () => this.#guarded(() => this.#turn()));
+    this.#core = createReplicaRaftCore({ ...options, recovered });
+    this.members = new ReplicaMembershipChanger(this.#core, {
+      refusal: () => this.#refused(false),
+      schedule: () => this.#turns.schedule(),
+      onMembers: options.onMembers ?? (() => {}),
+    });
+    this.#calls = new ProposalAndReadQueue(this.#core, this.#waiting, options);
+    this.#snapshotter = new SnapshotManager({
+      id: options.id,
+      store: options.snapshots,
+      logStore,
+      policy: options.snapshotPolicy ?? {},
+      log: this.#core,
+      isBusy: () => this.#state.progress.isFarBehind || this.#core.hasStragglers,
+      send: (message) => transport.send(message),
+      accept,
+      onTrouble: options.onTrouble ?? (() => {}),
+    });
+    this.states = new StateHashExchange(options, this, this.#core, () => {
+      accept({ type: 'state-diverged' });
+      this.#failPendingCalls('NOT_LEADER');
+    });
+    this.states.begin(recovered.snapshot?.snapshot.time ?? null);
+    const status = (): RaftStatus => this.coreStatus();
+    this.#fullDisk = new FullDiskHandler({ clock, electionMs: options.electionMs, logStore, status, accept });
+    this.#persister = new RaftReadyPersister({
+      logStore,
+      transport,
+      fullDisk: this.#fullDisk,
+      snapshotter: this.#snapshotter,
+      onPersisted: (seq) => accept({ type: 'persisted', seq }),
+      onFatal: (error) => this.#fatal(error),
+    });
+    this.leases = new LeaseExpiryScheduler({
+      now: () => clock.now(),
+      leases: () => this.machine.leases,
+      confirmLeadership: (deadline, done) => this.read(deadline, done),
+      revoke: (lease, done) => this.#revokeLease(lease, done),
+    });
+    this.#turns.schedule();
+  }
+
+  /**
+   * One turn of the replica's loop: passes the messages and calls that arrived since the last turn to the Raft core, and carries
+   * out its output.
+   */
+  #turn(): void {
+    const now = this.#options.clock.now();
+    const inbox = this.#inbox;
+    this.#inbox = [];
+    for (const input of inbox) this.#core.step(now, input);
+    this.#calls.handOver(now);
+    this.members.turn(now);
+    // The Raft core's timer is checked after the received messages, so that a late timer never starts an election although a
+    // heartbeat has already arrived.
+    if (this.#core.deadline <= now) this.#core.step(now, { type: 'tick' });
+    this.leases.turn(now);
+    const { revision } = this.machine;
+    for (let takes = this.#state.takesCommitted; this.#core.hasReady(takes); takes = this.#state.takesCommitted)
+      this.#carryOut(this.#core.ready(takes));
+    this.#state.applySome((entry, reply) => {
+      this.#snapshotter.applied(entry);
+      this.states.applied(entry, this.#state.hash);
+      this.#waiting.applied(entry, reply);
+      this.members.applied(entry);
+      this.leases.applied(entry.term, reply);
+    });
+    if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
+    this.states.turned(this.#state.progress.isFarBehind);
+    this.#waiting.answerReads(this.appliedIndex);
+    if (this.machine.revision !== revision) this.#options.onChange?.();
+    this.#prepareNextTurn();
+  }
+
+  /** Executes the output of the Raft core. Raft's safety depends on the order of these steps. */
+  #carryOut(ready: RaftReady): void {
+    const { transport } = this.#options;
+    this.members.tell();
+    for (const message of ready.messages) transport.send(message);
+    // The Raft messages are sent now, so that the other members can work while this turn continues.
+    if (ready.messages.length > 0) transport.flush?.();
+    for (const piece of ready.piecesToSend) this.#snapshotter.sendPiece(piece);
+    this.#persister.persist(ready);
+    if (ready.restore !== null) this.#restore(ready.restore);
+    this.#state.addCommitted(ready.committed);
+    for (const { ticket, index } of ready.grantedReads) this.#waiting.granted(ticket, index);
+    for (const ticket of ready.failedReads) this.#waiting.readFailed(ticket);
+    for (const at of ready.truncated) {
+      this.#waiting.truncated(at);
+      this.members.truncated(at);
+    }
+    for (const event of ready.events) this.#report(event);
+  }
+
+  #prepareNextTurn(): void {
+    const { hasFinishedStart, isFarBehind } = this.#state.progress;
+    // Takes a snapshot if one is due, but not while this member still applies the entries from before its start: that would delay
+    // the start.
+    if (hasFinishedStart) this.#snapshotter.consider(this.#state.machine, this.appliedIndex);
+    this.#turns.arm(asMillis(Math.min(this.#core.deadline, this.leases.deadline)));
+    this.#armExpiry();
+    if (this.#followsLeader && isFarBehind) this.#turns.pause();
+    if (this.#state.hasBacklog || this.#core.hasReady()) this.#turns.schedule();
+  }
+
+  /** Handles a Raft message from a peer. Its format was already validated. */
+  receive(message: RaftMessage): void {
+    if (message.type === 'append-request') this.#state.progress.leaderCommitted(message.commit);
+    if (message.type === 'state-hash') this.states.received(message);
+    else this.#accept({ type: 'message', message });
+  }
+
+  /** Called when the connection to `peer` has opened, so that Raft messages can be sent to it. */
+  peerOpened(peer: NodeId): void {
+    this.#accept({ type: 'peer-opened', peer });
+  }
+
+  /** Returns this member's voter list, which is sent to the other members so that they can detect a conflict with theirs. */
+  get memberList(): VoterList {
+    return this.#core.memberList;
+  }
+
+  /** Called with the voter list that `peer` has sent in its handshake, before its first message. */
+  membersTold(peer: NodeId, list: VoterList | null): void {
+    this.#accept({ type: 'members-told', peer, list });
+  }
+
+  /** Called when the connection with `peer` has closed unexpectedly, so the peer may have stopped. */
+  peerClosed(peer: NodeId): void {
+    this.#accept({ type: 'peer-closed', peer });
+  }
+
+  transferLeadership(to: NodeId): void {
+    this.#accept({ type: 'transfer-leadership', to });
+  }
+
+  campaign(): void {
+    this.#accept({ type: 'campaign' });
+  }
+
+  /** Replicates a client's encoded command. `done` is called exactly once, at the latest shortly after `deadline`. */
+  propose(
+    data: string,
+    deadline: Millis,
+    done: (outcome: ProposalOutcome) => void,
+    { growsStore = true, needsTransactionFeature = false }: ProposalAdmissionTraits = {},
+  ): void {
+    const refused = this.#refused(this.#calls.isFull('proposals')) ?? this.#withoutRoom(growsStore);
+    if (refused !== null) {
+      done({ ok: false, error: refused });
+      return;
+    }
+    const waitUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + FEATURE_REPORT_TIMEOUT_MS));
+    const needs = needsTransactionFeature ? { feature: TRANSACTIONS_RAFT_FEATURE, waitUntil } : null;
+    this.#calls.proposals.push({ data, deadline, done, needs });
+    this.#turns.schedule();
+  }
+
+  /**
+   * Calls `done` when this node's own state is recent enough for a linearizable read (Raft dissertation §6.4). `path`
+   * selects whether only the leader may answer, or any node that knows a leader.
+   */
+  read(deadline: Millis, done: (outcome: LinearizableReadOutcome) => void, path: LinearizableReadMode = 'leader'): void {
+    const refused = this.#refused(this.#calls.isFull('reads'));
+    if (refused !== null) {
+      done({ ok: false, error: refused });
+      return;
+    }
+    this.#calls.reads.push({ path, deadline, done });
+    this.#turns.schedule();
+  }
+
+  /** The state machine with all applied entries, for reading. Installing a snapshot replaces the object. */
+  get machine(): Omit<KvStateMachine, 'apply' | 'view' | 'parts' | 'limitHistory'> {
+    return this.#state.machine;
+  }
+
+  get appliedIndex(): LogIndex {
+    return this.#state.index;
+  }
+
+  /**
+   * State hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending by index, to
+   * compare members.
+   */
+  checkpoints(): readonly StateHashCheckpoint[] {
+    return this.#state.checkpoints();
+  }
+
+  queues(): { readonly proposals: number; readonly reads: number; readonly unsynced: number } {
+    return {
+      proposals: this.#calls.proposals.length + this.#waiting.proposals,
+      reads: this.#calls.reads.length + this.#waiting.reads,
+      unsynced: this.#persister.batches,
+    };
+  }
+
+  coreStatus(): RaftStatus {
+    return this.#core.status(this.#options.clock.now());
+  }
+
+  entries(from: LogIndex, limit: number): readonly LogEntry[] {
+    return this.#core.entries(from, limit);
+  }
+
+  /**
+   * Fails all waiting client calls and ends the replica's loop. Batches that are being written to the disk are still completed.
+   */
+  stop(): void {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    this.#turns.stop();
+    this.#cancelExpiry?.();
+    this.#fullDisk.stop();
+    this.#snapshotter.stop();
+    this.#persister.stop();
+    this.states.stop();
+    this.#failPendingCalls('SHUTTING_DOWN');
+  }
+
+  /**
+   * Fails all waiting client calls. Writes that were not proposed yet fail with a definite error, the others with
+   * UNKNOWN_OUTCOME.
+   */
+  #failPendingCalls(error: ErrorKind): void {
+    this.#calls.failPendingCalls(error);
+    this.members.failPendingCalls(error);
+    this.#waiting.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: error });
+  }
+
+  #refused(isFull: boolean): ErrorKind | null {
+    if (this.#stopped) return 'SHUTTING_DOWN';
+    if (this.states.isStopped) return 'NOT_LEADER';
+    return isFull ? 'OVERLOADED' : null;
+  }
+
+  /**
+   * Returns STORAGE_FULL if a write must be refused for lack of space, otherwise null. On a full disk, reads continue and entries
+   * that did not fit wait in memory. Refusing further writes limits that memory.
+   */
+  #withoutRoom(growsStore: boolean): ErrorKind | null {
+    const isOverLimit = growsStore && this.#options.refusesGrowth?.(this.machine.dataBytes) === true;
+    return isOverLimit || this.#fullDisk.refuses(growsStore) ? 'STORAGE_FULL' : null;
+  }
+
+  #accept(input: RaftCoreInput): void {
+    if (this.#stopped) return;
+    this.#inbox.push(input);
+    this.#turns.schedule();
+  }
+
+  #report(event: RaftEvent): void {
+    if (event.type === 'role') {
+      this.#followsLeader = event.role === 'follower' && event.leader !== null;
+      this.leases.setLeadership(event.role === 'leader' ? event.term : null);
+      if (event.role !== 'leader') this.#leadershipMayBeLost();
+    }
+    this.states.happened(event);
+    if (event.type === 'role' && event.role === 'leader') this.#fullDisk.lead();
+    this.#options.onEvent(event);
+  }
+
+  #restore(snapshot: StoredSnapshot): void {
+    const machine = this.#snapshotter.restored(snapshot);
+    assert(machine !== null, 'a snapshot is installed once its state is there', () => snapshot.last);
+    this.#state.install(snapshot, machine);
+    this.states.restored(snapshot.time);
+    this.#waiting.skippedTo(snapshot.last.index);
+  }
+
+  /**
+   * Called when this node may have lost its leadership. The entries that it proposed may still be committed, so the clients'
+   * calls wait for one more election timeout.
+   */
+  #leadershipMayBeLost(): void {
+    this.members.leadershipLost();
+    if (this.#waiting.proposals === 0) return;
+    this.#options.clock.after(asMillis(this.#options.electionMs), () => {
+      if (this.#stopped || this.#core.status(this.#options.clock.now()).role === 'leader') return;
+      this.#waiting.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });
+    });
+  }
+
+  #revokeLease(lease: number, done: (hasEnded: boolean) => void): void {
+    const command = encodeKvCommand({ type: 'revoke-lease', lease, request: null });
+    const deadline = asMillis(this.#options.clock.now() + LIMITS.requestDeadlineMs);
+    const answered = ({ ok }: ProposalOutcome): void => {
+      done(ok);
+      this.#turns.schedule();
+    };
+    this.propose(command, deadline, answered, { growsStore: false, needsTransactionFeature: true });
+  }
+
+  #armExpiry(): void {
+    if (this.#cancelExpiry !== null || this.#waiting.empty) return;
+    this.#cancelExpiry = this.#options.clock.after(EXPIRY_INTERVAL_MS, () => {
+      this.#cancelExpiry = null;
+      this.#waiting.expire(this.#options.clock.now());
+      this.#armExpiry();
+    });
+  }
+
+  #guarded(run: () => void): void {
+    try {
+      run();
+    } catch (error) {
+      this.#fatal(error instanceof Error ? error : new Error(String(error)));
+    }
+  }
+
+  #fatal(error: Error): void {
+    if (this.#stopped) return;
+    this.stop();
+    this.#options.onFatal(error);
+  }
+}

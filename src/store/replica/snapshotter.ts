@@ -1,0 +1,246 @@
+/**
+ * Takes snapshots when the log has grown enough, sends them in pieces to followers that need them, and stores those
+ * received from a leader.
+ */
+import { asLogIndex, type LogIndex, logIndexBefore, type NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { KvStateMachine } from '../kv/machine.ts';
+import { createSnapshotChunkSource } from '../kv/snapshot.ts';
+import { PackedLogEntrySequence } from '../raft/log/packed-row.ts';
+import type { InstallSnapshot, RaftCoreInput, RaftMessage, SnapshotPieceToSend } from '../raft/messages.ts';
+import type { LogEntry, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
+import type { CancelFunction, RaftLogStore, RecoveredNodeState, SnapshotStore } from './ports.ts';
+
+/** When a replica takes snapshots, and how much of the log before them it keeps; see base/limits.ts. */
+export interface SnapshotPolicy {
+  readonly entries: number;
+  readonly logBytes: number;
+  readonly share: number;
+  /**
+   * Share of the usual log growth after which a member takes its first snapshot. It differs between members, so that they do not
+   * all write at once.
+   */
+  readonly first: number;
+  readonly tailEntries: number;
+  readonly tailBytes: number;
+  readonly chunkBytes: number;
+}
+
+const POLICY: SnapshotPolicy = {
+  entries: LIMITS.snapshotEntries,
+  logBytes: LIMITS.snapshotLogBytes,
+  share: LIMITS.snapshotShare,
+  first: 1,
+  tailEntries: LIMITS.logTailKept,
+  tailBytes: LIMITS.logTailKeptBytes,
+  chunkBytes: LIMITS.snapshotChunkBytes,
+};
+
+/** Factor by which a busy member (see `isBusy`) lets its log grow further than usual before it takes a snapshot. */
+const PATIENCE = 2;
+
+/**
+ * Creates a policy that takes a snapshot every `entries` entries, whatever the size of the last one: for demonstrations and
+ * tests.
+ */
+export function frequentSnapshotPolicy(entries: number): Partial<SnapshotPolicy> {
+  return { entries, share: 0, tailEntries: entries >> 2 };
+}
+
+/**
+ * Creates a policy by which members take their first snapshots at different times. `place`: index of this member, from 0 to
+ * `members` - 1.
+ */
+export function staggeredSnapshotPolicy(place: number, members: number): Partial<SnapshotPolicy> {
+  return { first: (members - place) / members };
+}
+
+/**
+ * Returns the recovered log with only the configured number of entries before the snapshot. The disk may have more, in
+ * segments that are still needed.
+ */
+export function trimRecoveredLogBeforeSnapshot(
+  recovered: RecoveredNodeState,
+  policy: Partial<SnapshotPolicy> = {},
+): Pick<RecoveredNodeState, 'entries' | 'offset'> {
+  const { entries, offset, snapshot } = recovered;
+  const tail = policy.tailEntries ?? POLICY.tailEntries;
+  const dropped = (snapshot?.snapshot.last.index ?? 0) - tail - offset.index;
+  if (dropped <= 0 || dropped > entries.length) return { entries, offset };
+  if (entries instanceof PackedLogEntrySequence) return entries.without(dropped);
+  const { index, term } = [...entries][dropped - 1] ?? offset;
+  return { offset: { index, term }, entries: [...entries].slice(dropped) };
+}
+
+export interface SnapshotManagerOptions {
+  readonly id: NodeId;
+  readonly store: SnapshotStore;
+  readonly logStore: Pick<RaftLogStore, 'compact'>;
+  readonly policy: Partial<SnapshotPolicy>;
+  /** The part of the Raft log that taking snapshots needs. */
+  readonly log: {
+    readonly commitIndex: LogIndex;
+    readonly durableIndex: LogIndex;
+    unitsAt(index: LogIndex): number | null;
+    snapshotHead(index: LogIndex): SnapshotMetadata | null;
+  };
+  /** Whether this member lags far behind, or leads a follower that does. It then takes snapshots later than usual. */
+  readonly isBusy: () => boolean;
+  readonly send: (message: RaftMessage) => void;
+  readonly accept: (input: RaftCoreInput) => void;
+  /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
+  readonly onTrouble: (error: Error) => void;
+}
+
+export class SnapshotManager {
+  readonly #parts: SnapshotManagerOptions;
+  readonly #policy: SnapshotPolicy;
+  /** Number of log bytes applied since the newest snapshot. `#triedAt` is the log index of the last attempt to take one. */
+  #bytesSince = 0;
+  #triedAt: LogIndex;
+  #taking: CancelFunction | null = null;
+  /** States of snapshots received from a leader, until the Raft core installs or drops them. */
+  readonly #received = new Map<LogIndex, KvStateMachine>();
+  readonly #toSend: SnapshotPieceToSend[] = [];
+  #stopped = false;
+
+  constructor(parts: SnapshotManagerOptions) {
+    this.#parts = parts;
+    this.#policy = { ...POLICY, ...parts.policy };
+    this.#triedAt = parts.store.newest?.last.index ?? asLogIndex(0);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#taking?.();
+  }
+
+  applied({ data }: LogEntry): void {
+    this.#bytesSince += data.length;
+  }
+
+  /** Takes a snapshot of this member's state if one is due. It contains only entries that are durable on this member's disk. */
+  consider(machine: KvStateMachine, appliedIndex: LogIndex): void {
+    const { isBusy, log, onTrouble, store } = this.#parts;
+    this.#forget(log.commitIndex);
+    if (this.#taking !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
+    if (isBusy() && !this.#isDue(appliedIndex, PATIENCE)) return;
+    const head = log.snapshotHead(appliedIndex);
+    if (head === null) return;
+    const bytesBefore = this.#bytesSince;
+    const cut = createSnapshotChunkSource(machine, this.#policy.chunkBytes);
+    let isOver = false;
+    const cancel = store.write(head, cut, (error, snapshot) => {
+      isOver = true;
+      this.#taking = null;
+      cut[Symbol.dispose]();
+      if (this.#stopped) return;
+      if (error !== null) onTrouble(error);
+      else if (snapshot !== null) this.#taken(snapshot, bytesBefore);
+    });
+    this.#triedAt = appliedIndex;
+    if (!isOver) this.#taking = cancel;
+  }
+
+  sendPiece(piece: SnapshotPieceToSend): void {
+    // The queue of snapshot pieces to send gets longer than this only while the disk hangs. The piece is then dropped, and the
+    // Raft core repeats its request.
+    if (this.#toSend.length >= LIMITS.inflightPieces * LIMITS.maxNodes) return;
+    this.#toSend.push(piece);
+    if (this.#toSend.length === 1) this.#sendNext();
+  }
+
+  /** Reads and sends one piece of a snapshot at a time, since a receiver refuses pieces that arrive out of order. */
+  #sendNext(): void {
+    const piece = this.#toSend[0];
+    if (piece === undefined) return;
+    const { to, term, snapshot, offset, count } = piece;
+    const { accept, id: from, onTrouble, send, store } = this.#parts;
+    store.read(snapshot, offset, count, (error, bytes) => {
+      if (this.#stopped) return;
+      if (error === null && bytes.length === count) {
+        send({ type: 'install-snapshot', from, to, term, snapshot, offset, data: bytes.toString('base64') });
+      } else {
+        onTrouble(error ?? new Error(`a snapshot ends before byte ${offset + count}`));
+        accept({ type: 'snapshot-unreadable', to, last: snapshot.last });
+      }
+      this.#toSend.shift();
+      this.#sendNext();
+    });
+  }
+
+  /**
+   * Stores a received piece of a snapshot and acknowledges its bytes. The Raft core itself reports an installed snapshot to the
+   * leader.
+   */
+  receivePiece({ from: to, term, snapshot, offset, data }: InstallSnapshot): void {
+    const { accept, id: from, onTrouble, send, store } = this.#parts;
+    store.receive({ snapshot, offset, data: Buffer.from(data, 'base64') }, (error, received) => {
+      if (this.#stopped) return;
+      if (error !== null) return onTrouble(error);
+      const { loaded, next } = received;
+      if (loaded === null) {
+        send({ type: 'install-snapshot-reply', from, to, term, last: snapshot.last, next });
+        return;
+      }
+      this.#received.set(loaded.snapshot.last.index, loaded.machine);
+      accept({ type: 'snapshot-received', snapshot: loaded.snapshot });
+    });
+  }
+
+  /** Called when the Raft core installs a received snapshot. Returns the snapshot's state; null if it is unknown. */
+  restored({ last }: StoredSnapshot): KvStateMachine | null {
+    const machine = this.#received.get(last.index) ?? null;
+    this.#taking?.();
+    this.#bytesSince = 0;
+    this.#triedAt = last.index;
+    this.#retire();
+    return machine;
+  }
+
+  /** Drops the states of received snapshots up to the commit index: the Raft core will not install them. */
+  #forget(commitIndex: LogIndex): void {
+    if (this.#received.size === 0) return;
+    for (const index of this.#received.keys()) if (index <= commitIndex) this.#received.delete(index);
+  }
+
+  #isDue(appliedIndex: LogIndex, patience: number): boolean {
+    const { entries, logBytes, share } = this.#policy;
+    const grown = appliedIndex - this.#triedAt;
+    const part = patience * (this.#triedAt === 0 ? this.#policy.first : 1);
+    const isLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
+    return isLong && this.#bytesSince >= patience * share * (this.#parts.store.newest?.sizeBytes ?? 0);
+  }
+
+  #taken(snapshot: StoredSnapshot, bytesBefore: number): void {
+    this.#bytesSince -= bytesBefore;
+    this.#parts.accept({ type: 'snapshot-taken', snapshot, upTo: this.#beforeTail(snapshot.last.index) });
+    this.#retire();
+  }
+
+  /**
+   * Returns the last log index whose entry may be dropped after a snapshot up to `index`. The entries after it are kept for
+   * followers that lag a little.
+   */
+  #beforeTail(index: LogIndex): LogIndex {
+    const { tailBytes, tailEntries } = this.#policy;
+    let at = index;
+    for (let units = 0; index - at < tailEntries; at = logIndexBefore(at)) {
+      const more = this.#parts.log.unitsAt(at);
+      if (more === null) break;
+      units += more;
+      if (units > tailBytes) break;
+    }
+    return at;
+  }
+
+  #retire(): void {
+    const { logStore, onTrouble, store } = this.#parts;
+    store.retire((error, upTo) => {
+      if (error !== null) return onTrouble(error);
+      logStore.compact(upTo, (failed) => {
+        if (failed !== null) onTrouble(failed);
+      });
+    });
+  }
+}

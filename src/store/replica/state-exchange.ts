@@ -1,0 +1,190 @@
+/** Exchanges state hashes with the other members, and reports a difference (divergence.ts decides). */
+import { asMillis, asTerm, type LogIndex, type Millis, type Term, type WallClockTime } from '../../base/brand.ts';
+import type { RaftEvent, StateHashMessage } from '../raft/messages.ts';
+import { listMemberIds } from '../raft/quorum.ts';
+import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
+import { ReplicaStateComparison, type StateDivergence, type StateHashReport } from './divergence.ts';
+import type { ReplicaOptions } from './options.ts';
+import type { CancelFunction } from './ports.ts';
+
+/**
+ * Milliseconds without a new applied entry after which this member reports its state hash once, so that all compare the same
+ * state.
+ */
+const QUIET_MS = asMillis(500);
+/** Interval in milliseconds at which the members are asked again about an unresolved difference between their states. */
+const ASK_AGAIN_MS = asMillis(5_000);
+
+type Options = Pick<ReplicaOptions, 'id' | 'clock' | 'transport' | 'divergence' | 'onDivergence'>;
+
+/** The replica whose state is compared with that of the other members. */
+export interface StateHashSource {
+  readonly appliedIndex: LogIndex;
+  readonly machine: { hash(): number };
+  coreStatus(): { readonly configuration: MembershipConfiguration };
+}
+
+export class StateHashExchange {
+  readonly #options: Options;
+  readonly #replica: StateHashSource;
+  readonly #log: { termAt(index: LogIndex): Term | null };
+  readonly #onStopped: () => void;
+  readonly #comparison = new ReplicaStateComparison();
+  #divergence: StateDivergence | null;
+  /** The applied index when this member last checked whether its state is unchanged. */
+  #lookedAt = -1;
+  /** Applied index for which this member last reported the hash of its unchanged state, so that it is reported once. */
+  #reportedAt = -1;
+  /** Index of the newest difference between states about which this member has asked the others. */
+  #askedAt = -1;
+  /** True while the other members may still answer about a difference between states. */
+  #isOpen = false;
+  #cancelLook: CancelFunction | null = null;
+  #hasApplied = false;
+  #hasEnded = false;
+
+  /** `onStopped` is called when a majority has another state than this replica, which must then stop serving. */
+  constructor(options: Options, replica: StateHashSource, log: { termAt(index: LogIndex): Term | null }, onStopped: () => void) {
+    this.#options = options;
+    this.#replica = replica;
+    this.#log = log;
+    this.#onStopped = onStopped;
+    this.#divergence = options.divergence ?? null;
+  }
+
+  get divergence(): StateDivergence | null {
+    return this.#divergence;
+  }
+
+  /** Whether this member has stopped serving because its state differs from that of a majority. */
+  get isStopped(): boolean {
+    return this.#divergence?.stopped === true;
+  }
+
+  /** Begins to compare states. `time` is that of the last entry in the recovered state; null for an empty one. */
+  begin(time: WallClockTime | null): void {
+    if (time !== null) this.restored(time);
+    if (this.isStopped) this.#onStopped();
+  }
+
+  /** Called after each log entry was applied, in log order, to hash the state where the members compare it. */
+  applied(entry: LogEntry, hash: () => number): void {
+    this.#hasApplied = true;
+    this.#comparison.applied(entry, hash);
+  }
+
+  /** Called when a snapshot has replaced this member's state. `time` is that of the state's last entry. */
+  restored(time: WallClockTime): void {
+    this.#comparison.restored(time);
+  }
+
+  /**
+   * Called at the end of each turn of the replica's loop, to report a new state hash to the others. A member that is far behind
+   * reports none.
+   */
+  turned(isBehind: boolean): void {
+    if (!this.#hasApplied || this.isStopped) return;
+    this.#hasApplied = false;
+    const due = this.#comparison.takeDue();
+    if (due !== null && !isBehind) this.#tellAll(due, false);
+    this.#considerDifference();
+    this.#lookLater(QUIET_MS);
+  }
+
+  /**
+   * Handles a Raft event. After a change of the leader, this member reports its state hash again, since the new leader may have
+   * missed the last report.
+   */
+  happened(event: RaftEvent): void {
+    if (event.type !== 'role' || event.role !== 'follower' || event.leader === null) return;
+    this.#reportedAt = -1;
+    this.#lookLater(QUIET_MS);
+  }
+
+  received({ from, index, term, hash, asks }: StateHashMessage): void {
+    if (this.isStopped || this.#hasEnded) return;
+    const present = this.#present();
+    if (index === present.index) this.#comparison.keep(present);
+    const own = this.#comparison.heard(from, { index, term, hash }, present.index);
+    if (asks && own !== null) this.#tell(from, own, false);
+    this.#considerDifference();
+    if (this.#isOpen || this.#divergence !== null) this.#judge(false);
+  }
+
+  stop(): void {
+    this.#hasEnded = true;
+    this.#cancelLook?.();
+  }
+
+  /** Asks all members for their state hashes after a difference was found, since the state of a single one proves nothing. */
+  #considerDifference(): void {
+    const own = this.#comparison.takeDifference();
+    if (own === null) return;
+    if (own.index !== this.#askedAt) this.#tellAll(own, true);
+    this.#askedAt = own.index;
+    if (!this.#isOpen && this.#divergence === null) {
+      this.#isOpen = true;
+      this.#cancelLook?.();
+      this.#cancelLook = null;
+    }
+    this.#judge(false);
+    this.#lookLater(QUIET_MS);
+  }
+
+  /**
+   * Compares the state hashes that all members have reported. A difference without a majority is reported only after all members
+   * had time to answer.
+   */
+  #judge(hadTime: boolean): void {
+    const before = this.#divergence;
+    const verdict = this.#comparison.verdict(this.#options.id, this.#replica.coreStatus().configuration);
+    if (verdict?.stopped === false && before === null && !hadTime) return;
+    if (verdict !== null || hadTime) this.#isOpen = false;
+    this.#divergence = verdict;
+    if (verdict?.stopped !== before?.stopped || verdict?.from.join() !== before?.from.join())
+      this.#options.onDivergence?.(verdict);
+    if (verdict?.stopped === true) this.#onStopped();
+  }
+
+  #lookLater(delay: Millis): void {
+    if (this.isStopped) return;
+    this.#cancelLook ??= this.#options.clock.after(delay, () => {
+      this.#cancelLook = null;
+      this.#look();
+    });
+  }
+
+  #look(): void {
+    if (this.#isOpen) this.#judge(true);
+    const present = this.#present();
+    if (this.isStopped || present.index === 0) return;
+    if (present.index !== this.#lookedAt) {
+      this.#lookedAt = present.index;
+      this.#lookLater(QUIET_MS);
+      return;
+    }
+    const isInDoubt = this.#divergence !== null;
+    if (this.#reportedAt !== present.index || isInDoubt) {
+      this.#reportedAt = present.index;
+      this.#comparison.keep(present);
+      this.#tellAll(present, isInDoubt);
+      this.#considerDifference();
+    }
+    if (isInDoubt) this.#lookLater(ASK_AGAIN_MS);
+  }
+
+  #tellAll(report: StateHashReport, asks: boolean): void {
+    const { configuration } = this.#replica.coreStatus();
+    for (const member of listMemberIds(configuration)) if (member !== this.#options.id) this.#tell(member, report, asks);
+  }
+
+  #present(): StateHashReport {
+    const { appliedIndex: index, machine } = this.#replica;
+    return { index, term: this.#log.termAt(index) ?? asTerm(0), hash: machine.hash() };
+  }
+
+  #tell(to: StateHashMessage['to'], { index, term, hash }: StateHashReport, asks: boolean): void {
+    const { id: from, transport } = this.#options;
+    transport.send({ type: 'state-hash', from, to, term, index, hash, asks });
+  }
+}

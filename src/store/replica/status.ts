@@ -1,0 +1,90 @@
+import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '../../base/brand.ts';
+import type { RaftEvent, RaftStatus } from '../raft/messages.ts';
+import type { StateHashCheckpoint } from './checkpoints.ts';
+import type { StateDivergence } from './divergence.ts';
+import type { PeerConnectionStatus } from './ports.ts';
+
+/** An entry of a node's log for display. `text` is a short form of the command, unescaped and possibly truncated. */
+export interface LogRow {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly kind: 'noop' | 'command' | 'config';
+  readonly time: WallClockTime;
+  readonly text: string;
+  /**
+   * Session and sequence number of the write in this log entry, which stay the same in a retry. Null without a session, and for
+   * entries that are not writes.
+   */
+  readonly request: { readonly session: number; readonly sequence: number } | null;
+}
+
+/** The terms of the newest entries in a node's log: `terms[i]` belongs to index `first + i`. */
+export interface LogTailTerms {
+  readonly first: LogIndex;
+  readonly terms: readonly Term[];
+}
+
+/** Reports that the data stored on a node are near or beyond a limit that protects it. */
+export interface StorageLimitWarning {
+  /** True if the node refuses writes because of this storage limit. Deletes are still accepted. */
+  readonly refusesWrites: boolean;
+  /** Describes which storage limit is near or reached, and how much of it is used; without a full stop. */
+  readonly detail: string;
+}
+
+/** The answer to `node.status`: everything one member knows of itself. Times are milliseconds, sizes bytes. */
+export interface MemberStatus extends RaftStatus {
+  readonly cluster: string;
+  readonly appliedIndex: LogIndex;
+  readonly revision: Revision;
+  readonly keys: number;
+  readonly sessions: number;
+  /** Number of leases in the node's store. Absent from older nodes. */
+  readonly leases?: number | undefined;
+  readonly tail: LogTailTerms;
+  /** Hashes of the node's state at some applied indexes, ascending, to compare nodes. The last one is at `appliedIndex`. */
+  readonly checkpoints: readonly StateHashCheckpoint[];
+  /** A difference between this node's state and that of others; absent if none is known, and from older nodes and recordings. */
+  readonly divergence?: StateDivergence | undefined;
+  readonly links: readonly PeerConnectionStatus[];
+  readonly queues: { readonly proposals: number; readonly reads: number; readonly unsynced: number };
+  readonly loopDelay: { readonly p99Ms: number; readonly maxMs: number };
+  readonly sync: { readonly p50Ms: number; readonly p99Ms: number; readonly maxMs: number; readonly count: number };
+  readonly memoryBytes: number;
+  /** Processor time that the node's process has used since its start; absent from older nodes and recordings. */
+  readonly processor?: { readonly userMs: number; readonly systemMs: number } | undefined;
+  /** Set while the node's disk, which contains `dir`, has no space for new writes. Absent from older nodes. */
+  readonly fullDisk?: { readonly dir: string } | undefined;
+  /** Release of raftkv-tui that the node runs; absent for release c33900a. */
+  readonly version?: string | undefined;
+  /** When the node's TLS certificate expires, in milliseconds since 1970; absent without TLS. */
+  readonly certificateEndsAt?: number | undefined;
+  /** The node's wall-clock time when it sent this status, to detect a wrong clock. Absent from older nodes. */
+  readonly wallTime?: number | undefined;
+  /** Approximate memory in bytes that the keys and values in the node's store take. Absent from older nodes. */
+  readonly dataBytes?: number | undefined;
+  /** Maximum for `dataBytes`, beyond which the node refuses writes that enlarge the store; absent without a quota. */
+  readonly quotaBytes?: number | undefined;
+  /** The storage limit that the node is near or beyond; absent if there is none. */
+  readonly shortage?: StorageLimitWarning | undefined;
+  readonly uptimeMs: Millis;
+}
+
+/** An event of one node, as sent to subscribers. `seq` counts the events of one process from 1, without gaps. */
+export type NodeEvent =
+  | {
+      readonly topic: 'raft';
+      readonly seq: number;
+      readonly node: NodeId;
+      readonly time: WallClockTime;
+      readonly event: RaftEvent;
+    }
+  | { readonly topic: 'status'; readonly node: NodeId; readonly time: WallClockTime; readonly status: MemberStatus }
+  | {
+      readonly topic: 'fault';
+      readonly seq: number;
+      readonly node: NodeId;
+      readonly time: WallClockTime;
+      readonly text: string;
+    };
+export type NodeEventTopic = NodeEvent['topic'];

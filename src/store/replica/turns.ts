@@ -1,0 +1,72 @@
+/** Decides when the replica's loop runs its next turn: as soon as the sockets are read, or when a deadline is reached. */
+import { asMillis, type Millis } from '../../base/brand.ts';
+import type { CancelFunction, ReplicaClock } from './ports.ts';
+
+const NEVER = asMillis(Number.POSITIVE_INFINITY);
+/**
+ * Pause in milliseconds after each turn in which a follower that lags far behind applies entries. It leaves processor time to the
+ * nodes that serve clients.
+ */
+const CATCH_UP_PAUSE_MS = asMillis(2);
+
+/**
+ * Longest delay of a Node.js timer in milliseconds: one with a longer delay fires at once. If the deadline is later, the next
+ * turn starts another timer.
+ */
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+export class ReplicaLoopTurnScheduler {
+  readonly #clock: Pick<ReplicaClock, 'now' | 'after' | 'soon'>;
+  readonly #turn: () => void;
+  #scheduled = false;
+  #isPaused = false;
+  /** When the timer for the replica's next turn fires. It may be earlier than the deadline, which moves with every heartbeat. */
+  #timerAt: Millis = NEVER;
+  #cancelTimer: CancelFunction = () => {};
+  #stopped = false;
+
+  constructor(clock: Pick<ReplicaClock, 'now' | 'after' | 'soon'>, turn: () => void) {
+    this.#clock = clock;
+    this.#turn = turn;
+  }
+
+  /** Requests that the replica's loop runs a turn as soon as the sockets are read. */
+  schedule(): void {
+    if (this.#scheduled || this.#stopped) return;
+    this.#scheduled = true;
+    if (!this.#isPaused) this.#clock.soon(this.#run);
+  }
+
+  /** Requests that the replica's loop runs a turn at `deadline`, if none is requested for earlier. */
+  arm(deadline: Millis): void {
+    if (deadline >= this.#timerAt) return;
+    this.#cancelTimer();
+    this.#timerAt = deadline;
+    // The timer only requests a turn of the replica's loop, which runs after the sockets were read once more: a pause of this
+    // process may have made the timer late.
+    this.#cancelTimer = this.#clock.after(asMillis(Math.min(LONGEST_TIMER_MS, Math.max(0, deadline - this.#clock.now()))), () => {
+      this.#timerAt = NEVER;
+      this.schedule();
+    });
+  }
+
+  /** Delays the next turn of the replica's loop by CATCH_UP_PAUSE_MS. */
+  pause(): void {
+    if (this.#isPaused) return;
+    this.#isPaused = true;
+    this.#clock.after(CATCH_UP_PAUSE_MS, () => {
+      this.#isPaused = false;
+      if (this.#scheduled) this.#clock.soon(this.#run);
+    });
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancelTimer();
+  }
+
+  readonly #run = (): void => {
+    this.#scheduled = false;
+    if (!this.#stopped) this.#turn();
+  };
+}

@@ -1,0 +1,245 @@
+/** Reads everything that a stopped node has on its disk, damage included, and changes nothing. */
+import { asLogIndex, type LogIndex } from '../../base/brand.ts';
+import { MembershipHistory } from '../raft/log/membership.ts';
+import type { LogEntrySequence } from '../raft/log/packed-row.ts';
+import type { HardState, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
+import type { RecoveredNodeState } from '../replica/ports.ts';
+import { type DataDirectoryFileContents, readNodeDataDirectory } from './directory.ts';
+import type { DataDirectoryOpenContext } from './directory-context.ts';
+import type { Disk, ErrorFirstResultCallback } from './disk.ts';
+import { DiskFullRetry } from './disk-full-retry.ts';
+import { decodeHardStateCopy, HARD_STATE_FILE_NAMES, type HardStateCopy, readHardStateOwner } from './hard-state.ts';
+import { planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
+import { mergeSalvagedLogBatch } from './repair.ts';
+import { DiskSpaceReserve } from './reserve.ts';
+import { createErrorFirstResultCallback, loadNamedItemsInSequence } from './sequence.ts';
+import { readVerifiedSnapshotFile } from './snapshots/snapshot-file.ts';
+import { StorageError } from './storage-error.ts';
+import { lastScannedLogEntryId } from './wal/scan-result.ts';
+import { parseLogSegmentNumber, readLogSegmentOwner, type StorageOwner } from './wal/segment.ts';
+
+/** A damaged or missing file in a node's data directory, or a damaged part of one. */
+export interface StorageDamage {
+  readonly file: string;
+  /** Offset of the damage in the file, in bytes; null if the whole file is affected. */
+  readonly offset: number | null;
+  readonly detail: string;
+}
+
+export interface DataDirectoryInspection {
+  readonly dir: string;
+  readonly owner: StorageOwner;
+  /** The node's stored term and vote; null if both copies are damaged or missing. */
+  readonly hardState: HardState | null;
+  readonly snapshot: RecoveredNodeState['snapshot'];
+  /** All intact snapshots in the data directory, the oldest first. */
+  readonly snapshots: readonly { readonly file: string; readonly last: LogEntryId; readonly sizeBytes: number }[];
+  readonly segments: readonly { readonly file: string; readonly sizeBytes: number }[];
+  /** Index and term of the log entry before the first of `entries`. */
+  readonly offset: LogEntryId;
+  /** All readable entries of the node's log, including uncommitted ones. */
+  readonly entries: LogEntrySequence;
+  readonly last: LogEntryId;
+  /** Lower bound of the node's commit index, which is not stored exactly. */
+  readonly commitIndex: LogIndex;
+  /**
+   * The newest cluster membership in the log or a snapshot; null when neither has one: the node then takes that of its node.json.
+   */
+  readonly configuration: MembershipConfiguration | null;
+  /** Size in bytes of an unfinished last write to the log. Its entries were never acknowledged. */
+  readonly tornBytes: number;
+  readonly damage: readonly StorageDamage[];
+  /** False if log entries or the vote are lost. Other damage loses no data. */
+  readonly isWhole: boolean;
+}
+
+/**
+ * Reads the data directory of a stopped node. Fails with a StorageError if it contains no files of a node, or if
+ * another release wrote them.
+ */
+export function inspectDataDirectory(disk: Disk, dir: string, done: ErrorFirstResultCallback<DataDirectoryInspection>): void {
+  const fail = (error: Error): void => done(error, null);
+  const lenient = withMissingFolders(disk);
+  findOwner(
+    lenient,
+    dir,
+    createErrorFirstResultCallback(fail, (owner) => {
+      const place = readingContext(lenient, dir, owner);
+      readNodeDataDirectory(
+        place,
+        false,
+        createErrorFirstResultCallback(fail, (found) => {
+          const plan = planStorageRecovery(place, found, { alone: true, acceptLoss: true });
+          if (plan instanceof StorageError) return fail(plan);
+          checkOlderSnapshots(
+            place,
+            found,
+            createErrorFirstResultCallback(fail, (older) => done(null, summarize(place, found, plan, older))),
+          );
+        }),
+      );
+    }),
+  );
+}
+
+/** Wraps a disk so that a directory that does not exist counts as one without files. */
+const withMissingFolders = (disk: Disk): Disk => ({
+  ...disk,
+  list: (path, done) =>
+    disk.list(path, (...[error, names]) => {
+      if (error === null) done(null, names);
+      else if ('code' in error && error.code === 'ENOENT') done(null, []);
+      else done(error, null);
+    }),
+});
+
+function readingContext(disk: Disk, dir: string, identity: StorageOwner): DataDirectoryOpenContext {
+  return {
+    disk,
+    dir,
+    walDir: `${dir}/wal`,
+    snapDir: `${dir}/snap`,
+    identity,
+    sizes: { segmentBytes: 0, aheadBytes: 0 },
+    room: new DiskFullRetry(null, null),
+    reserve: new DiskSpaceReserve(disk, dir, 0),
+    markPause: null,
+    sessionLimits: undefined,
+    tailEntries: Number.MAX_SAFE_INTEGER,
+    onSync: () => {},
+    onProgress: () => {},
+  };
+}
+
+/** Finds the node to which a data directory belongs, from any undamaged file. */
+function findOwner(disk: Disk, dir: string, done: ErrorFirstResultCallback<StorageOwner>): void {
+  const fail = (error: Error): void => done(error, null);
+  const foundNone = new StorageError({ kind: 'corrupt', file: dir, offset: null, detail: 'no file here tells whose data it is' });
+  const listed = (files: readonly string[]): void => {
+    const tryNext = ([file, ...others]: readonly string[]): void => {
+      if (file === undefined) {
+        fail(foundNone);
+        return;
+      }
+      disk.read(
+        file,
+        createErrorFirstResultCallback(fail, (bytes) => {
+          const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
+          if (owner === null) tryNext(others);
+          else done(null, owner);
+        }),
+      );
+    };
+    tryNext(files);
+  };
+  disk.list(
+    dir,
+    createErrorFirstResultCallback(fail, (inDir) => {
+      disk.list(
+        `${dir}/wal`,
+        createErrorFirstResultCallback(fail, (inWal) => {
+          const copies = HARD_STATE_FILE_NAMES.filter((name) => inDir.includes(name)).map((name) => `${dir}/${name}`);
+          const segments = inWal.filter((name) => parseLogSegmentNumber(name) !== null).map((name) => `${dir}/wal/${name}`);
+          listed([...copies, ...segments]);
+        }),
+      );
+    }),
+  );
+}
+
+type OlderSnapshot = DataDirectoryInspection['snapshots'][number] | StorageDamage;
+
+/** Verifies the snapshots that a node does not read at startup: all except the newest intact one. */
+function checkOlderSnapshots(
+  { disk, snapDir, identity }: DataDirectoryOpenContext,
+  { snapshots }: DataDirectoryFileContents,
+  done: ErrorFirstResultCallback<readonly OlderSnapshot[]>,
+): void {
+  const older = [...snapshots.names.slice(0, -1), ...snapshots.rotten.toReversed()].map((name) => `${snapDir}/${name}`);
+  const check = (path: string, next: ErrorFirstResultCallback<OlderSnapshot>): void =>
+    readVerifiedSnapshotFile({ disk, path, clusterId: identity.clusterId, restores: false }, (...[error, loaded]) => {
+      if (error === null) next(null, { file: path, last: loaded.snapshot.last, sizeBytes: loaded.snapshot.sizeBytes });
+      else if (error instanceof StorageError && error.kind === 'corrupt') next(null, damageOf(error));
+      else next(error, null);
+    });
+  loadNamedItemsInSequence(older, check, done);
+}
+
+const damageOf = ({ file, offset, detail }: StorageError): StorageDamage => ({ file, offset, detail });
+
+function summarize(
+  place: DataDirectoryOpenContext,
+  found: DataDirectoryFileContents,
+  plan: StorageRecoveryPlan,
+  older: readonly OlderSnapshot[],
+): DataDirectoryInspection {
+  const { dir, identity, snapDir } = place;
+  const { newest, names } = found.snapshots;
+  const copies = found.copies.map((bytes, i) => copyOf(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity));
+  const whole = copies.flatMap(({ copy }) => (copy === null ? [] : [copy]));
+  const { offset, entries, last } = logOf(plan, newest?.snapshot.last ?? null);
+  const commitIndex = asLogIndex(Math.max(plan.scanned.commitHint, newest?.snapshot.last.index ?? 0));
+  const newestFile = newest === null ? [] : [{ ...newest.snapshot, file: `${snapDir}/${names.at(-1) ?? ''}` }];
+  const { torn, damage } = plan.scanned;
+  return {
+    dir,
+    owner: identity,
+    hardState: whole.toSorted((a, b) => b.sequence - a.sequence)[0]?.hardState ?? null,
+    snapshot: newest,
+    snapshots: [...older.filter((one) => 'last' in one), ...newestFile].map(({ file, last: end, sizeBytes }) => ({
+      file,
+      last: end,
+      sizeBytes,
+    })),
+    segments: found.segments.map(({ file, bytes }) => ({ file, sizeBytes: bytes.length })),
+    offset,
+    entries,
+    last,
+    commitIndex,
+    configuration: configurationOf(newest?.snapshot ?? null, entries),
+    isWhole: plan.damage === null && plan.newest.hardState.repairFrom === null,
+    tornBytes: torn === null || damage !== null ? 0 : torn.to - torn.from,
+    damage: [
+      ...copies.flatMap(({ problem }) => (problem === null ? [] : [problem])),
+      ...(damage === null ? [] : [damageOf(damage)]),
+      ...older.flatMap((one) => ('last' in one ? [] : [one])),
+    ],
+  };
+}
+
+function copyOf(
+  bytes: Buffer,
+  file: string,
+  owner: StorageOwner,
+): { readonly copy: HardStateCopy | null; readonly problem: StorageDamage | null } {
+  const copy = decodeHardStateCopy(bytes, file, owner);
+  if (copy instanceof StorageError) return { copy: null, problem: damageOf(copy) };
+  const detail =
+    bytes.length === 0 ? 'this copy of the term and the vote is missing' : 'this copy of the term and the vote is damaged';
+  return { copy, problem: copy === null ? { file, offset: null, detail } : null };
+}
+
+/** Returns the log as a start of the node would recover it, plus the undamaged entries of an incomplete batch. */
+function logOf(
+  { scanned, beginsAnew }: StorageRecoveryPlan,
+  snapshot: LogEntryId | null,
+): Pick<DataDirectoryInspection, 'offset' | 'entries' | 'last'> {
+  if (beginsAnew && snapshot !== null) return { offset: snapshot, entries: [], last: snapshot };
+  const { offset, salvaged } = scanned;
+  const first = salvaged[0]?.index ?? 0;
+  const fits = first > offset.index && first <= offset.index + scanned.entries.length + 1;
+  if (!fits) return { offset, entries: scanned.entries, last: lastScannedLogEntryId(scanned) };
+  const { index, term } = salvaged.at(-1) ?? offset;
+  return { offset, entries: mergeSalvagedLogBatch(scanned.entries, salvaged), last: { index, term } };
+}
+
+const NO_MEMBERS: MembershipConfiguration = { voters: [], outgoing: [], learners: [] };
+
+function configurationOf(
+  snapshot: { readonly last: LogEntryId; readonly configuration: MembershipConfiguration } | null,
+  entries: LogEntrySequence,
+): MembershipConfiguration | null {
+  const from = snapshot?.last.index ?? asLogIndex(0);
+  const { current } = new MembershipHistory(snapshot?.configuration ?? NO_MEMBERS, entries, from);
+  return current.voters.length === 0 ? null : current;
+}

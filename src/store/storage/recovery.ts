@@ -1,0 +1,253 @@
+/** Checks the files of a node's data directory against each other, and repairs the end of its log. */
+import { asTerm, nextTerm } from '../../base/brand.ts';
+import type { HardState, StoredSnapshot } from '../raft/stored-state.ts';
+import type { ErrorFirstCallback } from '../replica/ports.ts';
+import { type DataDirectoryFileContents, writeFileAtomically } from './directory.ts';
+import type { DataDirectoryOpenContext } from './directory-context.ts';
+import { decodeLastDurableBatchNumber } from './durable-mark.ts';
+import {
+  type ChosenHardStateCopy,
+  chooseNewestHardState,
+  decodeHardStateCopy,
+  FIRST_HARD_STATE_SEQUENCE,
+  HARD_STATE_FILE_NAMES,
+  type HardStateCopy,
+} from './hard-state.ts';
+import { createErrorFirstResultCallback, runInSequence } from './sequence.ts';
+import { StorageError } from './storage-error.ts';
+import { createUnreadableLogScanResult, highestTermInLogSegments, scanLogSegments } from './wal/scan.ts';
+import {
+  type DurableBatchEvidence,
+  type LogSegmentHighestIndex,
+  lastScannedLogEntryId,
+  type RaftLogScanResult,
+} from './wal/scan-result.ts';
+import { decodeLogSegmentHeader, logSegmentFileName, type StorageOwner } from './wal/segment.ts';
+
+type Copies = readonly (HardStateCopy | null)[];
+type Segments = DataDirectoryFileContents['segments'];
+
+/** How a node treats a damaged log at startup. */
+export interface LogDamagePolicy {
+  /**
+   * Whether this node is the only voter. No other node then has the lost entries, so starting with a damaged log needs
+   * `acceptLoss`.
+   */
+  readonly alone: boolean;
+  /** Whether an operator accepts that log entries are lost: the rest of the log then counts as complete. */
+  readonly acceptLoss: boolean;
+}
+
+function decodeCopies({ dir, identity }: DataDirectoryOpenContext, copies: readonly Buffer[]): Copies | StorageError {
+  const decoded: (HardStateCopy | null)[] = [];
+  for (const [i, bytes] of copies.entries()) {
+    const copy = decodeHardStateCopy(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity);
+    if (copy instanceof StorageError) return copy;
+    decoded.push(copy);
+  }
+  return decoded;
+}
+
+/** Whether a data directory without log segments is new. Otherwise the log was lost. */
+export function isNewDataDirectory(place: DataDirectoryOpenContext, { copies, mark }: DataDirectoryFileContents): boolean {
+  const decoded = decodeCopies(place, copies);
+  if (decoded instanceof StorageError) return false;
+  const used = decoded.some((copy, i) => (copy === null ? copies[i]?.length !== 0 : copy.sequence > FIRST_HARD_STATE_SEQUENCE));
+  return !used && (mark.length === 0 || decodeLastDurableBatchNumber(mark, place.identity) === 0);
+}
+
+/** The content of a node's data directory after all checks, and the repairs that it needs. */
+export interface StorageRecoveryPlan {
+  /** The newest term and vote, which are to be written to both of their files. */
+  readonly newest: HardStateCopy;
+  readonly repairCopies: boolean;
+  readonly repairMark: boolean;
+  readonly scanned: RaftLogScanResult;
+  /** The highest log index in each log segment. */
+  readonly extents: readonly LogSegmentHighestIndex[];
+  /** The newest valid snapshot; null if there is none. */
+  readonly snapshot: StoredSnapshot | null;
+  /** True if the log ends before the snapshot or differs from it. The log must then begin anew after the snapshot. */
+  readonly beginsAnew: boolean;
+  /** Log segments whose entries a snapshot has replaced, so that they can be deleted. */
+  readonly staleSegments: DataDirectoryFileContents['segments'];
+  /** The log segment in which the log ends; null if no segment is left. */
+  readonly lastSegment: DataDirectoryFileContents['segments'][number] | null;
+  /** Log segments after the damage, which are no longer part of the log. */
+  readonly lostSegments: DataDirectoryFileContents['segments'];
+  readonly damage: StorageError | null;
+}
+
+export function planStorageRecovery(
+  place: DataDirectoryOpenContext,
+  found: DataDirectoryFileContents,
+  policy: LogDamagePolicy,
+): StorageRecoveryPlan | StorageError {
+  const copies = decodeCopies(place, found.copies);
+  if (copies instanceof StorageError) return copies;
+  const mark = decodeLastDurableBatchNumber(found.mark, place.identity);
+  const vote = chooseNewestHardState(copies, `${place.dir}/${HARD_STATE_FILE_NAMES[0]}`);
+  const forgiven = policy.alone && policy.acceptLoss;
+  if (vote instanceof StorageError && !forgiven) return vote;
+  const chosen = vote instanceof StorageError ? LOST_VOTE : vote;
+  const durableBatch = Math.max(mark ?? 0, chosen.copy.durableBatch);
+  const snapshot = found.snapshots.newest?.snapshot ?? null;
+  const run = connectedRun(found.segments, place.identity, snapshot);
+  const scanned = withoutGap(place, found, scanFound(place, run, { durableBatch, complete: mark !== null }, snapshot));
+  if (scanned instanceof StorageError) return scanned;
+  const inLog = scanned.damage === null ? lastScannedLogEntryId(scanned).term : highestTermInLogSegments(found.segments);
+  const highest = Math.max(inLog, snapshot?.last.term ?? 0);
+  if (highest > chosen.copy.hardState.term && !forgiven) return forgottenVote(place, highest, chosen.copy.hardState);
+  const damage = scanned.damage ?? (vote instanceof StorageError ? vote : null);
+  if (damage !== null && policy.alone && !policy.acceptLoss) return damage;
+  const hardState = nextState(chosen.copy.hardState, { damaged: damage !== null, highest, policy });
+  const changed = hardState !== chosen.copy.hardState;
+  const newest = changed ? { sequence: chosen.copy.sequence + 1, hardState, durableBatch: scanned.lastBatch } : chosen.copy;
+  return {
+    newest,
+    repairCopies: chosen.repair || changed,
+    repairMark: mark === null || damage !== null,
+    scanned,
+    extents: [...found.spared, ...scanned.extents],
+    snapshot,
+    beginsAnew: snapshot !== null && !holdsEndOf(snapshot, scanned),
+    staleSegments: scanned.damage === null ? found.segments.filter((segment) => !run.includes(segment)) : [],
+    lastSegment: found.segments.find(({ segment }) => segment === scanned.segment) ?? null,
+    lostSegments: scanned.damage === null ? [] : found.segments.filter(({ segment }) => segment > scanned.segment),
+    damage,
+  };
+}
+
+const NO_STATE: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
+/**
+ * Replaces the stored term and vote when both copies are damaged. This is safe only for a single voter, which can only have voted
+ * for itself.
+ */
+const LOST_VOTE: ChosenHardStateCopy = {
+  copy: { sequence: FIRST_HARD_STATE_SEQUENCE, hardState: NO_STATE, durableBatch: 0 },
+  repair: true,
+};
+
+/**
+ * Selects the log segments to read. If the newest snapshot reaches the last unbroken run of segments, only that run is read:
+ * older segments were being removed when the node stopped. Otherwise all segments are read, which shows where the gap is.
+ */
+function connectedRun(segments: Segments, identity: StorageOwner, snapshot: StoredSnapshot | null): Segments {
+  let first = Math.max(0, segments.length - 1);
+  while (first > 0 && segments[first - 1]?.segment === (segments[first]?.segment ?? 0) - 1) first -= 1;
+  const head = segments[first];
+  if (first === 0 || head === undefined || snapshot === null) return segments;
+  const header = decodeLogSegmentHeader(head.bytes, head.file, identity);
+  const connects = !(header instanceof StorageError) && header.last.index <= snapshot.last.index;
+  return connects ? segments.slice(first) : segments;
+}
+
+/** Rejects a log that begins after the end of the newest snapshot: the entries in between are missing (redisraft#43). */
+function withoutGap(
+  { walDir }: DataDirectoryOpenContext,
+  { snapshots, segments }: DataDirectoryFileContents,
+  scanned: RaftLogScanResult | StorageError,
+): RaftLogScanResult | StorageError {
+  const reaches = snapshots.newest?.snapshot.last.index ?? 0;
+  if (scanned instanceof StorageError || scanned.offset.index <= reaches) return scanned;
+  if (scanned.damage !== null) return createUnreadableLogScanResult(scanned.damage);
+  const detail = `the log begins after index ${scanned.offset.index}, and no snapshot stands for all that is before`;
+  const file = segments[0]?.file ?? walDir;
+  return createUnreadableLogScanResult(snapshots.damage ?? new StorageError({ kind: 'corrupt', file, offset: null, detail }));
+}
+
+/**
+ * Whether the log contains the last entry that the snapshot covers. Only then do later entries belong to the same log
+ * (openraft#559).
+ */
+function holdsEndOf({ last }: StoredSnapshot, { entries, offset }: RaftLogScanResult): boolean {
+  if (last.index === offset.index) return last.term === offset.term;
+  const place = last.index - offset.index - 1;
+  return place >= 0 && place < entries.length && entries.packed.termAt(place) === last.term;
+}
+
+function scanFound(
+  { identity, tailEntries, walDir }: DataDirectoryOpenContext,
+  segments: Segments,
+  known: DurableBatchEvidence,
+  snapshot: StoredSnapshot | null,
+): RaftLogScanResult | StorageError {
+  if (segments.length > 0) {
+    const scanned = scanLogSegments(segments, identity, known, (snapshot?.last.index ?? 0) - tailEntries);
+    // If the log is damaged, it is read again with all of its entries, since the repair may have to write them again.
+    return scanned instanceof StorageError || scanned.damage === null ? scanned : scanLogSegments(segments, identity, known);
+  }
+  const detail = 'the segments of the log are missing';
+  return createUnreadableLogScanResult(new StorageError({ kind: 'corrupt', file: walDir, offset: null, detail }));
+}
+
+/**
+ * Returns the term and vote with which a node starts. After damage of its log, it begins a new term without a vote. A leader of
+ * an older term then steps down, and with it its record of what this node had stored before the loss; responses of the old term
+ * that are still in transit do not count.
+ */
+function nextState(
+  found: HardState,
+  known: { readonly damaged: boolean; readonly highest: number; readonly policy: LogDamagePolicy },
+): HardState {
+  const { damaged, highest, policy } = known;
+  // Whether the node has acknowledged nothing with this disk. The disk then counts as empty: no new term begins, since an earlier
+  // disk may have held acknowledged entries.
+  const isUnused = found.term === 0 && highest === 0;
+  if (damaged && !isUnused) {
+    const next = nextTerm(asTerm(Math.max(found.term, highest)));
+    return { ...found, term: next, votedFor: null, repairFrom: policy.acceptLoss ? null : next };
+  }
+  return policy.acceptLoss && found.repairFrom !== null ? { ...found, repairFrom: null } : found;
+}
+
+function forgottenVote({ dir }: DataDirectoryOpenContext, highest: number, { term: known }: HardState): StorageError {
+  const detail = `the log has entries of term ${highest}, but the newest vote is of term ${known}`;
+  return new StorageError({ kind: 'vote', file: `${dir}/${HARD_STATE_FILE_NAMES[0]}`, offset: null, detail });
+}
+
+/**
+ * Repairs the end of the log: cuts off an incomplete last batch, or writes the last batch again if it is not proved to be
+ * durable. After a failed sync, the kernel may treat cached data as written although the disk never received them (ATC'20), so it
+ * is not enough to read them. A shortened log is written as a new file, since a lost truncation would leave no trace.
+ */
+export function repairLogEnd(
+  { disk, dir, walDir }: DataDirectoryOpenContext,
+  { scanned, lastSegment, damage, newest }: StorageRecoveryPlan,
+  done: ErrorFirstCallback,
+): void {
+  const { torn, unprovedFrom, endBytes, segment } = scanned;
+  if (lastSegment === null || (torn === null && unprovedFrom === null)) {
+    done(null);
+    return;
+  }
+  const { file: path, bytes } = lastSegment;
+  if (torn === null) {
+    const from = unprovedFrom ?? endBytes;
+    disk.open(
+      path,
+      createErrorFirstResultCallback(done, (file) => {
+        runInSequence([(next) => file.write(bytes.subarray(from, endBytes), from, next), (next) => file.sync(next)], (error) => {
+          file.close((closeError) => done(error ?? closeError));
+        });
+      }),
+    );
+    return;
+  }
+  const quarantine = `${dir}/quarantine`;
+  const name = quarantineFileName(damage === null ? null : newest, `${logSegmentFileName(segment)}-${endBytes}`);
+  const steps = [
+    (next: ErrorFirstCallback) => disk.makeDir(quarantine, next),
+    (next: ErrorFirstCallback) => writeFileAtomically(disk, quarantine, name, bytes.subarray(torn.from, torn.to), next),
+    (next: ErrorFirstCallback) =>
+      writeFileAtomically(disk, walDir, logSegmentFileName(segment), bytes.subarray(0, endBytes), next),
+  ];
+  runInSequence(steps, done);
+}
+
+/**
+ * Returns the name under which a damaged file is kept in the folder `quarantine`. Files from a repair have its term in their
+ * name, so that they never overwrite those of an earlier repair.
+ */
+export const quarantineFileName = (repair: HardStateCopy | null, name: string): string =>
+  repair === null ? name : `term-${repair.hardState.term}-${name}`;

@@ -1,0 +1,137 @@
+/**
+ * The format of a backup: a snapshot (snapshot-format.ts) that belongs to no log. Its index, term and cluster id are 0,
+ * and it contains no sessions. Every program that reads backups can therefore also read the snapshots of nodes, and
+ * every release can read those of all earlier ones.
+ */
+import { createHash } from 'node:crypto';
+import { asLogIndex, asTerm, asWallClockTime, type Revision, type WallClockTime } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { KeyValue } from '../../kv/commands.ts';
+import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
+import { SnapshotChunkEncoder } from '../../kv/snapshot-records.ts';
+import { formatKeysHash, SnapshotContentSummarizer, type SnapshotContentSummary } from '../../kv/snapshot-summary.ts';
+import { StateHashSum } from '../../kv/state-hash.ts';
+import { combineKvHashSumWithRevision, hashKeyValue, hashLease, hashTransactionsAppliedMarker } from '../../kv/state-parts.ts';
+import {
+  type EncodedSnapshotFrame,
+  encodeSnapshotFooter,
+  encodeSnapshotFrame,
+  encodeSnapshotHeader,
+  type SnapshotFooter,
+  SnapshotParser,
+} from './snapshot-format.ts';
+
+const NO_PLACE = { index: asLogIndex(0), term: asTerm(0) };
+const NO_CLUSTER = '0'.repeat(32);
+const NO_MEMBERS = { voters: [], outgoing: [], learners: [] };
+
+/** Encodes one backup. Call `begin`, then `add` for all keys in ascending order, then `end`. */
+export class BackupEncoder {
+  readonly #revision: Revision;
+  readonly #time: WallClockTime;
+  readonly #chunk = new SnapshotChunkEncoder();
+  readonly #sum = new StateHashSum();
+  readonly #hash = createHash('sha256');
+  /** Ids of the leases to which the backup's keys are attached. */
+  readonly #leases = new Set<number>();
+  #hasOtherKeys = false;
+  #chain = 0;
+  #keys = 0;
+
+  constructor(revision: Revision, time: WallClockTime) {
+    this.#revision = revision;
+    this.#time = time;
+  }
+
+  begin(): Buffer {
+    this.#chunk.state(this.#revision);
+    return this.#hashed(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER));
+  }
+
+  /** Adds keys to the backup. Returns the frames that are complete, which may be none. */
+  add(keys: readonly KeyValue[]): Buffer {
+    const frames: Buffer[] = [];
+    for (const kv of keys) {
+      const packed = packKeyValue(kv);
+      this.#chunk.key(packed);
+      if (packed.lease !== 0) this.#leases.add(packed.lease);
+      if (packed.lease !== 0 || !packed.isText) this.#hasOtherKeys = true;
+      this.#sum.add(hashKeyValue(kv));
+      this.#keys += 1;
+      if (this.#chunk.size >= LIMITS.snapshotChunkBytes) frames.push(this.#frame());
+    }
+    return Buffer.concat(frames);
+  }
+
+  /**
+   * Completes the backup. `leaseTtlsMs`: time to live of each lease. A missing lease has ended since the revision of
+   * the backup, so its keys are deleted soon after they are restored.
+   */
+  end(leaseTtlsMs: ReadonlyMap<number, number> = new Map()): { readonly bytes: Buffer; readonly keysHash: string } {
+    const keysHash = formatKeysHash(this.#sum);
+    if (this.#hasOtherKeys) this.#addLeases(leaseTtlsMs);
+    const rest = this.#chunk.size === 0 ? Buffer.alloc(0) : this.#frame();
+    const counts = { keys: this.#keys, sessions: 0, hash: combineKvHashSumWithRevision(this.#sum, this.#revision) };
+    const footer = { last: NO_PLACE, time: this.#time, configuration: NO_MEMBERS, counts, hash: this.#hash.digest('hex') };
+    return { bytes: Buffer.concat([rest, encodeSnapshotFooter(footer, this.#chain).bytes]), keysHash };
+  }
+
+  #addLeases(ttlsMs: ReadonlyMap<number, number>): void {
+    this.#chunk.transactions(0);
+    this.#sum.add(hashTransactionsAppliedMarker(0));
+    for (const id of [...this.#leases].sort((a, b) => a - b)) {
+      const ttlMs = ttlsMs.get(id) ?? LIMITS.leaseTtlLeastMs;
+      this.#chunk.lease(id, ttlMs);
+      this.#sum.add(hashLease(id, ttlMs));
+    }
+  }
+
+  #frame(): Buffer {
+    return this.#hashed(encodeSnapshotFrame(this.#chunk.take(), this.#chain));
+  }
+
+  #hashed({ bytes, chain }: EncodedSnapshotFrame): Buffer {
+    this.#chain = chain;
+    this.#hash.update(bytes);
+    return bytes;
+  }
+}
+
+export interface BackupDescription extends SnapshotContentSummary {
+  /** Time at which the backup or snapshot was made. */
+  readonly time: WallClockTime;
+  /** Id of the last log entry that a node's snapshot covers. A backup belongs to no log and has index 0. */
+  readonly last: SnapshotFooter['last'];
+}
+
+/** Checks every byte of a backup, or of a snapshot of any cluster, without building its state. */
+export class BackupVerifier {
+  readonly #summary = new SnapshotContentSummarizer();
+  readonly #parser: SnapshotParser;
+
+  /** `onChunk` receives each chunk of the backup whose checksum is valid. The chunk is valid only until the next call. */
+  constructor(onChunk: (chunk: Buffer) => void = () => {}) {
+    this.#parser = new SnapshotParser(null, (chunk) => {
+      this.#summary.add(chunk);
+      onChunk(chunk);
+    });
+  }
+
+  /** Checks the next bytes of the backup. Throws SnapshotCorruptionError. */
+  push(bytes: Buffer): void {
+    this.#parser.push(bytes);
+  }
+
+  /**
+   * Completes the check of a backup. Throws SnapshotCorruptionError, or a RangeError if the content does not match the footer.
+   */
+  end(): BackupDescription {
+    const { counts, last, time } = this.#parser.end();
+    const summary = this.#summary.finish();
+    const isAnnounced = summary.keys === counts.keys && summary.sessions === counts.sessions;
+    if (!isAnnounced || (counts.hash !== null && counts.hash !== summary.stateHash)) {
+      throw new RangeError('its content is not what its end says');
+    }
+    return { ...summary, last, time: asWallClockTime(time) };
+  }
+}

@@ -1,0 +1,89 @@
+/** Decides which segments of the log a node must read when it starts. */
+import type { LogIndex } from '../../../base/brand.ts';
+import type { DataDirectoryOpenContext } from '../directory-context.ts';
+import type { ErrorFirstResultCallback } from '../disk.ts';
+import { createErrorFirstResultCallback, loadNamedItemsInSequence } from '../sequence.ts';
+import { StorageError } from '../storage-error.ts';
+import type { LoadedLogSegment, LogSegmentHighestIndex } from './scan-result.ts';
+import { decodeLogSegmentHeader, LOG_SEGMENT_HEADER_BYTES, type LogSegmentHeader, logSegmentFileName } from './segment.ts';
+
+interface Head {
+  readonly segment: number;
+  /** Header of the log segment; null if it is damaged or belongs to another node. */
+  readonly header: LogSegmentHeader | null;
+}
+
+/**
+ * Reads the log segments with these ascending numbers, beginning with the last one that starts at entry `enough` or before it. Of
+ * earlier segments only the headers are read.
+ */
+export function readLogSegments(
+  place: DataDirectoryOpenContext,
+  numbers: readonly number[],
+  enough: number,
+  done: ErrorFirstResultCallback<{
+    readonly segments: readonly LoadedLogSegment[];
+    readonly spared: readonly LogSegmentHighestIndex[];
+  }>,
+): void {
+  const { disk, walDir } = place;
+  const fail = (error: Error): void => done(error, null);
+  const readFrom = (spared: readonly LogSegmentHighestIndex[]): void => {
+    const files = numbers.slice(spared.length).map((segment) => ({ file: `${walDir}/${logSegmentFileName(segment)}`, segment }));
+    loadNamedItemsInSequence<Buffer>(
+      files.map(({ file }) => file),
+      (file, next) => disk.read(file, next),
+      createErrorFirstResultCallback(fail, (all) => {
+        const segments = files.map((each, i) => ({ ...each, bytes: all[i] ?? Buffer.alloc(0) }));
+        done(null, { segments, spared });
+      }),
+    );
+  };
+  if (enough <= 0) readFrom([]);
+  else
+    readHeads(
+      place,
+      numbers,
+      createErrorFirstResultCallback(fail, (heads) => readFrom(sparedOf(heads, enough))),
+    );
+}
+
+function sparedOf(heads: readonly Head[], enough: number): readonly LogSegmentHighestIndex[] {
+  const from = heads.findLastIndex(({ header }) => header !== null && header.last.index < enough);
+  const spared: { segment: number; highest: LogIndex }[] = [];
+  for (let at = 0; at < from; at += 1) {
+    const [head, next] = [heads[at], heads[at + 1]];
+    if (head?.header == null || next?.header == null || next.segment !== head.segment + 1) return [];
+    spared.push({ segment: head.segment, highest: next.header.last.index });
+  }
+  return spared;
+}
+
+function readHeads(
+  { disk, walDir, identity }: DataDirectoryOpenContext,
+  numbers: readonly number[],
+  done: ErrorFirstResultCallback<readonly Head[]>,
+): void {
+  loadNamedItemsInSequence<Buffer>(
+    numbers.map((segment) => `${walDir}/${logSegmentFileName(segment)}`),
+    (path, next) =>
+      disk.open(
+        path,
+        createErrorFirstResultCallback(
+          (error) => next(error, null),
+          (file) => file.read(0, LOG_SEGMENT_HEADER_BYTES, (...read) => file.close(() => next(...read))),
+        ),
+      ),
+    createErrorFirstResultCallback(
+      (error) => done(error, null),
+      (all) => {
+        const heads = all.map((bytes, i) => {
+          const segment = numbers[i] ?? 0;
+          const header = decodeLogSegmentHeader(bytes, logSegmentFileName(segment), identity);
+          return { segment, header: header instanceof StorageError ? null : header };
+        });
+        done(null, heads);
+      },
+    ),
+  );
+}

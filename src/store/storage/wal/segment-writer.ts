@@ -1,0 +1,351 @@
+import { assert } from '../../../base/assert.ts';
+import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
+import type { LogEntryId } from '../../raft/stored-state.ts';
+import type { ErrorFirstCallback } from '../../replica/ports.ts';
+import type { Disk, DiskFile } from '../disk.ts';
+import type { DiskFullRetry } from '../disk-full-retry.ts';
+import type { DiskSpaceReserve } from '../reserve.ts';
+import { createErrorFirstResultCallback, runInSequence } from '../sequence.ts';
+import type { LogSegmentHighestIndex } from './scan-result.ts';
+import { LOG_SEGMENT_HEADER_BYTES, logSegmentFileName, type StorageOwner } from './segment.ts';
+import { createLogSegmentFile, type NewLogSegmentFile } from './segment-file.ts';
+import type { DiskSyncDurationStats } from './sync-times.ts';
+import { withSyncDurationRecording } from './sync-times.ts';
+
+export interface LogSegmentSizeLimits {
+  /** Size of a log segment in bytes at which the next one is begun. */
+  readonly segmentBytes: number;
+  /** Number of zero bytes that are written ahead of the log's end, so that a sync need not change the file's size. 0: none. */
+  readonly aheadBytes: number;
+}
+
+export interface LogSegmentWriterDependencies {
+  readonly disk: Disk;
+  readonly walDir: string;
+  readonly identity: StorageOwner;
+  readonly sizes: LogSegmentSizeLimits;
+  readonly syncTimes: DiskSyncDurationStats;
+  readonly room: DiskFullRetry;
+  readonly reserve: DiskSpaceReserve;
+  readonly segment: number;
+  readonly opened: NewLogSegmentFile;
+  readonly endBytes: number;
+  readonly chain: number;
+  /** The highest log index in each segment, which shows when a snapshot has replaced the segment. */
+  readonly extents: readonly LogSegmentHighestIndex[];
+}
+
+/** The last batch and the last entry of the log that are durable on disk. */
+export interface DurableLogEnd {
+  readonly batch: number;
+  readonly last: LogEntryId;
+}
+
+/**
+ * Share of the log's preallocated space that is kept free for deletes and the first entries of new leaders while the disk is
+ * full.
+ */
+const KEPT_SHARE = 1 / 4;
+const SMALL_SHARE = 1 / 16;
+/**
+ * Number of checks of a full disk after which the log tries to grow although too few bytes seem free: the number of free bytes is
+ * only a hint.
+ */
+const LOOKS_PER_TRY = 25;
+
+interface Group {
+  readonly bytes: Buffer;
+  readonly chain: number;
+  readonly highest: LogIndex;
+}
+
+/**
+ * Appends records to the log's last segment, and starts the next one when it is full. The caller waits for each call before the
+ * next.
+ */
+export class LogSegmentWriter {
+  readonly #parts: LogSegmentWriterDependencies;
+  #file: DiskFile;
+  #segment: number;
+  #seed: number;
+  #chain: number;
+  #end: number;
+  /** Size of the log segment's file in bytes. The bytes after `#end` are zeros. */
+  #allocated: number;
+  #filling = false;
+  #whenFilled: (() => void) | null = null;
+  #zeros: Buffer | null = null;
+  /**
+   * True after writing zeros ahead of the log's end has failed for another reason than a full disk. The log can still be written
+   * without them.
+   */
+  #fillOff = false;
+  /** Error of the last attempt to extend the log's file, as long as the disk is full; null otherwise. */
+  #lack: Error | null = null;
+  #isClosed = false;
+  #extents: readonly LogSegmentHighestIndex[];
+
+  constructor(parts: LogSegmentWriterDependencies) {
+    this.#parts = parts;
+    this.#file = parts.opened.file;
+    this.#seed = parts.opened.seed;
+    this.#allocated = parts.opened.allocatedBytes;
+    this.#segment = parts.segment;
+    this.#chain = parts.chain;
+    this.#end = parts.endBytes;
+    this.#extents = parts.extents;
+    parts.room.watch(() => this.#lookAhead());
+  }
+
+  get path(): string {
+    return this.#file.path;
+  }
+
+  get seed(): number {
+    return this.#seed;
+  }
+
+  /** Header checksum of the last log record, which the next record contains. */
+  get chain(): number {
+    return this.#chain;
+  }
+
+  /**
+   * Makes sure that `bytes` more fit into the log's last segment, or starts a new one. Records overwrite the zeros written ahead,
+   * whose disk blocks are already allocated, so most file systems need no further space.
+   */
+  makeRoom(bytes: number, end: DurableLogEnd, done: ErrorFirstCallback): void {
+    const { segmentBytes } = this.#parts.sizes;
+    const isFull = this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes;
+    // Zeros that are being written ahead of the log's end must not overwrite records, so the append waits for them before it
+    // continues.
+    if (isFull) this.#filled(() => this.#rotate(end, false, this.#unlessSmall(bytes, done)));
+    else if (this.#fits(bytes)) done(null);
+    else this.#filled(() => this.#growFor(bytes, this.#unlessSmall(bytes, done)));
+  }
+
+  /**
+   * Wraps a callback so that a small group of log records is written even if the disk is full: the zeros written ahead may have
+   * room for it.
+   */
+  #unlessSmall(bytes: number, done: ErrorFirstCallback): ErrorFirstCallback {
+    return (error) => done(this.#isSmall(bytes) && this.#parts.room.isLacking(error) ? null : error);
+  }
+
+  #isSmall(bytes: number): boolean {
+    return bytes <= this.#parts.sizes.aheadBytes * SMALL_SHARE;
+  }
+
+  #fits(bytes: number): boolean {
+    const { aheadBytes } = this.#parts.sizes;
+    const kept = this.#isSmall(bytes) ? 0 : aheadBytes * KEPT_SHARE;
+    return aheadBytes === 0 || this.#end + bytes + kept <= this.#allocated;
+  }
+
+  #growFor(bytes: number, done: ErrorFirstCallback): void {
+    if (this.#fits(bytes)) {
+      done(null);
+      return;
+    }
+    if (this.#lack !== null) {
+      done(this.#lack);
+      return;
+    }
+    this.#grow((error) => {
+      if (error === null) this.#growFor(bytes, done);
+      else done(error);
+    });
+  }
+
+  #grow(done: ErrorFirstCallback): void {
+    const { aheadBytes } = this.#parts.sizes;
+    const from = this.#allocated;
+    this.#zeros ??= Buffer.alloc(aheadBytes);
+    this.#file.write(this.#zeros, from, (error) => {
+      this.#noteRoom(error);
+      if (error === null) {
+        this.#allocated = from + aheadBytes;
+        done(null);
+      } else {
+        // The log's file could be extended only in part, because the disk is full. Truncating it frees the blocks for other
+        // files.
+        this.#file.truncate(from, () => done(error));
+      }
+    });
+  }
+
+  /** Records whether the log's file could be extended. If the disk is full, further attempts follow until there is space. */
+  #noteRoom(error: Error | null): void {
+    const { room } = this.#parts;
+    room.logGrew(error);
+    if (!room.isLacking(error) || this.#lack !== null) return;
+    this.#lack = error;
+    room.later(() => this.#lookForRoom());
+  }
+
+  /**
+   * Tries to extend the log's file once enough bytes of the disk are free. Trying earlier would take the room that a vote may
+   * need.
+   */
+  #lookForRoom(looks = 1): void {
+    const { disk, room, sizes, walDir } = this.#parts;
+    disk.freeBytes(walDir, (error, freeBytes) => {
+      const seemsFull = error === null && freeBytes < 2 * sizes.aheadBytes;
+      if (seemsFull && looks % LOOKS_PER_TRY !== 0) return room.later(() => this.#lookForRoom(looks + 1));
+      this.#lack = null;
+      this.#fillAhead();
+    });
+  }
+
+  /**
+   * Detects a full disk before the zeros written ahead in the log are used up. All nodes on that disk then refuse writes at about
+   * the same time.
+   */
+  #lookAhead(): void {
+    const { disk, sizes, walDir } = this.#parts;
+    disk.freeBytes(walDir, (error, freeBytes) => {
+      const isShort = this.#allocated - this.#end < 3 * sizes.aheadBytes;
+      if (error === null && freeBytes < sizes.aheadBytes && isShort && this.#lack === null) this.#fillAhead(true);
+    });
+  }
+
+  /**
+   * Begins the log anew after the entries that a received snapshot replaces, and removes the old segments. `end`: the last of
+   * these entries.
+   */
+  beginAnew(end: DurableLogEnd, done: ErrorFirstCallback): void {
+    const begin = (next: ErrorFirstCallback): void => this.#rotate(end, true, next);
+    this.#filled(() =>
+      this.#parts.room.attempt(begin, (error) => {
+        if (error !== null) return done(error);
+        // Old log segments that cannot be removed are no error, since the next start ignores them.
+        this.remove(end.last.index, () => {});
+        done(null);
+      }),
+    );
+  }
+
+  /**
+   * Removes the log segments without entries after `upTo`, which a snapshot replaces. After a crash, some of them may still
+   * exist.
+   */
+  remove(upTo: LogIndex, done: ErrorFirstCallback): void {
+    const gone = this.#extents.filter(({ segment, highest }) => highest <= upTo && segment !== this.#segment);
+    // Position of the first log segment that is still needed. Only the segments before it are removed, since each one is needed
+    // to verify the next.
+    const until = this.#extents.findIndex((extent) => !gone.includes(extent));
+    const removed = until < 0 ? [] : this.#extents.slice(0, until);
+    if (removed.length === 0) {
+      done(null);
+      return;
+    }
+    this.#extents = this.#extents.slice(until);
+    const { disk, walDir } = this.#parts;
+    const unlink = removed.map(
+      ({ segment }) =>
+        (next: ErrorFirstCallback) =>
+          disk.unlink(`${walDir}/${logSegmentFileName(segment)}`, next),
+    );
+    runInSequence([...unlink, (next) => disk.syncDir(walDir, next)], done);
+  }
+
+  /**
+   * Writes and syncs a group of log records. If the disk is full, the log stays as it was. `chain`: header checksum of the last
+   * record in `bytes`. `highest`: highest index in the group.
+   */
+  append({ bytes, chain, highest }: Group, done: ErrorFirstCallback): void {
+    const file = this.#file;
+    this.#extents = this.#extents.map((extent) =>
+      extent.segment === this.#segment && extent.highest < highest ? { segment: extent.segment, highest } : extent,
+    );
+    assert(this.#end >= LOG_SEGMENT_HEADER_BYTES, 'records follow the header of their segment');
+    const { reserve, room, syncTimes } = this.#parts;
+    const write = withSyncDurationRecording(this.#parts.disk, syncTimes, (written) =>
+      file.writeDurably(bytes, this.#end, written),
+    );
+    const attempt = (next: ErrorFirstCallback): void =>
+      this.#isSmall(bytes.length) ? reserve.attempt(write, next) : write(next);
+    attempt((error) => {
+      if (room.isLacking(error)) return this.#takeBack(error, done);
+      if (error !== null) return done(error);
+      this.#end += bytes.length;
+      this.#allocated = Math.max(this.#allocated, this.#end);
+      this.#chain = chain;
+      this.#fillAhead();
+      done(null);
+    });
+  }
+
+  /** Removes a group of log records of which a full disk has stored only a part. The next start would take it for damage. */
+  #takeBack(error: Error | null, done: ErrorFirstCallback): void {
+    const file = this.#file;
+    this.#noteRoom(error);
+    this.#filled(() =>
+      runInSequence([(next) => file.truncate(this.#end, next), (next) => file.sync(next)], (failed) => {
+        this.#allocated = this.#end;
+        done(failed ?? error);
+      }),
+    );
+  }
+
+  close(done: ErrorFirstCallback): void {
+    this.#isClosed = true;
+    this.#filled(() => this.#file.close(done));
+  }
+
+  #rotate({ batch, last }: DurableLogEnd, anew: boolean, done: ErrorFirstCallback): void {
+    if (this.#lack !== null) {
+      done(this.#lack);
+      return;
+    }
+    const { disk, walDir, identity, sizes } = this.#parts;
+    const header = { segment: this.#segment + 1, previous: this.#chain, batchesBefore: batch, last, anew };
+    const failed = (error: Error): void => {
+      this.#noteRoom(error);
+      // Removes the unfinished new log segment, so that it takes no space on the full disk.
+      disk.unlink(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, () => done(error));
+    };
+    createLogSegmentFile(
+      disk,
+      walDir,
+      header,
+      identity,
+      sizes.aheadBytes,
+      createErrorFirstResultCallback(failed, (created) => {
+        this.#noteRoom(null);
+        const old = this.#file;
+        this.#file = created.file;
+        this.#segment = header.segment;
+        if (anew) this.#extents = this.#extents.map(({ segment }) => ({ segment, highest: asLogIndex(0) }));
+        this.#extents = [...this.#extents, { segment: header.segment, highest: last.index }];
+        this.#seed = created.seed;
+        this.#end = LOG_SEGMENT_HEADER_BYTES;
+        this.#allocated = created.allocatedBytes;
+        old.close(done);
+      }),
+    );
+  }
+
+  #filled(next: () => void): void {
+    if (this.#filling) this.#whenFilled = next;
+    else next();
+  }
+
+  /** Writes zeros ahead of the log's end, in the background. The log's next sync makes them durable. */
+  #fillAhead(isEarly = false): void {
+    const { room, sizes } = this.#parts;
+    const isDue = this.#allocated - this.#end < sizes.aheadBytes / 2 && this.#allocated < sizes.segmentBytes;
+    const isNeeded = isEarly || isDue || room.isFull;
+    if (!isNeeded || sizes.aheadBytes === 0 || this.#filling || this.#fillOff || this.#isClosed) return;
+    this.#filling = true;
+    this.#grow((error) => {
+      this.#filling = false;
+      // After an error, no more zeros are written ahead of the log's end, except when the disk is only full. Nothing is lost: if
+      // the disk has failed, the log's next write reports it.
+      this.#fillOff = error !== null && !room.isLacking(error);
+      const waiting = this.#whenFilled;
+      this.#whenFilled = null;
+      waiting?.();
+    });
+  }
+}

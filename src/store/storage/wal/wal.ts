@@ -1,0 +1,277 @@
+/** A node's write-ahead log. Batches that arrive during a sync are written together with the next one (group commit). */
+import { assert } from '../../../base/assert.ts';
+import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
+import type { RaftPersistBatch } from '../../raft/messages.ts';
+import type { HardState, LogEntry, LogEntryId } from '../../raft/stored-state.ts';
+import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../replica/ports.ts';
+import type { Disk } from '../disk.ts';
+import type { DiskFullRetry } from '../disk-full-retry.ts';
+import type { LastDurableBatchNumberFile } from '../durable-mark.ts';
+import type { HardStateWriter } from '../hard-state.ts';
+import type { DiskSpaceReserve } from '../reserve.ts';
+import { runInSequence } from '../sequence.ts';
+import { StorageError, toStorageError } from '../storage-error.ts';
+import { GroupCommitEncoder } from './group-buffer.ts';
+import type { LogSegmentWriter } from './segment-writer.ts';
+import type { DiskSyncDurationStats } from './sync-times.ts';
+
+/** Number of bytes from which on a group of log batches gets no further batch. Those that remain wait for the next sync. */
+const GROUP_BYTES = 4 * 1_024 * 1_024;
+
+interface Pending {
+  readonly batch: RaftPersistBatch;
+  readonly done: LogAppendCallback;
+}
+
+export interface WriteAheadLogOptions {
+  readonly disk: Disk;
+  readonly dir: string;
+  readonly segment: LogSegmentWriter;
+  readonly hardState: HardStateWriter;
+  readonly mark: LastDurableBatchNumberFile;
+  readonly syncTimes: DiskSyncDurationStats;
+  readonly room: DiskFullRetry;
+  readonly reserve: DiskSpaceReserve;
+  /** Number of the last batch of log entries on the disk. */
+  readonly lastBatch: number;
+  readonly last: LogEntryId;
+  readonly commitHint: number;
+}
+
+/**
+ * Writes log batches to the disk in groups. Within a group the newest hard state (term and vote) is written first, then the
+ * entries. So a term or a vote may become durable before entries of an earlier batch. That is safe: it is acknowledged only after
+ * all earlier batches are durable.
+ */
+export class WriteAheadLog implements RaftLogStore {
+  readonly #parts: WriteAheadLogOptions;
+  #buffer: GroupCommitEncoder;
+  #pending: Pending[] = [];
+  #working = false;
+  /** True after log entries did not fit on the disk. Later ones are refused too, since they would leave a gap. */
+  #refuses = false;
+  #failure: StorageError | null = null;
+  #closing: ErrorFirstCallback | null = null;
+  #lastBatch: number;
+  /** Index and term of the last log entry on the disk. */
+  #last: LogEntryId;
+  /** Index of the last entry that was passed to the log, durable or not. */
+  #lastIndex: number;
+  #commitHint: number;
+  /** The newest known commit index, but not beyond the last log entry on the disk. */
+  #storedHint: number;
+
+  constructor(parts: WriteAheadLogOptions) {
+    this.#parts = parts;
+    this.#lastBatch = parts.lastBatch;
+    this.#last = parts.last;
+    this.#lastIndex = parts.last.index;
+    this.#commitHint = parts.commitHint;
+    this.#storedHint = parts.commitHint;
+    this.#buffer = new GroupCommitEncoder(parts.commitHint);
+  }
+
+  /**
+   * Writes a batch of log entries. `done` is called synchronously only after a failure, which is final, or if there is nothing to
+   * write.
+   */
+  append(batch: RaftPersistBatch, done: LogAppendCallback): void {
+    const refusal = this.#failure ?? (this.#closing === null ? null : closedError(this.#parts.dir));
+    if (refusal !== null) {
+      done(refusal);
+      return;
+    }
+    if (!this.#refuses) this.#checkContinues(batch);
+    this.#pending.push({ batch, done });
+    if (!this.#working) this.#work();
+  }
+
+  get isFull(): boolean {
+    return this.#parts.room.isFull;
+  }
+
+  /** Removes log segments whose entries a snapshot up to `upTo` has replaced. */
+  compact(upTo: LogIndex, done: ErrorFirstCallback): void {
+    if (this.#failure !== null || this.#closing !== null) done(null);
+    else this.#parts.segment.remove(upTo, done);
+  }
+
+  syncTimes(): ReturnType<RaftLogStore['syncTimes']> {
+    return this.#parts.syncTimes.summary();
+  }
+
+  /** Closes the log after the earlier appends have ended. Appends that wait for space on a full disk fail. */
+  close(done: ErrorFirstCallback): void {
+    assert(this.#closing === null, 'a log is closed once');
+    this.#closing = done;
+    this.#parts.room.giveUp();
+    if (!this.#working) this.#finish(done);
+  }
+
+  /**
+   * Makes all waiting and later appends to the log fail with the first error. Also called for errors of the file with the last
+   * synced batch's number.
+   */
+  readonly fail = (error: Error): void => {
+    this.#failure ??= toStorageError(error, this.#parts.dir);
+  };
+
+  #checkContinues({ entries, commit, reset }: RaftPersistBatch): void {
+    if (reset !== undefined) {
+      assert(reset.last.index > this.#commitHint, 'a log never begins anew before what is committed', () => reset.last);
+      this.#lastIndex = reset.last.index;
+      this.#commitHint = reset.last.index;
+    }
+    let previous: LogEntry | null = null;
+    for (const entry of entries) {
+      const expected = previous === null ? Math.min(entry.index, this.#lastIndex + 1) : previous.index + 1;
+      assert(entry.index === expected, 'a log has no gaps', () => ({ index: entry.index, expected }));
+      assert(entry.index > this.#commitHint, 'a committed entry is never replaced', () => ({
+        index: entry.index,
+        commit: this.#commitHint,
+      }));
+      assert(entry.term >= (previous?.term ?? 0), 'terms never decrease along a log', () => entry);
+      previous = entry;
+    }
+    if (previous !== null) this.#lastIndex = previous.index;
+    this.#commitHint = Math.min(this.#lastIndex, Math.max(this.#commitHint, commit));
+  }
+
+  #work(): void {
+    const group = this.#takeGroup();
+    if (group.length === 0) {
+      this.#refuses = false;
+      if (this.#closing !== null) this.#finish(this.#closing);
+      return;
+    }
+    this.#working = true;
+    this.#writeHardState(group, (error) => {
+      if (error !== null) this.fail(error);
+      // After a group that begins the log anew, entries are accepted again: a snapshot replaces those that were refused on a full
+      // disk, so they leave no gap.
+      if (group[0]?.batch.reset !== undefined) this.#refuses = false;
+      if (error !== null || this.#refuses) return this.#answer(group);
+      runInSequence([(next) => this.#beginAnew(group, next), (next) => this.#writeEntries(group, next)], (failed) => {
+        if (this.#parts.room.isLacking(failed)) this.#refuse();
+        else if (failed !== null) this.fail(failed);
+        this.#answer(group);
+      });
+    });
+  }
+
+  /** Refuses the log entries that wait for a full disk. The log continues after the last durable entry. */
+  #refuse(): void {
+    this.#refuses = true;
+    this.#lastIndex = this.#last.index;
+    this.#commitHint = this.#storedHint;
+    this.#buffer = new GroupCommitEncoder(this.#storedHint);
+  }
+
+  /**
+   * Takes the oldest waiting batches for one write and sync: at least one, and no more once they have GROUP_BYTES, which the last
+   * one may exceed. A batch that begins the log anew starts a group.
+   */
+  #takeGroup(): readonly Pending[] {
+    let count = 0;
+    for (let bytes = 0; count < this.#pending.length && bytes < GROUP_BYTES; count += 1) {
+      if (count > 0 && this.#pending[count]?.batch.reset !== undefined) break;
+      for (const { data } of this.#pending[count]?.batch.entries ?? []) bytes += data.length;
+    }
+    const group = this.#pending.slice(0, count);
+    this.#pending = this.#pending.slice(count);
+    return group;
+  }
+
+  #writeHardState(group: readonly Pending[], done: ErrorFirstCallback): void {
+    let newest: HardState | null = null;
+    for (const { batch } of group) newest = batch.hardState ?? newest;
+    if (newest === null || this.#parts.hardState.isCurrent(newest)) {
+      done(null);
+      return;
+    }
+    const hardState = newest;
+    const write = (next: ErrorFirstCallback): void => this.#parts.hardState.write(hardState, this.#lastBatch, next);
+    this.#parts.room.attempt((next) => this.#parts.reserve.attempt(write, next), done);
+  }
+
+  #beginAnew(group: readonly Pending[], done: ErrorFirstCallback): void {
+    const reset = group[0]?.batch.reset;
+    if (reset === undefined) {
+      done(null);
+      return;
+    }
+    const { index, term } = reset.last;
+    this.#parts.segment.beginAnew({ batch: this.#lastBatch, last: { index, term } }, (error) => {
+      if (error === null) {
+        this.#last = { index, term };
+        this.#storedHint = index;
+      }
+      done(error);
+    });
+  }
+
+  #writeEntries(group: readonly Pending[], done: ErrorFirstCallback): void {
+    const { segment } = this.#parts;
+    const batches = group.map((each) => each.batch).filter(({ entries }) => entries.length > 0);
+    if (batches.length === 0) {
+      done(null);
+      return;
+    }
+    const batch = this.#lastBatch + 1;
+    // The place in the log after which the next records follow. Room for them is made before they are encoded, and may be in a
+    // new segment: their checksums are seeded with that of their segment.
+    const end = { batch: this.#lastBatch, last: this.#last };
+    segment.makeRoom(this.#buffer.size(batches), end, (error) => {
+      if (error !== null) return done(error);
+      const { bytes, chain } = this.#buffer.encode(batches, {
+        batch,
+        durableBatch: this.#lastBatch,
+        chain: segment.chain,
+        seed: segment.seed,
+      });
+      const last = batches.at(-1)?.entries.at(-1) ?? this.#last;
+      const highest = asLogIndex(Math.max(...batches.map(({ entries }) => entries.at(-1)?.index ?? 0)));
+      segment.append({ bytes, chain, highest }, (failed) => {
+        if (failed === null) {
+          this.#lastBatch = batch;
+          this.#last = { index: last.index, term: last.term };
+          const commit = Math.max(this.#storedHint, ...batches.map((each) => each.commit));
+          this.#storedHint = Math.min(commit, last.index);
+        }
+        done(failed);
+      });
+    });
+  }
+
+  #answer(group: readonly Pending[]): void {
+    if (this.#failure === null && this.#pending.length === 0) this.#parts.mark.set(this.#lastBatch);
+    for (const { batch, done } of group) done(this.#failure, this.#refuses && batch.entries.length > 0);
+    this.#working = false;
+    if (this.#failure === null) this.#work();
+    else this.#failPending();
+  }
+
+  #failPending(): void {
+    const pending = this.#pending;
+    this.#pending = [];
+    for (const { done } of pending) done(this.#failure);
+    if (this.#closing !== null) this.#finish(this.#closing);
+  }
+
+  /** Closes all files of the log, even after a failure; the first error is reported. */
+  #finish(done: ErrorFirstCallback): void {
+    const { mark, segment, hardState, reserve } = this.#parts;
+    const all = [mark, segment, hardState, reserve].map((part) => (next: ErrorFirstCallback) => part.close(next));
+    const steps = all.map((close) => (next: ErrorFirstCallback) => {
+      close((error) => {
+        if (error !== null) this.fail(error);
+        next(null);
+      });
+    });
+    runInSequence(steps, () => done(this.#failure));
+  }
+}
+
+function closedError(file: string): StorageError {
+  return new StorageError({ kind: 'io', file, offset: null, detail: 'the log is closed' });
+}

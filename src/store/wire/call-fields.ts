@@ -1,0 +1,103 @@
+/**
+ * Schemas of parameters that many RPC methods share: a call's deadline and consistency options, the identity of a write within
+ * its session, and binary values.
+ */
+import { z } from 'zod';
+import type { ErrorKind } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { keyRangeBoundSchema, kvValueSchema, nonNegativeIntSchema, positiveIntSchema } from './fields.ts';
+
+export const commonRpcParamSchemas = {
+  deadlineMs: positiveIntSchema
+    .max(LIMITS.maxRequestDeadlineMs)
+    .optional()
+    .describe('The node gives up after this many milliseconds.'),
+  forward: z.boolean().default(true).describe('False: answer NOT_LEADER with the url of the leader instead of asking it.'),
+};
+
+const requestId = {
+  session: positiveIntSchema.optional().describe('From session.open; makes a retry safe.'),
+  sequence: positiveIntSchema.optional().describe('Counts the writes of a session from 1; a retry repeats it.'),
+  acknowledged: nonNegativeIntSchema
+    .optional()
+    .describe('All answers up to this sequence have arrived; the store may forget them.'),
+};
+
+interface WriteIdentity {
+  readonly session?: number | undefined;
+  readonly sequence?: number | undefined;
+  readonly acknowledged?: number | undefined;
+}
+
+/**
+ * Creates the parameter schema of an RPC method that writes: the method's own fields, the identity of the write, and the fields
+ * of every call.
+ */
+export function writeParamsSchema<Fields extends z.ZodRawShape>(fields: Fields) {
+  return z.strictObject({ ...fields, ...requestId, ...commonRpcParamSchemas }).check((context) => {
+    const message = identityProblem(context.value as WriteIdentity);
+    if (message !== null) context.issues.push({ code: 'custom', input: context.value, message });
+  });
+}
+
+function identityProblem({ session, sequence, acknowledged }: WriteIdentity): string | null {
+  if ((session === undefined) !== (sequence === undefined)) return '`session` and `sequence` belong together';
+  if (acknowledged === undefined) return null;
+  if (sequence === undefined) return '`acknowledged` needs `session` and `sequence`';
+  return acknowledged < sequence ? null : '`acknowledged` must be below `sequence`';
+}
+
+export const WRITE_CALL_ERROR_KINDS = [
+  'NOT_LEADER',
+  'NO_QUORUM',
+  'UNKNOWN_OUTCOME',
+  'TOO_LARGE',
+  'SESSION_EXPIRED',
+  'STORAGE_FULL',
+] as const satisfies ErrorKind[];
+
+/** Schema of a key's value as base64. Its decoded bytes must be within the size limit of a value. */
+const base64ValueSchema = z.base64().check((context) => {
+  const padding = context.value.endsWith('==') ? 2 : context.value.endsWith('=') ? 1 : 0;
+  if ((context.value.length / 4) * 3 - padding <= LIMITS.valueBytes) return;
+  const message = `is over ${LIMITS.valueBytes} bytes`;
+  context.issues.push({ code: 'custom', input: context.value, message, params: { kind: 'TOO_LARGE' } });
+});
+
+/** Schemas for the value in a write request: either `value` or `base64`. `requireExactlyOneValueField` verifies that exactly one is given. */
+export const kvValueParamSchemas = {
+  value: kvValueSchema.optional(),
+  base64: base64ValueSchema.optional().describe(`Instead of \`value\`: any bytes, up to ${LIMITS.valueBytes}.`),
+};
+
+interface ValueFields {
+  readonly value?: string | undefined;
+  readonly base64?: string | undefined;
+}
+
+export function requireExactlyOneValueField(context: z.core.ParsePayload<ValueFields>): void {
+  const { base64, value } = context.value;
+  if ((value === undefined) !== (base64 === undefined)) return;
+  const message = value === undefined ? '`value` is missing' : '`value` and `base64` exclude each other';
+  context.issues.push({ code: 'custom', input: context.value, message });
+}
+
+/** Schemas of the RPC parameters that select a range of keys for a read or delete. */
+export const keyRangeParamSchemas = {
+  start: keyRangeBoundSchema.optional().describe('First key, included.'),
+  end: keyRangeBoundSchema.optional().describe('First key no longer included.'),
+  prefix: keyRangeBoundSchema.optional().describe('Only keys that begin with this.'),
+};
+
+interface KeyOrRangeFields {
+  readonly key?: string | undefined;
+  readonly start?: string | undefined;
+  readonly end?: string | undefined;
+  readonly prefix?: string | undefined;
+}
+
+export function rejectKeyCombinedWithRange(context: z.core.ParsePayload<KeyOrRangeFields>): void {
+  const { key, start, end, prefix } = context.value;
+  if (key === undefined || (start === undefined && end === undefined && prefix === undefined)) return;
+  context.issues.push({ code: 'custom', input: context.value, message: '`key` stands alone' });
+}

@@ -1,0 +1,75 @@
+/** Validates parameters and results of RPC calls: the boundary between received frames and typed code. */
+import { z } from 'zod';
+import { type ErrorKind, RpcError } from '../../base/errors.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
+import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodResult } from './methods.ts';
+
+const DETAIL_LENGTH = 240;
+
+/** Validators for the parameters and results of RPC methods. zod compiles each from its schema on first use. */
+const compiled = { params: new Map<RpcMethodName, z.ZodType>(), result: new Map<RpcMethodName, z.ZodType>() } as const;
+
+function compiledSchema(method: RpcMethodName, part: 'params' | 'result'): z.ZodType {
+  const known = compiled[part].get(method);
+  if (known !== undefined) return known;
+  // A notification has no result, so `z.never()` refuses any.
+  const made = z.compile(RPC_METHODS[method][part] ?? z.never());
+  compiled[part].set(method, made);
+  return made;
+}
+
+/**
+ * Validates the parameters of an RPC call and fills in defaults. Throws RpcError INVALID_PARAMS or TOO_LARGE, which names the
+ * invalid parameter.
+ */
+export function parseRpcParams<M extends RpcMethodName>(method: M, params: unknown): RpcMethodParams<M> {
+  const checked = compiledSchema(method, 'params').safeParse(params ?? {});
+  if (checked.success) return checked.data as RpcMethodParams<M>;
+  throw refusal(checked.error);
+}
+
+/**
+ * Validates a node's result of an RPC call in the client. Unknown roles, states or event types are accepted, since the node may
+ * run a later release. Any other error throws RpcError INTERNAL (outcome unknown).
+ */
+export function parseRpcResult<M extends RpcMethodName>(method: M, result: unknown): RpcMethodResult<M> {
+  const checked = compiledSchema(method, 'result').safeParse(result);
+  if (checked.success) return checked.data as RpcMethodResult<M>;
+  if (hasOnlyNewWords(checked.error, result)) return result as RpcMethodResult<M>;
+  throw new RpcError('INTERNAL', { detail: `The answer to ${method} does not have the agreed form.` });
+}
+
+/** Validates, in the client, the parameters of a notification that a node sends to its subscribers. */
+export function parseNotificationParams<M extends 'node.event' | 'kv.event'>(method: M, params: unknown): RpcMethodParams<M> {
+  const checked = compiledSchema(method, 'params').safeParse(params);
+  if (checked.success) return checked.data as RpcMethodParams<M>;
+  if (hasOnlyNewWords(checked.error, params)) return params as RpcMethodParams<M>;
+  throw refusal(checked.error);
+}
+
+/**
+ * Whether a received value has no errors except unknown strings where one of a fixed list is expected, as a later release may
+ * send.
+ */
+function hasOnlyNewWords(error: z.core.$ZodError, value: unknown): boolean {
+  return error.issues.every(({ code, path }) => {
+    if (code !== 'invalid_value' && code !== 'invalid_union') return false;
+    let found = value;
+    for (const name of path) found = (found as Readonly<Record<PropertyKey, unknown>>)[name];
+    return typeof found === 'string';
+  });
+}
+
+function refusal(error: z.core.$ZodError): RpcError {
+  let kind: ErrorKind = 'INVALID_PARAMS';
+  let first = error.issues[0];
+  for (const issue of error.issues) {
+    if (issue.code !== 'custom' || issue.params?.['kind'] !== 'TOO_LARGE') continue;
+    kind = 'TOO_LARGE';
+    first = issue;
+    break;
+  }
+  const where = first === undefined || first.path.length === 0 ? 'params' : first.path.join('.');
+  const text = escapeForTerminal(`${where}: ${first?.message ?? 'does not fit'}`);
+  return new RpcError(kind, { detail: text.length > DETAIL_LENGTH ? `${text.slice(0, DETAIL_LENGTH)}…` : text });
+}

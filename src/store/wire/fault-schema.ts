@@ -1,0 +1,86 @@
+/** Schema of a node's fault plan in RPC calls, built from the fault descriptors of store/fault/node-faults.ts. */
+import { z } from 'zod';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import {
+  DISK_AND_CLOCK_FAULTS,
+  type DiskOrClockFaultEffect,
+  type DiskOrClockFaultKind,
+  type DiskOrClockFaultOption,
+} from '../fault/node-faults.ts';
+import { MAX_DISK_OR_CLOCK_FAULT_RULES, MAX_LINK_FAULT_RULES } from '../fault/plan.ts';
+import { nodeIdSchema, nonNegativeIntSchema } from './fields.ts';
+
+const nodeOrAll = z.union([nodeIdSchema, z.literal('*')]);
+const probability = z.number().min(0).max(1);
+const delay = z.number().min(0).max(60_000);
+const span = lazyValue(() =>
+  z.tuple([delay, delay]).refine(([least, most]) => least <= most, 'the least delay must not exceed the most'),
+);
+const until = nonNegativeIntSchema.nullable();
+
+export const linkFaultSchema = lazyValue(() =>
+  z.strictObject({
+    from: nodeOrAll,
+    to: nodeOrAll,
+    drop: probability,
+    delayMs: span(),
+    duplicate: probability,
+    until,
+  }),
+);
+
+/** Creates the schema for the value of one option of an injected node fault. */
+function valueSchema(option: DiskOrClockFaultOption): z.ZodType {
+  switch (option.type) {
+    case 'delay':
+      return span();
+    case 'switch':
+      return z.boolean();
+    case 'choice':
+      return z.enum(option.choices).nullable();
+    case 'factor':
+      return z.number().min(option.min).max(option.max);
+    case 'offset':
+      return z.int().min(-option.maxMs).max(option.maxMs);
+  }
+}
+
+type EffectShape<Kind extends DiskOrClockFaultKind> = {
+  readonly [Name in keyof DiskOrClockFaultEffect<Kind>]: z.ZodType<DiskOrClockFaultEffect<Kind>[Name]>;
+};
+
+function nodeFaultSchema<Kind extends DiskOrClockFaultKind>(kind: Kind) {
+  const options = Object.entries<DiskOrClockFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+  const shape = Object.fromEntries(options.map(([name, option]) => [name, valueSchema(option)])) as EffectShape<Kind>;
+  return z.strictObject({ node: nodeOrAll, ...shape, until });
+}
+
+export const diskFaultSchema = lazyValue(() => nodeFaultSchema('disk'));
+export const clockFaultSchema = lazyValue(() => nodeFaultSchema('clock'));
+
+/** Duration of one event-loop stall that is injected into a node, in milliseconds. */
+export const eventLoopStallMsSchema = z.int().min(LIMITS.minStallMs).max(LIMITS.maxStallMs);
+
+/**
+ * Describes the fields of an injected node fault for the protocol reference: `{node, slowMs, hang, until}`, followed by their
+ * meanings.
+ */
+function describeRules(kind: DiskOrClockFaultKind): string {
+  const options = Object.entries<DiskOrClockFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+  const names = ['node', ...options.map(([name]) => name), 'until'];
+  return `{${names.join(', ')}}: ${options.map(([, { inPlan }]) => inPlan).join('; ')}`;
+}
+
+export const activeFaultRulesSchema = lazyValue(() =>
+  z
+    .strictObject({
+      links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES).default([]),
+      disks: z.array(diskFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES).default([]),
+      clocks: z.array(clockFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES).default([]),
+    })
+    .describe(
+      '`links` holds {from, to, drop, delayMs, duplicate, until}: node ids or "*"; probabilities; [least, most] ms; ms since 1970 or null. ' +
+        `\`disks\` holds ${describeRules('disk')}. \`clocks\` holds ${describeRules('clock')}.`,
+    ),
+);

@@ -1,0 +1,63 @@
+/** Schemas of single values that many RPC methods share. */
+import { z } from 'zod';
+import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { exceedsUtf8Bytes, isWellFormedUnicode } from './utf8.ts';
+
+/** Valid names of nodes: 1 to 32 letters, digits, `_` and `-`, beginning with a letter or digit. */
+export const NODE_ID_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
+
+/** Gives the values of a schema their branded type. Received values get their brands only here, after validation. */
+function branded<Branded>(schema: z.ZodType): z.ZodType<Branded, Branded> {
+  return schema as z.ZodType<Branded, Branded>;
+}
+
+/** Schema for integers from 0 that a double represents exactly (RFC 8259 §6). A negative zero becomes 0. */
+export const nonNegativeIntSchema = z
+  .int()
+  .min(0)
+  .overwrite((value) => (value === 0 ? 0 : value));
+export const positiveIntSchema = z.int().min(1);
+/** Schema for a measured value: a finite number, possibly with a fraction. */
+export const finiteNumberSchema = z.number();
+export const shortTextSchema = z.string().max(4_096);
+
+export const nodeIdSchema = branded<NodeId>(z.string().regex(NODE_ID_PATTERN).describe('A node id.'));
+export const raftTermSchema = branded<Term>(nonNegativeIntSchema.describe('A Raft term.'));
+export const logIndexSchema = branded<LogIndex>(nonNegativeIntSchema.describe('A position in the log; the first entry has 1.'));
+export const revisionSchema = branded<Revision>(nonNegativeIntSchema.describe('A store-wide revision.'));
+export const wallClockTimeSchema = branded<WallClockTime>(z.number().describe('Milliseconds since 1970.'));
+export const millisecondsSchema = branded<Millis>(z.number().describe('Milliseconds.'));
+
+type Problem = { readonly kind: ErrorKind; readonly message: string };
+
+function textProblem(text: string, limitBytes: number): Problem | null {
+  if (exceedsUtf8Bytes(text, limitBytes)) return { kind: 'TOO_LARGE', message: `is over ${limitBytes} bytes of UTF-8` };
+  if (!isWellFormedUnicode(text))
+    return { kind: 'INVALID_PARAMS', message: 'has a lone surrogate: it is not well-formed Unicode' };
+  return null;
+}
+
+/**
+ * Creates a schema for well-formed Unicode text of at most `limitBytes` in UTF-8. Text that is too long gives another
+ * error kind than malformed text.
+ */
+export function createBoundedTextSchema(limitBytes: number): z.ZodString {
+  return z.string().check((context) => {
+    const problem = textProblem(context.value, limitBytes);
+    if (problem === null) return;
+    context.issues.push({ code: 'custom', input: context.value, message: problem.message, params: { kind: problem.kind } });
+  });
+}
+
+export const kvKeySchema = createBoundedTextSchema(LIMITS.keyBytes)
+  .min(1, 'is empty')
+  .describe(`Well-formed Unicode, 1 to ${LIMITS.keyBytes} bytes of UTF-8.`);
+/** Schema for a bound of a key range: like a key, but may be empty, which sorts before all keys. */
+export const keyRangeBoundSchema = createBoundedTextSchema(LIMITS.keyBytes).describe(
+  `Well-formed Unicode, up to ${LIMITS.keyBytes} bytes of UTF-8; keys are ordered by their UTF-8 bytes.`,
+);
+export const kvValueSchema = createBoundedTextSchema(LIMITS.valueBytes).describe(
+  `Well-formed Unicode, up to ${LIMITS.valueBytes} bytes of UTF-8.`,
+);

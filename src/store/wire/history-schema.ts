@@ -1,0 +1,118 @@
+/** Schemas for keys with their versions, and for the change events that watchers receive over RPC. */
+import { z } from 'zod';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import { keyRangeParamSchemas, rejectKeyCombinedWithRange } from './call-fields.ts';
+import {
+  kvKeySchema,
+  logIndexSchema,
+  nonNegativeIntSchema,
+  positiveIntSchema,
+  revisionSchema,
+  shortTextSchema,
+  wallClockTimeSchema,
+} from './fields.ts';
+
+/**
+ * Schema of a key with its value and version. `z.object` ignores unknown fields, so that clients accept results of later
+ * releases, which may have more.
+ */
+export const keyValueSchema = lazyValue(() =>
+  z.object({
+    key: z.string(),
+    value: z.string(),
+    base64: z.string().optional().describe('The value, if it is not UTF-8; `value` is then empty.'),
+    createRevision: revisionSchema,
+    modRevision: revisionSchema,
+    version: positiveIntSchema,
+    lease: positiveIntSchema.optional().describe('The lease with which the key ends.'),
+  }),
+);
+
+const origin = lazyValue(() =>
+  z.object({
+    index: logIndexSchema,
+    time: wallClockTimeSchema,
+    session: positiveIntSchema.nullable().describe('Null for a write outside of any session.'),
+  }),
+);
+export const keyVersionSchema = lazyValue(() =>
+  z.discriminatedUnion('type', [
+    z.object({
+      type: z.literal('put'),
+      revision: revisionSchema,
+      kv: keyValueSchema(),
+      origin: origin().nullable().describe('The log entry that wrote it; null when only what it wrote is remembered.'),
+    }),
+    z.object({ type: z.literal('delete'), revision: revisionSchema, key: z.string(), origin: origin() }),
+  ]),
+);
+
+const watchId = positiveIntSchema.describe('A number for the watch, of its own on this connection.');
+
+export const watchParamsSchema = lazyValue(() =>
+  z
+    .strictObject({
+      watch: watchId
+        .optional()
+        .describe('A number for the watch that is not in use on this connection; absent: the node chooses.'),
+      key: kvKeySchema.optional().describe('Only this key.'),
+      ...keyRangeParamSchemas,
+      fromRevision: positiveIntSchema
+        .optional()
+        .describe('The first revision to be told of; absent: what comes after the answer.'),
+      prevKv: z.boolean().optional().describe('Tell also what each change replaced.'),
+    })
+    .check(rejectKeyCombinedWithRange),
+);
+export const watchResultSchema = lazyValue(() =>
+  z.object({
+    watch: watchId,
+    revision: revisionSchema.describe('Of the newest change that the node has applied.'),
+  }),
+);
+export const unwatchParamsSchema = lazyValue(() => z.strictObject({ watch: watchId }));
+
+const prevKv = lazyValue(() =>
+  keyValueSchema().nullable().optional().describe('Where asked for, and where both fit into a frame; null: there was none.'),
+);
+const change = lazyValue(() =>
+  z.discriminatedUnion('type', [
+    z.object({ type: z.literal('put'), revision: revisionSchema, kv: keyValueSchema(), prevKv: prevKv() }),
+    z.object({ type: z.literal('delete'), revision: revisionSchema, key: z.string(), prevKv: prevKv() }),
+  ]),
+);
+export const watchEventSchema = lazyValue(() =>
+  z.object({
+    watch: watchId,
+    events: z.array(change()).max(LIMITS.watchEvents),
+    revision: revisionSchema.describe('All changes up to this revision have been told, those of this notification included.'),
+    ended: z
+      .object({
+        kind: z.enum(['COMPACTED', 'NO_QUORUM']),
+        detail: shortTextSchema,
+        compactedBelow: nonNegativeIntSchema
+          .optional()
+          .describe('With COMPACTED: the oldest revision that the node still knows.'),
+      })
+      .optional()
+      .describe('The watch is over: it fell behind what the node remembers, or the node has heard no leader for long.'),
+  }),
+);
+
+/** Schema for the storage use of the keys with one prefix, and the clients that write them. */
+export const prefixUsageSchema = lazyValue(() =>
+  z.object({
+    prefix: z.string().describe('Ends with a separator, or is a key.'),
+    keys: nonNegativeIntSchema,
+    bytes: nonNegativeIntSchema.describe('Of keys and values.'),
+    writes: nonNegativeIntSchema.describe('Among the newest writes.'),
+    writers: z.array(
+      z.object({
+        session: nonNegativeIntSchema.nullable(),
+        name: shortTextSchema.nullable().describe('Of the token with which the session was opened, where this node knows it.'),
+        writes: nonNegativeIntSchema,
+      }),
+    ),
+  }),
+);

@@ -1,0 +1,96 @@
+/** Schemas of the RPC methods for leases. A lease id is a positive integer. */
+import { z } from 'zod';
+import type { ErrorKind } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import { commonRpcParamSchemas, WRITE_CALL_ERROR_KINDS, writeParamsSchema } from './call-fields.ts';
+import { millisecondsSchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+
+const leaseId = positiveIntSchema.describe('The id of a lease.');
+const leaseRow = {
+  lease: leaseId,
+  ttlMs: millisecondsSchema.describe('The time to live that was granted.'),
+  remainingMs: millisecondsSchema.describe('Time until the lease ends, unless it is kept alive.'),
+  keyCount: nonNegativeIntSchema.describe('Keys that end with the lease.'),
+};
+const keptAliveLease = lazyValue(() =>
+  z.object({
+    lease: leaseId,
+    ttlMs: millisecondsSchema.nullable().describe('The lease lives on for so long; null: it has ended.'),
+  }),
+);
+const LEASE_READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM'] as const satisfies ErrorKind[];
+
+export const LEASE_METHOD_SPECS = {
+  'lease.grant': defineRpcMethodWithLazySchemas({
+    params: () =>
+      writeParamsSchema({
+        ttlMs: z
+          .int()
+          .min(LIMITS.leaseTtlLeastMs)
+          .max(LIMITS.leaseTtlMostMs)
+          .describe('Time to live: the lease ends this long after the last keep-alive.'),
+      }),
+    result: () => z.object({ lease: leaseId, ttlMs: millisecondsSchema }),
+    role: 'client',
+    summary: 'Grants a lease. Keys that are put with it are deleted when it ends.',
+    errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],
+  }),
+  'lease.revoke': defineRpcMethodWithLazySchemas({
+    params: () => writeParamsSchema({ lease: leaseId }),
+    result: () =>
+      z.object({
+        revoked: z.boolean().describe('False when there was no such lease.'),
+        deleted: nonNegativeIntSchema.describe('Keys that ended with it, all in one revision.'),
+        revision: revisionSchema,
+      }),
+    role: 'client',
+    summary: 'Ends a lease at once and deletes its keys.',
+    errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],
+  }),
+  'lease.keepAlive': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ leases: z.array(leaseId).min(1).max(LIMITS.leasesPerCall), ...commonRpcParamSchemas }),
+    result: () => z.object({ leases: z.array(keptAliveLease()).describe('In the order of the request.') }),
+    role: 'client',
+    summary:
+      'Gives leases their full time again. Answered once a majority has confirmed the leader, whose clock counts the time.',
+    errors: LEASE_READ_ERRORS,
+  }),
+  'lease.timeToLive': defineRpcMethodWithLazySchemas({
+    params: () =>
+      z.strictObject({
+        lease: leaseId,
+        keys: z.boolean().optional().describe('Answer with the keys too.'),
+        ...commonRpcParamSchemas,
+      }),
+    result: () =>
+      z.object({
+        ...leaseRow,
+        keys: z
+          .array(z.string())
+          .optional()
+          .describe('On request: the keys in their order, as many as one answer holds; `keyCount` is that of all.'),
+      }),
+    role: 'client',
+    summary: 'Tells how long a lease still lives.',
+    errors: [...LEASE_READ_ERRORS, 'LEASE_NOT_FOUND'],
+  }),
+  'lease.list': defineRpcMethodWithLazySchemas({
+    params: () =>
+      z.strictObject({
+        after: nonNegativeIntSchema.optional().describe('Only leases with a greater id: the next page.'),
+        limit: positiveIntSchema.max(LIMITS.leasesPerCall).optional().describe(`Default ${LIMITS.leasesPerCall}.`),
+        ...commonRpcParamSchemas,
+      }),
+    result: () =>
+      z.object({
+        leases: z.array(z.object(leaseRow)),
+        more: z.boolean(),
+        count: nonNegativeIntSchema.describe('Of all leases.'),
+      }),
+    role: 'client',
+    summary: 'Lists the leases by their ids.',
+    errors: LEASE_READ_ERRORS,
+  }),
+};

@@ -1,0 +1,371 @@
+/** The table of all RPC methods: parameters, result, permitted callers and errors. */
+import { z } from 'zod';
+import type { ErrorKind } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import {
+  commonRpcParamSchemas,
+  keyRangeParamSchemas,
+  kvValueParamSchemas,
+  requireExactlyOneValueField,
+  WRITE_CALL_ERROR_KINDS,
+  writeParamsSchema,
+} from './call-fields.ts';
+import { activeFaultRulesSchema, eventLoopStallMsSchema } from './fault-schema.ts';
+import {
+  finiteNumberSchema,
+  keyRangeBoundSchema,
+  kvKeySchema,
+  kvValueSchema,
+  logIndexSchema,
+  nodeIdSchema,
+  nonNegativeIntSchema,
+  positiveIntSchema,
+  raftTermSchema,
+  revisionSchema,
+  shortTextSchema,
+} from './fields.ts';
+import {
+  keyValueSchema,
+  keyVersionSchema,
+  prefixUsageSchema,
+  unwatchParamsSchema,
+  watchEventSchema,
+  watchParamsSchema,
+  watchResultSchema,
+} from './history-schema.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { LEASE_METHOD_SPECS } from './lease-methods.ts';
+import { RAFT_METHOD_SPECS } from './raft-methods.ts';
+import { memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';
+import { TRANSACTION_METHOD_SPECS } from './transaction-methods.ts';
+
+/**
+ * The role that may call an RPC method. An admin may also call all client methods. `server` marks notifications that nodes send
+ * to subscribers.
+ */
+export type RpcMethodCallerRole = 'client' | 'admin' | 'peer' | 'server';
+
+export interface RpcMethodSpec {
+  readonly params: z.ZodType;
+  /** Schema of the RPC method's result; null for a notification, which is never answered. */
+  readonly result: z.ZodType | null;
+  readonly role: RpcMethodCallerRole;
+  /** Describes the RPC method in one sentence, for the protocol reference. */
+  readonly summary: string;
+  /** Errors specific to this RPC method, in addition to those that any call may return. */
+  readonly errors: readonly ErrorKind[];
+}
+
+const atRevision = {
+  revision: revisionSchema.optional().describe('Reads the state at this revision; absent: the newest.'),
+};
+const read = {
+  consistency: z
+    .enum(['linearizable', 'lease', 'stale'])
+    .default('linearizable')
+    .describe(
+      '`stale` answers from the state of the node that was asked; `lease` lets a leader that holds a lease answer by itself, which is linearizable as long as clocks run about alike.',
+    ),
+};
+
+const memberUrlSchema = z
+  .url({ protocol: /^wss?$/ })
+  .max(512)
+  .describe('Where the other members and clients reach it.');
+const memberChange = {
+  deadlineMs: commonRpcParamSchemas.deadlineMs,
+  force: z.boolean().optional().describe('Also a change after which writes may stop for a while.'),
+};
+const memberChangeResult = lazyValue(() =>
+  z.object({
+    configuration: z.object({
+      voters: z.array(nodeIdSchema),
+      outgoing: z.array(nodeIdSchema),
+      learners: z.array(nodeIdSchema),
+    }),
+    index: logIndexSchema.describe('The entry that began the change.'),
+  }),
+);
+
+const empty = lazyValue(() => z.object({}));
+const noParams = lazyValue(() => z.strictObject({}));
+
+const MEMBER_CHANGE_ERRORS = ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME', 'MEMBERSHIP_REFUSED'] as const satisfies ErrorKind[];
+const READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM', 'TOO_LARGE'] as const satisfies ErrorKind[];
+
+export const RPC_METHODS = {
+  'kv.put': defineRpcMethodWithLazySchemas({
+    params: () =>
+      writeParamsSchema({
+        key: kvKeySchema,
+        ...kvValueParamSchemas,
+        lease: positiveIntSchema.optional().describe('The key ends with this lease.'),
+      }).check(requireExactlyOneValueField),
+    result: () => z.object({ revision: revisionSchema, index: logIndexSchema, term: raftTermSchema }),
+    role: 'client',
+    summary: 'Sets a key; acknowledged once a majority has it on disk.',
+    errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
+  }),
+  'kv.get': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ key: kvKeySchema, ...atRevision, ...read, ...commonRpcParamSchemas }),
+    result: () => z.object({ kv: keyValueSchema().nullable(), revision: revisionSchema }),
+    role: 'client',
+    summary: 'Reads a key, now or as it was; `kv` is null when there is none.',
+    errors: [...READ_ERRORS, 'COMPACTED'],
+  }),
+  'kv.delete': defineRpcMethodWithLazySchemas({
+    params: () => writeParamsSchema({ key: kvKeySchema }),
+    result: () => z.object({ deleted: z.boolean(), revision: revisionSchema }),
+    role: 'client',
+    summary: 'Removes a key, if it exists.',
+    errors: WRITE_CALL_ERROR_KINDS,
+  }),
+  'kv.range': defineRpcMethodWithLazySchemas({
+    params: () =>
+      z.strictObject({
+        ...keyRangeParamSchemas,
+        limit: nonNegativeIntSchema.max(LIMITS.rangeRows).optional().describe('0 or absent: as many as one answer holds.'),
+        reverse: z.boolean().optional(),
+        keysOnly: z.boolean().optional().describe('Leaves the values empty.'),
+        countOnly: z.boolean().optional().describe('Answers the count alone.'),
+        diverged: z
+          .boolean()
+          .optional()
+          .describe('A `stale` read is answered also by a node that does not serve, since its data differ from the majority.'),
+        ...atRevision,
+        ...read,
+        ...commonRpcParamSchemas,
+      }),
+    result: () =>
+      z.object({ kvs: z.array(keyValueSchema()), count: nonNegativeIntSchema, more: z.boolean(), revision: revisionSchema }),
+    role: 'client',
+    summary:
+      'Reads keys in order, now or as they were; `more` tells that the answer was cut, `count` is that of the whole range.',
+    errors: [...READ_ERRORS, 'COMPACTED'],
+  }),
+  'kv.history': defineRpcMethodWithLazySchemas({
+    params: () =>
+      z.strictObject({
+        key: kvKeySchema,
+        limit: nonNegativeIntSchema.max(LIMITS.historyRows).optional().describe('0 or absent: as many as one answer holds.'),
+        before: revisionSchema.optional().describe('Only versions older than this revision: the next page.'),
+        ...read,
+        ...commonRpcParamSchemas,
+      }),
+    result: () =>
+      z.object({
+        versions: z.array(keyVersionSchema()),
+        more: z.boolean(),
+        compactedBelow: revisionSchema,
+        revision: revisionSchema,
+      }),
+    role: 'client',
+    summary:
+      'Lists the versions of a key and its deletions, the newest first; what was replaced before `compactedBelow` is forgotten.',
+    errors: READ_ERRORS,
+  }),
+  'kv.cas': defineRpcMethodWithLazySchemas({
+    params: () =>
+      writeParamsSchema({
+        key: kvKeySchema,
+        expect: kvValueSchema.nullable().describe('null: the key must not exist.'),
+        value: kvValueSchema,
+      }),
+    result: () =>
+      z.object({
+        swapped: z.boolean(),
+        current: z.string().nullable(),
+        base64: z.string().optional().describe('The current value, if it is not UTF-8; `current` is then empty.'),
+        revision: revisionSchema,
+      }),
+    role: 'client',
+    summary: 'Sets a key only if its value is the expected one; `current` is the value it has afterwards.',
+    errors: WRITE_CALL_ERROR_KINDS,
+  }),
+  'kv.watch': defineRpcMethodWithLazySchemas({
+    params: watchParamsSchema,
+    result: watchResultSchema,
+    role: 'client',
+    summary:
+      'Sends `kv.event` notifications of changes on this connection, in order, each once; any node does, of what it has applied.',
+    errors: ['COMPACTED'],
+  }),
+  'kv.unwatch': defineRpcMethodWithLazySchemas({
+    params: unwatchParamsSchema,
+    result: () => z.object({ ended: z.boolean() }),
+    role: 'client',
+    summary: 'Ends a watch of this connection; `ended` is false when there was none.',
+    errors: [],
+  }),
+  'kv.usage': defineRpcMethodWithLazySchemas({
+    params: () =>
+      z.strictObject({
+        prefix: keyRangeBoundSchema.optional().describe('The parent; absent: all keys.'),
+        separators: shortTextSchema.optional().describe('Characters that end a prefix. Default `/:.`.'),
+      }),
+    result: () =>
+      z.object({
+        keys: nonNegativeIntSchema,
+        rows: z.array(prefixUsageSchema()).max(LIMITS.rangeRows).describe('The largest first.'),
+        recentWrites: nonNegativeIntSchema.describe('How many of the newest writes were counted.'),
+        since: finiteNumberSchema.nullable().describe('When the oldest of them was made, in milliseconds since 1970.'),
+      }),
+    role: 'client',
+    summary:
+      "Tells which prefixes hold the bytes and get the writes, from the node's own state. Bytes are estimated from a sample.",
+    errors: ['NO_QUORUM'],
+  }),
+  ...TRANSACTION_METHOD_SPECS,
+  ...LEASE_METHOD_SPECS,
+  'session.open': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject(commonRpcParamSchemas),
+    result: () => z.object({ session: positiveIntSchema }),
+    role: 'client',
+    summary: 'Opens a session, within which a repeated sequence is answered and not applied again.',
+    errors: ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME'],
+  }),
+  'node.status': defineRpcMethodWithLazySchemas({
+    params: noParams,
+    result: memberStatusSchema,
+    role: 'client',
+    summary: 'Tells what the asked node knows of itself and its peers.',
+    errors: [],
+  }),
+  'node.log': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ from: logIndexSchema, limit: positiveIntSchema.max(256) }),
+    result: () => z.object({ rows: z.array(raftLogRowSchema()).max(256) }),
+    role: 'client',
+    summary: 'Shows rows of the log of the asked node, committed or not.',
+    errors: ['COMPACTED'],
+  }),
+  'node.subscribe': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ topics: z.array(nodeEventTopicSchema).max(8) }),
+    result: () => z.object({ subscribed: z.array(nodeEventTopicSchema) }),
+    role: 'client',
+    summary: 'Sends `node.event` notifications on this connection from now on; replaces an earlier subscription.',
+    errors: [],
+  }),
+  'rpc.discover': defineRpcMethodWithLazySchemas({
+    params: noParams,
+    result: () => z.looseObject({ openrpc: z.string() }),
+    role: 'client',
+    summary: 'Answers with the OpenRPC document of all this.',
+    errors: [],
+  }),
+  'fault.set': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ plan: activeFaultRulesSchema() }),
+    result: () => z.object({ rules: nonNegativeIntSchema }),
+    role: 'admin',
+    summary: 'Replaces the faults that this node injects into its links, disk and clocks; only where faults are enabled.',
+    errors: ['FORBIDDEN'],
+  }),
+  'fault.clear': defineRpcMethodWithLazySchemas({
+    params: noParams,
+    result: empty,
+    role: 'admin',
+    summary: 'Ends the faults that this node injects.',
+    errors: ['FORBIDDEN'],
+  }),
+  'fault.stall': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ ms: eventLoopStallMsSchema }),
+    result: empty,
+    role: 'admin',
+    summary: 'Blocks the event loop of this node once, right after the answer; only where faults are enabled.',
+    errors: ['FORBIDDEN'],
+  }),
+  'cluster.members': defineRpcMethodWithLazySchemas({
+    params: noParams,
+    result: () =>
+      z.object({
+        self: nodeIdSchema,
+        clusterId: z.string().optional().describe('As in node.json. Not given by release 0.1.0.'),
+        members: z.array(
+          z.object({
+            id: nodeIdSchema,
+            url: z.string(),
+            role: z.enum(['voter', 'learner', 'leaving']).optional().describe('Not given by release 0.1.0.'),
+          }),
+        ),
+      }),
+    role: 'client',
+    summary: 'Lists the members of the cluster with the urls at which this node reaches them.',
+    errors: [],
+  }),
+  'cluster.addMember': defineRpcMethodWithLazySchemas({
+    params: () =>
+      z.strictObject({
+        id: nodeIdSchema,
+        url: memberUrlSchema,
+        learner: z.boolean().optional().describe('Stays a learner until it is promoted.'),
+        ...memberChange,
+      }),
+    result: memberChangeResult,
+    role: 'admin',
+    summary: 'Adds a member without a vote; the leader promotes it once it has caught up.',
+    errors: MEMBER_CHANGE_ERRORS,
+  }),
+  'cluster.promoteMember': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ id: nodeIdSchema, ...memberChange }),
+    result: memberChangeResult,
+    role: 'admin',
+    summary: 'Gives a learner its vote.',
+    errors: MEMBER_CHANGE_ERRORS,
+  }),
+  'cluster.removeMember': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ id: nodeIdSchema, ...memberChange }),
+    result: memberChangeResult,
+    role: 'admin',
+    summary: 'Removes a member for good; a leader that is removed hands over first.',
+    errors: MEMBER_CHANGE_ERRORS,
+  }),
+  'cluster.updateMember': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ id: nodeIdSchema, url: memberUrlSchema, ...memberChange }),
+    result: memberChangeResult,
+    role: 'admin',
+    summary: 'Tells all members the new url of one.',
+    errors: MEMBER_CHANGE_ERRORS,
+  }),
+  'cluster.transferLeadership': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ to: nodeIdSchema }),
+    result: empty,
+    role: 'admin',
+    summary: 'Asks this leader to hand over to another member.',
+    errors: ['NOT_LEADER'],
+  }),
+  'cluster.campaign': defineRpcMethodWithLazySchemas({
+    params: noParams,
+    result: empty,
+    role: 'admin',
+    summary: 'Asks this node to stand for election now, through a pre-vote as always.',
+    errors: [],
+  }),
+  'node.event': defineRpcMethodWithLazySchemas({
+    params: nodeEventSchema,
+    result: null,
+    role: 'server',
+    summary: 'Something happened on the node: sent to those who subscribed.',
+    errors: [],
+  }),
+  'kv.event': defineRpcMethodWithLazySchemas({
+    params: watchEventSchema,
+    result: null,
+    role: 'server',
+    summary: 'Changes of keys, in the order of their revisions: sent to those who watch.',
+    errors: [],
+  }),
+  ...RAFT_METHOD_SPECS,
+} satisfies Record<string, RpcMethodSpec>;
+
+export type RpcMethodName = keyof typeof RPC_METHODS;
+/** The parameters that the handler of an RPC method receives: validated, with defaults filled in. */
+export type RpcMethodParams<M extends RpcMethodName> = z.output<(typeof RPC_METHODS)[M]['params']>;
+/** The parameters that a caller of an RPC method may send: those with a default may be omitted. */
+export type RpcMethodParamsInput<M extends RpcMethodName> = z.input<(typeof RPC_METHODS)[M]['params']>;
+export type RpcMethodResult<M extends RpcMethodName> =
+  Exclude<(typeof RPC_METHODS)[M]['result'], null> extends infer Result extends z.ZodType ? z.output<Result> : null;
+
+/** Whether a name is an RPC method. `Object.hasOwn` excludes inherited names such as `constructor` and `__proto__`. */
+export function isRpcMethodName(name: string): name is RpcMethodName {
+  return Object.hasOwn(RPC_METHODS, name);
+}

@@ -1,0 +1,65 @@
+/**
+ * Encodes Raft messages as the text frames of a connection between two peers, and decodes them. A frame has one JSON-RPC 2.0
+ * notification, or a batch of them.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { AppendRequest, RaftMessage } from '../raft/messages.ts';
+import type { LogEntry } from '../raft/stored-state.ts';
+import { type JsonRpcRequest, PEER_FRAME_LIMITS, parseRpcFrame } from './guard.ts';
+import {
+  decodeRaftMessage,
+  encodeLogEntry,
+  encodeRaftMessage,
+  isRaftMethodName,
+  type RaftMessageDecodeResult,
+} from './raft-codec.ts';
+
+/** The Raft messages of a received frame in order, or a description of why the frame is invalid. */
+export type RaftFrameDecodeResult =
+  | { readonly ok: true; readonly messages: readonly RaftMessage[] }
+  | { readonly ok: false; readonly problem: string };
+
+export function encodeRaftMessageAsJsonRpc(message: RaftMessage): string {
+  if (message.type === 'append-request' && message.entries.length > 0) return encodeAppendFrame(message);
+  return JSON.stringify({ jsonrpc: '2.0', ...encodeRaftMessage(message) });
+}
+
+/**
+ * Decodes a frame of Raft messages from a peer; never throws. `peer` must be the sender of each message, and `self` the receiver.
+ */
+export function decodeRaftMessagesFromJsonRpc(text: string, peer: NodeId, self: NodeId): RaftFrameDecodeResult {
+  const frame = parseRpcFrame(text, PEER_FRAME_LIMITS);
+  if (frame.type === 'refused') return { ok: false, problem: frame.detail };
+  if (frame.type === 'replies') return { ok: false, problem: 'an answer, where nothing is asked' };
+  const [problem] = frame.refused ?? [];
+  if (problem !== undefined) return { ok: false, problem: problem.detail };
+  const messages: RaftMessage[] = [];
+  for (const call of frame.calls) {
+    // Unknown notifications from a peer are ignored: it may run a later release that sends new kinds of Raft messages.
+    if (call.id === undefined && !isRaftMethodName(call.method)) continue;
+    const decoded = decodeNotification(call, peer, self);
+    if (!decoded.ok) return decoded;
+    messages.push(decoded.message);
+  }
+  return { ok: true, messages };
+}
+
+function decodeNotification({ id, method, params }: JsonRpcRequest, peer: NodeId, self: NodeId): RaftMessageDecodeResult {
+  if (id !== undefined) return { ok: false, problem: 'peers send notifications, and no requests' };
+  return decodeRaftMessage(method, params, peer, self);
+}
+
+let lastEntries: readonly LogEntry[] = [];
+let lastText = '[]';
+
+/** Encodes a leader's AppendEntries request. It usually sends the same entries to all followers, so their JSON text is cached. */
+function encodeAppendFrame(message: AppendRequest): string {
+  if (message.entries !== lastEntries) {
+    lastText = JSON.stringify(message.entries.map(encodeLogEntry));
+    lastEntries = message.entries;
+  }
+  const { method, params } = encodeRaftMessage({ ...message, entries: [] });
+  const { entries: _, ...rest } = params;
+  const head = JSON.stringify({ jsonrpc: '2.0', method, params: rest });
+  return `${head.slice(0, -'}}'.length)},"entries":${lastText}}}`;
+}

@@ -1,0 +1,179 @@
+/** Schemas of the Raft messages between peers, with the names of the Raft paper (figure 2). All are notifications. */
+import { z } from 'zod';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import { RAFT_DISK_DATA_STATES, VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
+import {
+  createBoundedTextSchema,
+  logIndexSchema,
+  nodeIdSchema,
+  nonNegativeIntSchema,
+  positiveIntSchema,
+  raftTermSchema,
+} from './fields.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+
+const routed = { from: nodeIdSchema, to: nodeIdSchema, term: raftTermSchema };
+
+const included = { lastIncludedIndex: logIndexSchema, lastIncludedTerm: raftTermSchema };
+
+/** A release number, such as `0.1.0` or `0.2.0-rc.1`. */
+const RELEASE_PATTERN = /^\d+\.\d+\.\d+[!-~]{0,32}$/;
+
+/** Maximum length of a snapshot piece as base64, which encodes 3 bytes as 4 characters. A longer one is refused. */
+const MAX_PIECE_BASE64_LENGTH = 4 * Math.ceil(LIMITS.snapshotPieceBytes / 3);
+
+/** The data of a log entry must be well-formed Unicode: a lone surrogate would change when it is written to disk as UTF-8. */
+const entryData = createBoundedTextSchema(LIMITS.recordBytes);
+
+const entryTuple = lazyValue(() =>
+  z
+    .union([
+      z.tuple([positiveIntSchema, nonNegativeIntSchema]),
+      z.tuple([positiveIntSchema, nonNegativeIntSchema, entryData]),
+      z.tuple([positiveIntSchema, nonNegativeIntSchema, entryData, z.literal('config')]),
+    ])
+    .describe('[term, time] for a no-op, [term, time, data] for a command, [term, time, data, "config"] for a configuration.'),
+);
+
+const peer = { result: null, role: 'peer', errors: [] } as const;
+
+export const RAFT_METHOD_SPECS = {
+  'raft.hello': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.looseObject({
+        ...routed,
+        incarnation: nonNegativeIntSchema.describe('Drawn when the sender started.'),
+        round: nonNegativeIntSchema.describe('How often the sender has asked all members since.'),
+        answers: nonNegativeIntSchema.nullable().describe('The incarnation of the receiver, if the sender has heard it.'),
+        answeredRound: nonNegativeIntSchema.describe('The round of the receiver that this answers; 0 for none.'),
+        asks: z.boolean().describe('Whether the receiver should answer with a hello of its own.'),
+        electionMs: nonNegativeIntSchema.describe('The shortest election timeout of the sender.'),
+        disk: z
+          .enum(RAFT_DISK_DATA_STATES)
+          .describe('Nothing was ever written to it; or its log lost entries that it has not got back; or neither.'),
+        lastIndex: logIndexSchema,
+        lastTerm: raftTermSchema,
+        leads: z.boolean().describe('The sender leads `term`.'),
+        features: z.array(z.string()).describe('What the sender understands beyond release 0.1.0.'),
+        version: z.string().regex(RELEASE_PATTERN).describe('Release of the sender.'),
+        members: z
+          .looseObject({ voters: z.array(nodeIdSchema), outgoing: z.array(nodeIdSchema), learners: z.array(nodeIdSchema) })
+          .nullable()
+          .describe('For a receiver whose disk is empty or misses entries: the newest configuration in the log of the sender.'),
+        membersSince: logIndexSchema.describe('The entry that this configuration is from.'),
+        isFirstStart: z
+          .boolean()
+          .describe('A majority has confirmed that the receiver is a learner: its empty disk never held a vote.'),
+      }),
+    summary: 'Tells what a member is, once after each start. A release ignores fields that it does not know.',
+  }),
+  'raft.requestVote': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({
+        ...routed,
+        lastLogIndex: logIndexSchema,
+        lastLogTerm: raftTermSchema,
+        preVote: z.boolean(),
+        transfer: z.boolean(),
+      }),
+    summary: 'Asks for a vote, or with `preVote` whether one would be given (dissertation §9.6).',
+  }),
+  'raft.requestVoteReply': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({
+        ...routed,
+        preVote: z.boolean(),
+        voteGranted: z.boolean(),
+        refusal: z.enum(VOTE_REFUSAL_REASONS).nullable(),
+      }),
+    summary: 'Grants or refuses a vote, and says why.',
+  }),
+  'raft.appendEntries': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({
+        ...routed,
+        prevLogIndex: logIndexSchema,
+        prevLogTerm: raftTermSchema,
+        entries: z.array(entryTuple()).max(LIMITS.appendEntries).describe('Contiguous after prevLogIndex.'),
+        leaderCommit: logIndexSchema,
+        readRound: nonNegativeIntSchema,
+      }),
+    summary: 'Replicates entries; without entries it is the heartbeat.',
+  }),
+  'raft.appendEntriesReply': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({
+        ...routed,
+        matchIndex: logIndexSchema.nullable(),
+        hintIndex: logIndexSchema,
+        hintTerm: raftTermSchema,
+        readRound: nonNegativeIntSchema,
+      }),
+    summary: 'Tells how far the logs are known to be equal; null when prevLogIndex did not match.',
+  }),
+  'raft.stateHash': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({
+        ...routed,
+        index: logIndexSchema.describe('An applied entry; `term` is its term.'),
+        hash: nonNegativeIntSchema.describe('Of the state after that entry.'),
+        asks: z.boolean().describe('Answer with your own.'),
+      }),
+    summary: 'Tells the hash of a state, which must be equal on all members (docs/decisions/0010-divergence.md).',
+  }),
+  'raft.leasePromise': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({
+        ...routed,
+        readRound: nonNegativeIntSchema,
+        boundMs: nonNegativeIntSchema.describe('From when the leader was heard in that round.'),
+      }),
+    summary: 'A voter grants no vote for this many milliseconds, since a lease of the leader may depend on it.',
+  }),
+  'raft.readIndex': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({ ...routed, read: nonNegativeIntSchema.describe('Names the question; never used twice by a node.') }),
+    summary: 'A follower asks for an index at which it may answer linearizable reads (dissertation §6.4).',
+  }),
+  'raft.readIndexReply': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () => z.strictObject({ ...routed, read: nonNegativeIntSchema, index: logIndexSchema.nullable() }),
+    summary: 'The index that was committed, confirmed by a quorum; null when none confirmed it in time.',
+  }),
+  'raft.timeoutNow': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () => z.strictObject(routed),
+    summary: 'Leadership transfer: stand for election at once (dissertation §3.10).',
+  }),
+  'raft.installSnapshot': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({
+        ...routed,
+        ...included,
+        sizeBytes: positiveIntSchema.max(LIMITS.snapshotBytes).describe('Of the whole snapshot.'),
+        hash: z
+          .string()
+          .regex(/^[0-9a-f]{64}$/)
+          .describe('SHA-256 over the snapshot without its footer: two with the same are the same.'),
+        offset: nonNegativeIntSchema.describe('Where this piece begins, in bytes.'),
+        data: z.base64().min(1).max(MAX_PIECE_BASE64_LENGTH).describe(`Up to ${LIMITS.snapshotPieceBytes} bytes.`),
+      }),
+    summary: 'One piece of a snapshot, for a follower that needs entries which the leader has compacted (Raft §7).',
+  }),
+  'raft.installSnapshotReply': defineRpcMethodWithLazySchemas({
+    ...peer,
+    params: () =>
+      z.strictObject({ ...routed, ...included, nextOffset: nonNegativeIntSchema.describe('Where the next piece should begin.') }),
+    summary: 'Asks for the next piece. That all of it is installed is told by raft.appendEntriesReply.',
+  }),
+};

@@ -1,0 +1,180 @@
+/** Schemas of the status that a node reports, for validation by clients. store/replica/status.ts defines the types. */
+import { z } from 'zod';
+import { lazyValue } from '../../base/once.ts';
+import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
+import type { NodeEvent } from '../replica/status.ts';
+import {
+  finiteNumberSchema,
+  logIndexSchema,
+  millisecondsSchema,
+  nodeIdSchema,
+  nonNegativeIntSchema,
+  raftTermSchema,
+  revisionSchema,
+  shortTextSchema,
+  wallClockTimeSchema,
+} from './fields.ts';
+
+const roleField = z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'learner']);
+const refusalField = z.enum(VOTE_REFUSAL_REASONS);
+const nodeIds = z.array(nodeIdSchema).max(64);
+
+const peerProgress = lazyValue(() =>
+  z.object({
+    id: nodeIdSchema,
+    state: z.enum(['probe', 'replicate', 'snapshot']),
+    matchIndex: logIndexSchema,
+    nextIndex: logIndexSchema,
+    inflight: nonNegativeIntSchema,
+    heardAgoMs: millisecondsSchema.nullable(),
+  }),
+);
+
+const linkStatus = lazyValue(() =>
+  z.object({
+    peer: nodeIdSchema,
+    connected: z.boolean(),
+    rttMs: finiteNumberSchema.nullable(),
+    queuedBytes: nonNegativeIntSchema,
+    refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
+  }),
+);
+
+const syncTimes = lazyValue(() =>
+  z.object({
+    p50Ms: finiteNumberSchema,
+    p99Ms: finiteNumberSchema,
+    maxMs: finiteNumberSchema,
+    count: nonNegativeIntSchema,
+  }),
+);
+
+/** Schemas of the fields in a node's status for free disk space, memory use and quota. */
+const roomFields = () => ({
+  fullDisk: z
+    .object({ dir: shortTextSchema })
+    .optional()
+    .describe('Only while the disk has no room for new writes: the directory of the node that lies on it.'),
+  dataBytes: nonNegativeIntSchema.optional().describe('What the keys and values take in memory, about.'),
+  quotaBytes: nonNegativeIntSchema.optional().describe('What they may take, if there is a quota.'),
+  shortage: z
+    .object({ refusesWrites: z.boolean(), detail: shortTextSchema })
+    .optional()
+    .describe('Only while the data are near a quota or a limit of memory, or beyond it.'),
+});
+
+const clocks = {
+  certificateEndsAt: finiteNumberSchema
+    .optional()
+    .describe('End of the certificate that new connections get, in milliseconds since 1970.'),
+  wallTime: finiteNumberSchema.optional().describe("The node's clock, in milliseconds since 1970."),
+  uptimeMs: millisecondsSchema,
+};
+
+/** Schema of a node's status: everything that a member knows of itself. Times are milliseconds, sizes bytes. */
+export const memberStatusSchema = lazyValue(() =>
+  z.object({
+    id: nodeIdSchema,
+    cluster: shortTextSchema,
+    version: shortTextSchema.optional().describe("Release of the node's program."),
+    role: roleField,
+    term: raftTermSchema,
+    votedFor: nodeIdSchema.nullable(),
+    leader: nodeIdSchema.nullable(),
+    configuration: z.object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds }),
+    lastIndex: logIndexSchema,
+    lastTerm: raftTermSchema,
+    commitIndex: logIndexSchema,
+    durableIndex: logIndexSchema,
+    repairing: z.boolean().describe('Its disk lost entries: it has no vote until others have given them back.'),
+    waitsFor: shortTextSchema.optional().describe('Why the node takes no part yet, in a sentence.'),
+    appliedIndex: logIndexSchema,
+    snapshotIndex: logIndexSchema,
+    compactedIndex: logIndexSchema,
+    election: z.object({ elapsedMs: millisecondsSchema, timeoutMs: millisecondsSchema }).nullable(),
+    votes: z.object({ granted: nodeIds, refused: nodeIds }).nullable(),
+    peers: z.array(peerProgress()).max(64),
+    transferTo: nodeIdSchema.nullable(),
+    revision: revisionSchema,
+    keys: nonNegativeIntSchema,
+    sessions: nonNegativeIntSchema,
+    leases: nonNegativeIntSchema.optional().describe('How many leases there are.'),
+    tail: z.object({ first: logIndexSchema, terms: z.array(raftTermSchema).max(1_024) }),
+    checkpoints: z
+      .array(z.object({ index: logIndexSchema, hash: nonNegativeIntSchema }))
+      .max(16)
+      .describe('Hashes of the state at multiples of 256 and at `appliedIndex`: equal on all members at an equal index.'),
+    divergence: z
+      .object({ index: logIndexSchema, from: nodeIds, stopped: z.boolean() })
+      .optional()
+      .describe(
+        'Its state after `index` differs from that of `from`. `stopped`: they are a majority, and this node does not serve.',
+      ),
+    links: z.array(linkStatus()).max(64),
+    queues: z.object({ proposals: nonNegativeIntSchema, reads: nonNegativeIntSchema, unsynced: nonNegativeIntSchema }),
+    loopDelay: z.object({ p99Ms: finiteNumberSchema, maxMs: finiteNumberSchema }),
+    sync: syncTimes(),
+    memoryBytes: nonNegativeIntSchema,
+    processor: z
+      .object({ userMs: finiteNumberSchema, systemMs: finiteNumberSchema })
+      .optional()
+      .describe('Processor time that the process has used since its start.'),
+    ...roomFields(),
+    ...clocks,
+  }),
+);
+
+/** Schema of one entry of a node's Raft log, for display to people: `text` may be cut, and is not escaped for a terminal. */
+export const raftLogRowSchema = lazyValue(() =>
+  z.object({
+    index: logIndexSchema,
+    term: raftTermSchema,
+    kind: z.enum(['noop', 'command', 'config']),
+    time: wallClockTimeSchema,
+    text: shortTextSchema,
+    request: z
+      .object({ session: nonNegativeIntSchema, sequence: nonNegativeIntSchema })
+      .nullable()
+      .describe('The name of a write within its session: a retry has the same.'),
+  }),
+);
+
+const ballot = { term: raftTermSchema, preVote: z.boolean(), granted: z.boolean(), refusal: refusalField.nullable() };
+
+export const raftEventSchema = lazyValue(() =>
+  z.discriminatedUnion('type', [
+    z.object({
+      type: z.literal('role'),
+      role: roleField,
+      term: raftTermSchema,
+      leader: nodeIdSchema.nullable(),
+      reason: shortTextSchema,
+    }),
+    z.object({ type: z.literal('election'), term: raftTermSchema, preVote: z.boolean(), reason: shortTextSchema }),
+    z.object({ type: z.literal('vote-cast'), to: nodeIdSchema, ...ballot }),
+    z.object({ type: z.literal('vote-received'), from: nodeIdSchema, ...ballot }),
+    z.object({ type: z.literal('truncated'), from: logIndexSchema, to: logIndexSchema, leader: nodeIdSchema }),
+    z.object({ type: z.literal('repair'), since: raftTermSchema, state: z.enum(['begun', 'done']) }),
+    z.object({
+      type: z.literal('snapshot'),
+      index: logIndexSchema,
+      state: z.enum(['taken', 'installed', 'sending']),
+      peer: nodeIdSchema.nullable(),
+    }),
+    z.object({ type: z.literal('transfer'), to: nodeIdSchema, state: z.enum(['started', 'sent', 'aborted']) }),
+  ]),
+);
+
+const numbered = { seq: nonNegativeIntSchema, node: nodeIdSchema, time: wallClockTimeSchema };
+
+/** Schema for the parameters of the `node.event` notification, which a node sends to its subscribers. */
+export const nodeEventSchema = lazyValue(
+  () =>
+    z.discriminatedUnion('topic', [
+      z.object({ topic: z.literal('raft'), ...numbered, event: raftEventSchema() }),
+      z.object({ topic: z.literal('status'), node: nodeIdSchema, time: wallClockTimeSchema, status: memberStatusSchema() }),
+      z.object({ topic: z.literal('fault'), ...numbered, text: shortTextSchema }),
+    ]) satisfies z.ZodType<NodeEvent>,
+);
+
+export const nodeEventTopicSchema = z.enum(['raft', 'status', 'fault']);

@@ -1,0 +1,125 @@
+/** Schemas of the RPC methods for transactions and compaction. */
+import { z } from 'zod';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import {
+  keyRangeParamSchemas,
+  kvValueParamSchemas,
+  rejectKeyCombinedWithRange,
+  requireExactlyOneValueField,
+  WRITE_CALL_ERROR_KINDS,
+  writeParamsSchema,
+} from './call-fields.ts';
+import { kvKeySchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
+import { keyValueSchema } from './history-schema.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+
+const comparedKey = {
+  key: kvKeySchema,
+  result: z
+    .enum(['equal', 'not-equal', 'greater', 'less'])
+    .default('equal')
+    .describe('What is found, compared with what is given.'),
+};
+const comparisonSchema = lazyValue(() =>
+  z.discriminatedUnion('target', [
+    z.strictObject({ ...comparedKey, target: z.literal('value'), ...kvValueParamSchemas }).check(requireExactlyOneValueField),
+    z.strictObject({
+      ...comparedKey,
+      target: z.enum(['version', 'create-revision', 'mod-revision', 'lease']),
+      operand: nonNegativeIntSchema,
+    }),
+  ]),
+);
+
+const putOperation = lazyValue(() =>
+  z
+    .strictObject({
+      type: z.literal('put'),
+      key: kvKeySchema,
+      ...kvValueParamSchemas,
+      lease: positiveIntSchema.optional().describe('The key ends with this lease.'),
+    })
+    .check(requireExactlyOneValueField),
+);
+const deleteOperation = lazyValue(() =>
+  z
+    .strictObject({ type: z.literal('delete'), key: kvKeySchema.optional(), ...keyRangeParamSchemas })
+    .check(rejectKeyCombinedWithRange)
+    .check((context) => {
+      const { type: _, ...selection } = context.value;
+      if (Object.values(selection).some((bound) => bound !== undefined)) return;
+      const message = 'says no keys: give `key`, `prefix`, `start` or `end` (an empty `prefix` means all keys)';
+      context.issues.push({ code: 'custom', input: context.value, message });
+    }),
+);
+const rangeOperation = lazyValue(() =>
+  z
+    .strictObject({
+      type: z.literal('range'),
+      key: kvKeySchema.optional(),
+      ...keyRangeParamSchemas,
+      limit: nonNegativeIntSchema.max(LIMITS.transactionRows).optional(),
+      reverse: z.boolean().optional(),
+      keysOnly: z.boolean().optional(),
+      countOnly: z.boolean().optional(),
+    })
+    .check(rejectKeyCombinedWithRange),
+);
+const operationsSchema = lazyValue(() =>
+  z
+    .array(z.discriminatedUnion('type', [putOperation(), deleteOperation(), rangeOperation()]))
+    .max(LIMITS.transactionOperations)
+    .default([]),
+);
+
+const operationResultSchema = lazyValue(() =>
+  z.discriminatedUnion('type', [
+    z.object({ type: z.literal('put') }),
+    z.object({ type: z.literal('delete'), deleted: nonNegativeIntSchema }),
+    z.object({
+      type: z.literal('range'),
+      kvs: z.array(keyValueSchema()),
+      count: nonNegativeIntSchema,
+      more: z.boolean(),
+    }),
+  ]),
+);
+
+export const TRANSACTION_METHOD_SPECS = {
+  'kv.txn': defineRpcMethodWithLazySchemas({
+    params: () =>
+      writeParamsSchema({
+        compare: z
+          .array(comparisonSchema())
+          .max(LIMITS.transactionComparisons)
+          .default([])
+          .describe(
+            '`target` is `value`, with `value` or `base64`, or one of `version`, `create-revision`, `mod-revision` and `lease`, with a number as `operand`. ' +
+              '`result` is `equal` (default), `not-equal`, `greater` or `less`. For a key that does not exist, numbers are 0 and no comparison of the value holds.',
+          ),
+        success: operationsSchema().describe(
+          'Carried out if all comparisons hold: `put` of `key`, `value` or `base64`, `lease`?; `delete` and `range` of a `key`, or of keys as in `kv.range`. No key may change twice.',
+        ),
+        failure: operationsSchema().describe('Carried out otherwise.'),
+      }),
+    result: () =>
+      z.object({
+        succeeded: z.boolean().describe('Whether all comparisons held.'),
+        revision: revisionSchema.describe('Of the store afterwards; all changes of the transaction have this one.'),
+        results: z
+          .array(operationResultSchema())
+          .describe('One for each operation carried out; `range` sees the changes of the operations before it.'),
+      }),
+    role: 'client',
+    summary: 'Compares keys, then carries out one of two lists of operations, as one step.',
+    errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
+  }),
+  'kv.compact': defineRpcMethodWithLazySchemas({
+    params: () => writeParamsSchema({ revision: positiveIntSchema.describe('The oldest revision that stays readable.') }),
+    result: () => z.object({ compactedBelow: revisionSchema, revision: revisionSchema }),
+    role: 'client',
+    summary: 'Forgets the history before a revision, on all nodes.',
+    errors: [...WRITE_CALL_ERROR_KINDS, 'COMPACTED', 'UPGRADE_NEEDED'],
+  }),
+};

@@ -1,0 +1,133 @@
+/** Every lesson goes through, in virtual time, with any winner and any prediction; and its data is whole. */
+import { describe, expect, it } from 'vitest';
+import { measureRowWidth, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import { renderLessonPane } from '../../../src/console/views/lesson-pane.ts';
+import {
+  LESSON_NAMES,
+  type Lesson,
+  type LessonChoicePredictionStep,
+  type LessonNumberPredictionStep,
+  type LessonStep,
+} from '../../../src/lab/lesson/lesson.ts';
+import { LESSONS } from '../../../src/lab/lesson/lessons.ts';
+import type { LessonPage } from '../../../src/lab/lesson/shown.ts';
+import type { BilingualText } from '../../../src/lab/lesson/text.ts';
+import { parseScenarioCondition } from '../../../src/lab/scenario/condition.ts';
+import { parseScenarioStatement } from '../../../src/lab/scenario/statement.ts';
+import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { choosing, learn } from '../../support/learner.ts';
+import { searchCases } from '../../support/search-size.ts';
+
+const HAN = /\p{sc=Han}/u;
+/** Terminals disagree on the width of these: quotation marks, dashes, dots and arrows outside of ASCII. */
+const AMBIGUOUS = /[\u00a1-\u02ff\u2010-\u2bff]/u;
+const ASCII = /^[\x20-\x7e]+$/;
+/** Rows of text in a pane at 80x24 that leave the view what it needs. */
+const MAX_ROWS = 13;
+
+const stepsOf = (lesson: Lesson): readonly LessonStep[] => lesson.parts.flatMap(({ steps }) => steps);
+
+function textsOf(lesson: Lesson): readonly BilingualText[] {
+  const ofStep = (step: LessonStep): readonly BilingualText[] => {
+    const own = [step.text];
+    if (step.type === 'guess') return [...own, step.unit];
+    if (step.type !== 'ask' || typeof step.choices === 'function') return own;
+    return [...own, ...step.choices.flatMap(({ text, because }) => (because === null ? [text] : [text, because]))];
+  };
+  return [
+    lesson.title,
+    lesson.summary,
+    lesson.remember,
+    ...lesson.parts.map(({ title }) => title),
+    ...stepsOf(lesson).flatMap(ofStep),
+  ];
+}
+
+function expectBoth({ en, zh }: BilingualText): void {
+  expect(en).toMatch(ASCII);
+  // What a node answers is the same in every language.
+  if (zh !== en) expect(zh).toMatch(HAN);
+  expect(zh).not.toMatch(AMBIGUOUS);
+}
+
+const isQuestion = (step: LessonStep): step is LessonChoicePredictionStep | LessonNumberPredictionStep =>
+  step.type === 'ask' || step.type === 'guess';
+
+it('has the lessons that were promised', () => {
+  expect(LESSONS.map(({ name }) => name)).toEqual(LESSON_NAMES);
+});
+
+describe.each(LESSONS)('the lesson $name', (lesson) => {
+  it('says everything in both languages, in characters of one width everywhere', () => {
+    for (const text of textsOf(lesson)) expectBoth(text);
+  });
+
+  it('compares each prediction once, after it was asked, and asks with two to four answers', () => {
+    for (const { steps } of lesson.parts) {
+      const asked = steps.filter(isQuestion).map(({ id }) => id);
+      const compared = steps.flatMap((step) => (step.type === 'compare' ? [step.of] : []));
+      expect(compared.toSorted()).toEqual(asked.toSorted());
+      for (const [i, step] of steps.entries()) {
+        if (step.type === 'compare') expect(steps.slice(0, i).some((each) => isQuestion(each) && each.id === step.of)).toBe(true);
+      }
+    }
+    const ids = stepsOf(lesson)
+      .filter(isQuestion)
+      .map(({ id }) => id);
+    expect(new Set(ids).size).toBe(ids.length);
+    for (const step of stepsOf(lesson)) {
+      if (step.type !== 'ask' || typeof step.choices === 'function') continue;
+      expect(step.choices.length).toBeGreaterThanOrEqual(2);
+      expect(step.choices.length).toBeLessThanOrEqual(4);
+      expect(new Set(step.choices.map(({ id }) => id)).size).toBe(step.choices.length);
+    }
+  });
+
+  it('is written in the language of scenarios', () => {
+    for (const step of stepsOf(lesson)) {
+      if (step.type === 'do')
+        for (const deed of step.deeds) expect(['say', 'cluster']).not.toContain(parseScenarioStatement(deed).type);
+      if (step.type !== 'observe') continue;
+      for (const deed of step.deeds ?? []) parseScenarioStatement(deed);
+      if (typeof step.until !== 'function') for (const condition of step.until) parseScenarioCondition(condition);
+    }
+  });
+
+  // In `npm test` every other lesson is in English, and the rest in Chinese.
+  it.each(searchCases([1, 2, 3, 4], [1 + (LESSONS.indexOf(lesson) % 2)]))(
+    'goes through with seed %i, and every page fits',
+    async (seed) => {
+      const world = await SimulatedScenarioEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);
+      const language = seed % 2 === 0 ? 'zh' : 'en';
+      const { pages, progress } = await learn(lesson, world, { react: choosing(seed - 1), language });
+      const outcomes = pages.filter(({ kind }) => kind === 'outcome');
+      const asked = stepsOf(lesson).filter(isQuestion);
+      expect(outcomes).toHaveLength(asked.length);
+      expect(outcomes.filter(({ verdict }) => verdict === 'none' || verdict === 'other').map(({ text }) => text)).toEqual([]);
+      expect(
+        outcomes.filter(({ verdict, because }) => verdict === 'wrong' && because === null).map(({ predicted }) => predicted),
+      ).toEqual(
+        outcomes
+          .filter(({ verdict, predicted }) => verdict === 'wrong' && /^\d/.test(predicted ?? ''))
+          .map(({ predicted }) => predicted),
+      );
+      for (const page of pages) {
+        if (language === 'zh') expect(page.text).not.toMatch(AMBIGUOUS);
+        else expect(page.text).toMatch(ASCII);
+        expectToFit(page);
+      }
+      expect(pages.at(-1)).toMatchObject({ kind: 'end', remember: lesson.remember[language] });
+      expect(progress.at(-1)).toMatchObject({ done: true, part: 0, step: 0 });
+    },
+  );
+});
+
+function expectToFit(shown: LessonPage): void {
+  const rows = renderLessonPane({ shown, typed: '', folded: false }, 80, 20, UTF8_GLYPHS);
+  const text = rows.map(terminalRowToPlainText);
+  const { step, figure } = shown;
+  expect(rows.length, `${step}: ${text.join('\n')}`).toBeLessThanOrEqual(figure === null ? MAX_ROWS + 1 : 20);
+  expect(text.filter((line) => line.trim() === UTF8_GLYPHS.ellipsis)).toEqual([]);
+  expect(rows.filter((row) => measureRowWidth(row) > 80).map(terminalRowToPlainText)).toEqual([]);
+}

@@ -1,0 +1,34 @@
+/** Every story that is shipped goes, in virtual time, as it is written. UPDATE_GOLDENS=1 writes what was printed. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
+import { parseScenarioScript, replaceExpectedScenarioOutputs, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
+import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+
+const FOLDER = resolve(import.meta.dirname, '../../../scenarios');
+const OTHER_SEED = 2;
+const update = process.env['UPDATE_GOLDENS'] === '1';
+
+/** With other delays and other winners: what a story prints may not depend on them, or it would fail on real nodes. */
+async function expectTheSame(script: ScenarioScript): Promise<void> {
+  const { failure } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape, OTHER_SEED));
+  expect(failure?.message, `seed ${OTHER_SEED}`).toBeUndefined();
+}
+
+describe('a shipped story', () => {
+  for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.txt'))) {
+    it(name, async () => {
+      const file = join(FOLDER, name);
+      const text = readFileSync(file, 'utf8');
+      const script = parseScenarioScript(`scenarios/${name}`, text);
+      expect(script.title).not.toBe('');
+      const { outputs, failure } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape), {
+        update,
+      });
+      expect(failure?.message).toBeUndefined();
+      if (!update) await expectTheSame(script);
+      if (update) writeFileSync(file, replaceExpectedScenarioOutputs(script, text, outputs));
+    });
+  }
+});

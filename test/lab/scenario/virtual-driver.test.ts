@@ -1,0 +1,18 @@
+import { describe } from 'vitest';
+import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { describeDriverContract } from '../../support/driver-contract.ts';
+
+describe('the driver of a simulated cluster', () => {
+  describeDriverContract(() => SimulatedScenarioEnvironment.open({ nodes: 3, snapshotEntries: null }), {
+    capabilities: [
+      'process-faults',
+      'link-faults',
+      'node-faults',
+      'power-loss',
+      'transfer-leadership',
+      'elections',
+      'member-changes',
+    ],
+    isWritable: true,
+  });
+});

@@ -1,0 +1,40 @@
+import { describe, expect, it } from 'vitest';
+import { SimWriteSession } from '../../../../src/lab/sim/clients/write-session.ts';
+
+describe('a session that clients share', () => {
+  it('acknowledges what has ended up to the oldest open write', () => {
+    const session = new SimWriteSession();
+    expect(session.next()).toBeNull();
+    session.opened(7);
+    const [first, second, third] = [session.next(), session.next(), session.next()];
+    expect(third?.request).toEqual({ session: 7, sequence: 3, acknowledged: 0 });
+    third?.settle();
+    second?.settle();
+    expect(session.next()?.request.acknowledged).toBe(0);
+    first?.settle();
+    expect(session.next()?.request).toEqual({ session: 7, sequence: 5, acknowledged: 3 });
+  });
+
+  it('has 256 writes open at most, however many of them have ended behind the oldest', () => {
+    const session = new SimWriteSession();
+    session.opened(1);
+    const oldest = session.next();
+    for (let open = 1; open < 256; open += 1) {
+      expect(session.hasRoom).toBe(true);
+      session.next()?.settle();
+    }
+    expect(session.hasRoom).toBe(false);
+    oldest?.settle();
+    expect(session.hasRoom).toBe(true);
+  });
+
+  it('begins anew when it is forgotten, and not for a late word about the one before', () => {
+    const session = new SimWriteSession();
+    session.opened(1);
+    session.expired(1);
+    expect(session.isOpen).toBe(false);
+    session.opened(2);
+    session.expired(1);
+    expect(session.next()?.request).toEqual({ session: 2, sequence: 1, acknowledged: 0 });
+  });
+});

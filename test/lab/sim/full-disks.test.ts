@@ -1,0 +1,131 @@
+/** All nodes of a cluster on disks that are full: it goes on without writes, under any leader. */
+import { describe, expect, it } from 'vitest';
+import { asNodeId, type NodeId } from '../../../src/base/brand.ts';
+import { createSeededRandom } from '../../../src/base/random.ts';
+import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
+import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
+import type { KvCommand } from '../../../src/store/kv/commands.ts';
+import { searchSize } from '../../support/search-size.ts';
+
+const ANSWER_MS = 3_000;
+
+class World {
+  readonly cluster: SimCluster;
+  #writes = 0;
+
+  constructor(seed: number, nodes = 3) {
+    this.cluster = new SimCluster({
+      random: createSeededRandom(seed),
+      nodes,
+      latencyMs: [0.2, 1],
+      syncMs: [0.2, 1],
+      segmentBytes: 262_144,
+      note: () => {},
+      onDown: (node, byItself) => expect([node, byItself]).toEqual([node, false]),
+    });
+    this.cluster.start();
+    expect(this.write('put', 'before')).toBe('ok');
+  }
+
+  get leader(): SimNode {
+    const { cluster } = this;
+    expect(
+      cluster.until(() => cluster.isLed(), 10_000),
+      'somebody leads',
+    ).toBe(true);
+    const leader = cluster.leader();
+    if (leader === null) throw new Error('nobody leads');
+    return leader;
+  }
+
+  fill(full: boolean, ids: readonly string[] = ['n1', 'n2', 'n3']): void {
+    for (const [id, { disk }] of this.cluster.nodes) if (ids.includes(id)) disk.fill(full);
+  }
+
+  write(type: 'put' | 'delete', key: string, length = 10): string {
+    this.#writes += 1;
+    const value = String(this.#writes).padEnd(length, 'x');
+    const command: KvCommand = type === 'put' ? { type, key, value, request: null } : { type, key, request: null };
+    return this.#answer(({ clock, replica }, done) =>
+      replica?.propose(
+        encodeKvCommand(command),
+        simDeadlineFromNow(clock, ANSWER_MS),
+        (outcome) => done(outcome.ok ? 'ok' : outcome.error),
+        { growsStore: type === 'put' },
+      ),
+    );
+  }
+
+  read(): string {
+    return this.#answer(({ clock, replica }, done) =>
+      replica?.read(simDeadlineFromNow(clock, ANSWER_MS), (outcome) => done(outcome.ok ? 'ok' : outcome.error)),
+    );
+  }
+
+  transfer(to: NodeId): void {
+    this.leader.replica?.transferLeadership(to);
+    this.cluster.until(() => this.cluster.leader()?.id === to, 2_000);
+  }
+
+  #answer(ask: (leader: SimNode, done: (answer: string) => void) => void): string {
+    let answer: string | null = null;
+    ask(this.leader, (told) => {
+      answer = told;
+    });
+    this.cluster.until(() => answer !== null, 2 * ANSWER_MS);
+    return answer ?? 'none';
+  }
+}
+
+describe('a leader whose disk is full', () => {
+  it.each([['n1'], ['n1', 'n2']])('hands over to a node with room, as long as a majority has (full: %s)', (...full) => {
+    const world = new World(11, 5);
+    world.transfer(asNodeId('n1'));
+    world.fill(true, full);
+    const { term: before = 0 } = world.leader.replica?.coreStatus() ?? {};
+    expect(world.cluster.until(() => world.write('put', 'x', 20_000) === 'ok' && !full.includes(world.leader.id), 20_000)).toBe(
+      true,
+    );
+    expect(world.leader.replica?.coreStatus().term).toBeGreaterThan(before);
+    for (let i = 0; i < 20; i += 1) expect(world.write('put', 'x', 20_000)).toBe('ok');
+  });
+});
+
+describe('a cluster whose disks are all full', () => {
+  it.each([1, 2, 3, 4, 5].slice(0, searchSize(5)))(
+    'reads, deletes and changes its leader, and writes once there is room (seed %i)',
+    (seed) => {
+      const world = new World(seed);
+      world.fill(true);
+      // Entries in flight when the disks became full block no later ones, however large they are.
+      for (let i = 0; i < 4; i += 1) world.write('put', `large-${i}`, 60_000);
+      expect(world.write('put', 'small')).toBe('STORAGE_FULL');
+      for (const id of ['n1', 'n2', 'n3', 'n1']) {
+        world.transfer(asNodeId(id));
+        expect(world.read()).toBe('ok');
+        expect(world.write('delete', `before-${id}`)).toBe('ok');
+        expect(world.write('put', 'small')).toBe('STORAGE_FULL');
+      }
+      world.leader.crash();
+      expect(world.read()).toBe('ok');
+      world.fill(false);
+      for (const node of world.cluster.nodes.values()) if (!node.isRunning) node.start();
+      world.cluster.until(() => world.write('put', 'after') === 'ok', 10_000);
+      expect(world.write('put', 'after', 60_000)).toBe('ok');
+      expect(world.cluster.until(() => world.cluster.areEqual(), 20_000)).toBe(true);
+    },
+  );
+
+  it('keeps its leader once each has tried whether another has room', () => {
+    const world = new World(7);
+    world.fill(true);
+    while (world.write('put', 'x', 20_000) !== 'STORAGE_FULL') {}
+    expect(world.read()).toBe('ok');
+    world.cluster.until(() => false, 15_000);
+    const { id } = world.leader;
+    const { elections } = world.cluster;
+    world.cluster.until(() => false, 60_000);
+    expect([world.leader.id, world.cluster.elections - elections, world.read()]).toEqual([id, 0, 'ok']);
+  });
+});

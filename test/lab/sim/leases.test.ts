@@ -1,0 +1,54 @@
+/** What leases owe to clocks: they hold exactly as far as their length allows for clocks that run apart. */
+import { describe, expect, it } from 'vitest';
+import { LIMITS } from '../../../src/base/limits.ts';
+import type { ScheduledSimFault } from '../../../src/lab/sim/faults/faults.ts';
+import { SIM_IMMEDIATE_FIRST_START } from '../../../src/lab/sim/faults/first-start.ts';
+import { SIM_EXTREME_CLOCK_RATES } from '../../../src/lab/sim/faults/kinds/clock-rate.ts';
+import { generateSimOptions, type SimLeaderLeaseOptions, type SimOptions } from '../../../src/lab/sim/options.ts';
+import { simulateCluster } from '../../../src/lab/sim/run.ts';
+import { searchSize } from '../../support/search-size.ts';
+
+/** A leader is cut off again and again, and its clock runs slowly: it believes in its lease for longer than it should. */
+const SCHEDULE: readonly ScheduledSimFault[] = Array.from({ length: 6 }, (_, i) => ({
+  kind: 'isolate',
+  node: 'leader',
+  clockRate: SIM_EXTREME_CLOCK_RATES.slowest,
+  forMs: 1_200,
+  atMs: 500 + i * 1_900,
+}));
+
+/** Busy clients of one key, and nothing else that goes wrong. */
+const SETTING: Partial<SimOptions> = {
+  clients: 6,
+  clientsPerSession: 1,
+  keys: 1,
+  thinkMs: [3, 25],
+  latencyMs: [0.2, 3],
+  readsAnywhere: 0,
+  storm: null,
+  ailment: null,
+  differences: { timeouts: 'none', wrongList: null },
+  firstStart: SIM_IMMEDIATE_FIRST_START,
+  lostDisks: 'none',
+};
+
+/** The first broken promise among a few seeds whose clients read by lease alone. */
+function firstBroken(leaseMs: number, seeds: number): string | null {
+  const leases: SimLeaderLeaseOptions = { leaseMs, clocksRunAlike: false, share: 1 };
+  for (let seed = 1; seed <= seeds; seed += 1) {
+    const options = { ...generateSimOptions(seed, { nodes: 3 }), ...SETTING, leases };
+    const { failure } = simulateCluster({ options, schedule: SCHEDULE });
+    if (failure !== null) return failure.invariant;
+  }
+  return null;
+}
+
+describe('a leader whose clock runs slowly', { timeout: 60_000 }, () => {
+  it('reads what is old when its lease is as long as votes are bound', () => {
+    expect(firstBroken(LIMITS.electionMs, 5)).toBe('a read sees all that ended before it began');
+  });
+
+  it('does not when its lease is as much shorter as its clock is slower', () => {
+    expect(firstBroken(LIMITS.electionMs * SIM_EXTREME_CLOCK_RATES.slowest, searchSize(5))).toBeNull();
+  });
+});

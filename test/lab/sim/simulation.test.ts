@@ -1,0 +1,83 @@
+import { describe, expect, it } from 'vitest';
+import { createSeededRandom } from '../../../src/base/random.ts';
+import { SIM_FAULT_KINDS } from '../../../src/lab/sim/faults/faults.ts';
+import { generateSimFaultSchedule } from '../../../src/lab/sim/faults/nemesis.ts';
+import { generateSimOptions } from '../../../src/lab/sim/options.ts';
+import { type SimResult, simulateCluster } from '../../../src/lab/sim/run.ts';
+import { searchSize } from '../../support/search-size.ts';
+
+const SEEDS = searchSize(20, 12);
+
+describe('a simulated cluster', () => {
+  it('keeps every promise through all kinds of faults, and works again when they are healed', () => {
+    const results: SimResult[] = [];
+    for (let seed = 1; seed <= SEEDS; seed += 1) {
+      const result = simulateCluster({ options: generateSimOptions(seed) });
+      expect(result.failure, `seed ${seed}`).toBeNull();
+      results.push(result);
+    }
+    const sum = (part: (result: SimResult) => number): number => results.reduce((total, result) => total + part(result), 0);
+    // Runs in which nothing happens would prove nothing.
+    expect(sum(({ figures }) => figures.operations.ok)).toBeGreaterThan(SEEDS * 150);
+    expect(sum(({ figures }) => figures.operations.unknown)).toBeGreaterThan(0);
+    expect(sum(({ figures }) => figures.restarts)).toBeGreaterThan(SEEDS * 3);
+    expect(sum(({ figures }) => figures.elections)).toBeGreaterThan(SEEDS * 3);
+    expect(results.every(({ schedule }) => schedule.length >= 20)).toBe(true);
+    const kinds = new Set(results.flatMap(({ figures }) => Object.keys(figures.faults)));
+    expect([...kinds].sort()).toEqual([...SIM_FAULT_KINDS].sort());
+    expect(results.every(({ figures }) => figures.historyChecked)).toBe(true);
+  }, 60_000);
+
+  it('lets transactions change several keys at once, and leases end', () => {
+    const done = new Map<string, number>();
+    for (let seed = 1; seed <= 6; seed += 1) {
+      const { failure, figures, operations } = simulateCluster({ options: generateSimOptions(seed, { transactions: true }) });
+      expect(failure, `seed ${seed}`).toBeNull();
+      expect(figures.historyChecked).toBe(true);
+      for (const { action, result } of operations) {
+        const name = result.outcome === 'ok' && result.type === 'transaction' ? `transaction ${result.succeeded}` : action.type;
+        if (result.outcome === 'ok') done.set(name, (done.get(name) ?? 0) + 1);
+      }
+    }
+    for (const name of ['transaction true', 'transaction false', 'grant-lease', 'keep-alive', 'revoke-lease', 'compact'])
+      expect(done.get(name), name).toBeGreaterThan(5);
+  }, 60_000);
+
+  it.each([1, 2, 9])(
+    'has any size: %i nodes',
+    (nodes) => {
+      for (let seed = 1; seed <= 2; seed += 1) {
+        const { failure, figures } = simulateCluster({ options: generateSimOptions(seed, { nodes, seconds: 4 }) });
+        expect(failure, `seed ${seed}`).toBeNull();
+        expect(figures.operations.ok).toBeGreaterThan(0);
+      }
+    },
+    30_000,
+  );
+
+  it('goes the same way for the same seed, to the last microsecond', () => {
+    const lines: string[] = [];
+    const options = generateSimOptions(7, { seconds: 6 });
+    const first = simulateCluster({ options, onTrace: (line) => lines.push(JSON.stringify(line)) });
+    let place = 0;
+    const second = simulateCluster({
+      options,
+      onTrace: (line) => {
+        if (JSON.stringify(line) !== lines[place]) throw new Error(`step ${place} differs: ${lines[place]}`);
+        place += 1;
+      },
+    });
+    expect(second).toEqual(first);
+    expect(place).toBe(first.figures.steps);
+    expect(simulateCluster({ options: generateSimOptions(8, { seconds: 6 }) }).hash).not.toBe(first.hash);
+  }, 30_000);
+
+  it('has fewer than a majority of rotten disks, whatever is drawn', () => {
+    for (let seed = 1; seed <= 200; seed += 1) {
+      const options = { ...generateSimOptions(seed), faultKinds: ['bit-rot' as const] };
+      const schedule = generateSimFaultSchedule(options, createSeededRandom(seed));
+      const rotten = new Set(schedule.flatMap((fault) => (fault.kind === 'bit-rot' ? [fault.node] : [])));
+      expect(rotten.size).toBeLessThanOrEqual((options.nodes - 1) >> 1);
+    }
+  });
+});

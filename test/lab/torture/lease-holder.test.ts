@@ -1,0 +1,58 @@
+import { describe, expect, it } from 'vitest';
+import { checkLinearizability } from '../../../src/check/check.ts';
+import type { RecordedOperation } from '../../../src/check/history.ts';
+import { OperationRecorder } from '../../../src/check/recorder.ts';
+import type { TransactionalKvClient } from '../../../src/client/transactional-client.ts';
+import { TortureLeaseHolder } from '../../../src/lab/torture/lease-holder.ts';
+import { TortureHistoryRecordingClient } from '../../../src/lab/torture/recorded-kv.ts';
+
+const LEASE = 7;
+
+/** Holds one lease on a store that loses its key at the `lostAt`-th read. */
+async function hold(
+  lostAt: number,
+): Promise<{ readonly operations: readonly RecordedOperation[]; readonly keys: readonly string[] }> {
+  const data = new Map<string, string>();
+  const { promise: hasRead, resolve } = Promise.withResolvers<void>();
+  let reads = 0;
+  const client = {
+    grantLease: async () => ({ id: LEASE, ttlMs: 1_000 }),
+    keepLeasesAlive: async () => [1_000],
+    transaction: async () => ({}),
+    put: async (key: string, value: string) => {
+      data.set(key, value);
+      return { revision: 1 };
+    },
+    get: async (key: string) => {
+      reads += 1;
+      if (reads >= lostAt) data.delete(key);
+      if (reads === 3) resolve();
+      const value = data.get(key);
+      return { kv: value === undefined ? null : { key, value }, revision: 1 };
+    },
+  } as unknown as TransactionalKvClient;
+  const operations: RecordedOperation[] = [];
+  const recorder = new OperationRecorder((operation) => operations.push(operation));
+  const kv = new TortureHistoryRecordingClient(client, recorder, 'holder', 1_000);
+  const holder = new TortureLeaseHolder({ client, kv, recorder, prefix: 'k' });
+  await hasRead;
+  await holder.stop();
+  return { operations: operations.map((operation) => ({ ...operation, revision: null })), keys: holder.keys };
+}
+
+describe('a holder of leases', () => {
+  it('records the end of its lease no earlier than half of its time after the last keep-alive', async () => {
+    const { keys, operations } = await hold(Number.POSITIVE_INFINITY);
+    expect(keys).toEqual(['k0']);
+    const end = operations.find(({ op }) => op === 'revoke');
+    const lastRead = operations.findLast(({ op }) => op === 'get');
+    expect(end).toMatchObject({ lease: String(LEASE), outcome: 'unknown' });
+    expect((end?.call ?? 0) - (lastRead?.call ?? 0)).toBeGreaterThan(400_000);
+    expect(checkLinearizability(operations).verdict).toBe('linearizable');
+  });
+
+  it('makes a key that ends early a violation', async () => {
+    const { operations } = await hold(2);
+    expect(checkLinearizability(operations).verdict).toBe('not-linearizable');
+  });
+});

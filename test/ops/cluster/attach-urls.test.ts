@@ -1,0 +1,52 @@
+/** What a person reads when a cluster is attached by urls and none of its nodes lets the program in. */
+
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import { connectClusterByUrls } from '../../../src/ops/cluster/open-driver.ts';
+import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
+import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
+import { accessTokens } from '../../support/access-tokens.ts';
+import { CLUSTER, MEMBERS, TOKENS } from '../../support/fake-node.ts';
+
+let dir = '';
+let server: NodeWebSocketServer;
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), 'raftkv-attach-'));
+  server = await startWebSocketServer({
+    ...{
+      self: asNodeId('n1'),
+      clusterId: CLUSTER,
+      members: MEMBERS,
+      tokens: accessTokens(TOKENS),
+      hostNames: [],
+      host: '127.0.0.1',
+      port: 0,
+    },
+    ...{ tls: null, log: () => {} },
+    onConnection: (socket, { role }) => void new RpcSocket(socket, { role, handlers: new Map(), log: () => {} }),
+  });
+});
+afterEach(async () => {
+  await server.close();
+  await rm(dir, { recursive: true });
+});
+
+async function problem(scheme: string, token: string): Promise<string> {
+  const file = join(dir, 'token');
+  await writeFile(file, token, { mode: 0o600 });
+  return connectClusterByUrls([`${scheme}://127.0.0.1:${server.port}/`], file).then(
+    () => 'attached',
+    (error) => String(error.message).replaceAll(String(server.port), 'PORT'),
+  );
+}
+
+// The bug: each of these was told as "None of these nodes answers", without a reason.
+it('names the reason for each url', async () => {
+  expect(await problem('ws', 'wrong')).toBe(
+    'None of these nodes answers: ws://127.0.0.1:PORT/: refused the connection (HTTP 401): it does not know this token; take the token file of the same cluster',
+  );
+  expect(await problem('wss', TOKENS.client)).toMatch(/^None of these nodes answers: wss:.* write ws:\/\/ instead of wss:\/\/$/);
+});

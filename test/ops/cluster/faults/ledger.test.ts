@@ -1,0 +1,163 @@
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import {
+  type ActiveFaultLedger,
+  type ActiveFaultLedgerEntry,
+  addFaultToLedger,
+  addOrReplaceLinkFault,
+  clearActiveFaultLedger,
+  combineActiveFaultRules,
+  EMPTY_ACTIVE_FAULT_LEDGER,
+  readActiveFaultLedger,
+  removeNodesFromActiveFaultLedger,
+  restorePreviousLinkFault,
+  writeActiveFaultLedger,
+} from '../../../../src/ops/cluster/faults/ledger.ts';
+import { clusterFilePaths } from '../../../../src/ops/cluster/files/directory.ts';
+import { readPrivateFile, replacePrivateFile } from '../../../../src/ops/cluster/files/private-files.ts';
+import { buildFaultRules, formatFaultCommand } from '../../../../src/store/fault/cluster-faults.ts';
+import type { LinkFault } from '../../../../src/store/fault/plan.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
+import { RPC_METHODS } from '../../../../src/store/wire/methods.ts';
+
+const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(asNodeId) as [never, never, never];
+const ALL = [n1, n2, n3];
+
+let dir = '';
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), 'raftkv-ledger-'));
+});
+afterEach(() => rm(dir, { recursive: true, force: true }));
+
+function fault(kind: ActiveFaultLedgerEntry['kind'], nodes: readonly never[]): Omit<ActiveFaultLedgerEntry, 'id'> {
+  return { kind, command: `${kind} ${nodes.join(',')}`, nodes, ...NO_ACTIVE_FAULT_RULES, since: 1, until: null, owner: 'cli' };
+}
+
+function ledgerOf(...faults: Omit<ActiveFaultLedgerEntry, 'id'>[]): ActiveFaultLedger {
+  return faults.reduce<ActiveFaultLedger>((ledger, each) => addFaultToLedger(ledger, each).ledger, EMPTY_ACTIVE_FAULT_LEDGER);
+}
+
+describe('the ledger', () => {
+  it('is empty before anything happened, and comes back as it was written', async () => {
+    expect(await readActiveFaultLedger(dir)).toEqual(EMPTY_ACTIVE_FAULT_LEDGER);
+    const ledger = ledgerOf({
+      ...fault('isolate', [n2]),
+      links: buildFaultRules({ type: 'isolate', nodes: [n2], forMs: null }, ALL, 77).links,
+      until: 77,
+    });
+    await writeActiveFaultLedger(dir, ledger);
+    expect(await readActiveFaultLedger(dir)).toEqual(ledger);
+  });
+
+  it('puts the plan beside it that nodes read when they start, in the form that the wire takes', async () => {
+    const links = buildFaultRules({ type: 'partition', groups: [[n1], [n2, n3]], forMs: null }, ALL, null).links;
+    const ledger = ledgerOf({ ...fault('partition', ALL), links });
+    await writeActiveFaultLedger(dir, ledger);
+    const plan: unknown = JSON.parse(await readFile(clusterFilePaths.plan(dir), 'utf8'));
+    expect(plan).toEqual(combineActiveFaultRules(ledger));
+    expect(RPC_METHODS['fault.set'].params.safeParse({ plan }).success).toBe(true);
+  });
+
+  it('changes the newest fault on the very same link, and knows what it was', async () => {
+    const on = (from: never, to: never, ms: number, until: number | null = null) => ({
+      ...fault('link', [from, to]),
+      command: `link ${from} ${to} --delay ${ms}ms`,
+      links: [{ from, to, drop: 0, delayMs: [ms, ms] as const, duplicate: 0, until }],
+      until,
+    });
+    let { ledger } = addOrReplaceLinkFault(ledgerOf(on(n2, n1, 5)), on(n1, n2, 10, 99));
+    expect(ledger.faults.map(({ command }) => command)).toEqual(['link n2 n1 --delay 5ms', 'link n1 n2 --delay 10ms']);
+    ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, 20)));
+    expect(ledger.faults.map(({ id, command }) => [id, command])).toEqual([
+      [1, 'link n2 n1 --delay 5ms'],
+      [3, 'link n1 n2 --delay 20ms'],
+    ]);
+    await writeActiveFaultLedger(dir, ledger);
+    expect(await readActiveFaultLedger(dir)).toEqual(ledger);
+    const [, changed] = ledger.faults;
+    const back = restorePreviousLinkFault(ledger, changed as ActiveFaultLedgerEntry, 98)?.ledger.faults.at(-1);
+    expect(back).toMatchObject({ id: 4, command: 'link n1 n2 --delay 10ms', until: 99, since: 98, replaced: [] });
+    expect(restorePreviousLinkFault(ledger, changed as ActiveFaultLedgerEntry, 99), 'what it was would be over').toBeNull();
+    for (let ms = 30; ms < 1_000; ms += 10) ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, ms)));
+    expect(ledger.faults.at(-1)?.replaced).toHaveLength(32);
+    await writeActiveFaultLedger(dir, ledger);
+    expect(await readActiveFaultLedger(dir)).toEqual(ledger);
+  });
+
+  it('never gives a number twice', () => {
+    const first = addFaultToLedger(EMPTY_ACTIVE_FAULT_LEDGER, fault('kill', [n1]));
+    const second = addFaultToLedger(removeNodesFromActiveFaultLedger(first.ledger, [n1], ['kill']), fault('kill', [n1]));
+    expect([first.id, second.id]).toEqual([1, 2]);
+  });
+
+  it('takes single nodes out of a fault', () => {
+    const ledger = ledgerOf(fault('kill', [n1, n2]), fault('pause', [n2]), fault('isolate', [n2]));
+    const left = removeNodesFromActiveFaultLedger(ledger, [n2], ['kill', 'pause']);
+    expect(left.faults.map(({ command, nodes }) => [command, nodes])).toEqual([
+      ['kill n1', ['n1']],
+      ['isolate n2', ['n2']],
+    ]);
+  });
+
+  it('is not believed when it is damaged', async () => {
+    const hostile = {
+      nextId: 1,
+      rotten: [],
+      faults: [
+        { id: 1, kind: 'kill', command: 'x', nodes: ['../../etc'], ...NO_ACTIVE_FAULT_RULES, since: 0, until: null, owner: 'x' },
+      ],
+    };
+    for (const text of [JSON.stringify(hostile), '{"nextId":', '']) {
+      await replacePrivateFile(clusterFilePaths.faults(dir), text, { durable: false });
+      expect(await readActiveFaultLedger(dir)).toEqual(EMPTY_ACTIVE_FAULT_LEDGER);
+    }
+  });
+
+  it('takes its plan with it when it was lost: no node starts with faults that nobody can heal', async () => {
+    await writeActiveFaultLedger(dir, ledgerOf(fault('isolate', [n1])));
+    await replacePrivateFile(clusterFilePaths.faults(dir), '', { durable: false });
+    await clearActiveFaultLedger(dir);
+    expect(await readPrivateFile(clusterFilePaths.plan(dir), 1_000)).toBeNull();
+  });
+});
+
+describe('the rules of a fault', () => {
+  const cutLinks = (rules: readonly LinkFault[]): string[] => rules.map(({ from, to, drop }) => `${from}>${to}:${drop}`).sort();
+
+  it('isolate a node from all others in both directions', () => {
+    expect(cutLinks(buildFaultRules({ type: 'isolate', nodes: [n2], forMs: null }, ALL, null).links)).toEqual([
+      'n1>n2:1',
+      'n2>n1:1',
+      'n2>n3:1',
+      'n3>n2:1',
+    ]);
+  });
+
+  it('cut between groups and leave each group whole', () => {
+    const rules = buildFaultRules({ type: 'partition', groups: [[n1], [n2, n3]], forMs: null }, ALL, null).links;
+    expect(cutLinks(rules)).toEqual(['n1>n2:1', 'n1>n3:1', 'n2>n1:1', 'n3>n1:1']);
+  });
+
+  it('read as one would type them', () => {
+    const link = {
+      type: 'link',
+      from: n1,
+      to: n2,
+      bothWays: true,
+      drop: 0.2,
+      delayMs: [80, 120],
+      duplicate: 0,
+      forMs: null,
+    } as const;
+    expect(formatFaultCommand(link)).toBe('link n1 n2 --drop 0.2 --delay 80ms..120ms --both');
+    expect(formatFaultCommand({ ...link, bothWays: false, drop: 0, delayMs: [5, 5], duplicate: 1 })).toBe(
+      'link n1 n2 --delay 5ms --duplicate 1',
+    );
+    expect(formatFaultCommand({ type: 'partition', groups: [[n1, n2], [n3]], forMs: null })).toBe('partition n1,n2 / n3');
+    expect(buildFaultRules(link, ALL, 9).links).toHaveLength(2);
+    expect(buildFaultRules(link, ALL, 9).links.every(({ until }) => until === 9)).toBe(true);
+  });
+});

@@ -1,0 +1,108 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import {
+  computeStartupProgressFingerprint,
+  describeApplyBacklog,
+  findBestElectionCandidate,
+  isServingLeader,
+  ProgressDeadline,
+} from '../../../../src/ops/cluster/launch/wait-for-leader.ts';
+import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import { fakeStatus } from '../../../support/fake-status.ts';
+
+const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+
+// The bug: on a machine without processor time to spare, `start` gave up after 15 s although its nodes made progress.
+describe('a deadline that moves with progress', () => {
+  beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
+  afterEach(() => void vi.useRealTimers());
+
+  it('passes once there was none for so long, however long there was before', () => {
+    const deadline = new ProgressDeadline(15_000);
+    for (let percent = 0; percent < 10; percent += 1) {
+      vi.advanceTimersByTime(14_999);
+      deadline.update(`${percent} %`);
+    }
+    vi.advanceTimersByTime(14_999);
+    deadline.update('9 %');
+    expect(deadline.hasPassed).toBe(false);
+    vi.advanceTimersByTime(1);
+    expect(deadline.hasPassed).toBe(true);
+  });
+});
+
+// The bug: `start` called a cluster ready whose new leader had yet to apply its log and answered nothing.
+describe('a cluster that serves', () => {
+  const base = { role: 'leader', term: 3, commitIndex: 5, appliedIndex: 5, tail: { first: 4, terms: [2, 3] } };
+  it.each([
+    [base, true],
+    [{ ...base, commitIndex: 4 }, false],
+    [{ ...base, appliedIndex: 4 }, false],
+    [{ ...base, appliedIndex: 3 }, false],
+    [{ ...base, role: 'follower' }, false],
+    [{ ...base, commitIndex: 0, tail: { first: 1, terms: [] } }, false],
+  ])('has a leader that has committed and applied an entry of its own term: %j', (given, serves) => {
+    expect(isServingLeader(given as unknown as MemberStatus)).toBe(serves);
+  });
+});
+
+describe('the progress of a node', () => {
+  const now = fakeStatus(n1);
+  it.each([
+    { lastIndex: asLogIndex(6) },
+    { commitIndex: asLogIndex(6) },
+    { appliedIndex: asLogIndex(6) },
+    { links: [{ peer: n2, connected: true, rttMs: 1, queuedBytes: 0 }] },
+  ])('is seen by %j', (change) => {
+    expect(computeStartupProgressFingerprint({ ...now, ...change })).not.toBe(computeStartupProgressFingerprint(now));
+  });
+
+  it.each([{ term: asTerm(2) }, { role: 'pre-candidate' as const }, { uptimeMs: asMillis(9_000) }, { election: null }])(
+    'is not seen by %j',
+    (change) => {
+      expect(computeStartupProgressFingerprint({ ...now, ...change })).toBe(computeStartupProgressFingerprint(now));
+    },
+  );
+});
+
+describe('a node that applies its log', () => {
+  it('tells how much is left, when that is much', () => {
+    expect(describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 20 } as MemberStatus)).toBe(
+      'applies its log, 180,000 entries left',
+    );
+    expect(describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 165_000 } as MemberStatus)).toBeNull();
+    expect(describeApplyBacklog({ commitIndex: 3, appliedIndex: 3 } as MemberStatus)).toBeNull();
+  });
+});
+
+describe('the first candidate of a fresh start', () => {
+  const follower = (id: string, lastTerm: number, lastIndex: number, linked: number): MemberStatus =>
+    ({
+      id,
+      role: 'follower',
+      leader: null,
+      lastTerm,
+      lastIndex,
+      appliedIndex: 0,
+      links: Array.from({ length: linked }, () => ({ connected: true })),
+    }) as unknown as MemberStatus;
+
+  it('is the one whose log the others must accept, once it can reach them', () => {
+    const [one, other] = [follower('n1', 2, 9, 2), follower('n2', 3, 4, 2)];
+    expect(findBestElectionCandidate([one, other], 3)).toBe('n2');
+    expect(findBestElectionCandidate([one, { ...other, repairing: true }], 3)).toBe('n1');
+    const [behind, ahead] = [other, { ...other, id: n3, appliedIndex: asLogIndex(other.appliedIndex + 1) }];
+    expect([findBestElectionCandidate([behind, ahead], 3), findBestElectionCandidate([ahead, behind], 3)]).toEqual(['n3', 'n3']);
+    expect(findBestElectionCandidate([one, follower('n2', 2, 9, 0)], 3)).toBe('n1');
+    expect(findBestElectionCandidate([one, follower('n2', 3, 4, 0)], 3)).toBeNull();
+  });
+
+  it('is nobody while a majority is missing, a leader is known or an election is under way', () => {
+    const one = follower('n1', 1, 1, 2);
+    expect(findBestElectionCandidate([one], 3)).toBeNull();
+    expect(findBestElectionCandidate([one, { ...one, id: n2, leader: n3 }], 3)).toBeNull();
+    expect(findBestElectionCandidate([one, { ...one, id: n2, role: 'candidate' }], 3)).toBeNull();
+    expect(findBestElectionCandidate([one, { ...one, id: n2, role: 'pre-candidate' }], 3)).toBe('n1');
+    expect(findBestElectionCandidate([follower('n1', 0, 0, 0)], 1)).toBe('n1');
+  });
+});

@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
+import {
+  type MembershipRequestDependencies,
+  requestMembershipChange,
+} from '../../../../src/ops/cluster/members/request-change.ts';
+import { fakePicture } from '../../../support/fake-picture.ts';
+
+const N3 = asNodeId('n3');
+const refused = (reason: string): RpcError => new RpcError('MEMBERSHIP_REFUSED', { reason });
+
+/** Three nodes, of which n1 leads; each answer in turn, null for a change that is done. */
+function cluster(...answers: (RpcError | null)[]) {
+  const { nodes } = fakePicture(3, [1, 1, 1], 3);
+  const asked: string[] = [];
+  const admin = {
+    status: async (id: string) => {
+      const status = nodes.find((node) => node.id === id)?.status ?? null;
+      if (status === null) throw new RpcError('NO_QUORUM');
+      return status;
+    },
+    admin: async (_: string, method: string) => {
+      asked.push(method);
+      const answer = answers.shift();
+      if (answer !== null && answer !== undefined) throw answer;
+    },
+  } as unknown as MembershipRequestDependencies['admin'];
+  const requester = { admin, nodes: () => nodes.map(({ id }) => id), patienceMs: 300 };
+  const change = (method: Parameters<typeof requestMembershipChange>[1], id: string) =>
+    requestMembershipChange(requester, method, { id, force: false });
+  return { asked, change };
+}
+
+it('takes a refusal for success where the lost answer of an earlier leader explains it', async () => {
+  const { asked, change } = cluster(new RpcError('UNKNOWN_OUTCOME'), refused('change-under-way'), refused('unknown-member'));
+  await change('cluster.removeMember', N3);
+  expect(asked).toHaveLength(3);
+  await cluster(new RpcError('NO_QUORUM'), refused('already-member')).change('cluster.addMember', 'n4');
+});
+
+it('passes on the refusal of a change that was made before', async () => {
+  await expect(cluster(refused('already-member')).change('cluster.addMember', N3)).rejects.toThrow(RpcError);
+  await expect(cluster(refused('unknown-member')).change('cluster.removeMember', 'n9')).rejects.toThrow(RpcError);
+});
+
+it('does not say that nothing was changed when no leader has answered', async () => {
+  const silent = Array.from({ length: 100 }, () => new RpcError('UNKNOWN_OUTCOME'));
+  await expect(cluster(...silent).change('cluster.removeMember', N3)).rejects.toThrow('may have been made');
+});

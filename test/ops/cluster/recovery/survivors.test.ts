@@ -1,0 +1,107 @@
+/** Which disk has the most, and what is said of the others. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
+import {
+  planClusterRecoveryFromSurvivor,
+  replayLogWithUncommittedEntries,
+} from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
+import { writeNode } from './written-node.ts';
+
+let home = '';
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'raftkv-survivors-'));
+});
+afterEach(() => rmSync(home, { recursive: true }));
+
+const dirsOf = (count: number): ReadonlyMap<string, string> =>
+  new Map(Array.from({ length: count }, (_, i) => [`n${i + 1}`, join(home, `n${i + 1}`)]));
+
+async function plan(
+  count: number,
+  logs: Readonly<Record<string, readonly number[]>>,
+): ReturnType<typeof planClusterRecoveryFromSurvivor> {
+  const dirs = dirsOf(count);
+  for (const [id, terms] of Object.entries(logs)) await writeNode(dirs.get(id) ?? '', id, terms);
+  return planClusterRecoveryFromSurvivor(dirs, [...dirs.keys()]);
+}
+
+function damage(file: string, at: number): void {
+  const bytes = readFileSync(file);
+  bytes[at] = (bytes[at] ?? 0) ^ 1;
+  writeFileSync(file, bytes);
+}
+
+describe('the plan of a recovery', () => {
+  it('takes the log with the newest term, then the longest, as an election would', async () => {
+    const { best, nodes, losesNothing, lastTime } = await plan(5, { n2: [1, 1, 1, 1], n4: [1, 1, 3] });
+    expect(best.owner.nodeId).toBe('n4');
+    expect([best.last, lastTime, losesNothing]).toEqual([{ index: 3, term: 3 }, 3_000, false]);
+    expect(nodes.map(({ state }) => state)).toEqual(['lost', 'whole', 'lost', 'whole', 'lost']);
+    const state = replayLogWithUncommittedEntries(best);
+    expect([state.size, state.revision, state.get('k3')?.value]).toEqual([3, 3, 'of term 3']);
+  });
+
+  it('never gives up an entry that a disk knows to be committed for a newer term', async () => {
+    // Entry 2 of term 2 was committed together with one of term 4, which no disk here has (Raft, figure 8).
+    const { best } = await plan(5, { n4: [1, 2, 2, 2], n5: [1, 3] });
+    expect(best.owner.nodeId).toBe('n4');
+  });
+
+  it('tells that two of four disks have all that was acknowledged', async () => {
+    expect(await plan(4, { n1: [1, 1], n3: [1, 1, 1] })).toMatchObject({ losesNothing: true, best: { last: { index: 3 } } });
+  });
+
+  it('refuses while a majority is whole, when nothing is left, and while a node runs', async () => {
+    await expect(plan(3, { n1: [1], n2: [1] })).rejects.toThrow(/n1, n2 are whole, and a majority/);
+    rmSync(join(home, 'n2'), { recursive: true });
+    const lock = await acquireDirectoryLock(join(home, 'n1'), 'node');
+    await expect(planClusterRecoveryFromSurvivor(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(
+      /A node runs on .*n1 \(process \d+\)/,
+    );
+    await lock.release();
+    rmSync(join(home, 'n1'), { recursive: true });
+    await expect(planClusterRecoveryFromSurvivor(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Only a backup helps/);
+  });
+
+  it('counts a node with a damaged log as damaged, and uses what is before the damage', async () => {
+    await writeNode(join(home, 'n1'), 'n1', [1, 1, 1, 1, 1, 1]);
+    const [segment = ''] = readdirSync(join(home, 'n1', 'wal'));
+    const file = join(home, 'n1', 'wal', segment);
+    const whole = readFileSync(file);
+    damage(file, whole.indexOf('k3'));
+    const { best, nodes, losesNothing } = await planClusterRecoveryFromSurvivor(dirsOf(3), ['n1', 'n2', 'n3']);
+    expect([nodes[0]?.state, best.last.index, losesNothing]).toEqual(['damaged', 2, false]);
+  });
+});
+
+describe('the data of a stopped node', () => {
+  it('is read without a change, and its damage is named with its place', async () => {
+    const dir = join(home, 'n1');
+    await writeNode(dir, 'n1', [1, 1, 2, 2]);
+    const everything = (): readonly unknown[] =>
+      readdirSync(dir, { recursive: true, withFileTypes: true }).map((entry) => [
+        entry.name,
+        entry.isFile() ? readFileSync(join(entry.parentPath, entry.name), 'latin1') : '',
+      ]);
+    const before = everything();
+    expect(await readStoppedNodeData(dir)).toMatchObject({
+      owner: { nodeId: 'n1' },
+      hardState: { term: 2, votedFor: null },
+      last: { index: 4, term: 2 },
+      commitIndex: 2,
+      configuration: null,
+      damage: [],
+      isWhole: true,
+    });
+    expect(everything()).toEqual(before);
+    damage(join(dir, 'meta-b'), 30);
+    const oneCopy = await readStoppedNodeData(dir);
+    expect([oneCopy.isWhole, oneCopy.damage.map(({ file }) => file)]).toEqual([true, [join(dir, 'meta-b')]]);
+    damage(join(dir, 'meta-a'), 30);
+    expect(await readStoppedNodeData(dir)).toMatchObject({ isWhole: false, hardState: null, last: { index: 4 } });
+  });
+});

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest';
+import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import type { ClusterClient } from '../../../../src/client/client.ts';
+import type { ClusterEvent } from '../../../../src/ops/cluster/driver.ts';
+import { ClusterMonitor } from '../../../../src/ops/cluster/watch/cluster-watch.ts';
+import { ClusterStatusStore } from '../../../../src/ops/cluster/watch/status-store.ts';
+import type { MemberStatus, NodeEvent } from '../../../../src/store/replica/status.ts';
+import { fakeStatus } from '../../../support/fake-status.ts';
+
+const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+
+/** A watch of two nodes whose events are spoken by hand. */
+function watchTwo() {
+  const speak = new Map<string, (event: NodeEvent) => void>();
+  const client: Pick<ClusterClient, 'subscribe'> = {
+    subscribe: async (node, _topics, { onEvent }) => {
+      speak.set(node, onEvent);
+    },
+  };
+  const nodes = [n1, n2].map((id) => ({ id, url: `ws://127.0.0.1/${id}` }));
+  const keeper = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
+  const checks = { status: () => {}, event: () => {}, lost: () => {} };
+  const members = { look: async () => false, hear: async () => false };
+  const watch = new ClusterMonitor({ client: client as ClusterClient, keeper, members, dir: null, onLook: () => {}, checks });
+  watch.start();
+  const election = (node: typeof n1, time: number, seq: number): void =>
+    speak.get(node)?.({
+      topic: 'raft',
+      seq,
+      node,
+      time: asWallClockTime(time),
+      event: { type: 'election', term: asTerm(2), preVote: true, reason: 'silence' },
+    });
+  const status = (node: typeof n1, changes: Partial<MemberStatus>): void =>
+    speak.get(node)?.({ topic: 'status', node, time: asWallClockTime(1), status: fakeStatus(node, changes) });
+  return { watch, election, status };
+}
+
+describe('watching a cluster', () => {
+  it('tells a listener the past first, in the order of time, and then what happens', () => {
+    const { watch, election } = watchTwo();
+    election(n2, 200, 1);
+    election(n1, 100, 1);
+    const heard: ClusterEvent[] = [];
+    watch.onEvent((event) => heard.push(event));
+    election(n1, 300, 2);
+    const elections = heard.filter((event) => event.kind === 'election');
+    expect(elections.map(({ node, time }) => [node, time])).toEqual([
+      ['n1', 100],
+      ['n2', 200],
+      ['n1', 300],
+    ]);
+    watch.stop();
+  });
+
+  it('says once that a node has other data, and when it has them no more', () => {
+    const { watch, status } = watchTwo();
+    const divergence = { index: asLogIndex(7), from: [n1], stopped: true };
+    for (const changes of [{}, { divergence }, { divergence }, {}, {}]) status(n2, changes);
+    const heard: ClusterEvent[] = [];
+    watch.onEvent((event) => heard.push(event));
+    expect(heard.filter(({ kind }) => kind === 'note').map(({ node, severity, text }) => [node, severity, text])).toEqual([
+      ['n2', 'error', expect.stringMatching(/^n2 does not serve: .*refill n2/)],
+      ['n2', 'info', 'has the same data as the others again'],
+    ]);
+    watch.stop();
+  });
+
+  it('remembers no more than a bounded past', () => {
+    const { watch, election } = watchTwo();
+    for (let i = 1; i <= 5_000; i += 1) election(n1, i, i);
+    const heard: ClusterEvent[] = [];
+    watch.onEvent((event) => heard.push(event));
+    expect(heard.length).toBeLessThanOrEqual(1_024);
+    expect(heard.at(-1)?.time).toBe(5_000);
+    watch.stop();
+  });
+});

@@ -1,0 +1,45 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
+import { FakeDriver } from '../../support/fake-driver.ts';
+
+describe('a protected cluster', () => {
+  it('refuses every write and every action until its gate is open', async () => {
+    const driver = new FakeDriver();
+    const gate = createClusterDriverWriteProtection({ isOpen: false, pinned: null });
+    const guarded = addWriteGateToClusterDriver(driver, gate);
+    const changes: readonly (() => Promise<unknown>)[] = [
+      () => guarded.kv.put('k', 'v'),
+      () => guarded.kv.delete('k'),
+      () => guarded.kv.cas('k', null, 'v'),
+      () => guarded.kv.retryUnknown(),
+      () => guarded.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null }),
+    ];
+    for (const change of changes) await expect(change()).rejects.toMatchObject({ kind: 'FORBIDDEN', outcome: 'definite' });
+    expect([driver.acted, driver.kv.calls]).toEqual([[], []]);
+    expect((await guarded.kv.get('k')).kv).toBeNull();
+    gate.setOpen(true);
+    for (const change of changes) await change();
+    expect(driver.acted).toHaveLength(1);
+    expect(driver.kv.calls).toHaveLength(5);
+  });
+
+  it('offers all that its store offers, and guards what it does not know', async () => {
+    const driver = new FakeDriver();
+    const store = Object.assign(driver.kv, { transaction: async () => 'done', listLeases: async () => [] });
+    const gate = createClusterDriverWriteProtection({ isOpen: false, pinned: null });
+    const kv: object = addWriteGateToClusterDriver(driver, gate).kv;
+    expect(['transaction', 'listLeases', 'lock'].map((name) => name in kv)).toEqual([true, true, false]);
+    const guarded = kv as typeof store;
+    await expect(guarded.transaction()).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+    expect(await guarded.listLeases()).toEqual([]);
+    gate.setOpen(true);
+    expect(await guarded.transaction()).toBe('done');
+  });
+
+  it('stays closed where the configuration says so, and names the way out', async () => {
+    const gate = createClusterDriverWriteProtection({ isOpen: true, pinned: 'prod' });
+    expect(() => gate.setOpen(true)).toThrow(/config unset read-only/);
+    await expect(addWriteGateToClusterDriver(new FakeDriver(), gate).kv.put('k', 'v')).rejects.toThrow(/prod is read-only/);
+  });
+});

@@ -1,0 +1,65 @@
+import { describe, expect, it } from 'vitest';
+import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { fakeStatus } from '../../../support/fake-status.ts';
+import { contextOf, fakeCluster, pictureOf } from '../fake-cluster.ts';
+
+function clusterOfThree() {
+  const picture = pictureOf(3);
+  const voters = picture.nodes.slice(0, 2).map(({ id }) => id);
+  const learners = picture.nodes.slice(2).map(({ id }) => id);
+  const configuration = { voters, outgoing: [], learners };
+  const nodes = picture.nodes.map((node) => ({ ...node, status: fakeStatus(node.id, { configuration, version: '0.2.0' }) }));
+  return fakeCluster({ ...picture, nodes }, ['member-changes']);
+}
+
+describe('member', () => {
+  it('lists who votes, the versions, and how many may fail', async () => {
+    const { lines, json } = await runShellLine('member', contextOf(clusterOfThree()));
+    expect(lines).toEqual([
+      'MEMBER  ROLE     STATE  VERSION  URL',
+      'n1      voter    up     0.2.0    ws://127.0.0.1:7001/',
+      'n2      voter    up     0.2.0    ws://127.0.0.1:7002/',
+      'n3      learner  up     0.2.0    ws://127.0.0.1:7003/',
+      '2 voters, quorum 2: none may fail',
+    ]);
+    expect(json).toMatchObject({ quorum: 2, mayFail: 0, nodes: [{ id: 'n1', role: 'voter' }, {}, { role: 'learner' }] });
+  });
+
+  it('lists also where nothing may be changed, and changes nothing there', async () => {
+    const cluster = clusterOfThree();
+    const context = contextOf(cluster, { readOnly: 'this console only looks' });
+    expect((await runShellLine('member ls', context)).exit).toBe(0);
+    expect((await runShellLine('member remove n2', context)).lines.join()).toContain('only looks');
+    expect(cluster.actions).toEqual([]);
+  });
+
+  it.each([
+    ['member add', { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false }],
+    ['member add n4 --learner', { type: 'add-member', node: 'n4', address: null, staysLearner: true }],
+    [
+      'member add n4=host4:7000 --out prod',
+      { type: 'add-member', node: 'n4', address: { host: 'host4', port: 7_000 }, out: 'prod' },
+    ],
+    ['member remove 2 --force', { type: 'remove-member', node: 'n2', force: true }],
+    ['member promote n3', { type: 'promote-member', node: 'n3' }],
+    ['member update n2=host9:7001', { type: 'update-member', node: 'n2', address: { host: 'host9', port: 7_001 } }],
+  ])('%s asks for that change', async (line, action) => {
+    const cluster = clusterOfThree();
+    expect((await runShellLine(line, contextOf(cluster))).exit).toBe(0);
+    expect(cluster.actions).toMatchObject([action]);
+  });
+
+  it.each([
+    ['member remve n2', 'choose ls or add or remove'],
+    ['member remove', 'member remove n2'],
+    ['member remove n9', 'did you mean n1'],
+    ['member promote n3=host3:7000', 'member promote n3'],
+    ['member add n4=host4', 'NAME=HOST:PORT'],
+  ])('%s is refused with what to type', async (line, next) => {
+    const cluster = clusterOfThree();
+    const result = await runShellLine(line, contextOf(cluster));
+    expect(result.exit).toBe(2);
+    expect(result.lines.join('\n')).toContain(next);
+    expect(cluster.actions).toEqual([]);
+  });
+});

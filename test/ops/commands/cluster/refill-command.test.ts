@@ -1,0 +1,151 @@
+import { describe, expect, it } from 'vitest';
+import { asLogIndex, asNodeId, asRevision } from '../../../../src/base/brand.ts';
+import type { KvClient } from '../../../../src/client/kv-client.ts';
+import { compareDataWithLeader } from '../../../../src/ops/commands/cluster/own-data.ts';
+import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
+import { revisionHistoryLimitsForChanges } from '../../../../src/store/kv/history.ts';
+import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
+import type { StateDivergence } from '../../../../src/store/replica/divergence.ts';
+import { fakeStatus } from '../../../support/fake-status.ts';
+import { contextOf, fakeCluster, pictureOf } from '../fake-cluster.ts';
+
+/** Writes `key=value`, or deletes `key`, one after the other. */
+function store(writes: readonly string[], remembered = 1_000): KvStateMachine {
+  const machine = new KvStateMachine();
+  machine.limitHistory(revisionHistoryLimitsForChanges(remembered));
+  writes.forEach((write, i) => {
+    const [key = '', value] = write.split('=');
+    const command = value === undefined ? { type: 'delete', key, request: null } : { type: 'put', key, value, request: null };
+    machine.apply(asLogIndex(i + 1), encodeKvCommand(command as never));
+  });
+  return machine;
+}
+
+/** (error) n1 is the leader: its data are the ones to copy; n3 has other data. Both answer as nodes do. */
+function clusterOf(leader: KvStateMachine, odd: KvStateMachine, divergence: StateDivergence | null = null, url = false) {
+  const picture = pictureOf(3);
+  const nodes = picture.nodes.map((node) => ({
+    ...node,
+    status: fakeStatus(node.id, node.id === 'n3' && divergence !== null ? { divergence } : {}),
+  }));
+  const asked: unknown[] = [];
+  const range: KvClient['range'] = async (query, options = {}) => {
+    const machine = options.node === undefined ? leader : odd;
+    if (options.node !== undefined) asked.push(options.diverged ?? false);
+    const whole = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false, ...query };
+    const limits = { rows: 3, bytes: 1e6 } as never;
+    if (options.revision === undefined) return machine.range(whole, limits);
+    return machine.rangeAt(whole, asRevision(options.revision), limits);
+  };
+  const driver = fakeCluster({ ...picture, nodes }, url ? [] : undefined);
+  return { asked, driver: Object.assign(driver, { kv: { ...driver.kv, range } }) };
+}
+
+const LEADS = ['a=1', 'b=2', 'c=3', 'd=4', 'e=5', 'f=6'];
+const OTHER = ['a=1', 'x=own', 'c=other', 'd=4', 'e=5', 'f=6'];
+const STOPPED: StateDivergence = { index: asLogIndex(6), from: [asNodeId('n1'), asNodeId('n2')], stopped: true };
+
+describe('what only one node has', () => {
+  it('is every key without its value on the leader, and what it lacks is counted', async () => {
+    const { driver, asked } = clusterOf(store(LEADS), store(OTHER), STOPPED);
+    expect(await compareDataWithLeader(driver, asNodeId('n3'))).toEqual({
+      keys: [
+        { key: 'c', value: 'other', revision: 3, leader: { value: '3', revision: 3 } },
+        { key: 'x', value: 'own', revision: 2, leader: null },
+      ],
+      missing: 1,
+      revision: 6,
+    });
+    expect(new Set(asked)).toEqual(new Set([true]));
+  });
+
+  it('is not what the leader has written since', async () => {
+    const { driver, asked } = clusterOf(store([...LEADS, 'a=new', 'b', 'g=7']), store(LEADS));
+    expect(await compareDataWithLeader(driver, asNodeId('n3'))).toEqual({ keys: [], missing: 0, revision: 6 });
+    // A node of an older release does not know the word, and needs it not.
+    expect(new Set(asked)).toEqual(new Set([false]));
+  });
+
+  it('is told by the newest data of a leader that remembers no more, or has fewer', async () => {
+    const forgetful = clusterOf(store([...LEADS, 'a=new', 'a=newer'], 1), store(OTHER));
+    expect((await compareDataWithLeader(forgetful.driver, asNodeId('n3'))).keys.map(({ key }) => key)).toEqual(['a', 'c', 'x']);
+    const young = clusterOf(store(['a=1']), store(LEADS));
+    expect(await compareDataWithLeader(young.driver, asNodeId('n3'))).toMatchObject({ missing: 0, keys: { length: 5 } });
+  });
+});
+
+describe('refill', () => {
+  it('shows it, and changes nothing without a yes', async () => {
+    const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
+    const result = await runShellLine('refill n3', contextOf(driver));
+    expect(result.lines).toEqual([
+      '2 keys have values that only n3 has, up to its revision 6:',
+      '  "c" = "other"  revision 3; on n1 "3", revision 3',
+      '  "x" = "own"  revision 2; not on n1',
+      '1 key of n1 is missing on n3.',
+      expect.stringMatching(/^Nothing was changed\. refill n3 --yes copies the data: n3 stops, its data are moved aside/),
+    ]);
+    expect([result.exit, driver.actions]).toEqual([1, []]);
+    expect(result.json).toMatchObject({ refilled: false, onlyHere: { length: 2 } });
+  });
+
+  it('asks a person who is there, after all was shown', async () => {
+    for (const answer of [false, true]) {
+      const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
+      const shown: string[] = [];
+      const confirm = async (lines: readonly string[]): Promise<boolean> => {
+        shown.push(...lines);
+        return answer;
+      };
+      const { exit, lines } = await runShellLine('refill n3', contextOf(driver, { confirm }));
+      expect(shown).toContain('  "x" = "own"  revision 2; not on n1');
+      expect(lines).toHaveLength(1);
+      expect([exit, driver.actions]).toEqual(answer ? [0, [{ type: 'refill', node: 'n3' }]] : [1, []]);
+    }
+  });
+
+  it('lists the first few, and all as JSON', async () => {
+    const many = Array.from({ length: 40 }, (_, i) => `k${String(i).padStart(2, '0')}=${'v'.repeat(100)}`);
+    const { driver } = clusterOf(store(['a=1']), store(many));
+    const { json, lines } = await runShellLine('refill n3 --yes', contextOf(driver));
+    expect(lines.filter((line) => line.startsWith('  "k'))).toHaveLength(10);
+    expect(lines).toContain('  and 30 more; --json lists all');
+    expect(Math.max(...lines.map((line) => line.length))).toBeLessThan(160);
+    expect(json).toMatchObject({ refilled: true, onlyHere: { length: 40 } });
+  });
+
+  it('names the steps where the node is out of reach of this program', async () => {
+    const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED, true);
+    const { exit, lines } = await runShellLine('refill n3 --yes', contextOf(driver));
+    expect(lines.slice(-4)).toEqual([
+      'This cluster is known by its urls only, so do this by hand, while all other nodes run:',
+      expect.stringMatching(/^ {2}1\. stop n3/),
+      expect.stringMatching(/^ {2}2\. rename its data folder/),
+      expect.stringMatching(/^ {2}3\. start it again/),
+    ]);
+    expect([exit, driver.actions]).toEqual([1, []]);
+  });
+
+  it('refuses the leader, and does nothing in a console that only looks', async () => {
+    const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
+    expect((await runShellLine('refill n1 --yes', contextOf(driver))).lines[0]).toContain(
+      '(error) n1 is the leader: its data are the ones to copy',
+    );
+    expect((await runShellLine('refill n3 --yes', contextOf(driver, { readOnly: 'only looking' }))).lines[0]).toContain(
+      'only looking',
+    );
+    expect(driver.actions).toEqual([]);
+  });
+});
+
+describe('a node with other data', () => {
+  it.each([
+    ['status', 'diverged'],
+    ['status', 'n3 does not serve: its data after entry 6 differ from those of n1, n2, a majority.'],
+    ['why n3', 'n3 does not serve'],
+  ])('is named by %s: %s', async (line, words) => {
+    const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
+    expect((await runShellLine(line, contextOf(driver))).lines.join('\n')).toContain(words);
+  });
+});

@@ -1,0 +1,180 @@
+import { describe, expect, it } from 'vitest';
+import { asLogIndex, asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
+import type { KvClient, WatchEvent } from '../../../../src/client/kv-client.ts';
+import type { PartialCommandResult } from '../../../../src/ops/commands/command.ts';
+import { formatCommandResultForTerminal, stringifyTerminalSafeJson } from '../../../../src/ops/commands/render-result.ts';
+import { parseShellLineToCommand, runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import type { KeyVersion } from '../../../../src/store/kv/history.ts';
+import { contextOf, fakeCluster } from '../fake-cluster.ts';
+
+const UNSAFE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
+const HOSTILE = 'a\x1b]52;c;eA==\x07\u202e\n';
+
+const kvOf = (value: string, at: number) => ({
+  key: 'k',
+  value,
+  createRevision: asRevision(1),
+  modRevision: asRevision(at),
+  version: at,
+});
+const put = (value: string, at: number, session: number | null = null): KeyVersion => ({
+  type: 'put',
+  revision: asRevision(at),
+  kv: kvOf(value, at),
+  origin: { index: asLogIndex(at + 1), time: asWallClockTime(0), session },
+});
+const deleted = (at: number): KeyVersion => ({
+  type: 'delete',
+  revision: asRevision(at),
+  key: 'k',
+  origin: { index: asLogIndex(at + 1), time: asWallClockTime(0), session: null },
+});
+
+/** A cluster whose store answers these calls as it is told. */
+function clusterWith(calls: Partial<KvClient>) {
+  const cluster = fakeCluster();
+  return contextOf({ ...cluster, kv: { ...cluster.kv, ...calls } });
+}
+
+async function* told(...events: readonly WatchEvent[]): AsyncGenerator<WatchEvent> {
+  yield* events;
+}
+
+describe('history', () => {
+  it('lists versions and deletions, page after page, with who wrote them', async () => {
+    const all = [deleted(5), put('c', 4, 17), put('b', 2), put('a', 1)];
+    const asked: unknown[] = [];
+    const context = clusterWith({
+      history: async (_key, page = {}) => {
+        asked.push(page.before);
+        const from = all.filter((version) => page.before === undefined || version.revision < page.before);
+        return { versions: from.slice(0, 2), more: from.length > 2, compactedBelow: asRevision(0), revision: asRevision(9) };
+      },
+    });
+    const { lines, json, exit, trailer } = await runShellLine('history k --limit 0', context);
+    expect(lines).toEqual([
+      'rev 5  (deleted)  1970-01-01T00:00:00.000Z  index 6',
+      'rev 4  v4 "c"  1970-01-01T00:00:00.000Z  index 5  session 17',
+      'rev 2  v2 "b"  1970-01-01T00:00:00.000Z  index 3',
+      'rev 1  v1 "a"  1970-01-01T00:00:00.000Z  index 2',
+    ]);
+    expect(asked).toEqual([undefined, 4]);
+    expect(json).toMatchObject({ key: 'k', versions: all, more: false, compactedBelow: 0 });
+    expect([exit, trailer]).toEqual([0, expect.stringContaining('all versions')]);
+  });
+
+  it('says from where on nothing is known', async () => {
+    const kv = kvOf('a', 3);
+    const version: KeyVersion = { type: 'put', revision: asRevision(3), kv, origin: null };
+    const context = clusterWith({
+      history: async (_key, { before } = {}) => ({
+        versions: before === undefined ? [version] : [],
+        more: false,
+        compactedBelow: asRevision(7),
+        revision: asRevision(9),
+      }),
+    });
+    expect(await runShellLine('history k', context)).toMatchObject({
+      lines: ['rev 3  v3 "a"'],
+      trailer: expect.stringContaining('versions replaced before rev 7 are compacted'),
+    });
+    expect(await runShellLine('history k --before 3', context)).toMatchObject({ lines: ['(nothing)'], exit: 3 });
+  });
+});
+
+describe('get and range --rev', () => {
+  it('ask for that revision', async () => {
+    const asked: unknown[] = [];
+    const base = fakeCluster();
+    const context = clusterWith({
+      get: async (key, options) => {
+        asked.push(options?.revision);
+        return base.kv.get(key, options);
+      },
+      range: async (query, options) => {
+        asked.push(options?.revision);
+        return base.kv.range(query, options);
+      },
+    });
+    await runShellLine('get k --rev 12', context);
+    await runShellLine('range --prefix a --rev 13', context);
+    await runShellLine('get k', context);
+    expect(asked).toEqual([12, 13, undefined]);
+    expect(await runShellLine('get k --rev soon', context)).toMatchObject({ exit: 2 });
+  });
+});
+
+describe('watch', () => {
+  const events: readonly WatchEvent[] = [
+    { type: 'put', key: 'k', revision: 4, kv: kvOf('1', 4), previous: null },
+    { type: 'delete', key: 'k', revision: 6, kv: null, previous: kvOf('1', 4) },
+  ];
+
+  it('shows each change when it comes, and at the end how many there were', async () => {
+    const parts: PartialCommandResult[] = [];
+    const queries: unknown[] = [];
+    const context = {
+      ...clusterWith({
+        watch: (query) => {
+          queries.push(query);
+          return told(...events);
+        },
+      }),
+      emit: (part: PartialCommandResult) => void parts.push(part),
+    };
+    expect(await runShellLine('watch k --previous --from-revision 4', context)).toMatchObject({
+      lines: [],
+      json: null,
+      exit: 0,
+      trailer: '2 changes, the last at rev 6',
+    });
+    expect(parts).toEqual([
+      { lines: ['rev 4  put "k" "1"  was (nil)'], raw: '4\tput\tk\t1\n', json: events[0] },
+      { lines: ['rev 6  del "k"  was "1"'], raw: '6\tdelete\tk\t\n', json: events[1] },
+    ]);
+    await runShellLine('watch --prefix "" --rev 7 --limit 1', context);
+    expect(queries).toEqual([
+      { key: 'k', fromRevision: 4, previous: true },
+      { prefix: '', fromRevision: 7 },
+    ]);
+    expect(parts).toHaveLength(3);
+  });
+
+  it.each(['watch', 'watch k --prefix k', 'watch k --from-revision 0'])('refuses %s', async (line) => {
+    expect(await runShellLine(line, contextOf(fakeCluster()))).toMatchObject({ exit: 2 });
+  });
+
+  it('lets nothing dangerous through to a terminal', async () => {
+    const parts: PartialCommandResult[] = [];
+    const hostile = { ...kvOf(HOSTILE, 4), key: HOSTILE };
+    const context = {
+      ...clusterWith({ watch: () => told({ type: 'put', key: HOSTILE, revision: 4, kv: hostile, previous: hostile }) }),
+      emit: (part: PartialCommandResult) => void parts.push(part),
+    };
+    await runShellLine('watch --prefix ""', context);
+    expect(parts).toHaveLength(1);
+    for (const { lines, json } of parts) {
+      expect(formatCommandResultForTerminal({ lines, json, exit: 0 }).join('')).not.toMatch(UNSAFE);
+      expect(stringifyTerminalSafeJson(json)).not.toMatch(UNSAFE);
+    }
+  });
+});
+
+describe('compact', () => {
+  it('forgets what was before a revision, or before the newest', async () => {
+    const cluster = fakeCluster();
+    for (const value of ['a', 'b', 'c']) await cluster.kv.put('k', value);
+    const context = contextOf(cluster);
+    expect(await runShellLine('compact 2', context)).toMatchObject({ lines: ['OK'], json: { compactedBelow: 2 } });
+    expect(await runShellLine('compaction', context)).toMatchObject({ json: { compactedBelow: 3 } });
+    expect((await runShellLine('compact 9', context)).exit).toBe(2);
+    expect((await runShellLine('compact old', context)).lines.join('\n')).toContain('a whole number');
+    expect(cluster.actions).toEqual([]);
+  });
+
+  it('is an action where the engine has database files', async () => {
+    const cluster = fakeCluster(undefined, ['compaction']);
+    const prepared = parseShellLineToCommand('compact 7', contextOf(cluster));
+    expect(prepared).toMatchObject({ ok: true, line: { action: { type: 'compact', revision: 7 } } });
+  });
+});

@@ -1,0 +1,98 @@
+import { describe, expect, it } from 'vitest';
+import type { KvClient } from '../../../../src/client/kv-client.ts';
+import type { PartialCommandResult } from '../../../../src/ops/commands/command.ts';
+import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { contextOf, fakeCluster } from '../fake-cluster.ts';
+
+describe('lease', () => {
+  it('grants, shows, lists and revokes leases with their keys', async () => {
+    const context = contextOf(fakeCluster());
+    const run = async (line: string) => {
+      const { exit, lines } = await runShellLine(line, context);
+      return [exit, ...lines];
+    };
+    expect(await run('lease')).toEqual([0, '(empty)']);
+    expect(await run('lease grant 90')).toEqual([0, 'lease 100']);
+    expect(await run('lease grant 2d')).toEqual([0, 'lease 101']);
+    expect(await run('put k v --lease 100')).toEqual([0, 'OK']);
+    expect(await run('lease ttl 100 --keys')).toEqual([0, '89s of 90s left, 1 key', '"k"']);
+    expect(await run('lease timetolive 100')).toEqual([0, '89s of 90s left, 1 key']);
+    expect(await run('lease list')).toEqual([
+      0,
+      'LEASE    LEFT  TTL  KEYS',
+      '  100  1m 29s  90s     1  "k"',
+      '  101  1d 23h  48h     0',
+    ]);
+    expect(await run('lease ls --limit 1')).toHaveLength(3);
+    expect((await runShellLine('lease ls', context)).raw).toBe('100\t89600\t90000\t1\n101\t172799600\t172800000\t0\n');
+    expect(await run('lease revoke 100')).toEqual([0, 'OK']);
+    expect(await run('get k')).toEqual([3, '(nil)']);
+    expect(await run('lease revoke 100')).toEqual([3, '(nil)']);
+    expect((await run('lease ttl 100'))[0]).toBe(3);
+    expect((await run('put k v --lease 100'))[0]).toBe(3);
+  });
+
+  it('lists the leases of an engine that shows them only', async () => {
+    const cluster = fakeCluster(undefined, ['leases']);
+    const { get, range } = cluster.kv;
+    const lease = { id: '694d', ttlSeconds: 60, remainingSeconds: 42, keys: ['a', 'b', 'c', 'd'] };
+    const driver = { ...cluster, kv: { get, range } as KvClient, leases: async () => ({ leases: [lease], count: 1 }) };
+    const { lines } = await runShellLine('leases', contextOf(driver));
+    expect(lines[1]).toBe(' 694d   42s   1m     4  "a" "b" "c" …');
+    expect((await runShellLine('lease revoke 694', contextOf(driver))).exit).toBe(2);
+  });
+
+  it('puts a key with a lease of its own, and leaves none behind when the key is refused', async () => {
+    const cluster = fakeCluster();
+    const context = contextOf(cluster);
+    const put = await runShellLine('put k v --ttl 30s', context);
+    expect(put).toMatchObject({
+      lines: ['OK'],
+      json: { revision: 1, lease: 100 },
+      trailer: expect.stringContaining('lease 100, 30s'),
+    });
+    expect(cluster.store.get('k')?.lease).toBe(100);
+    expect((await runShellLine('put "" v --ttl 30s', context)).exit).toBe(2);
+    expect((await cluster.kv.listLeases()).count).toBe(1);
+  });
+
+  it('keeps a lease alive until it is stopped, and ends with it', async () => {
+    const cluster = fakeCluster();
+    const stop = new AbortController();
+    const told: PartialCommandResult[] = [];
+    const emit = (part: PartialCommandResult): void => {
+      told.push(part);
+      stop.abort();
+    };
+    const context = contextOf(cluster, { signal: stop.signal, emit });
+    await cluster.kv.grantLease(60_000);
+    expect(await runShellLine('lease keep-alive 100', context)).toMatchObject({ exit: 0, lines: [] });
+    expect(told.map(({ lines }) => lines)).toEqual([['lease 100 has 1m again']]);
+    expect((await runShellLine('lease keep-alive 100 --once', contextOf(cluster))).lines).toEqual(['lease 100 has 1m again']);
+    expect((await runShellLine('lease keep-alive 7', contextOf(cluster))).exit).toBe(3);
+  });
+
+  it.each([
+    ['lease grant', 'write lease grant 30s'],
+    ['lease grant 10ms', 'the shortest is 1s'],
+    ['lease grant 400d', 'the longest duration is 8760h'],
+    ['lease grant soon', 'not a duration'],
+    ['lease revoke 7b3', 'lease ls lists the leases'],
+    ['lease ls 7', 'write lease ttl 7'],
+    ['put k v --ttl 5s --lease 7', 'exclude each other'],
+    ['put k v --ttl 0', 'the shortest is 1s'],
+  ])('refuses %s', async (line, text) => {
+    const result = await runShellLine(line, contextOf(fakeCluster()));
+    expect(result.exit).toBe(2);
+    expect(result.lines.join('\n')).toContain(text);
+  });
+
+  it('reads leases where nothing may be changed, and changes none there', async () => {
+    const cluster = fakeCluster();
+    const context = contextOf(cluster, { readOnly: 'this console only looks' });
+    expect((await runShellLine('lease ls', context)).exit).toBe(0);
+    for (const line of ['lease grant 5s', 'compact 1', `txn 'put a 1'`, 'lock a', 'claim a b'])
+      expect((await runShellLine(line, context)).lines, line).toEqual(['(error) this console only looks']);
+    expect((await cluster.kv.listLeases()).count).toBe(0);
+  });
+});

@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import { PREFIX_USAGE_COMMAND } from '../../../../src/ops/commands/keys/usage-command.ts';
+
+const args = { values: new Map(), rest: [], flags: new Map() };
+
+it('names the writers of each prefix, and counts one key as one', async () => {
+  const writers = [{ session: 2, name: 'billing', writes: 1 }];
+  const usage = async () => ({
+    keys: 1,
+    rows: [{ prefix: 'user:', keys: 1, bytes: 10, writes: 1, writers }],
+    recentWrites: 1,
+    since: 0,
+  });
+  const { lines } = await PREFIX_USAGE_COMMAND.run({ driver: { usage }, wall: 3_000 } as never, args);
+  expect(lines[1]).toMatch(/^"user:" .* 100 % +100 % +billing \(session 2\)$/);
+  expect(lines[2]).toMatch(/^1 key; writes: the newest 1, from the last 3s$/);
+});

@@ -1,0 +1,104 @@
+import { expect, it } from 'vitest';
+import {
+  convertEtcdMemberStatus,
+  getEtcdMemberDatabaseSize,
+  NO_ETCD_MEMBER_REPLIES,
+  parseEtcdMemberAlarms,
+} from '../../../src/ops/etcd/member-status.ts';
+import { assignEtcdMemberNamesAndUrls } from '../../../src/ops/etcd/members.ts';
+import { estimateHistogramQuantileMs, parseEtcdMetrics, subtractHistogram } from '../../../src/ops/etcd/metrics-page.ts';
+import { parseEtcdReply } from '../../../src/ops/etcd/replies.ts';
+
+/** As etcd 3.4.23 answers them. */
+const MEMBERS = [
+  { ID: '185828541645115251', name: 'n2', clientURLs: ['http://127.0.0.1:23792'] },
+  { ID: '3990370604368066554', name: 'n3', clientURLs: ['http://127.0.0.1:23793'] },
+  { ID: '13668033151171901709', name: 'n1', clientURLs: ['http://127.0.0.1:23791'] },
+];
+const LEADER_VARIABLES = {
+  'raft.status': {
+    ...{ id: '3760a4ec3b84f7fa', term: 2, vote: '3760a4ec3b84f7fa', commit: 13, lead: '3760a4ec3b84f7fa' },
+    ...{ raftState: 'StateLeader', applied: 13, leadtransferee: '0' },
+    progress: {
+      '2943212f5e2cf73': { match: 8, next: 14, state: 'StateReplicate' },
+      '3760a4ec3b84f7fa': { match: 13, next: 14, state: 'StateReplicate' },
+      bdae9bbc11dd390d: { match: 13, next: 14, state: 'StateProbe' },
+    },
+  },
+};
+const METRICS = `# TYPE etcd_disk_wal_fsync_duration_seconds histogram
+etcd_disk_wal_fsync_duration_seconds_bucket{le="0.001"} 50
+etcd_disk_wal_fsync_duration_seconds_bucket{le="0.002"} 90
+etcd_disk_wal_fsync_duration_seconds_bucket{le="0.004"} 100
+etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} 100
+etcd_disk_wal_fsync_duration_seconds_count 100
+etcd_network_active_peers{Local="3760a4ec3b84f7fa",Remote="2943212f5e2cf73"} 0
+etcd_network_active_peers{Local="3760a4ec3b84f7fa",Remote="bdae9bbc11dd390d"} 1
+etcd_network_peer_round_trip_time_seconds_sum{To="bdae9bbc11dd390d"} 0.01
+etcd_network_peer_round_trip_time_seconds_count{To="bdae9bbc11dd390d"} 5
+etcd_server_quota_backend_bytes 2.147483648e+09
+etcd_debugging_mvcc_keys_total 7
+process_start_time_seconds 1.79802925454e+09
+`;
+
+it('reads the raft state of a leader with the progress of each follower', () => {
+  const members = assignEtcdMemberNamesAndUrls(
+    parseEtcdReply('members', { members: MEMBERS }).members,
+    new Map(),
+    'http://127.0.0.1:23793',
+  );
+  const leader = members[2];
+  if (leader === undefined) throw new Error('three members are needed');
+  const report = {
+    ...NO_ETCD_MEMBER_REPLIES,
+    raft: parseEtcdReply('variables', LEADER_VARIABLES)['raft.status'],
+    metrics: parseEtcdMetrics(METRICS),
+  };
+  const status = convertEtcdMemberStatus(leader, members, report, { cluster: 'etcd', wall: 0 });
+  expect(status).toMatchObject({ id: 'n3', role: 'leader', term: 2, leader: 'n3', commitIndex: 13, lastIndex: 13, keys: 7 });
+  expect(status?.peers.map(({ id, matchIndex, nextIndex, state }) => [id, matchIndex, nextIndex, state])).toEqual([
+    ['n2', 8, 14, 'replicate'],
+    ['n1', 13, 14, 'probe'],
+  ]);
+  expect(status?.links.map(({ connected, peer, rttMs }) => [peer, connected, rttMs])).toEqual([
+    ['n1', true, 2],
+    ['n2', false, null],
+  ]);
+});
+
+it('finds the alarms of all members in the errors of one, and the quota in its metrics', () => {
+  const reply = {
+    dbSize: '20480',
+    dbSizeInUse: '16384',
+    errors: ['memberID:185828541645115251 alarm:NOSPACE ', 'etcdserver: no leader'],
+  };
+  const status = parseEtcdReply('status', reply);
+  expect([...parseEtcdMemberAlarms(status)]).toEqual([['185828541645115251', ['no-space']]]);
+  const report = { ...NO_ETCD_MEMBER_REPLIES, status, metrics: parseEtcdMetrics(METRICS) };
+  expect(getEtcdMemberDatabaseSize(report)).toEqual({ usedBytes: 16_384, allocatedBytes: 20_480, quotaBytes: 2_147_483_648 });
+});
+
+it('uses advertised addresses only where a password may be sent', () => {
+  const listed = parseEtcdReply('members', {
+    members: [
+      { ID: '1', name: 'a', clientURLs: ['http://10.0.0.1:2379', 'https://10.0.0.1:2379'] },
+      { ID: '2', name: 'b.example.org', clientURLs: ['http://10.0.0.2:2379'] },
+    ],
+  }).members;
+  const urls = (origin: string): readonly string[] =>
+    assignEtcdMemberNamesAndUrls(listed, new Map(), origin).map(({ id, url }) => `${id} ${url}`);
+  expect(urls('https://10.0.0.9:2379')).toEqual(['a https://10.0.0.1:2379', 'b-example-org ']);
+  // An attachment to this machine leads to no other.
+  expect(urls('http://127.0.0.1:2379')).toEqual(['a ', 'b-example-org ']);
+});
+
+it('estimates quantiles as Prometheus does, of the syncs between two pages', () => {
+  const { fsync } = parseEtcdMetrics(METRICS);
+  expect(estimateHistogramQuantileMs(fsync, 0.5)).toBe(1);
+  expect(estimateHistogramQuantileMs(fsync, 0.95)).toBeCloseTo(3);
+  const later = {
+    count: 200,
+    buckets: fsync.buckets.map(([bound, count]) => [bound, bound < 0.004 ? count : count + 100] as const),
+  };
+  expect(estimateHistogramQuantileMs(subtractHistogram(later, fsync), 0.5)).toBeCloseTo(3);
+});

@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest';
+import { asLogIndex, asMillis, asNodeId } from '../../../src/base/brand.ts';
+import {
+  computeConnectivity,
+  excludeUnreadyFromConnectivity,
+  maxVotersReachableByLeader,
+} from '../../../src/ops/explain/connectivity.ts';
+import type { PeerReplicationStatus } from '../../../src/store/raft/messages.ts';
+import { fakeFault, fakePicture, withNode, withoutStatus } from '../../support/fake-picture.ts';
+
+it('is the same answer until the state of a node or the faults change', () => {
+  const picture = fakePicture(3);
+  const [first] = [computeConnectivity(picture)];
+  expect(computeConnectivity({ ...picture, nodes: picture.nodes.map((node) => ({ ...node, seenAt: 7 })) })).toBe(first);
+  expect(maxVotersReachableByLeader(first)).toBe(3);
+  const down = withNode(picture, 'n2', { state: 'down' });
+  expect(maxVotersReachableByLeader(computeConnectivity(down))).toBe(2);
+  expect(maxVotersReachableByLeader(computeConnectivity({ ...down, faults: [fakeFault(1, 'isolate n3')] }))).toBe(1);
+  expect(maxVotersReachableByLeader(computeConnectivity(picture))).toBe(3);
+});
+
+it('leaves out nodes that run and could not replace another yet', () => {
+  const peer = (id: string, changes: Partial<PeerReplicationStatus> = {}): PeerReplicationStatus => ({
+    ...{ id: asNodeId(id), state: 'replicate', matchIndex: asLogIndex(100_000), nextIndex: asLogIndex(100_001), inflight: 0 },
+    heardAgoMs: asMillis(5),
+    ...changes,
+  });
+  const led = (...peers: readonly PeerReplicationStatus[]) =>
+    withNode(fakePicture(3), 'n1', {}, { role: 'leader', lastIndex: asLogIndex(100_000), peers });
+  const ready = (picture: ReturnType<typeof fakePicture>): number =>
+    maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(picture), picture));
+  const whole = led(peer('n2'), peer('n3'));
+  expect(ready(whole)).toBe(3);
+  expect(ready(withoutStatus(whole, 'n3'))).toBe(2);
+  expect(ready(withNode(whole, 'n3', {}, { repairing: true }))).toBe(2);
+  expect(ready(led(peer('n2'), peer('n3', { state: 'snapshot' })))).toBe(2);
+  const behind = led(peer('n2'), peer('n3', { matchIndex: asLogIndex(10) }));
+  expect(ready(behind)).toBe(2);
+  expect(ready(withNode(behind, 'n3', {}, { durableIndex: asLogIndex(99_990) }))).toBe(3);
+});

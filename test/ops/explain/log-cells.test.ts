@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { asLogIndex } from '../../../src/base/brand.ts';
+import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
+import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
+import { clampLogPositionsToLeader } from '../../../src/ops/explain/log-cells.ts';
+import { consoleState } from '../../support/console-state.ts';
+import { fakeLog, fakePicture, withNode } from '../../support/fake-picture.ts';
+
+/** The status of n2 came a moment later than that of its leader n1, when 900 more entries had been committed. */
+const later = withNode(
+  fakePicture(3, [1, 1, 1], 3),
+  'n2',
+  {},
+  fakeLog(
+    Array.from({ length: 903 }, () => 1),
+    903,
+  ),
+);
+
+it('never shows a follower ahead of its leader', () => {
+  expect(later.nodes.map((node) => clampLogPositionsToLeader(node, later)?.commitIndex)).toEqual([3, 3, 3]);
+  for (const [columns, rows] of [
+    [80, 24],
+    [120, 40],
+    [200, 60],
+  ] as const) {
+    const state = consoleState({ columns, rows }, later);
+    for (const view of ['overview', 'log'] as const) {
+      const frame = renderConsoleFrame({ ...state, view, nodeCursor: later.nodes[1]?.id ?? null }, UTF8_GLYPHS);
+      expect(frame.rows.map(terminalRowToPlainText).join('\n')).not.toContain('903');
+    }
+  }
+  expect(formatClusterStatus(later).join('\n')).not.toContain('903');
+});
+
+it('leaves the log of a node that does not follow as it is', () => {
+  const apart = withNode(later, 'n2', {}, { leader: null });
+  const [, node] = apart.nodes;
+  expect(node === undefined ? null : clampLogPositionsToLeader(node, apart)).toMatchObject({
+    commitIndex: 3,
+    lastIndex: asLogIndex(903),
+  });
+});

@@ -1,0 +1,82 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
+import { createSeededRandom } from '../../../src/base/random.ts';
+import { FaultyRaftTransport } from '../../../src/store/fault/faulty-transport.ts';
+import { LinkFaultApplier } from '../../../src/store/fault/link-filter.ts';
+import { type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../src/store/fault/plan.ts';
+import { createLinkFault } from '../../../src/store/fault/presets.ts';
+import type { RaftMessage } from '../../../src/store/raft/messages.ts';
+import { FakeClock } from './fake-clock.ts';
+
+const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+
+/** The term numbers the messages. */
+const message = (number: number, to: NodeId = n2): RaftMessage => ({ type: 'timeout-now', from: n1, to, term: asTerm(number) });
+
+function transport(links: readonly LinkFault[], maxHeld?: number) {
+  const clock = new FakeClock();
+  const filter = new LinkFaultApplier(n1, clock, createSeededRandom(3));
+  filter.setPlan({ links });
+  const sent: number[] = [];
+  const faulty = new FaultyRaftTransport({ send: (each) => sent.push(each.term) }, filter, clock, maxHeld);
+  return { clock, filter, faulty, sent };
+}
+
+describe('the faulty transport', () => {
+  it('sends at once, and without a timer, what no rule touches', () => {
+    const { faulty, sent, clock } = transport([createLinkFault(n1, n3, { drop: 1 })]);
+    faulty.send(message(1));
+    faulty.send(message(2, n3));
+    expect([sent, clock.timers]).toEqual([[1], 0]);
+  });
+
+  it('delivers late what is delayed, and lets messages overtake each other', () => {
+    const { faulty, sent, clock, filter } = transport([createLinkFault(n1, n2, { delayMs: [100, 100] })]);
+    faulty.send(message(1));
+    clock.pass(50);
+    filter.setPlan({ links: [createLinkFault(n1, n2, { delayMs: [10, 10] })] });
+    faulty.send(message(2));
+    clock.pass(9);
+    expect([sent, faulty.held]).toEqual([[], 2]);
+    clock.pass(1);
+    expect(sent).toEqual([2]);
+    clock.pass(40);
+    expect([sent, faulty.held]).toEqual([[2, 1], 0]);
+  });
+
+  it('delivers what it held back although the fault was healed meanwhile', () => {
+    const { faulty, sent, clock, filter } = transport([createLinkFault(n1, n2, { delayMs: [100, 100] })]);
+    faulty.send(message(1));
+    filter.setPlan(NO_ACTIVE_FAULT_RULES);
+    faulty.send(message(2));
+    clock.pass(100);
+    expect(sent).toEqual([2, 1]);
+  });
+
+  it('doubles', () => {
+    const { faulty, sent } = transport([createLinkFault(n1, n2, { duplicate: 1 })]);
+    faulty.send(message(1));
+    expect(sent).toEqual([1, 1]);
+  });
+
+  it('holds back only so many and loses the rest, as a full queue would', () => {
+    const { faulty, sent, clock } = transport([createLinkFault(n1, n2, { delayMs: [10, 10] })], 3);
+    for (const number of [1, 2, 3, 4, 5]) faulty.send(message(number));
+    faulty.send(message(6, n3));
+    expect([sent, faulty.held]).toEqual([[6], 3]);
+    clock.pass(10);
+    faulty.send(message(7));
+    clock.pass(10);
+    expect(sent).toEqual([6, 1, 2, 3, 7]);
+  });
+
+  it('sends nothing after it was closed', () => {
+    const { faulty, sent, clock } = transport([createLinkFault(n1, n2, { delayMs: [10, 10] })]);
+    faulty.send(message(1));
+    faulty.close();
+    faulty.send(message(2, n3));
+    expect([clock.timers, faulty.held]).toEqual([0, 0]);
+    clock.pass(100);
+    expect(sent).toEqual([]);
+  });
+});

@@ -1,0 +1,62 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import { createSeededRandom } from '../../../src/base/random.ts';
+import {
+  describeDiskOrClockFaultEffect,
+  fillDiskOrClockFaultDefaults,
+  formatDiskOrClockFaultFlags,
+  operationsBlockedByDiskOrClockFault,
+  operationsBlockedByFaultCommand,
+  parseDiskOrClockFaultFlags,
+} from '../../../src/store/fault/node-fault-effect.ts';
+import {
+  DISK_AND_CLOCK_FAULT_KINDS,
+  DISK_AND_CLOCK_FAULTS,
+  type DiskOrClockFaultCommandDescriptor,
+} from '../../../src/store/fault/node-faults.ts';
+import { activeFaultRulesSchema } from '../../../src/store/wire/fault-schema.ts';
+
+const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+
+/** Every effect that a torture run can draw. */
+const drawn = DISK_AND_CLOCK_FAULT_KINDS.flatMap((kind) => {
+  const { torture }: DiskOrClockFaultCommandDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+  return Object.entries(torture).map(([name, draw]) => ({ kind, name, draw }));
+});
+
+describe('a fault inside of nodes', () => {
+  it.each(drawn)('$name reads back from its flags, fits the plan, and has words', ({ kind, draw }) => {
+    for (let seed = 1; seed <= 50; seed += 1) {
+      const effect = fillDiskOrClockFaultDefaults(kind, draw(createSeededRandom(seed)));
+      const flags = formatDiskOrClockFaultFlags(kind, effect);
+      const words = flags.map((flag) => flag.slice(2).split(' '));
+      const given = new Map(words.map(([name = '', value]) => [name, value ?? (true as const)]));
+      expect(parseDiskOrClockFaultFlags(kind, given)).toEqual(effect);
+      expect(activeFaultRulesSchema().parse({ [`${kind}s`]: [{ node: 'n1', until: null, ...effect }] })).toBeDefined();
+      expect(describeDiskOrClockFaultEffect(kind, effect, { nodes: [n1], leader: n2 })).toContain('n1');
+      expect(operationsBlockedByFaultCommand(kind, `${kind} n1 ${flags.join(' ')}`)).toBe(
+        operationsBlockedByDiskOrClockFault(kind, effect),
+      );
+    }
+  });
+
+  it.each([
+    ['disk', {}, 'what should the disk do?'],
+    ['disk', { slow: '0' }, 'what should the disk do?'],
+    ['disk', { slow: '2m' }, '--slow is too long'],
+    ['disk', { fail: 'read' }, '--fail cannot be "read"'],
+    ['clock', {}, 'what should the clock do?'],
+    ['clock', { rate: '3' }, '--rate cannot be "3"'],
+    ['clock', { rate: 'fast' }, '--rate cannot be "fast"'],
+  ] as const)('%s refuses %o', (kind, flags, message) => {
+    expect(() => parseDiskOrClockFaultFlags(kind, new Map(Object.entries(flags)))).toThrow(message);
+  });
+
+  it('stops what its strongest option stops', () => {
+    const effect = fillDiskOrClockFaultDefaults('disk', { slowMs: [5, 9], hang: true });
+    expect(operationsBlockedByDiskOrClockFault('disk', effect)).toBe('writes');
+    expect(operationsBlockedByDiskOrClockFault('disk', { ...effect, fail: 'sync' })).toBe('process');
+    expect(operationsBlockedByDiskOrClockFault('disk', fillDiskOrClockFaultDefaults('disk', { slowMs: [5, 9] }))).toBeNull();
+    expect(operationsBlockedByFaultCommand('kill', 'kill n1')).toBeNull();
+  });
+});

@@ -1,0 +1,56 @@
+import type { Duplex } from 'node:stream';
+import { describe, expect, it } from 'vitest';
+import type { WebSocket } from 'ws';
+import { LIMITS } from '../../../../src/base/limits.ts';
+import {
+  CLIENT_FEATURE_HEADERS,
+  connectionFeatures,
+  findFrameSizeProblem,
+  rememberConnectionFeatures,
+  SERVER_FEATURE_HEADER_LINES,
+} from '../../../../src/store/net/rpc/connection-features.ts';
+
+function connectionWith(headers: Readonly<Record<string, string>>): WebSocket {
+  const socket = {} as WebSocket;
+  rememberConnectionFeatures(socket, {} as Duplex, headers);
+  return socket;
+}
+
+const nodeHeaders = Object.fromEntries(SERVER_FEATURE_HEADER_LINES.map((line) => line.split(': ')));
+
+describe('the size of a frame', () => {
+  it('is what the node tells', () => {
+    const socket = connectionWith(nodeHeaders);
+    expect(findFrameSizeProblem(socket, LIMITS.frameBytes)).toBe(null);
+    expect(findFrameSizeProblem(socket, LIMITS.frameBytes + 1)).toContain('a control character takes 6; a node takes 4190208');
+  });
+
+  it('is that of the first release where a node tells nothing, or nonsense', () => {
+    for (const headers of [{}, { 'x-raftkv-frame-bytes': '-1' }]) {
+      const socket = connectionWith(headers);
+      expect(findFrameSizeProblem(socket, LIMITS.untoldFrameBytes)).toBe(null);
+      expect(findFrameSizeProblem(socket, LIMITS.untoldFrameBytes + 1)).toContain('of an older release');
+    }
+  });
+
+  it('leaves room for an append around the same text', () => {
+    expect(LIMITS.frameBytes).toBeLessThanOrEqual(LIMITS.peerFrameBytes - 4_096);
+  });
+});
+
+describe('a program of release c33900a', () => {
+  it('is one that tells nothing', () => {
+    expect(
+      [nodeHeaders, CLIENT_FEATURE_HEADERS, {}].map((headers) => connectionFeatures(connectionWith(headers)).isTold),
+    ).toEqual([true, true, false]);
+  });
+});
+
+describe('batches', () => {
+  it('are for those who take them, and never larger than this program allows', () => {
+    for (const headers of [nodeHeaders, CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '1000' }])
+      expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(LIMITS.batchCalls);
+    for (const headers of [{}, { 'x-raftkv-batch-calls': 'many' }, { 'x-raftkv-batch-calls': '0' }])
+      expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(1);
+  });
+});

@@ -1,0 +1,244 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import parsePrometheusText from 'parse-prometheus-text-format';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
+import { connectRpcSocket } from '../../../src/store/net/connect.ts';
+import type { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
+import { loadNodeConfig } from '../../../src/store/node/load-config.ts';
+import { type RunningNode, startNodeInThisProcess } from '../../../src/store/node/start-node.ts';
+
+let folder = '';
+const tokenOf = (role: string): string => role.padEnd(40, '-');
+let open: { close(): unknown }[] = [];
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'raftkv-node-'));
+  for (const role of ['client', 'admin', 'peer']) writeFileSync(join(folder, `${role}.token`), tokenOf(role), { mode: 0o600 });
+});
+afterEach(async () => {
+  for (const each of open.reverse()) await each.close();
+  open = [];
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function configFile(faults: boolean, more: Readonly<Record<string, unknown>> = {}): Promise<string> {
+  const [port = 0] = await findFreePorts(1);
+  const file = join(folder, 'node.json');
+  const config = {
+    id: 'n1',
+    clusterId: 'a'.repeat(32),
+    clusterName: 'test',
+    listen: { host: '127.0.0.1', port },
+    members: [{ id: 'n1', url: `ws://127.0.0.1:${port}/` }],
+    dataDir: 'data',
+    tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
+    faults: { enabled: faults, planFile: faults ? 'plan.json' : null },
+    ...more,
+  };
+  writeFileSync(file, JSON.stringify(config));
+  return file;
+}
+
+async function start(file: string, onServing: (term: number) => void = () => {}, isNewCluster = false): Promise<RunningNode> {
+  const node = await startNodeInThisProcess(await loadNodeConfig(file), {
+    onFatal: (error) => {
+      throw error;
+    },
+    onServing,
+    isNewCluster,
+  });
+  open.push({ close: () => node.stop() });
+  return node;
+}
+
+async function dial(node: RunningNode, token = tokenOf('client')): Promise<RpcSocket> {
+  const socket = await connectRpcSocket({ url: `ws://127.0.0.1:${node.port}/`, token }, { handlers: new Map(), log: () => {} });
+  open.push({ close: () => socket.terminate() });
+  return socket;
+}
+
+describe('one node alone', () => {
+  it('leads at once, takes a write, and has it again after a restart', async () => {
+    const file = await configFile(false);
+    const first = await start(file);
+    const socket = await dial(first);
+    await socket.request('kv.put', { key: 'a', value: '1' });
+    socket.terminate();
+    await first.stop();
+    open = [];
+    const again = await dial(await start(file));
+    expect(await again.request('kv.get', { key: 'a' })).toMatchObject({ kv: { key: 'a', value: '1', version: 1 } });
+  });
+
+  it('says that it serves when it can be reached and has committed an entry', async () => {
+    const { promise, resolve } = Promise.withResolvers<number>();
+    const node = await start(await configFile(false), resolve);
+    expect(await promise).toBe(1);
+    expect(await (await dial(node)).request('node.status', {})).toMatchObject({ role: 'leader', appliedIndex: 1 });
+  });
+
+  it('describes itself: status, log rows and the OpenRPC document', async () => {
+    const socket = await dial(await start(await configFile(false)));
+    await socket.request('kv.put', { key: 'user:42', value: 'ann' });
+    expect(await socket.request('node.status', {})).toMatchObject({ id: 'n1', role: 'leader', keys: 1, appliedIndex: 2 });
+    const log = await socket.request('node.log', { from: 1, limit: 10 });
+    expect(log).toMatchObject({ rows: [{ kind: 'noop' }, { kind: 'command', text: 'put user:42 "ann"' }] });
+    expect(await socket.request('rpc.discover', {})).toHaveProperty('openrpc');
+  });
+
+  it('refuses writes beyond its quota, and takes them again after deletes', async () => {
+    const socket = await dial(await start(await configFile(false, { quotaBytes: 2_000 })));
+    const value = 'x'.repeat(500);
+    for (const key of ['a', 'b', 'c']) await socket.request('kv.put', { key, value });
+    const near = await socket.request('node.status', {});
+    expect(near).toMatchObject({ dataBytes: 3 * (1 + 500 + 128), quotaBytes: 2_000, shortage: { refusesWrites: false } });
+    await socket.request('kv.put', { key: 'd', value });
+    const refused = {
+      kind: 'STORAGE_FULL',
+      data: { reason: 'over-limit', detail: expect.stringContaining('a quota of 2.0 KiB') },
+    };
+    await expect(socket.request('kv.put', { key: 'e', value: '' })).rejects.toMatchObject(refused);
+    await expect(socket.request('kv.cas', { key: 'a', expect: value, value: '' })).rejects.toMatchObject(refused);
+    expect(await socket.request('kv.get', { key: 'd' })).toMatchObject({ kv: { value } });
+    await socket.request('kv.delete', { key: 'a' });
+    await socket.request('kv.put', { key: 'e', value: '' });
+  });
+
+  it('refuses a second process on the same data', async () => {
+    const file = await configFile(false);
+    await start(file);
+    await expect(startNodeInThisProcess(await loadNodeConfig(file), { onFatal: () => {} })).rejects.toThrow(/data/);
+  });
+
+  it('injects faults for an admin, only where that is enabled', async () => {
+    const plan = { links: [{ from: 'n1', to: '*', drop: 1, delayMs: [0, 0], duplicate: 0, until: null }] };
+    const node = await start(await configFile(true));
+    expect(await (await dial(node, tokenOf('admin'))).request('fault.set', { plan })).toEqual({ rules: 1 });
+    await expect((await dial(node)).request('fault.set', { plan })).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+  });
+
+  it('refuses faults where they are not enabled, even for an admin', async () => {
+    const admin = await dial(await start(await configFile(false)), tokenOf('admin'));
+    await expect(admin.request('fault.set', { plan: { links: [] } })).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+  });
+
+  it('goes on with the faults that were set before it started', async () => {
+    const file = await configFile(true);
+    const plan = { links: [{ from: 'n1', to: '*', drop: 1, delayMs: [0, 0], duplicate: 0, until: null }] };
+    writeFileSync(join(folder, 'plan.json'), JSON.stringify(plan));
+    const events: unknown[] = [];
+    const node = await start(file);
+    const handlers = new Map([['node.event', (params: unknown) => void events.push(params)]]);
+    const socket = await connectRpcSocket(
+      { url: `ws://127.0.0.1:${node.port}/`, token: tokenOf('client') },
+      { handlers, log: () => {} },
+    );
+    open.push({ close: () => socket.terminate() });
+    await socket.request('node.subscribe', { topics: ['fault'] });
+    expect(events).toMatchObject([{ topic: 'fault', text: 'rules in force: 1 for links, 0 for disks, 0 for clocks' }]);
+  });
+});
+
+describe('tokens that are replaced', () => {
+  it('open new connections, while those that are open go on', async () => {
+    const file = await configFile(false);
+    const node = await start(file);
+    const early = await dial(node);
+    const fresh = 'fresh'.padEnd(40, '-');
+    writeFileSync(join(folder, 'client.token'), `${fresh} dashboard`);
+    node.replaceCredentials(await loadNodeConfig(file));
+    expect(await early.request('kv.put', { key: 'a', value: '1' })).toMatchObject({ revision: 1 });
+    expect(await (await dial(node, fresh)).request('kv.get', { key: 'a' })).toMatchObject({ revision: 1 });
+    await expect(dial(node)).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });
+  });
+
+  it('may be two at a time', async () => {
+    const file = await configFile(false);
+    const node = await start(file);
+    const fresh = 'fresh'.padEnd(40, '-');
+    writeFileSync(join(folder, 'client.token'), `${fresh} new\n${tokenOf('client')} old`);
+    node.replaceCredentials(await loadNodeConfig(file));
+    for (const token of [fresh, tokenOf('client')])
+      expect(await (await dial(node, token)).request('node.status', {})).toMatchObject({ id: 'n1' });
+  });
+});
+
+describe('the pages on the port of a node', () => {
+  const page = (node: RunningNode, path: string, headers: Record<string, string> = {}) =>
+    fetch(`http://127.0.0.1:${node.port}${path}`, { headers });
+
+  it('are answered without a token, apart from metrics', async () => {
+    const node = await start(await configFile(false));
+    const socket = await dial(node);
+    await socket.request('kv.put', { key: 'a', value: '1' });
+    expect(await (await page(node, '/readyz')).text()).toBe('ok\n');
+    expect((await page(node, '/metrics')).status).toBe(401);
+    const metrics = await page(node, '/metrics', { authorization: `Bearer ${tokenOf('client')}` });
+    const families = parsePrometheusText(await metrics.text());
+    const metric = (name: string) => families.find((family: { name: string }) => family.name === name)?.metrics[0];
+    expect(metric('etcd_server_has_leader')).toMatchObject({ value: '1' });
+    expect(metric('etcd_debugging_mvcc_keys_total')).toMatchObject({ value: '1' });
+    expect(Number(metric('etcd_disk_wal_fsync_duration_seconds')?.['count'])).toBeGreaterThan(0);
+  });
+
+  it('give nothing to a page of another origin', async () => {
+    const node = await start(await configFile(false));
+    const answer = await page(node, '/health', { origin: 'http://elsewhere.example' });
+    expect([answer.status, await answer.text()]).toEqual([403, 'pages of another origin are not welcome here\n']);
+  });
+});
+
+describe('three nodes of a cluster that is confirmed as new', () => {
+  async function configFiles(electionMs: number): Promise<readonly string[]> {
+    const ports = await findFreePorts(3);
+    const members = ports.map((port, place) => ({ id: `n${place + 1}`, url: `ws://127.0.0.1:${port}/` }));
+    const shared = {
+      clusterId: 'a'.repeat(32),
+      clusterName: 'test',
+      members,
+      tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
+      faults: { enabled: false, planFile: null },
+      electionMs,
+    };
+    return members.map(({ id }, place) => {
+      const file = join(folder, `${id}.json`);
+      const listen = { host: '127.0.0.1', port: ports[place] };
+      writeFileSync(file, JSON.stringify({ ...shared, id, listen, dataDir: id }));
+      return file;
+    });
+  }
+
+  it('are led by the first of them without waiting for a timeout', async () => {
+    // A node that leads before this test gives up has not waited for it.
+    const files = await configFiles(60_000);
+    const said: string[] = [];
+    const nodes = await Promise.all(
+      files.map((file, place) => start(file, (term) => said.push(`n${place + 1} in term ${term}`), true)),
+    );
+    const [first, second] = await Promise.all([dial(nodes[0] as RunningNode), dial(nodes[1] as RunningNode)]);
+    expect(await second.request('kv.put', { key: 'a', value: '1' })).toMatchObject({ term: 1 });
+    expect(await first.request('node.status', {})).toMatchObject({ role: 'leader', term: 1 });
+    expect(said).toEqual(['n1 in term 1']);
+  });
+
+  // The bug: a node that was stopped before its first entry came back as one with a replaced disk, and waited for all others.
+  it('serve without the third when the second was stopped before its first entry, unless its disk was replaced', async () => {
+    const [one = '', two = ''] = await configFiles(200);
+    const stopped = await start(two, () => {}, true);
+    await expect.poll(() => existsSync(join(folder, 'n2/first-start'))).toBe(true);
+    await stopped.stop();
+    open = [];
+    const first = await dial(await start(one, () => {}, true));
+    const again = await start(two);
+    expect(await first.request('kv.put', { key: 'a', value: '1' })).toMatchObject({ term: expect.any(Number) });
+    open = open.slice(0, 2);
+    await again.stop();
+    rmSync(join(folder, 'n2'), { recursive: true });
+    const replaced = await dial(await start(two));
+    expect(await replaced.request('node.status', {})).toMatchObject({
+      waitsFor: expect.stringMatching(/waits for .*n3 to answer/),
+    });
+  });
+});

@@ -1,0 +1,33 @@
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { notifySystemd } from '../../../src/store/node/systemd.ts';
+
+let folder = '';
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'raftkv-systemd-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+it('tells the supervisor that it is ready, for this very process', async () => {
+  const program = join(folder, 'systemd-notify');
+  writeFileSync(program, `#!/bin/sh\necho "$@ to $NOTIFY_SOCKET" > "${folder}/said"\n`);
+  chmodSync(program, 0o755);
+  notifySystemd('ready', () => {}, { PATH: `${folder}:${process.env['PATH']}`, NOTIFY_SOCKET: '/run/notify' });
+  await vi.waitFor(() =>
+    expect(readFileSync(join(folder, 'said'), 'utf8')).toBe(`--ready --pid=${process.pid} to /run/notify\n`),
+  );
+});
+
+it('logs that the program is missing, and runs on', async () => {
+  const log = vi.fn();
+  notifySystemd('ready', log, { PATH: folder, NOTIFY_SOCKET: '/run/notify' });
+  await vi.waitFor(() => expect(log).toHaveBeenCalledWith('warn', expect.stringContaining('systemd'), expect.anything()));
+});
+
+it('does nothing without a supervisor', () => {
+  const log = vi.fn();
+  notifySystemd('ready', log, { PATH: folder });
+  expect(log).not.toHaveBeenCalled();
+});
