@@ -85,7 +85,7 @@ async function run(limit: number): Promise<Figures> {
       ...compare(records, await readFile(output, 'utf8')),
       doubled: await countDoubled(driver),
       caughtUp: await catchUp(driver, records.size),
-      memoryMiB: driver.picture().nodes.map((node) => Math.round((node.status?.memoryBytes ?? 0) / 1_048_576)),
+      memoryMiB: driver.status().nodes.map((node) => Math.round((node.status?.memoryBytes ?? 0) / 1_048_576)),
     };
   } finally {
     await driver.close();
@@ -108,7 +108,7 @@ async function killTwice(driver: ClusterDriver, total: number, importer: ChildPr
     while (importer.exitCode === null && (await countKeys(driver)) < total * part) await sleep(POLL_MS);
     if (importer.exitCode !== null) break;
     await driver.refresh(1_000);
-    const { leader } = driver.picture();
+    const { leader } = driver.status();
     if (leader === null) throw new Error('no node leads');
     const atRecords = await countKeys(driver);
     await driver.act({ type: 'kill', nodes: [leader], forMs: null });
@@ -152,7 +152,7 @@ async function catchUp(driver: ClusterDriver, total: number): Promise<number> {
   const endsAt = performance.now() + PATIENCE_MS;
   for (;;) {
     await driver.refresh(2_000);
-    const caughtUp = driver.picture().nodes.filter((node) => node.state === 'up' && node.status?.keys === total).length;
+    const caughtUp = driver.status().nodes.filter((node) => node.state === 'up' && node.status?.keys === total).length;
     if (caughtUp === NODES || performance.now() > endsAt) return caughtUp;
     await sleep(POLL_MS);
   }

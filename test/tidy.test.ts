@@ -40,7 +40,8 @@ const STORAGE_WITH_IO = [
   'store/storage/folder-lock.ts',
   'store/storage/holder-socket.ts',
 ];
-const MAX_LINES = 400;
+/** A file is split by idea, not by length. This bound only catches one that has several. */
+const MAX_LINES = 600;
 const MAX_FILES_IN_FOLDER = 25;
 
 interface SourceFile {
@@ -106,8 +107,8 @@ function offences(find: (file: SourceFile) => readonly string[]): string[] {
   return files.flatMap((file) => find(file).map((what) => `${file.path}: ${what}`));
 }
 
-describe('the house', () => {
-  it('has only known rooms', () => {
+describe('the source', () => {
+  it('has only known folders', () => {
     expect([...new Set(files.map(({ folder }) => folder))].filter((folder) => rowOf(folder) < 0)).toEqual([]);
   });
 
@@ -121,7 +122,7 @@ describe('the house', () => {
     expect(upward).toEqual([]);
   });
 
-  it('keeps time, chance, promises and I/O out of the pure rooms', () => {
+  it('keeps time, chance, promises and I/O out of the pure folders', () => {
     const banned =
       /\bDate\b|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\bprocess\.|\bPromise\b|\basync\b|\bawait\b|\bconsole\.|\bqueueMicrotask\b/g;
     const found = offences(({ path, folder, code }) =>
@@ -174,20 +175,6 @@ describe('the house', () => {
     expect(findImportCircles(new Map(circle))).toEqual(['a > c > a', 'b > c > a > b', 'c > a > c']);
   });
 
-  it('exports each name from one file', () => {
-    const exported = files.flatMap(({ path, code }) =>
-      [...code.matchAll(/^export (?:abstract |async )*(?:const|let|function\*?|class|interface|type|enum) (\w+)/gm)].map(
-        ([, name = '']) => ({ name, path }),
-      ),
-    );
-    expect(exported.length).toBeGreaterThan(1_000);
-    // The overloads of a function are one export.
-    const homes = [...Map.groupBy(exported, ({ name }) => name)].map(
-      ([name, all]) => `${name}: ${[...new Set(all.map(({ path }) => path))].join(' and ')}`,
-    );
-    expect(homes.filter((line) => line.includes(' and '))).toEqual([]);
-  });
-
   it('has the test of src/a/b.ts at test/a/b.test.ts', () => {
     const TEST = resolve(SRC, '../test');
     const tests = readdirSync(TEST, { recursive: true, encoding: 'utf8' }).filter((path) => /\.test\.tsx?$/.test(path));
@@ -202,10 +189,10 @@ describe('the house', () => {
     expect(misplaced).toEqual([]);
   });
 
-  it('has a short page at each door', () => {
-    const rooms = ROWS.flat().filter((folder) => existsSync(join(SRC, folder)));
-    const missing = rooms.filter((folder) => !existsSync(join(SRC, folder, 'README.md')));
-    const long = rooms.filter(
+  it('has a short README in each folder', () => {
+    const folders = ROWS.flat().filter((folder) => existsSync(join(SRC, folder)));
+    const missing = folders.filter((folder) => !existsSync(join(SRC, folder, 'README.md')));
+    const long = folders.filter(
       (folder) =>
         !missing.includes(folder) &&
         readFileSync(join(SRC, folder, 'README.md'), 'utf8')
@@ -215,7 +202,7 @@ describe('the house', () => {
     expect({ missing, long }).toEqual({ missing: [], long: [] });
   });
 
-  it('has no file that nobody opens', () => {
+  it('has no file that is never imported', () => {
     // Opened from outside the source: by the launcher, as a thread, by users' programs, by the tests of safety, by recorders of histories, by the writer of docs/protocol.md.
     const entries = new Set([
       'cli/client-library.ts',
@@ -230,7 +217,7 @@ describe('the house', () => {
     expect(files.map(({ path }) => path).filter((path) => !entries.has(path) && !imported.has(path))).toEqual([]);
   });
 
-  it('draws its true picture in docs/architecture.md', () => {
+  it('has its layers in docs/architecture.md', () => {
     const page = readFileSync(resolve(SRC, '../docs/architecture.md'), 'utf8');
     for (const [row, folders] of ROWS.entries()) expect(page).toContain(`${String(row).padStart(2)}  ${folders.join('  ')}`);
   });

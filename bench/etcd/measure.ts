@@ -26,12 +26,12 @@ export async function measure(contender: Contender, options: BenchmarkOptions, c
   try {
     const { leader, followers } = await contender.servers();
     const looks: Look[] = [];
-    const look = async (completed: number): Promise<void> => {
+    const observe = async (completed: number): Promise<void> => {
       const { user, system } = process.cpuUsage();
       looks.push({ completed, leader: cpuMicros([leader]), followers: cpuMicros(followers), client: user + system });
     };
     const { perSecond, latency, errors } = await runBenchmarkLoad(targets, options, {
-      measured: (_, completed) => look(completed),
+      measured: (_, completed) => observe(completed),
     });
     const [from, to] = looks;
     if (from === undefined || to === undefined) throw new Error('the load was not measured to its end');

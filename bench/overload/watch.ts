@@ -37,7 +37,7 @@ export class Watch {
   #quietMs = 0;
   #queuedBytes = 0;
   #timer: NodeJS.Timeout | null = null;
-  #looking: Promise<void> | null = null;
+  #polling: Promise<void> | null = null;
 
   constructor(client: ClusterClient, pids: ReadonlyMap<string, number>) {
     this.#client = client;
@@ -46,15 +46,15 @@ export class Watch {
 
   start(): void {
     this.#timer = setInterval(() => {
-      this.#looking ??= this.#look().finally(() => {
-        this.#looking = null;
+      this.#polling ??= this.#poll().finally(() => {
+        this.#polling = null;
       });
     }, EVERY_MS);
   }
 
   async stop(): Promise<void> {
     if (this.#timer !== null) clearInterval(this.#timer);
-    await this.#looking;
+    await this.#polling;
   }
 
   /** Of all looks so far. */
@@ -80,7 +80,7 @@ export class Watch {
     }
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     for (const [id, pid] of this.#pids) {
       this.#maxBytes.set(id, Math.max(this.#maxBytes.get(id) ?? 0, residentBytes(pid)));
       const status = await this.#client.status(id as NodeId, { retry: false, deadlineMs: 2_000 }).catch(() => null);

@@ -118,7 +118,7 @@ function withoutUnseen(
   for (const operation of operations) {
     if (operation.op === 'range') lookAtRange(operation, remembered(touched, keys, operation.range), seen);
     else if (operation.op === 'txn') lookAtTransaction(operation, seen);
-    else if (operation.op !== 'revoke') look(operation, seen.get(operation.key));
+    else if (operation.op !== 'revoke') observe(operation, seen.get(operation.key));
     else if ((operation.result?.deleted ?? null) !== null)
       for (const key of leases.get(operation.lease) ?? []) (seen.get(key) ?? { partly: false }).partly = true;
   }
@@ -131,7 +131,7 @@ function withoutUnseen(
   });
 }
 
-function look(operation: RecordedSingleKeyOperation, seen: Seen | undefined): void {
+function observe(operation: RecordedSingleKeyOperation, seen: Seen | undefined): void {
   if (seen === undefined) return;
   if (operation.op === 'get' && operation.result !== null) seen.values.add(operation.result.value);
   if (operation.op === 'delete' && operation.result !== null) {

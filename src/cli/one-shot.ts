@@ -43,7 +43,7 @@ export async function runOneShotCommand(spec: CommandSpec, invocation: CliComman
     };
     const prepared = prepareCommand(spec, args, context);
     const keyChange = canPromptUser(io) && !globals.yes ? await prepared.readConsequence?.() : null;
-    if (!(await askCliUserToConfirmAction(io, keyChange ?? prepared.consequence, globals.yes, driver.picture().name))) {
+    if (!(await askCliUserToConfirmAction(io, keyChange ?? prepared.consequence, globals.yes, driver.status().name))) {
       io.err.write('nothing was done\n');
       return 1;
     }
@@ -71,7 +71,7 @@ function asked(io: CliIo, lines: readonly string[], consequence: ActionConsequen
 
 /** Fails a command on keys at once when no node of the cluster runs, instead of waiting for its deadline. */
 function refuseStopped(driver: ClusterDriver): void {
-  const { name, nodes, dir } = driver.picture();
+  const { name, nodes, dir } = driver.status();
   if (!driver.capabilities.has('process-faults') || nodes.some(({ state }) => state !== 'down')) return;
   const start = dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start');
   throw new RpcError('NO_QUORUM', { detail: `No node of '${name}' runs; nothing was sent. Start it with: ${start}` });

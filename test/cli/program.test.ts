@@ -9,7 +9,7 @@ import type { CliDriverOptions, ClusterTarget } from '../../src/cli/io.ts';
 import { CLI_COMMAND_LOADERS } from '../../src/cli/loaders.ts';
 import { namesOfCliCommand } from '../../src/cli/program.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
-import { fakeCluster, faultOf, pictureOf } from '../ops/commands/fake-cluster.ts';
+import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 const visible = unixShellCompletionEntries().map((entry) => entry.path);
@@ -145,7 +145,7 @@ describe('wrong words', () => {
 describe('one-shots', () => {
   it('say at once that no node runs, with what to do, and send nothing', async () => {
     const states = { n1: 'down', n2: 'down' } as const;
-    const stopped = fakeCluster(pictureOf(2, { states, leader: null }));
+    const stopped = fakeCluster(clusterStatusOf(2, { states, leader: null }));
     for (const argv of [
       ['get', 'k'],
       ['put', 'k', 'v'],
@@ -156,7 +156,7 @@ describe('one-shots', () => {
       expect(run.err).toContain('raftkv-tui start');
     }
     expect(stopped.store.size).toBe(0);
-    const half = fakeCluster(pictureOf(2, { states: { n1: 'down' } }));
+    const half = fakeCluster(clusterStatusOf(2, { states: { n1: 'down' } }));
     expect((await cli(['put', 'k', 'v'], { cluster: half })).exit).toBe(0);
   });
 
@@ -206,10 +206,10 @@ describe('one-shots', () => {
 
   it('keeps a value of any bytes, and shows it by type and size', async () => {
     const cluster = fakeCluster();
-    const picture = Buffer.from('\x89PNG\r\n\x1a\n\0\xff\xc3', 'latin1');
-    expect(await cli(['put', 'logo', '-'], { cluster, input: picture })).toMatchObject({ exit: 0 });
+    const status = Buffer.from('\x89PNG\r\n\x1a\n\0\xff\xc3', 'latin1');
+    expect(await cli(['put', 'logo', '-'], { cluster, input: status })).toMatchObject({ exit: 0 });
     const get = await cli(['get', 'logo'], { cluster });
-    expect(textToBytes(get.out)).toEqual(picture);
+    expect(textToBytes(get.out)).toEqual(status);
     const shown = '(PNG image, 11 B)';
     const argvs = [['get', 'logo'], ['get', 'logo', '-w', 'table'], ['range'], ['history', 'logo'], ['watch', 'logo']];
     for (const argv of argvs) {
@@ -218,10 +218,10 @@ describe('one-shots', () => {
       expect(isNonUtf8ByteText(out) || out.includes('\0'), argv.join(' ')).toBe(false);
       const json = await cli([...argv.slice(0, 2), '--json'], { cluster });
       expect(json.out, argv.join(' ')).toContain(`"value":"",`);
-      expect(json.out, argv.join(' ')).toContain(`"base64":"${picture.toString('base64')}"`);
+      expect(json.out, argv.join(' ')).toContain(`"base64":"${status.toString('base64')}"`);
     }
     const cas = await cli(['cas', 'logo', 'a', 'b', '--json'], { cluster });
-    expect(JSON.parse(cas.out)).toEqual({ swapped: false, current: '', base64: picture.toString('base64'), revision: 1 });
+    expect(JSON.parse(cas.out)).toEqual({ swapped: false, current: '', base64: status.toString('base64'), revision: 1 });
     expect((await cli(['cas', 'logo', 'a', 'b'], { cluster, tty: true })).out).toContain(`the value is ${shown}`);
   });
 
@@ -238,7 +238,7 @@ describe('one-shots', () => {
   });
 
   it('reach faults and the cluster', async () => {
-    const cluster = fakeCluster(pictureOf(5, { leader: 'n3' }));
+    const cluster = fakeCluster(clusterStatusOf(5, { leader: 'n3' }));
     await cli(['fault', 'kill', 'leader', '--for', '10s'], { cluster });
     await cli(['fault', 'partition', 'n1,n2', '/', 'n3,n4,n5'], { cluster });
     await cli(['fault', 'link', 'n1', 'n2', '--drop', '0.5', '--both'], { cluster });
@@ -301,7 +301,7 @@ describe('sh', () => {
   it('tells a script of the faults that outlive it, and how to end them', async () => {
     const cluster = fakeCluster();
     let [faults, last] = [[faultOf(1, 'kill', 'kill n5', ['n5'])], 1];
-    cluster.picture = () => pictureOf(5, { faults });
+    cluster.status = () => clusterStatusOf(5, { faults });
     const timed = { ...faultOf(1_000, 'pause', 'pause n4', ['n4']), until: 9 };
     cluster.act = async ({ type }) => {
       last += 1;

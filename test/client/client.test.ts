@@ -232,9 +232,9 @@ describe('the outcome of a write', () => {
     let first = true;
     for (const node of nodes) {
       node.script = () => {
-        const deed: Deed = first ? { type: 'die', applied: false } : { type: 'error', kind: 'NO_QUORUM' };
+        const statement: Deed = first ? { type: 'die', applied: false } : { type: 'error', kind: 'NO_QUORUM' };
         first = false;
-        return deed;
+        return statement;
       };
     }
     await expect(failure(client.put('b', '2', { deadlineMs: 200 }))).resolves.toMatchObject({ outcome: 'unknown' });
@@ -253,11 +253,11 @@ describe('the outcome of a write', () => {
     const { nodes, store, dial } = fakeCluster(1);
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
-    const deeds: Deed[] = [
+    const statements: Deed[] = [
       { type: 'die', applied: true },
       { type: 'error', kind: 'FORBIDDEN' },
     ];
-    at(nodes, 0).script = () => deeds.shift() ?? { type: 'serve' };
+    at(nodes, 0).script = () => statements.shift() ?? { type: 'serve' };
     await expect(failure(client.put('b', '2'))).resolves.toMatchObject({ kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
     expect(store.applied).toEqual(['a', 'b']);
   });
@@ -301,7 +301,7 @@ describe('the outcome of a write', () => {
     await expect(failure(clientOf(nodes, dial).get('a', { deadlineMs: 50 }))).resolves.toMatchObject({ outcome: 'definite' });
   });
 
-  const deeds: fc.Arbitrary<Deed> = fc.oneof(
+  const statements: fc.Arbitrary<Deed> = fc.oneof(
     fc.constant<Deed>({ type: 'serve' }),
     fc.constantFrom<Deed>(
       ...(['NOT_LEADER', 'OVERLOADED', 'NO_QUORUM', 'SHUTTING_DOWN', 'STORAGE_FULL'] as const).map(
@@ -313,7 +313,7 @@ describe('the outcome of a write', () => {
 
   it('is told truly, whatever a cluster does to it', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(deeds, { maxLength: 6 }), fc.boolean(), async (script, ends) => {
+      fc.asyncProperty(fc.array(statements, { maxLength: 6 }), fc.boolean(), async (script, ends) => {
         const { nodes, store, dial } = fakeCluster(3);
         const client = clientOf(nodes, dial);
         await client.put('first', '1');
@@ -343,8 +343,8 @@ describe('a write of unknown outcome', () => {
       const client = clientOf(nodes, dial);
       await client.put('a', '1');
       // No node answers until the deadline; the question is what the only attempt did.
-      const deeds: Deed[] = [{ type: 'die', applied }];
-      at(nodes, 0).script = () => deeds.shift() ?? { type: 'error', kind: 'NO_QUORUM' };
+      const statements: Deed[] = [{ type: 'die', applied }];
+      at(nodes, 0).script = () => statements.shift() ?? { type: 'error', kind: 'NO_QUORUM' };
       await expect(failure(client.put('b', '2', { deadlineMs: 100 }))).resolves.toMatchObject({ outcome: 'unknown' });
       await expect(failure(client.retryUnknown({ deadlineMs: 50 }).then(() => undefined))).resolves.toMatchObject({
         outcome: 'unknown',
@@ -362,8 +362,8 @@ describe('a write of unknown outcome', () => {
     const { nodes, store, dial } = fakeCluster(1);
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
-    const deeds: Deed[] = [{ type: 'die', applied: true }];
-    at(nodes, 0).script = () => deeds.shift() ?? { type: 'error', kind: 'NO_QUORUM' };
+    const statements: Deed[] = [{ type: 'die', applied: true }];
+    at(nodes, 0).script = () => statements.shift() ?? { type: 'error', kind: 'NO_QUORUM' };
     await failure(client.put('b', '2', { deadlineMs: 100 }));
     at(nodes, 0).script = () => ({ type: 'serve' });
     for (let i = 0; i < 300; i += 1) await client.put(`k${i}`, '');
@@ -375,8 +375,8 @@ describe('a write of unknown outcome', () => {
     const { nodes, dial } = fakeCluster(1);
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
-    const deeds: Deed[] = [{ type: 'die', applied: true }];
-    at(nodes, 0).script = () => deeds.shift() ?? { type: 'error', kind: 'SESSION_EXPIRED' };
+    const statements: Deed[] = [{ type: 'die', applied: true }];
+    at(nodes, 0).script = () => statements.shift() ?? { type: 'error', kind: 'SESSION_EXPIRED' };
     await failure(client.put('b', '2', { deadlineMs: 100 }));
     await expect(client.retryUnknown()).resolves.toBeNull();
   });
@@ -405,9 +405,9 @@ describe('sessions', () => {
     let first = true;
     at(nodes, 0).script = ({ params }) => {
       if (params['session'] !== 1) return { type: 'serve' };
-      const deed: Deed = first ? { type: 'die', applied: true } : { type: 'error', kind: 'SESSION_EXPIRED' };
+      const statement: Deed = first ? { type: 'die', applied: true } : { type: 'error', kind: 'SESSION_EXPIRED' };
       first = false;
-      return deed;
+      return statement;
     };
     await expect(failure(client.put('b', '2'))).resolves.toMatchObject({ kind: 'SESSION_EXPIRED', outcome: 'unknown' });
     expect(store.applied).toEqual(['a', 'b']);

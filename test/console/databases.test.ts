@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
-import { pictureOfFullDatabase } from '../support/fake-databases.ts';
+import { statusOfFullDatabase } from '../support/fake-databases.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
 import { expectGolden } from '../support/golden.ts';
 
@@ -22,7 +22,7 @@ describe.each([
   [120, 40],
 ])('databases at %ix%i', (columns, rows) => {
   it('shows leader, lag, full database and what to do, and replication in place of the log', async () => {
-    const driver = new FakeDriver(pictureOfFullDatabase());
+    const driver = new FakeDriver(statusOfFullDatabase());
     driver.ownsNodes = false;
     driver.capabilities = new Set(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms', 'leases']);
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });

@@ -10,11 +10,11 @@ import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { ShellCommandHistory } from '../../src/ops/shell/line-history.ts';
 import { consoleState, keys } from '../support/console-state.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakePicture } from '../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus } from '../support/fake-picture.ts';
 
 /** A reducer with real effects over a fake store; `settle` waits until nothing is asked any more. */
 class Bench {
-  readonly driver = new FakeDriver(fakePicture(3));
+  readonly driver = new FakeDriver(fakeClusterStatus(3));
   state: ConsoleState;
   asked = 0;
   #open = 0;
@@ -23,7 +23,7 @@ class Bench {
 
   constructor(count: number) {
     for (let i = 0; i < count; i += 1) this.driver.kv.set(`key:${String(i).padStart(6, '0')}`, `v${i}`);
-    this.state = consoleState({ columns: 80, rows: 24 }, this.driver.picture());
+    this.state = consoleState({ columns: 80, rows: 24 }, this.driver.status());
     const world = {
       driver: this.driver,
       history: new ShellCommandHistory(null),
@@ -141,13 +141,13 @@ describe('the list of keys', () => {
     await bench.press('4', 'j', 'j');
     const before = bench.asked;
     bench.driver.kv.set('a-new-first-key', 'x');
-    const picture = fakePicture(3);
-    const nodes = picture.nodes.map((node) =>
+    const status = fakeClusterStatus(3);
+    const nodes = status.nodes.map((node) =>
       node.status === null ? node : { ...node, status: { ...node.status, revision: asRevision(51) } },
     );
     const data = {
       type: 'data',
-      picture: { ...picture, nodes },
+      status: { ...status, nodes },
       ownsNodes: true,
       events: [],
       dropped: 0,

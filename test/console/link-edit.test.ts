@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import type { ConsoleState } from '../../src/console/state/state.ts';
 import type { ActiveFault } from '../../src/ops/cluster/driver.ts';
 import { consoleState, type Played, press, send } from '../support/console-state.ts';
-import { FAKE_NOW, fakeFault, fakePicture } from '../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault } from '../support/fake-picture.ts';
 
 /** The view Links, with the cursor on n1 to n2. */
 function links(...commands: readonly string[]): ConsoleState {
   const faults = commands.map((command, i): ActiveFault => fakeFault(i + 1, command));
-  return press(consoleState(undefined, { ...fakePicture(5), faults }), ['3']).state;
+  return press(consoleState(undefined, { ...fakeClusterStatus(5), faults }), ['3']).state;
 }
 
 /** What was sent, once no further key came. */
@@ -62,14 +62,14 @@ describe('the link under the cursor', () => {
     expect(sent(again)).toEqual(['link n1 n2 --delay 20ms --instead']);
     const fault = fakeFault(7, 'link n1 n2 --delay 50ms');
     const data = { type: 'data', ownsNodes: true, events: [], dropped: 0, now: 2_000, wall: FAKE_NOW } as const;
-    const seen = send(first.state, { ...data, picture: { ...fakePicture(5), faults: [fault] } }).state;
+    const seen = send(first.state, { ...data, status: { ...fakeClusterStatus(5), faults: [fault] } }).state;
     expect(sent(settled(press(seen, ['+'])))).toEqual(['link n1 n2 --delay 60ms --instead']);
   });
 
   it('keeps the time that a fault has left', () => {
     const start = links('link n1 n2 --delay 10ms');
-    const faults = start.picture.faults.map((fault) => ({ ...fault, until: start.wall + 12_400 }));
-    const timed = { ...start, picture: { ...start.picture, faults } };
+    const faults = start.status.faults.map((fault) => ({ ...fault, until: start.wall + 12_400 }));
+    const timed = { ...start, status: { ...start.status, faults } };
     expect(sent(settled(press(timed, ['+'])))).toEqual(['link n1 n2 --delay 20ms --instead --for 12s']);
   });
 

@@ -16,8 +16,8 @@ import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.t
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { ConsoleBench } from '../support/console-bench.ts';
 import { consoleState, keys } from '../support/console-state.ts';
-import { FAKE_NOW, fakeEvent, fakeFault, fakeLog, fakePicture, withNode } from '../support/fake-picture.ts';
-import { HOSTILE, sceneDriver, scenePicture } from '../support/fake-scene.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeLog, withNode } from '../support/fake-picture.ts';
+import { HOSTILE, sceneDriver, sceneStatus } from '../support/fake-scene.ts';
 import { searchSize } from '../support/search-size.ts';
 import { BYTES, strayBytes } from '../support/terminal-bytes.ts';
 
@@ -31,18 +31,18 @@ const pick = <T>(random: RandomSource, items: readonly T[]): T => {
 };
 
 /** Any state a cluster may be seen in, sound or not. */
-function anyPicture(random: RandomSource): ClusterStatus {
+function anyClusterStatus(random: RandomSource): ClusterStatus {
   const count = random.integer(0, 10);
-  if (count === 0) return random.next() < 0.5 ? scenePicture() : { ...fakePicture(1), nodes: [], leader: null };
+  if (count === 0) return random.next() < 0.5 ? sceneStatus() : { ...fakeClusterStatus(1), nodes: [], leader: null };
   const terms = Array.from({ length: random.integer(0, 300) }, (_, i) => 1 + Math.floor(i / 40));
-  let picture = fakePicture(count, terms.length === 0 ? [1] : terms, random.integer(0, terms.length + 1));
-  for (const { id } of picture.nodes) {
-    if (random.next() < 0.3) picture = withNode(picture, id, { state: pick(random, ['up', 'down', 'paused']) });
-    if (random.next() < 0.2) picture = withNode(picture, id, {}, fakeLog(terms.slice(0, random.integer(0, terms.length + 1)), 0));
-    if (random.next() < 0.1) picture = withNode(picture, id, { seenAt: null }, null);
+  let status = fakeClusterStatus(count, terms.length === 0 ? [1] : terms, random.integer(0, terms.length + 1));
+  for (const { id } of status.nodes) {
+    if (random.next() < 0.3) status = withNode(status, id, { state: pick(random, ['up', 'down', 'paused']) });
+    if (random.next() < 0.2) status = withNode(status, id, {}, fakeLog(terms.slice(0, random.integer(0, terms.length + 1)), 0));
+    if (random.next() < 0.1) status = withNode(status, id, { seenAt: null }, null);
     if (random.next() < 0.2)
-      picture = withNode(picture, id, {}, { role: pick(random, ['candidate', 'pre-candidate', 'follower', 'leader']) });
-    if (random.next() < 0.1) picture = withNode(picture, id, { url: pick(random, HOSTILE) });
+      status = withNode(status, id, {}, { role: pick(random, ['candidate', 'pre-candidate', 'follower', 'leader']) });
+    if (random.next() < 0.1) status = withNode(status, id, { url: pick(random, HOSTILE) });
   }
   const faults = Array.from({ length: random.integer(0, 6) }, (_, i) =>
     fakeFault(
@@ -50,7 +50,7 @@ function anyPicture(random: RandomSource): ClusterStatus {
       pick(random, ['kill n1', 'isolate n2', 'link n1 n2 --drop 1', 'partition n1 / n2,n3', pick(random, HOSTILE)]),
     ),
   );
-  return { ...picture, faults, leader: random.next() < 0.3 ? null : (picture.nodes[0]?.id ?? null) };
+  return { ...status, faults, leader: random.next() < 0.3 ? null : (status.nodes[0]?.id ?? null) };
 }
 
 let seq = 0;
@@ -61,7 +61,7 @@ function anyEvent(random: RandomSource, wall: number): ClusterEvent {
     node: random.next() < 0.2 ? null : asNodeId(`n${random.integer(1, 6)}`),
   };
   const text = random.next() < 0.3 ? pick(random, HOSTILE) : 'something happened';
-  const at = fakePicture(1).term;
+  const at = fakeClusterStatus(1).term;
   const raft = pick(random, [
     null,
     { type: 'election', term: at, preVote: true, reason: 'silence' },
@@ -150,10 +150,10 @@ describe(`a monkey with seed ${SEED}`, () => {
       const chance = random.next();
       if (chance < 0.08) send({ type: 'resize', size: { columns: random.integer(1, 230), rows: random.integer(1, 70) } });
       else if (chance < 0.2) {
-        const picture = anyPicture(random);
+        const status = anyClusterStatus(random);
         const events = Array.from({ length: random.integer(0, 6) }, () => anyEvent(random, wall));
-        recording.append(picture, events, now, wall);
-        send({ type: 'data', picture, ownsNodes: random.next() < 0.5, events, dropped: random.integer(0, 2), now, wall });
+        recording.append(status, events, now, wall);
+        send({ type: 'data', status, ownsNodes: random.next() < 0.5, events, dropped: random.integer(0, 2), now, wall });
       } else if (chance < 0.25) send({ type: 'clock', now, wall });
       else if (chance < 0.27) send({ type: 'key', key: { type: 'paste', text: pick(random, HOSTILE) }, now, wall });
       else for (const key of keys(pick(random, KEYS))) send({ type: 'key', key, now, wall });
@@ -197,7 +197,7 @@ async function play(random: RandomSource, end: number): Promise<void> {
   while (!over && performance.now() < end) {
     const chance = random.next();
     if (chance < 0.05) bench.output.resize(random.integer(1, 220), random.integer(1, 66));
-    else if (chance < 0.12) driver.setPicture(anyPicture(random));
+    else if (chance < 0.12) driver.setClusterStatus(anyClusterStatus(random));
     else if (chance < 0.18) driver.emit(anyEvent(random, FAKE_NOW));
     else {
       bench.clock.forward(random.integer(0, 400));

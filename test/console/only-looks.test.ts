@@ -5,10 +5,10 @@ import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import type { ConsoleState } from '../../src/console/state/state.ts';
 import { renderConsoleFrame } from '../../src/console/views/frame.ts';
 import { consoleState } from '../support/console-state.ts';
-import { fakePicture } from '../support/fake-picture.ts';
+import { fakeClusterStatus } from '../support/fake-picture.ts';
 
 const screen = (change: Partial<ConsoleState>): string =>
-  renderConsoleFrame({ ...consoleState({ columns: 120, rows: 40 }, fakePicture(3)), ...change }, UTF8_GLYPHS)
+  renderConsoleFrame({ ...consoleState({ columns: 120, rows: 40 }, fakeClusterStatus(3)), ...change }, UTF8_GLYPHS)
     .rows.map(terminalRowToPlainText)
     .join('\n');
 

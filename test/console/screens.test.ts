@@ -13,7 +13,7 @@ import type { KeyVersion } from '../../src/store/kv/history.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import { fakeChecks, NO_TRAFFIC } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakePicture, withNode } from '../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, withNode } from '../support/fake-picture.ts';
 import { HOSTILE, sceneDriver, tellScene } from '../support/fake-scene.ts';
 import { expectGolden } from '../support/golden.ts';
 import { strayBytes } from '../support/terminal-bytes.ts';
@@ -58,11 +58,11 @@ function tornTraffic(): Partial<LiveLinearizabilityCheckResult> {
 
 /** The words are the same in colour and without, so both are held against one picture; each has one of its styles besides. */
 const LOOKS = SIZES.flatMap(([columns, rows]) => [
-  { columns, rows, look: 'colour', noColor: false },
-  { columns, rows, look: 'mono', noColor: true },
+  { columns, rows, poll: 'colour', noColor: false },
+  { columns, rows, poll: 'mono', noColor: true },
 ]);
 
-describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, rows, look, noColor }) => {
+describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, rows, poll: observe, noColor }) => {
   it('draws every view', async () => {
     const driver = sceneDriver();
     const bench = new ConsoleBench(driver, columns, rows, { noColor });
@@ -70,7 +70,7 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
       // How long a put took is measured, and differs.
       const steady = (shown: string): string => (name === 'shell' ? shown.replace(/\d+(?:\.\d+)? ms(?=⟧?$)/m, '2.0 ms') : shown);
       expectGolden(steady(text), golden(`${name}-${columns}x${rows}`));
-      expectGolden(steady(bench.output.styled), golden(`${look}/${name}-${columns}x${rows}`));
+      expectGolden(steady(bench.output.styled), golden(`${observe}/${name}-${columns}x${rows}`));
     };
     await bench.output.until(has('NODES 4/5', 'fault'));
     tellScene(driver);
@@ -124,9 +124,9 @@ const version = (value: string, at: number, session: number): KeyVersion => ({
   origin: { index: asLogIndex(at + 4), time: asWallClockTime(FAKE_NOW - (1_284 - at) * 60_000), session },
 });
 
-describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, rows, look, noColor }) => {
+describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, rows, poll: observe, noColor }) => {
   it('shows its versions, what changed, and what each node has of it', async () => {
-    const driver = new FakeDriver(withNode(fakePicture(5), 'n4', { state: 'down' }));
+    const driver = new FakeDriver(withNode(fakeClusterStatus(5), 'n4', { state: 'down' }));
     const newest = version('{"people":129942,"river":"Donau","twin":["Neu-Ulm"]}', 1_284, 7);
     const older = version('{"people":126329,"river":"Donau"}', 1_280, 9);
     driver.kv.set('city:ulm', newest.type === 'put' ? newest.kv.value : '');
@@ -151,7 +151,7 @@ describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, row
     const bench = new ConsoleBench(driver, columns, rows, { noColor });
     const shows = (text: string, name: string): void => {
       expectGolden(text, golden(`${name}-${columns}x${rows}`));
-      expectGolden(bench.output.styled, golden(`${look}/${name}-${columns}x${rows}`));
+      expectGolden(bench.output.styled, golden(`${observe}/${name}-${columns}x${rows}`));
     };
     await bench.output.until(has('NODES 4/5'));
     await bench.type('4', has('KEYS 1 of 1', 'city:ulm'));
@@ -167,7 +167,7 @@ const kvOf = (of: KeyVersion): KeyValue | null => (of.type === 'put' ? of.kv : n
 
 describe.each(SIZES)('a fault and what was predicted of it at %ix%i', (columns, rows) => {
   it('stands in the faults, in the events, and under the event', async () => {
-    const driver = new FakeDriver(fakePicture(5, [1, 1, 1, 1]));
+    const driver = new FakeDriver(fakeClusterStatus(5, [1, 1, 1, 1]));
     const bench = new ConsoleBench(driver, columns, rows);
     driver.wall = () => bench.clock.wall();
     const size = `${columns}x${rows}`;
@@ -185,7 +185,7 @@ describe.each(SIZES)('a fault and what was predicted of it at %ix%i', (columns, 
     await bench.type('j', has('FAULT 2'));
     driver.emit(won('n2', 96));
     bench.clock.pass(400);
-    driver.setPicture(withNode(driver.picture(), 'n2', {}, { role: 'leader' }));
+    driver.setClusterStatus(withNode(driver.status(), 'n2', {}, { role: 'leader' }));
     expectGolden(await bench.output.until(has('n2 leads term 2 after 96 ms', 'as predicted')), golden(`predicted-${size}`));
     await driver.act({ type: 'heal', fault: 1 });
     expectGolden(await bench.output.until(has('ENDED 1')), golden(`predicted-ended-${size}`));
@@ -257,7 +257,7 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
 
 describe('the console', () => {
   it('shows a healthy cluster in ASCII', async () => {
-    const bench = new ConsoleBench(new FakeDriver(fakePicture(3, [1, 1, 1, 2], 4)), 80, 24, { ascii: true, noColor: true });
+    const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3, [1, 1, 1, 2], 4)), 80, 24, { ascii: true, noColor: true });
     const text = await bench.output.until(has('NODES 3/3', 'All nodes follow n1'));
     expectGolden(text, golden('healthy-ascii-80x24'));
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
@@ -293,7 +293,7 @@ describe('the console', () => {
   });
 
   it('lets nothing from a key, a value, an event or an error reach the terminal as a control', async () => {
-    const driver = new FakeDriver(withNode(fakePicture(3), 'n2', { url: HOSTILE.join('') }));
+    const driver = new FakeDriver(withNode(fakeClusterStatus(3), 'n2', { url: HOSTILE.join('') }));
     for (const [i, text] of HOSTILE.entries()) driver.kv.set(text, HOSTILE[HOSTILE.length - 1 - i] ?? '');
     const bench = new ConsoleBench(driver, 120, 40);
     await bench.output.until(has('NODES 3/3'));
@@ -317,7 +317,7 @@ describe('the console', () => {
     const driver = sceneDriver();
     const bench = new ConsoleBench(driver, 80, 24);
     await bench.output.until(has('NODES 4/5'));
-    driver.picture = () => {
+    driver.status = () => {
       throw new Error('the picture is torn');
     };
     driver.emit({ text: 'anything' });
@@ -337,14 +337,14 @@ describe('the console', () => {
   });
 
   it('writes nothing while nothing changes, although statuses keep coming', async () => {
-    const driver = new FakeDriver(fakePicture(3));
+    const driver = new FakeDriver(fakeClusterStatus(3));
     const bench = new ConsoleBench(driver, 80, 24);
     await bench.output.until(has('All nodes follow n1', 'LIVE'));
     driver.emit({ text: 'first' });
     await bench.output.until(has('first'));
     const before = bench.output.written.length;
     for (let i = 0; i < 20; i += 1) {
-      driver.setPicture({ ...fakePicture(3) });
+      driver.setClusterStatus({ ...fakeClusterStatus(3) });
       await new Promise((resolve) => setImmediate(resolve));
     }
     driver.emit({ text: 'second' });

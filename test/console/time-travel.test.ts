@@ -15,7 +15,7 @@ import { ConsoleBench, has } from '../support/console-bench.ts';
 import { consoleState, press, send } from '../support/console-state.ts';
 import { fakeChecks } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakeEvent, fakePicture, withNode } from '../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../support/fake-picture.ts';
 import { expectGolden } from '../support/golden.ts';
 
 const zone = process.env['TZ'];
@@ -28,15 +28,15 @@ afterAll(() => {
 });
 
 const led = (leader: string, at: number): ClusterStatus => {
-  let picture: ClusterStatus = { ...fakePicture(3), leader: asNodeId(leader), term: asTerm(at) };
+  let status: ClusterStatus = { ...fakeClusterStatus(3), leader: asNodeId(leader), term: asTerm(at) };
   for (const id of ['n1', 'n2', 'n3'])
-    picture = withNode(
-      picture,
+    status = withNode(
+      status,
       id,
       {},
       { role: id === leader ? 'leader' : 'follower', leader: asNodeId(leader), term: asTerm(at) },
     );
-  return picture;
+  return status;
 };
 const won = (seq: number, ms: number, leader: string, at: number): ClusterEvent =>
   fakeEvent(seq, `won term ${at} with 2 of 3 in 12 ms`, {
@@ -58,7 +58,7 @@ function recording(): ClusterRecording {
     [3_000, led('n2', 2), [won(4, 2_960, 'n2', 2)]],
     [4_000, led('n2', 2), [note(5, 3_900, 'after')]],
   ];
-  for (const [ms, picture, events] of frames) made.append({ ...picture }, events, ms, FAKE_NOW + ms);
+  for (const [ms, status, events] of frames) made.append({ ...status }, events, ms, FAKE_NOW + ms);
   return made;
 }
 
@@ -68,7 +68,7 @@ describe('travelling', () => {
     const steps = ['event-back', 'event-back', 'event-back', 'event-back', 'event-back', 'event-on', 'event-on'] as const;
     const seen = steps.map((move) => {
       const moment = traveller.go(move);
-      return moment === null ? null : [moment.events.at(-1)?.seq, moment.picture.leader, moment.place.count];
+      return moment === null ? null : [moment.events.at(-1)?.seq, moment.status.leader, moment.place.count];
     });
     // What was told as the past when the recording began has no picture of its own.
     expect(seen).toEqual([[5, 'n2', 5], [4, 'n2', 4], [3, 'n1', 3], [2, 'n1', 2], null, [3, 'n1', 3], [4, 'n2', 4]]);
@@ -77,7 +77,7 @@ describe('travelling', () => {
   it('jumps from election to election', () => {
     const traveller = new ClusterRecordingNavigator(recording());
     const terms = (['election-back', 'election-back', 'election-back', 'election-on', 'election-on'] as const).map(
-      (move) => traveller.go(move)?.picture.term ?? null,
+      (move) => traveller.go(move)?.status.term ?? null,
     );
     expect(terms).toEqual([2, 1, null, 2, null]);
   });
@@ -102,7 +102,7 @@ describe('travelling', () => {
 
 describe('the past in the state', () => {
   const frozen = () => {
-    const start = consoleState({ columns: 80, rows: 24 }, fakePicture(3));
+    const start = consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3));
     return send(start, { type: 'moment', move: 'here', moment: new ClusterRecordingNavigator(recording()).go('event-back') })
       .state;
   };
@@ -110,17 +110,17 @@ describe('the past in the state', () => {
   it('stands still while the present goes on, and returns to what the present has become', () => {
     const state = send(frozen(), {
       type: 'data',
-      picture: led('n3', 3),
+      status: led('n3', 3),
       ownsNodes: true,
       events: [note(7, 9_000, 'meanwhile')],
       dropped: 0,
       now: 5,
       wall: FAKE_NOW + 9_000,
     }).state;
-    expect(state.picture.leader).toBe('n2');
+    expect(state.status.leader).toBe('n2');
     expect(state.events.items.map(({ text }) => text)).not.toContain('meanwhile');
     const back = press(state, ['escape']);
-    expect(back.state.picture.leader).toBe('n3');
+    expect(back.state.status.leader).toBe('n3');
     expect(back.state.events.items.map(({ text }) => text)).toContain('meanwhile');
     expect(back.state.moment).toBeNull();
     expect(back.effects).toEqual([{ type: 'present' }]);
@@ -144,7 +144,7 @@ describe('the past in the state', () => {
   });
 
   it('reads keys as they were then, and no logs of the present', () => {
-    const then = Math.max(...frozen().picture.nodes.map(({ status }) => status?.revision ?? 0));
+    const then = Math.max(...frozen().status.nodes.map(({ status }) => status?.revision ?? 0));
     const keys = press(frozen(), ['4']);
     expect(keys.effects).toEqual([{ type: 'load-keys', request: expect.objectContaining({ kind: 'from', at: then }) }]);
     expect(press(keys.state, ['escape']).effects).toContainEqual({
@@ -157,7 +157,7 @@ describe('the past in the state', () => {
 
   it('shows what had been checked by then, and what has been since on return', () => {
     const now = fakeChecks({ 'one-vote': 'n1 voted twice' });
-    const live = { ...consoleState({ columns: 80, rows: 24 }, fakePicture(3)), checks: now };
+    const live = { ...consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3)), checks: now };
     const moment = {
       ...new ClusterRecordingNavigator(recording()).go('event-back'),
       checks: fakeChecks(),
@@ -172,7 +172,7 @@ describe('the past in the state', () => {
       dropped: 0,
       now: 5,
       wall: FAKE_NOW,
-      picture: fakePicture(3),
+      status: fakeClusterStatus(3),
     } as const;
     const seen = send(state, { ...data, checks: later }).state;
     expect(seen.checks).toEqual(fakeChecks());
@@ -180,7 +180,7 @@ describe('the past in the state', () => {
   });
 
   it('lets an attached console look only, until W', () => {
-    const attached = { ...consoleState(undefined, fakePicture(3)), writable: false };
+    const attached = { ...consoleState(undefined, fakeClusterStatus(3)), writable: false };
     expect(press(attached, ['R']).effects).toEqual([]);
     expect(press(attached, ['R']).state.flash?.text).toContain('Read-only.');
     expect(press(attached, ['W', 'j', 'R']).effects).toEqual([
@@ -204,7 +204,7 @@ describe('the past on the screen', () => {
       await bench.output.until(has('NODES 3/3', 'n1 leads'));
       driver.emit(won(1, 100, 'n1', 1));
       await bench.output.until(has('won term 1'));
-      driver.setPicture(led('n2', 2));
+      driver.setClusterStatus(led('n2', 2));
       driver.emit(won(2, 5_100, 'n2', 2));
       await bench.output.until(has('won term 2', 'n2 leads'));
       await bench.type('<', has('n2 leads', 'PAST', '2 of 2 events'));
@@ -235,7 +235,7 @@ describe('the past on the screen', () => {
       const driver = new FakeDriver(led('n1', 1));
       const bench = new ConsoleBench(driver, 120, 40);
       await bench.output.until(has('NODES 3/3', 'n1 leads'));
-      driver.setPicture(led('n2', 2));
+      driver.setClusterStatus(led('n2', 2));
       driver.setChecks(fakeChecks({ 'one-vote': 'n1 voted twice' }));
       driver.emit(won(1, 100, 'n2', 2));
       await bench.output.until(has('won term 2', 'n2 leads', 'INVARIANT VIOLATED'));
@@ -245,7 +245,7 @@ describe('the past on the screen', () => {
       await bench.ended;
       const replay = await loadClusterRecording(file);
       const end = replay.span?.to ?? 0;
-      const past = new RecordedClusterDriver(replay.pictureAt(replay.frameAt(end)), []);
+      const past = new RecordedClusterDriver(replay.statusAt(replay.frameAt(end)), []);
       const again = new ConsoleBench(past, 120, 40, {
         replay: { recording: replay, metrics: EMPTY_METRICS_HISTORY, trials: EMPTY_FAULT_EXPERIMENT_HISTORY },
       });

@@ -12,16 +12,16 @@ const NO_LOGIN = { ca: null, cert: null, key: null, user: null, password: null }
 const MIB = 1_024 * 1_024;
 
 const troublesOf = (driver: ClusterDriver): readonly string[] =>
-  findClusterProblems({ picture: driver.picture(), events: [], wall: Date.now(), now: performance.now(), failure: null }).map(
+  findClusterProblems({ status: driver.status(), events: [], wall: Date.now(), now: performance.now(), failure: null }).map(
     ({ id }) => id,
   );
 
 describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${skippedWithoutEtcd}`, () => {
   let subject: Awaited<ReturnType<typeof startEtcdUnderTest>>;
   let remote: ClusterDriver;
-  const nodeOf = (id: NodeId) => remote.picture().nodes.find((node) => node.id === id);
+  const nodeOf = (id: NodeId) => remote.status().nodes.find((node) => node.id === id);
   const follower = (): NodeId => {
-    const { leader, nodes } = remote.picture();
+    const { leader, nodes } = remote.status();
     return nodes.find(({ id }) => id !== leader && id !== 'n1')?.id ?? asNodeId('n3');
   };
   const eventually = async (isSo: () => boolean): Promise<void> => {
@@ -31,7 +31,7 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${s
   beforeAll(async () => {
     subject = await startEtcdUnderTest({ quotaBytes: 24 * MIB });
     remote = await openEtcdCluster(subject.urls.slice(0, 1), { watch: true, credentials: NO_LOGIN });
-    await eventually(() => remote.picture().leader !== null && remote.picture().nodes.every(({ status }) => status !== null));
+    await eventually(() => remote.status().leader !== null && remote.status().nodes.every(({ status }) => status !== null));
   });
   afterAll(async () => {
     await remote.close();
@@ -44,7 +44,7 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${s
     await eventually(() => nodeOf(node)?.state === 'paused' && nodeOf(node)?.silence !== undefined);
     for (let i = 0; i < 20; i += 1) await remote.kv.put('while-it-hangs', String(i));
     await eventually(() => {
-      const leader = remote.picture().nodes.find(({ id }) => id === remote.picture().leader)?.status;
+      const leader = remote.status().nodes.find(({ id }) => id === remote.status().leader)?.status;
       const matchIndex = leader?.peers.find(({ id }) => id === node)?.matchIndex ?? 0;
       return matchIndex > 0 && (leader?.commitIndex ?? 0) - matchIndex >= 20;
     });
@@ -67,9 +67,9 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${s
     await eventually(() => servedBy !== null);
     const dying = asNodeId(servedBy ?? '');
     // Writes during an election may have unknown outcomes, which would leave open what the watch must tell.
-    if (remote.picture().leader === dying) {
+    if (remote.status().leader === dying) {
       await remote.act({ type: 'transfer', to: follower() });
-      await eventually(() => remote.picture().leader !== null && remote.picture().leader !== dying);
+      await eventually(() => remote.status().leader !== null && remote.status().leader !== dying);
     }
     await remote.kv.put('watched/a', '1');
     await subject.driver.act({ type: 'kill', nodes: [dying], forMs: null });
@@ -82,7 +82,7 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${s
     ended.abort();
     await watching;
     await subject.driver.act({ type: 'heal', fault: null });
-    await eventually(() => remote.picture().nodes.every(({ state }) => state === 'up'));
+    await eventually(() => remote.status().nodes.every(({ state }) => state === 'up'));
   });
 
   it('refuses writes at the quota, says what helps, and takes them again after that', async () => {
@@ -90,12 +90,12 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${s
       for (let i = 0; i < 60; i += 1) await remote.kv.put('filler', 'x'.repeat(MIB));
     };
     await expect(fill()).rejects.toMatchObject({ kind: 'STORAGE_FULL', outcome: 'definite' });
-    await eventually(() => remote.picture().nodes.some(({ alarms = [] }) => alarms.includes('no-space')));
+    await eventually(() => remote.status().nodes.some(({ alarms = [] }) => alarms.includes('no-space')));
     expect(troublesOf(remote)[0]).toBe('alarm');
     await remote.act({ type: 'compact', revision: null });
-    await remote.act({ type: 'defragment', nodes: remote.picture().nodes.map(({ id }) => id) });
+    await remote.act({ type: 'defragment', nodes: remote.status().nodes.map(({ id }) => id) });
     await remote.act({ type: 'disarm' });
-    await eventually(() => remote.picture().nodes.every(({ alarms = [] }) => alarms.length === 0));
+    await eventually(() => remote.status().nodes.every(({ alarms = [] }) => alarms.length === 0));
     expect(await remote.kv.put('filler', 'small')).toMatchObject({ revision: expect.any(Number) });
     expect(troublesOf(remote).filter((id) => id === 'alarm' || id === 'quota-near')).toEqual([]);
   });

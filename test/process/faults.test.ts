@@ -28,14 +28,14 @@ describe('faults on processes', () => {
     const killed = await driver.act({ type: 'kill', nodes: [n2], forMs: null });
     expect(killed).toMatchObject({ text: expect.stringMatching(/^killed n2 \(pid \d+\)$/), fault: expect.any(Number) });
     const id = killed.fault;
-    expect(driver.picture().nodes[1]).toMatchObject({ state: 'down', pid: null });
-    expect(driver.picture().faults).toMatchObject([{ id, kind: 'kill', command: 'kill n2', nodes: ['n2'], owner: 'cli' }]);
+    expect(driver.status().nodes[1]).toMatchObject({ state: 'down', pid: null });
+    expect(driver.status().faults).toMatchObject([{ id, kind: 'kill', command: 'kill n2', nodes: ['n2'], owner: 'cli' }]);
     await expect(driver.act({ type: 'kill', nodes: [n2], forMs: null })).rejects.toThrow('n2 is down already.');
     await expect(driver.act({ type: 'resume', nodes: [n2] })).rejects.toThrow(/n2 is down: there is nothing to resume/);
     await expect(driver.act({ type: 'heal', fault: 700 })).rejects.toThrow(`There is no active fault 700; active are ${id}.`);
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({ text: 'healed kill n2', fault: null });
     expect(await stateOf(dir, n2)).toBe('up');
-    expect(driver.picture().faults).toEqual([]);
+    expect(driver.status().faults).toEqual([]);
     await expect(driver.act({ type: 'undo' })).rejects.toThrow(/nothing to undo/);
     await leaderOf(await home.client(), ids(3));
   });
@@ -47,12 +47,12 @@ describe('faults on processes', () => {
     await driver.act({ type: 'pause', nodes, forMs: null });
     expect(await Promise.all(nodes.map((node) => stateOf(dir, node)))).toEqual(['paused', 'paused']);
     await driver.act({ type: 'resume', nodes: [asNodeId('n1')] });
-    expect(driver.picture().faults).toMatchObject([{ kind: 'pause', command: 'pause n3' }]);
+    expect(driver.status().faults).toMatchObject([{ kind: 'pause', command: 'pause n3' }]);
     await driver.act({ type: 'kill', nodes: [asNodeId('n3')], forMs: null });
-    expect(driver.picture().faults).toMatchObject([{ kind: 'kill', command: 'kill n3' }]);
+    expect(driver.status().faults).toMatchObject([{ kind: 'kill', command: 'kill n3' }]);
     await driver.act({ type: 'restart', nodes });
-    expect(driver.picture().faults).toEqual([]);
-    expect(driver.picture().nodes.map(({ state }) => state)).toEqual(['up', 'up', 'up']);
+    expect(driver.status().faults).toEqual([]);
+    expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up', 'up', 'up']);
     await leaderOf(await home.client(), ids(3));
   });
 
@@ -64,7 +64,7 @@ describe('faults on processes', () => {
     await driver.act({ ...rest, delayMs: [10, 10] });
     await driver.act({ ...rest, delayMs: [20, 20], instead: true });
     await driver.act({ ...rest, delayMs: [30, 30], instead: true });
-    const commands = (): readonly string[] => driver.picture().faults.map(({ command }) => command);
+    const commands = (): readonly string[] => driver.status().faults.map(({ command }) => command);
     expect(commands()).toEqual(['link n1 n2 --delay 30ms']);
     expect(JSON.parse(await readFile(clusterFilePaths.plan(dir), 'utf8'))).toMatchObject({ links: [{ delayMs: [30, 30] }] });
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({
@@ -85,7 +85,7 @@ describe('faults on processes', () => {
     await driver.act({ type: 'pause', nodes: [asNodeId('n1')], forMs: null });
     await driver.act({ type: 'isolate', nodes: [asNodeId('n2')], forMs: null });
     await expect(driver.act({ type: 'stop' })).resolves.toMatchObject({ text: 'stopped n1, n2, n3' });
-    expect(driver.picture()).toMatchObject({ faults: [], nodes: [{ state: 'down' }, { state: 'down' }, { state: 'down' }] });
+    expect(driver.status()).toMatchObject({ faults: [], nodes: [{ state: 'down' }, { state: 'down' }, { state: 'down' }] });
     await home.start();
     await leaderOf(await home.client(), ids(3));
   });
@@ -139,7 +139,7 @@ describe('faults that end by themselves', () => {
     const later = await open({ watch: false });
     await until(async () => {
       await later.refresh(1_000);
-      return later.picture().faults.length === 0 ? true : null;
+      return later.status().faults.length === 0 ? true : null;
     });
   });
 
@@ -152,7 +152,7 @@ describe('faults that end by themselves', () => {
     expect(console.ownsNodes).toBe(false);
     await console.close();
     await line.refresh(500);
-    expect(line.picture().faults.map(({ command }) => command)).toEqual(['kill n1']);
+    expect(line.status().faults.map(({ command }) => command)).toEqual(['kill n1']);
     expect(await stateOf(dir, asNodeId('n3'))).toBe('up');
   });
 });
@@ -163,10 +163,10 @@ describe('a driver that watches', () => {
     const driver = await open({ watch: true });
     const events: ClusterEvent[] = [];
     driver.onEvent((event) => events.push(event));
-    const leader = await until(() => driver.picture().leader);
+    const leader = await until(() => driver.status().leader);
     const killed = await driver.act({ type: 'kill', nodes: [leader], forMs: null });
     const next = await until(() => {
-      const found = driver.picture().leader;
+      const found = driver.status().leader;
       return found !== null && found !== leader ? found : null;
     });
     await until(
@@ -178,7 +178,7 @@ describe('a driver that watches', () => {
     );
     await driver.act({ type: 'undo' });
     await until(() =>
-      driver.picture().nodes.every(({ state, status }) => state === 'up' && status?.leader === next) ? true : null,
+      driver.status().nodes.every(({ state, status }) => state === 'up' && status?.leader === next) ? true : null,
     );
     await until(() => events.find(({ node, text }) => node === leader && text.startsWith('started')) ?? null);
     expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `healed: kill ${leader}` }));
@@ -189,7 +189,7 @@ describe('a driver that watches', () => {
     const driver = await open({ watch: true });
     const target = ids(3).find((id) => id !== leader) ?? asNodeId('n1');
     await driver.act({ type: 'transfer', to: target });
-    await until(() => (driver.picture().leader === target ? true : null));
+    await until(() => (driver.status().leader === target ? true : null));
     await expect(driver.act({ type: 'transfer', to: target })).rejects.toThrow(/is already the leader/);
     await expect(driver.act({ type: 'kill', nodes: [asNodeId('n9')], forMs: null })).rejects.toThrow('There is no node n9');
     const rows = await driver.logRows(target, 1 as never, 10);
@@ -203,14 +203,14 @@ describe('a cluster known by its urls', () => {
     const urls = file.nodes.map(({ url }) => url);
     const driver = await connectClusterByUrls([...urls, 'ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'));
     home.atEnd(() => driver.close());
-    expect(driver.picture()).toMatchObject({ name: 'default', dir: null });
+    expect(driver.status()).toMatchObject({ name: 'default', dir: null });
     expect([...driver.capabilities].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership']);
-    const leader = await until(() => driver.picture().leader);
+    const leader = await until(() => driver.status().leader);
     await driver.kv.put('a', '1');
     await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(/need its folder/);
     await killNode(dir, leader);
-    await until(() => (driver.picture().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null));
-    await until(() => driver.picture().leader);
+    await until(() => (driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null));
+    await until(() => driver.status().leader);
     await expect(connectClusterByUrls(['ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'))).rejects.toThrow(
       /None of these nodes answers/,
     );

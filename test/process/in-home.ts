@@ -52,7 +52,7 @@ export class Home {
     for (const { name, nodes } of await listClusters(this.path)) {
       if (nodes.every(({ state }) => state === 'down')) continue;
       const driver = await openLocalCluster(name, { home: this.path, watch: false });
-      if (driver.picture().faults.length > 0) await driver.act({ type: 'heal', fault: null });
+      if (driver.status().faults.length > 0) await driver.act({ type: 'heal', fault: null });
       await driver.close();
     }
   }

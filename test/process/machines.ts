@@ -119,9 +119,9 @@ export class Machines {
       if (driver === null) return null;
       try {
         await driver.refresh(2_000);
-        const { leader, nodes } = driver.picture();
+        const { leader, nodes } = driver.status();
         const isUp = nodes.every(({ state, status }) => state === 'up' && status?.leader === leader);
-        return isUp && listVoters(driver.picture()).join() === ids.join() ? leader : null;
+        return isUp && listVoters(driver.status()).join() === ids.join() ? leader : null;
       } finally {
         await driver.close();
       }

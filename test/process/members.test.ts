@@ -22,9 +22,9 @@ describe('a cluster of this machine', () => {
     home.atEnd(() => other.close());
     await other.act(ADD);
     await other.act(ADD);
-    await until(() => (console.picture().nodes.length === 5 ? true : null));
+    await until(() => (console.status().nodes.length === 5 ? true : null));
     await console.act({ type: 'isolate', nodes: [N4], forMs: null });
-    await until(() => (console.picture().nodes.find(({ id }) => id === N4)?.status?.leader === null ? true : null));
+    await until(() => (console.status().nodes.find(({ id }) => id === N4)?.status?.leader === null ? true : null));
     await console.act({ type: 'heal', fault: null });
     // A minority of five, but not of the three that there were when the console was opened.
     const rot = (node: typeof N2): ClusterAction => ({ type: 'rot', nodes: [node], seed: 1, force: false });

@@ -45,7 +45,7 @@ describe('a disk', () => {
     });
     expect(slow.maxMs).toBeGreaterThanOrEqual(150);
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({ text: `healed disk ${follower} --slow 150ms..200ms` });
-    expect(driver.picture().faults).toEqual([]);
+    expect(driver.status().faults).toEqual([]);
   });
 
   it('that hangs under the leader costs it the leadership, and what it could not write is not acknowledged', async () => {
@@ -106,7 +106,7 @@ describe('a power loss', () => {
     for (let i = 0; i < 50; i += 1) await client.put(`first ${i}`, String(i));
     const lost = await driver.act({ type: 'power-loss', nodes: ids(3), seed: 7, forMs: null });
     expect(lost.text).toMatch(/^power lost on n1 \(\d+ changes not synced\), n2 .* n3 /);
-    expect(driver.picture().nodes.map(({ state }) => state)).toEqual(['down', 'down', 'down']);
+    expect(driver.status().nodes.map(({ state }) => state)).toEqual(['down', 'down', 'down']);
     await driver.act({ type: 'heal', fault: null });
     await leaderOf(client, ids(3));
     const { kvs } = await client.range({ prefix: 'first ' });
@@ -134,7 +134,7 @@ describe('a power loss', () => {
     home.atEnd(() => driver.close());
     expect(driver.capabilities.has('power-loss')).toBe(false);
     await expect(driver.act({ type: 'power-loss', nodes: ids(1), seed: null, forMs: null })).rejects.toThrow(/--operation-log/);
-    expect(driver.picture().nodes.map(({ state }) => state)).toEqual(['up']);
+    expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up']);
   });
 });
 

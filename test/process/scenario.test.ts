@@ -24,7 +24,7 @@ describe('a shipped story on real nodes', () => {
     const told = runScenarioScript(script, (shape) => startScenarioCluster(shape, interrupt.signal), {
       audience: {
         onWorld: ({ driver }) => {
-          pids = driver.picture().nodes.map(({ pid }) => pid);
+          pids = driver.status().nodes.map(({ pid }) => pid);
           setImmediate(() => interrupt.abort());
         },
       },

@@ -158,7 +158,7 @@ async function expectEqualStates(machines: Machines): Promise<void> {
   try {
     const mismatches = await until(async () => {
       await driver.refresh(2_000);
-      return findStateHashMismatches(driver.picture());
+      return findStateHashMismatches(driver.status());
     });
     expect(mismatches).toEqual([]);
   } finally {

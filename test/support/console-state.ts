@@ -8,15 +8,15 @@ import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import type { LineEditorInputEvent } from '../../src/ops/shell/line-editor.ts';
 import { ALL_CAPABILITIES } from './fake-driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
-import { scenePicture } from './fake-scene.ts';
+import { sceneStatus } from './fake-scene.ts';
 
 export function consoleState(
   size: TerminalSize = { columns: 80, rows: 24 },
-  picture: ClusterStatus = scenePicture(),
+  status: ClusterStatus = sceneStatus(),
 ): ConsoleState {
   return createConsoleState({
     size,
-    picture,
+    status,
     capabilities: ALL_CAPABILITIES,
     ownsNodes: true,
     replay: false,

@@ -62,21 +62,21 @@ export function describeDriverContract(
     };
     expect(await subject.until(isTold, PATIENCE_MS)).toBe(true);
   };
-  const stateOf = (id: NodeId) => subject.driver.picture().nodes.find((node) => node.id === id)?.state;
+  const stateOf = (id: NodeId) => subject.driver.status().nodes.find((node) => node.id === id)?.state;
   const isWhole = (): boolean => {
-    const { faults, leader, nodes } = subject.driver.picture();
+    const { faults, leader, nodes } = subject.driver.status();
     const follows = nodes.every(({ state, status }) => state === 'up' && status?.leader === leader);
     return faults.length === 0 && leader !== null && follows;
   };
   const follower = (): NodeId => {
-    const { leader, nodes } = subject.driver.picture();
+    const { leader, nodes } = subject.driver.status();
     return nodes.find(({ id }) => id !== leader)?.id ?? asNodeId('n1');
   };
 
   it('has the capabilities that it names, and a leader among its nodes', async () => {
     expect([...subject.driver.capabilities].sort()).toEqual([...capabilities].sort());
     await eventually(isWhole);
-    const { leader, nodes, term } = subject.driver.picture();
+    const { leader, nodes, term } = subject.driver.status();
     expect(nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3']);
     expect(nodes.find(({ id }) => id === leader)?.status).toMatchObject({ role: 'leader', term });
   });
@@ -108,7 +108,7 @@ export function describeDriverContract(
     if (has('transfer-leadership')) {
       const to = follower();
       await act({ type: 'transfer', to });
-      await eventually(() => subject.driver.picture().leader === to && isWhole());
+      await eventually(() => subject.driver.status().leader === to && isWhole());
       expect(await subject.until(async () => heard.some(({ kind, node }) => kind === 'role' && node === to), PATIENCE_MS)).toBe(
         true,
       );
@@ -125,8 +125,8 @@ export function describeDriverContract(
       const action = actionOn(node);
       const { fault, text } = await act(action);
       expect(text).toContain(node);
-      await eventually(() => subject.driver.picture().faults.length === 1);
-      const [active] = subject.driver.picture().faults;
+      await eventually(() => subject.driver.status().faults.length === 1);
+      const [active] = subject.driver.status().faults;
       expect(active).toMatchObject({ id: fault, kind: action.type, nodes: [node], until: null });
       expect(active?.command).toMatch(new RegExp(`^${action.type} ${node}`));
       if (action.type === 'kill' || action.type === 'power-loss') await eventually(() => stateOf(node) === 'down');
@@ -142,9 +142,9 @@ export function describeDriverContract(
     const { revision } = await subject.run(kv.put('grown', 'last'));
     await act({ type: 'compact', revision: null });
     await expect(subject.run(kv.get('grown', { revision: revision - 5 }))).rejects.toMatchObject({ kind: 'COMPACTED' });
-    const nodes = subject.driver.picture().nodes.map(({ id }) => id);
+    const nodes = subject.driver.status().nodes.map(({ id }) => id);
     const { text } = await act({ type: 'defragment', nodes });
-    const { leader } = subject.driver.picture();
+    const { leader } = subject.driver.status();
     // The leader comes last.
     expect(text.indexOf(`${leader} `)).toBe(Math.max(...nodes.map((id) => text.indexOf(`${id} `))));
     expect(await subject.run(kv.get('grown'))).toMatchObject({ kv: { value: 'last' } });
@@ -154,7 +154,7 @@ export function describeDriverContract(
   it.runIf(has('link-faults'))('undo heals the newest fault alone', async () => {
     const node = follower();
     const [first, second] = subject.driver
-      .picture()
+      .status()
       .nodes.map(({ id }) => id)
       .filter((id) => id !== node);
     if (first === undefined || second === undefined) throw new Error('three nodes are needed');
@@ -162,8 +162,8 @@ export function describeDriverContract(
     const { fault } = await act({ ...delay, from: first, to: second });
     await act({ ...delay, from: second, to: first });
     await act({ type: 'undo' });
-    await eventually(() => subject.driver.picture().faults.length === 1);
-    expect(subject.driver.picture().faults[0]?.id).toBe(fault);
+    await eventually(() => subject.driver.status().faults.length === 1);
+    expect(subject.driver.status().faults[0]?.id).toBe(fault);
     await act({ type: 'heal', fault: null });
     await eventually(isWhole);
     await expect(act({ type: 'undo' })).rejects.toThrow(/./);
@@ -172,9 +172,9 @@ export function describeDriverContract(
   it.each(ACTIONS.filter(([capability]) => !has(capability)))(
     'refuses what needs %s, says why, and changes nothing',
     async (_, actionOn) => {
-      const before = subject.driver.picture();
+      const before = subject.driver.status();
       await expect(act(actionOn(follower()))).rejects.toThrow(/\w+ \w+/);
-      const { faults, nodes } = subject.driver.picture();
+      const { faults, nodes } = subject.driver.status();
       expect(faults).toEqual(before.faults);
       expect(nodes.map(({ state }) => state)).toEqual(before.nodes.map(({ state }) => state));
     },

@@ -2,7 +2,7 @@
 import { asLogIndex, asNodeId, asRevision, asTerm } from '../../src/base/brand.ts';
 import type { ClusterStatus, EtcdDatabaseSize, ObservedNode } from '../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../src/store/replica/status.ts';
-import { fakeIds, fakePeer, fakePicture, withNode } from './fake-picture.ts';
+import { fakeClusterStatus, fakeIds, fakePeer, withNode } from './fake-picture.ts';
 
 const MIB = 1_024 * 1_024;
 
@@ -13,7 +13,7 @@ export const databaseOfMiB = (used: number, allocated: number, quota: number | n
 });
 
 /** n1 leads, and all is well. */
-export function picturesOfDatabases(): ClusterStatus {
+export function statusesOfDatabases(): ClusterStatus {
   const progress: Partial<MemberStatus> = {
     ...{ term: asTerm(3), commitIndex: asLogIndex(36_118), appliedIndex: asLogIndex(36_118), lastIndex: asLogIndex(36_118) },
     ...{ durableIndex: asLogIndex(36_118), revision: asRevision(24_700), keys: 2_001, version: '3.4.23', sessions: 0 },
@@ -21,7 +21,7 @@ export function picturesOfDatabases(): ClusterStatus {
     configuration: { voters: fakeIds(3), outgoing: [], learners: [] },
   };
   const peers = ['n2', 'n3'].map((id) => fakePeer(id, 36_118));
-  let picture: ClusterStatus = { ...fakePicture(3), name: 'etcd-b2bd2b84', dir: null, term: asTerm(3) };
+  let status: ClusterStatus = { ...fakeClusterStatus(3), name: 'etcd-b2bd2b84', dir: null, term: asTerm(3) };
   for (const id of fakeIds(3)) {
     const node: Partial<ObservedNode> = {
       url: `https://${id}:2379`,
@@ -30,14 +30,14 @@ export function picturesOfDatabases(): ClusterStatus {
       alarms: [],
     };
     const role: Partial<MemberStatus> = id === 'n1' ? { role: 'leader', peers } : {};
-    picture = withNode(picture, id, node, { ...progress, ...role });
+    status = withNode(status, id, node, { ...progress, ...role });
   }
-  return { ...picture, leader: asNodeId('n1'), polling: { requestsPerSecond: 1.4, isSlowedDown: false } };
+  return { ...status, leader: asNodeId('n1'), polling: { requestsPerSecond: 1.4, isSlowedDown: false } };
 }
 
 /** n3 accepts connections and is silent, and the database of n2 is full. */
-export function pictureOfFullDatabase(): ClusterStatus {
-  const well = picturesOfDatabases();
+export function statusOfFullDatabase(): ClusterStatus {
+  const well = statusesOfDatabases();
   const silence = 'it accepts connections, so its process is paused, or its disk hangs';
   const full = withNode(well, 'n2', { database: databaseOfMiB(90, 95, 95), alarms: ['no-space'] }, {});
   const peers = [fakePeer('n2', 36_118), fakePeer('n3', 3_691)];

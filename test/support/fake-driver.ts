@@ -15,7 +15,7 @@ import type { KeyValue, RangeQuery, RangeResult } from '../../src/store/kv/comma
 import type { KeyVersion } from '../../src/store/kv/history.ts';
 import type { HistoryResult } from '../../src/store/kv/key-history.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
-import { FAKE_NOW, fakeFault, fakePicture } from './fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault } from './fake-picture.ts';
 
 export const ALL_CAPABILITIES: ReadonlySet<ClusterDriverCapability> = new Set([
   'process-faults',
@@ -39,7 +39,7 @@ export class FakeDriver implements ClusterDriver {
   onAct: ((action: ClusterAction) => Promise<ClusterActionResult>) | null = null;
   /** What `logRows` answers. */
   rows: readonly LogRow[] = [];
-  #picture: ClusterStatus;
+  #status: ClusterStatus;
   #listeners = new Set<() => void>();
   #eventListeners = new Set<(event: ClusterEvent) => void>();
   #checks: ClusterSafetyCheckResults | null = null;
@@ -47,17 +47,17 @@ export class FakeDriver implements ClusterDriver {
   #faults = 0;
   #seq = 0;
 
-  constructor(picture: ClusterStatus = fakePicture()) {
-    this.#picture = picture;
+  constructor(status: ClusterStatus = fakeClusterStatus()) {
+    this.#status = status;
   }
 
-  picture(): ClusterStatus {
-    return this.#picture;
+  status(): ClusterStatus {
+    return this.#status;
   }
 
   /** Replaces the picture and tells everyone at once. */
-  setPicture(picture: ClusterStatus): void {
-    this.#picture = picture;
+  setClusterStatus(status: ClusterStatus): void {
+    this.#status = status;
     for (const listener of [...this.#listeners]) listener();
   }
 
@@ -79,7 +79,7 @@ export class FakeDriver implements ClusterDriver {
     this.calls.push('refresh');
   }
 
-  onPicture(listener: () => void): () => void {
+  onStatus(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -154,7 +154,7 @@ export class FakeDriver implements ClusterDriver {
       case 'heal':
         return this.#heal(action.fault);
       case 'undo':
-        return this.#heal(this.#picture.faults.at(-1)?.id ?? null);
+        return this.#heal(this.#status.faults.at(-1)?.id ?? null);
       default:
         return { text: `did ${action.type}`, fault: null };
     }
@@ -163,23 +163,23 @@ export class FakeDriver implements ClusterDriver {
   #fault(command: string, text: string): ClusterActionResult {
     this.#faults += 1;
     const fault = fakeFault(this.#faults, command, { since: this.wall() });
-    this.setPicture({ ...this.#picture, faults: [...this.#picture.faults, fault] });
+    this.setClusterStatus({ ...this.#status, faults: [...this.#status.faults, fault] });
     return { text, fault: fault.id };
   }
 
   #heal(id: number | null): ClusterActionResult {
-    const healed = this.#picture.faults.filter((fault) => id === null || fault.id === id);
+    const healed = this.#status.faults.filter((fault) => id === null || fault.id === id);
     if (healed.length === 0) return { text: 'no fault is active', fault: null };
     const back = healed.filter((fault) => fault.kind === 'kill' || fault.kind === 'pause').flatMap((fault) => fault.nodes);
     this.#setState(back, 'up');
-    this.setPicture({ ...this.#picture, faults: this.#picture.faults.filter((fault) => !healed.includes(fault)) });
+    this.setClusterStatus({ ...this.#status, faults: this.#status.faults.filter((fault) => !healed.includes(fault)) });
     return { text: `healed ${healed.map((fault) => fault.command).join('; ')}`, fault: null };
   }
 
   #setState(ids: readonly NodeId[], state: 'up' | 'down' | 'paused'): void {
-    const nodes = this.#picture.nodes.map((node) => (ids.includes(node.id) ? { ...node, state } : node));
-    const leader = nodes.find((node) => node.id === this.#picture.leader && node.state === 'up')?.id ?? null;
-    this.setPicture({ ...this.#picture, nodes, leader });
+    const nodes = this.#status.nodes.map((node) => (ids.includes(node.id) ? { ...node, state } : node));
+    const leader = nodes.find((node) => node.id === this.#status.leader && node.state === 'up')?.id ?? null;
+    this.setClusterStatus({ ...this.#status, nodes, leader });
   }
 }
 

@@ -104,7 +104,7 @@ export function fakeNode(id: string, status: MemberStatus | null, changes: Parti
 }
 
 /** `count` nodes, n1 leading term `at`, all logs equal and committed. */
-export function fakePicture(count = 5, terms: readonly number[] = [1, 1, 1], commit: number = terms.length): ClusterStatus {
+export function fakeClusterStatus(count = 5, terms: readonly number[] = [1, 1, 1], commit: number = terms.length): ClusterStatus {
   const ids = fakeIds(count);
   const at: Term = asTerm(terms.at(-1) ?? 1);
   const nodes = ids.map((id, i) => {
@@ -120,16 +120,16 @@ export function fakePicture(count = 5, terms: readonly number[] = [1, 1, 1], com
 
 /** The same picture with one node changed. `status` null leaves a node of which nothing is known. */
 export function withNode(
-  picture: ClusterStatus,
+  cluster: ClusterStatus,
   id: string,
   changes: Partial<Omit<ObservedNode, 'status'>>,
   status: Partial<MemberStatus> | null = {},
 ): ClusterStatus {
-  const nodes = picture.nodes.map((node) => {
+  const nodes = cluster.nodes.map((node) => {
     if (node.id !== id) return node;
     return { ...node, ...changes, status: status === null || node.status === null ? null : { ...node.status, ...status } };
   });
-  return { ...picture, nodes };
+  return { ...cluster, nodes };
 }
 
 export function fakeFault(id: number, command: string, changes: Partial<ActiveFault> = {}): ActiveFault {
@@ -163,6 +163,6 @@ export function fakeRows(terms: readonly number[]): readonly LogRow[] {
 }
 
 /** The same node before it has told anything of itself. */
-export function withoutStatus(picture: ClusterStatus, id: string): ClusterStatus {
-  return { ...picture, nodes: picture.nodes.map((node) => (node.id === id ? { ...node, status: null } : node)) };
+export function withoutStatus(status: ClusterStatus, id: string): ClusterStatus {
+  return { ...status, nodes: status.nodes.map((node) => (node.id === id ? { ...node, status: null } : node)) };
 }

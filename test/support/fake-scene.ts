@@ -2,18 +2,18 @@
 import { asMillis, asNodeId } from '../../src/base/brand.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { FakeDriver } from './fake-driver.ts';
-import { FAKE_NOW, fakeFault, fakeLog, fakePeer, fakePicture, fakeRows, withNode } from './fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeLog, fakePeer, fakeRows, withNode } from './fake-picture.ts';
 
 export const SCENE_TERMS: readonly number[] = Array.from({ length: 1286 }, (_, i) => (i < 1266 ? 5 : i < 1278 ? 7 : 8));
 
-export function scenePicture(): ClusterStatus {
-  let picture = fakePicture(5, SCENE_TERMS, 1284);
+export function sceneStatus(): ClusterStatus {
+  let status = fakeClusterStatus(5, SCENE_TERMS, 1284);
   const peers = [fakePeer('n2', 1286), fakePeer('n3', 1284), fakePeer('n4', 1266, { state: 'probe' }), fakePeer('n5', 1281)];
-  picture = withNode(picture, 'n1', {}, { peers });
-  picture = withNode(picture, 'n3', {}, fakeLog(SCENE_TERMS.slice(0, 1285), 1280));
-  picture = withNode(picture, 'n4', { state: 'down' }, { ...fakeLog([...SCENE_TERMS.slice(0, 1266), 6, 6], 1266) });
-  picture = withNode(
-    picture,
+  status = withNode(status, 'n1', {}, { peers });
+  status = withNode(status, 'n3', {}, fakeLog(SCENE_TERMS.slice(0, 1285), 1280));
+  status = withNode(status, 'n4', { state: 'down' }, { ...fakeLog([...SCENE_TERMS.slice(0, 1266), 6, 6], 1266) });
+  status = withNode(
+    status,
     'n5',
     {},
     {
@@ -29,7 +29,7 @@ export function scenePicture(): ClusterStatus {
     fakeFault(2, 'link n3 n2 --delay 80ms..120ms --both', { since: FAKE_NOW - 91_000, owner: 'cli' }),
     fakeFault(3, 'isolate n5', { since: FAKE_NOW - 3_000, until: FAKE_NOW + 57_000 }),
   ];
-  return { ...picture, faults };
+  return { ...status, faults };
 }
 
 /** Keys and values that would do harm, were they printed as they are. */
@@ -45,7 +45,7 @@ export const HOSTILE: readonly string[] = [
 
 /** The scene with a store, log rows and some history. Events come when the console listens: call `tell`. */
 export function sceneDriver(): FakeDriver {
-  const driver = new FakeDriver(scenePicture());
+  const driver = new FakeDriver(sceneStatus());
   driver.rows = fakeRows(SCENE_TERMS);
   for (let i = 0; i < 250; i += 1) {
     const value =

@@ -38,7 +38,7 @@ export class PtyScreen {
     });
     this.#pty.onData((data) => {
       this.#written += data;
-      this.#terminal.write(data, () => this.#look());
+      this.#terminal.write(data, () => this.#poll());
     });
     this.exited = new Promise((done) => {
       this.#pty.onExit(({ exitCode }) => {
@@ -124,7 +124,7 @@ export class PtyScreen {
     await this.exited;
   }
 
-  #look(): void {
+  #poll(): void {
     for (const watcher of [...this.#watchers]) watcher();
   }
 }

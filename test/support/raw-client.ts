@@ -46,7 +46,7 @@ export class RawClient {
     socket.on('error', () => {});
     socket.on('data', (chunk: Buffer) => {
       this.#received = Buffer.concat([this.#received, chunk]);
-      for (const look of this.#waiting) look();
+      for (const observe of this.#waiting) observe();
       // A goodbye from the server is answered by hanging up, so that no test waits for the server to lose patience.
       if (this.closeCode !== null) socket.end();
     });
@@ -88,11 +88,11 @@ export class RawClient {
   /** Resolves once the text has arrived or the connection is gone. */
   until(text: string): Promise<void> {
     const arrived = new Promise<void>((resolve) => {
-      const look = (): void => {
+      const observe = (): void => {
         if (this.text.includes(text)) resolve();
       };
-      this.#waiting.push(look);
-      look();
+      this.#waiting.push(observe);
+      observe();
     });
     return Promise.race([arrived, this.closed]);
   }

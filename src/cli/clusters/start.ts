@@ -53,11 +53,11 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation): 
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
   const [
     { openLocalClusterOfAnyEngine: openCluster },
-    { waitForInitialClusterStatus: firstLook, showClusterUntilExit: watchCluster },
+    { waitForInitialClusterStatus: firstPoll, showClusterUntilExit: watchCluster },
   ] = await looking();
   const opened = await openCluster(started.file.name, { ...home(globals), ...started.hold });
   const driver = createWriteProtectedCliDriver(opened, { env: io.env, isOpen: true });
-  await firstLook(driver);
+  await firstPoll(driver);
   return watchCluster(invocation, driver);
 }
 
@@ -160,7 +160,7 @@ async function summarise(invocation: CliCommandInvocation, started: StartedClust
   const driver = await io.open(globals, { watch: false });
   try {
     await refreshAll(driver);
-    await printLinesOrJson(io, globals, [], { ...clusterStatusJson(driver.picture()), problems });
+    await printLinesOrJson(io, globals, [], { ...clusterStatusJson(driver.status()), problems });
   } finally {
     await driver.close();
   }
@@ -175,7 +175,7 @@ async function refreshAll(driver: ClusterDriver): Promise<void> {
   const giveUpAt = performance.now() + ANSWER_PATIENCE_MS;
   for (;;) {
     await driver.refresh(1_000);
-    const isOpen = driver.picture().nodes.some(({ state, status }) => state === 'up' && status === null);
+    const isOpen = driver.status().nodes.some(({ state, status }) => state === 'up' && status === null);
     if (!isOpen || performance.now() > giveUpAt) return;
     await sleep(ANSWER_RETRY_MS);
   }

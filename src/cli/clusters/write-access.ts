@@ -19,7 +19,7 @@ export function createWriteProtectedCliDriver(
   driver: ClusterDriver,
   { env, isOpen }: { readonly env: Environment; readonly isOpen: boolean },
 ): ClusterDriver {
-  const { name } = driver.picture();
+  const { name } = driver.status();
   return addWriteGateToClusterDriver(
     driver,
     createClusterDriverWriteProtection({ isOpen, pinned: isPinned(env, name) ? name : null }),

@@ -12,10 +12,10 @@ const EXIT_ON: Partial<Record<NodeJS.Signals, number>> = { SIGTERM: 143, SIGHUP:
 /** Prints the state of the cluster, then its events. Resolves with the exit code after SIGINT (0), SIGTERM or SIGHUP. */
 export async function printClusterEventsUntilSignal(io: CliIo, driver: ClusterDriver, plain: boolean): Promise<number> {
   const interrupt = installInterruptHandler();
-  const picture = driver.picture();
+  const status = driver.status();
   const first = plain
-    ? formatClusterStatus(picture).map(escapeForTerminal).join('\n')
-    : stringifyTerminalSafeJson({ type: 'status', status: clusterStatusJson(picture) });
+    ? formatClusterStatus(status).map(escapeForTerminal).join('\n')
+    : stringifyTerminalSafeJson({ type: 'status', status: clusterStatusJson(status) });
   io.out.write(`${first}\n`);
   const stop = driver.onEvent((event) => io.out.write(`${formatStreamedClusterEvent(event, plain)}\n`));
   const signal = await interrupt.interrupted;

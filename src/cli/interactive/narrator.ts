@@ -81,13 +81,13 @@ export class ScenarioNarrator {
 
   async #tell(sentence: ScenarioLine): Promise<void> {
     this.#signal.throwIfAborted();
-    const { deed, text } = sentence;
-    if (deed.type !== 'say') {
+    const { statement, text } = sentence;
+    if (statement.type !== 'say') {
       this.#say(`> ${text}`);
       return;
     }
-    this.#note(deed.text);
-    await this.#read(deed.text, deed.asks);
+    this.#note(statement.text);
+    await this.#read(statement.text, statement.asks);
   }
 
   /** Shows a scenario's text in the console line by line, each for as long as it takes to read. */

@@ -41,7 +41,7 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
       resolve();
     };
     const timer = setTimeout(settle, FIRST_LOOK_MS);
-    const stop = driver.onPicture(() => {
+    const stop = driver.onStatus(() => {
       if (hasTold(driver)) settle();
     });
     if (hasTold(driver)) settle();
@@ -50,7 +50,7 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
 
 /** Whether the first cluster status is complete enough for the console to open: every node that may run has reported. */
 function hasTold(driver: ClusterDriver): boolean {
-  const { nodes, dir } = driver.picture();
+  const { nodes, dir } = driver.status();
   return nodes.every(({ state, status }) => status !== null || (dir !== null && state !== 'up'));
 }
 

@@ -16,9 +16,9 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   const file = args[0] ?? '';
   let metrics = EMPTY_METRICS_HISTORY;
   let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
-  const recording = await readable(file, (picture, time) => {
-    metrics = addMetricsSample(metrics, picture, time);
-    trials = updateFaultExperiments(trials, picture, time);
+  const recording = await readable(file, (status, time) => {
+    metrics = addMetricsSample(metrics, status, time);
+    trials = updateFaultExperiments(trials, status, time);
   });
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {
@@ -27,13 +27,13 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
     return 0;
   }
   const end = recording.span?.to ?? 0;
-  const driver = new RecordedClusterDriver(recording.pictureAt(recording.frameAt(end)), events);
+  const driver = new RecordedClusterDriver(recording.statusAt(recording.frameAt(end)), events);
   return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, trials } });
 }
 
-async function readable(file: string, onPicture: (picture: ClusterStatus, time: number) => void): Promise<ClusterRecording> {
+async function readable(file: string, onStatus: (status: ClusterStatus, time: number) => void): Promise<ClusterRecording> {
   try {
-    return await loadClusterRecording(file, onPicture);
+    return await loadClusterRecording(file, onStatus);
   } catch (error) {
     if (!(error instanceof InvalidRecordingError) && !(error instanceof Error && 'code' in error)) throw error;
     throw new UsageError(`${file} cannot be replayed: ${error.message}`, {

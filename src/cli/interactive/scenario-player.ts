@@ -32,7 +32,7 @@ export class ConsoleScenarioPlayer {
       '../proofs/scenario-files.ts'
     );
     if (name === 'ls') {
-      const count = this.#driver.picture().nodes.length;
+      const count = this.#driver.status().nodes.length;
       const fitting = loadBundledScenarios().filter(({ shape }) => shape.nodes === count && shape.snapshotEntries === null);
       return fitting.map(({ file, title }) => `${scenarioNameFromPath(file)}  ${title}`).join('\n');
     }
@@ -60,7 +60,7 @@ export class ConsoleScenarioPlayer {
   }
 
   #check(name: string, { shape }: ScenarioScript): void {
-    const { dir, nodes, faults } = this.#driver.picture();
+    const { dir, nodes, faults } = this.#driver.status();
     const next = `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;
     if (dir === null) throw new UsageError('a scenario injects faults, so it needs a cluster on this machine', { next });
     if (shape.nodes !== nodes.length)
@@ -80,7 +80,7 @@ export class ConsoleScenarioPlayer {
     const driver = this.#driver;
     const world = new LiveScenarioEnvironment({
       driver,
-      token: await readAccessToken(driver.picture().dir ?? '', 'client'),
+      token: await readAccessToken(driver.status().dir ?? '', 'client'),
       signal: leaving.signal,
       close: () => Promise.resolve(),
     });
@@ -94,7 +94,7 @@ export class ConsoleScenarioPlayer {
       .then(async (failure) => {
         if (leaving.signal.aborted) this.narrator.clear();
         else this.#end(failure);
-        if (driver.picture().faults.length > 0) await driver.act({ type: 'heal', fault: null });
+        if (driver.status().faults.length > 0) await driver.act({ type: 'heal', fault: null });
       })
       // Errors while healing a scenario's faults are ignored: a cluster that no longer exists has no faults to heal.
       .catch(() => {});

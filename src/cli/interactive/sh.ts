@@ -24,9 +24,9 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation): 
       const { InteractiveShell } = await import('./shell-session.ts');
       return await new InteractiveShell(io, globals, driver, shellCommandHistoryPath(io.env)).run();
     }
-    const before = new Set(driver.picture().faults.map(({ id }) => id));
+    const before = new Set(driver.status().faults.map(({ id }) => id));
     const exit = await runScript(invocation, driver, typeof line === 'string' ? line : null);
-    const left = driver.picture().faults.filter(({ id, until }) => until === null && !before.has(id));
+    const left = driver.status().faults.filter(({ id, until }) => until === null && !before.has(id));
     if (left.length > 0 && !globals.quiet)
       io.err.write(`${escapeForTerminal(leftBehind(left, formatClusterSelectionFlags(invocation)))}\n`);
     return exit;

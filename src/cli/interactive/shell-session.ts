@@ -88,7 +88,7 @@ export class InteractiveShell {
     const { input } = this.#io;
     const onEnd = (): void => this.#ended.resolve(0);
     const onSignal = (): void => this.#ended.resolve(143);
-    const stopWatching = this.#driver.onPicture(() => this.#onPicture());
+    const stopWatching = this.#driver.onStatus(() => this.#onPicture());
     const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
     input.once('end', onEnd);
     process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
@@ -263,7 +263,7 @@ export class InteractiveShell {
 
   /** Confirms an irreversible command in the shell: the user must type the cluster's name. */
   #confirmByName(text: string): Promise<boolean> {
-    const { name } = this.#driver.picture();
+    const { name } = this.#driver.status();
     this.#write(`${escapeForTerminal(text)}. Type ${escapeForTerminal(name)} to confirm: `);
     let typed = '';
     return new Promise((resolve) => {
@@ -331,9 +331,7 @@ export class InteractiveShell {
   }
 
   #prompt(): string {
-    return this.#line.search === null
-      ? formatClusterPrompt(this.#driver.picture())
-      : formatHistorySearchPrompt(this.#line.search);
+    return this.#line.search === null ? formatClusterPrompt(this.#driver.status()) : formatHistorySearchPrompt(this.#line.search);
   }
 
   #draw(): void {

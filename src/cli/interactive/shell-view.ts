@@ -6,10 +6,10 @@ import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import type { LineEditorState } from '../../ops/shell/line-editor.ts';
 
 /** The shell's prompt with the cluster and its leader: `demo n1*> `, `demo (no leader)> `, `demo (no node runs)> `. */
-export function formatClusterPrompt(picture: ClusterStatus): string {
-  const name = escapeForTerminal(picture.name);
-  if (picture.nodes.every((node) => node.state === 'down')) return `${name} (no node runs)> `;
-  return picture.leader === null ? `${name} (no leader)> ` : `${name} ${picture.leader}*> `;
+export function formatClusterPrompt(status: ClusterStatus): string {
+  const name = escapeForTerminal(status.name);
+  if (status.nodes.every((node) => node.state === 'down')) return `${name} (no node runs)> `;
+  return status.leader === null ? `${name} (no leader)> ` : `${name} ${status.leader}*> `;
 }
 
 export function formatHistorySearchPrompt(search: NonNullable<LineEditorState['search']>): string {

@@ -60,15 +60,15 @@ export class ScreenReaderAnnouncer {
         if (!past && isAnnounced(event)) this.#pending.push(event);
         this.#settle();
       }),
-      this.#driver.onPicture(() => this.#look()),
+      this.#driver.onStatus(() => this.#poll()),
       () => this.#predictions.stop(),
     );
     past = false;
-    this.#predictions.picture(this.#driver.picture());
+    this.#predictions.status(this.#driver.status());
   }
 
-  #look(): void {
-    this.#predictions.picture(this.#driver.picture());
+  #poll(): void {
+    this.#predictions.status(this.#driver.status());
     this.#settle();
   }
 
@@ -95,7 +95,7 @@ export class ScreenReaderAnnouncer {
   }
 
   #diagnosis(): string {
-    return summarizeClusterHealth(this.#driver.picture()).text;
+    return summarizeClusterHealth(this.#driver.status()).text;
   }
 
   #sayState(): void {

@@ -18,7 +18,7 @@ const LOOK_MS = 500;
 const MAX_EVENTS = 1_024;
 
 export interface ScreenReaderFaultPredictionAnnouncer {
-  picture(picture: ClusterStatus): void;
+  status(status: ClusterStatus): void;
   event(event: ClusterEvent): void;
   /** Whether the outcome of an announced fault is not known yet. The screen reader then announces no cluster state. */
   isMeasuring(): boolean;
@@ -63,7 +63,7 @@ export function createFaultPredictionAnnouncer(
       if (trial.told !== null || !isOpen) periods.set(trial.fault.id, { ...period, to: wall() });
     }
   };
-  const look = (): void => {
+  const observe = (): void => {
     for (const { trial, outcome, verdict } of findUnreportedFaultExperimentOutcomes(trials, events, wall())) {
       trials = markFaultExperimentReported(trials, trial, verdict);
       say(`${formatFaultPredictionResult(trial, outcome)}.`);
@@ -73,21 +73,21 @@ export function createFaultPredictionAnnouncer(
       return;
     timer = setTimeout(() => {
       timer = null;
-      look();
+      observe();
     }, LOOK_MS);
     timer.unref();
   };
 
   return {
-    picture: (picture) => {
+    status: (status) => {
       const before = trials.list;
-      trials = updateFaultExperiments(trials, picture, wall());
+      trials = updateFaultExperiments(trials, status, wall());
       for (const { fault, forecast } of trials.list) {
         if (before.some((trial) => trial.fault.id === fault.id)) continue;
         periods.set(fault.id, { from: fault.since - CLOCK_TOLERANCE_MS, to: null });
         say(`Expected of ${fault.command}: ${formatFaultForecast(forecast)}.`);
       }
-      look();
+      observe();
     },
     event: (event) => {
       events = [...events.slice(1 - MAX_EVENTS), event].sort((a, b) => a.time - b.time);

@@ -129,7 +129,7 @@ export class ConsoleLessonController implements LessonController {
    */
   async #worldFor({ name, nodes, anySize }: Lesson, signal: AbortSignal): Promise<ScenarioEnvironment> {
     const driver = this.#driver;
-    const { dir, nodes: members, faults } = driver.picture();
+    const { dir, nodes: members, faults } = driver.status();
     const own = `start it on a cluster of its own: raftkv-tui learn ${name}`;
     if (dir === null) throw new UsageError('a lesson injects faults, so it needs a cluster on this machine', { next: own });
     if (members.length !== nodes && anySize !== true)

@@ -23,7 +23,7 @@ export class LessonPagePrinter {
   readonly #write: (lines: readonly string[]) => Promise<void>;
   #turn = '';
   #prompt = '';
-  #deeds = 0;
+  #statements = 0;
   #done: Promise<void> = Promise.resolve();
 
   constructor(write: (lines: readonly string[]) => Promise<void>) {
@@ -40,18 +40,18 @@ export class LessonPagePrinter {
     const lines: string[] = [];
     if (turn !== this.#turn) {
       this.#turn = turn;
-      this.#deeds = 0;
+      this.#statements = 0;
       lines.push('', ...headOf(page));
     }
-    const done = page.deeds.filter(({ state }) => state === 'done');
-    for (const { text, lines: answer } of done.slice(this.#deeds))
+    const done = page.statements.filter(({ state }) => state === 'done');
+    for (const { text, lines: answer } of done.slice(this.#statements))
       lines.push(`  ok  ${text}`, ...answer.map((line) => `      ${line}`));
-    this.#deeds = done.length;
+    this.#statements = done.length;
     const prompt = `${turn} ${page.kind}`;
     if (page.kind !== 'busy' && prompt !== this.#prompt) {
       this.#prompt = prompt;
       if (page.figure !== null) lines.push(...formatLessonDrawing(page.figure), page.caption);
-      if (page.kind === 'ready') lines.push(...page.deeds.map(({ text }) => `  > ${text}`));
+      if (page.kind === 'ready') lines.push(...page.statements.map(({ text }) => `  > ${text}`));
       lines.push(promptOf(page));
     }
     if (lines.length > 0) this.#done = this.#done.then(() => this.#write(lines));
@@ -99,7 +99,9 @@ export function lessonTranscriptJson(
       kind: page.kind,
       text: page.text,
       ...(page.remember === null ? {} : { remember: page.remember }),
-      ...(page.deeds.length === 0 ? {} : { deeds: page.deeds.map(({ text, lines }) => ({ deed: text, answer: lines })) }),
+      ...(page.statements.length === 0
+        ? {}
+        : { deeds: page.statements.map(({ text, lines }) => ({ deed: text, answer: lines })) }),
       ...(page.choices.length === 0 ? {} : { choices: page.choices }),
       ...(page.chosen === null ? {} : { chosen: page.chosen }),
       ...(page.verdict === null ? {} : { verdict: page.verdict, predicted: page.predicted, because: page.because }),

@@ -46,7 +46,7 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation): Pro
     const first = await io.open(globals, { watch: false });
     drivers.push(first);
     for (let i = 1; i < connections; i += 1) drivers.push(await io.open(globals, { watch: false }));
-    const asked = askedLoad(load, connections, first.picture().nodes.length);
+    const asked = askedLoad(load, connections, first.status().nodes.length);
     if (baseline !== null && baselineFile !== null) assertSameBenchmarkLoad(asked, baseline, baselineFile);
     const { measured, usage } = await measure(drivers, first, load, progress);
     progress.end();
@@ -85,7 +85,7 @@ async function measure(
     load,
     {
       progress: (done, count) => progress.update({ done, total, count, noun: 'operations' }),
-      measured: (_, completed) => meter.look(completed),
+      measured: (_, completed) => meter.poll(completed),
     },
   );
   return { measured, usage: meter.report() };

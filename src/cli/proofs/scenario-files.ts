@@ -59,6 +59,6 @@ function readText(file: string): string {
   } catch (error) {
     throw new UsageError(`cannot read ${file}`, { next: error instanceof Error ? error.message : null });
   }
-  if (text.length > LONGEST) throw new UsageError(`${file} is too long for a story`);
+  if (text.length > LONGEST) throw new UsageError(`${file} is too long for a scenario`);
   return text;
 }

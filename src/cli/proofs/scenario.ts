@@ -125,9 +125,9 @@ function audienceOf({ io, globals }: CliCommandInvocation, { pace, signal }: Sta
   return {
     onSentence: async (sentence) => {
       signal.throwIfAborted();
-      const { deed, text } = sentence;
-      if (prints) await printLinesOrJson(io, globals, [deed.type === 'say' ? deed.text : `> ${text}`], null);
-      if (deed.type === 'say') await pace(deed.text, deed.asks, signal);
+      const { statement, text } = sentence;
+      if (prints) await printLinesOrJson(io, globals, [statement.type === 'say' ? statement.text : `> ${text}`], null);
+      if (statement.type === 'say') await pace(statement.text, statement.asks, signal);
     },
     onParagraph: (lines) => pace(lines.join(' '), false, signal),
     onOutput: async (lines) => {

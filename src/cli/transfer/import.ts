@@ -59,7 +59,7 @@ export async function runImportCommand(invocation: CliCommandInvocation): Promis
 /** Path of the import's checkpoint file; null if the source can be read only once. */
 function checkpointOf({ io, globals }: CliCommandInvocation, { file }: ImportByteSource, driver: ClusterDriver): string | null {
   if (file === null) return null;
-  const { dir, name } = driver.picture();
+  const { dir, name } = driver.status();
   return resolveImportCheckpointPath(
     dir ?? join(userStateDir(io.env), 'imports'),
     file.path,

@@ -9,9 +9,9 @@ import { type TerminalGlyphs, UTF8_GLYPHS } from './theme.ts';
 
 export function renderActiveLesson(
   { lesson, size }: Pick<ConsoleState, 'lesson' | 'size'>,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  return lesson === null ? [] : renderLessonPane(lesson, size.columns, consoleViewBodyRows(size), look);
+  return lesson === null ? [] : renderLessonPane(lesson, size.columns, consoleViewBodyRows(size), glyphs);
 }
 
 /** Returns the terminal size without the rows that the lesson's text takes. */

@@ -40,10 +40,10 @@ export interface LogMatrixLayout {
   readonly remark: number;
 }
 
-export function computeLogMatrixLayout({ picture }: Pick<ConsoleState, 'picture'>, width: number): LogMatrixLayout {
-  const ids = Math.max(2, ...picture.nodes.map(({ id }) => id.length));
+export function computeLogMatrixLayout({ status: cluster }: Pick<ConsoleState, 'status'>, width: number): LogMatrixLayout {
+  const ids = Math.max(2, ...cluster.nodes.map(({ id }) => id.length));
   const label = 5 + Math.min(ids, 12);
-  const cell = String(Math.max(1, ...picture.nodes.map(({ status }) => status?.term ?? 1))).length + 2;
+  const cell = String(Math.max(1, ...cluster.nodes.map(({ status }) => status?.term ?? 1))).length + 2;
   const remark = width >= 100 ? 34 : width >= 76 ? 26 : 0;
   const count = Math.max(1, Math.floor((width - label - remark) / cell));
   return { label, cell, count, remark };
@@ -52,13 +52,13 @@ export function computeLogMatrixLayout({ picture }: Pick<ConsoleState, 'picture'
 /** Returns the range of log entries that the console's log view shows. */
 export function visibleRaftLogWindow(state: ConsoleState): LogIndexWindow {
   const { count } = computeLogMatrixLayout(state, state.size.columns);
-  return logWindowAroundIndex(state.picture, state.log.index, count);
+  return logWindowAroundIndex(state.status, state.log.index, count);
 }
 
 /** Returns the range of log entries that the console's overview shows: always the newest. */
 export function overviewRaftLogWindow(state: ConsoleState, width: number): LogIndexWindow {
   const { count } = computeLogMatrixLayout(state, width);
-  return { first: Math.max(1, newestVisibleLogIndex(state.picture) - count + 1), count };
+  return { first: Math.max(1, newestVisibleLogIndex(state.status) - count + 1), count };
 }
 
 /** Returns how many rows the list in the current view has, without its title row. */

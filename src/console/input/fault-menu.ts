@@ -32,7 +32,7 @@ export function buildFaultMenu(state: ConsoleState): readonly FaultMenuItem[] {
 
 function processItems(state: ConsoleState, nodes: readonly NodeId[]): readonly FaultMenuItem[] {
   const names = nodes.join(',');
-  const states = new Set(state.picture.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state));
+  const states = new Set(state.status.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state));
   return [
     ...(states.has('up') || states.has('paused')
       ? [item(state, 'k', 'kill -9', `kill ${names}`, { type: 'kill', nodes, forMs: null })]
@@ -45,8 +45,8 @@ function processItems(state: ConsoleState, nodes: readonly NodeId[]): readonly F
 
 function linkItems(state: ConsoleState, nodes: readonly NodeId[], first: NodeId): readonly FaultMenuItem[] {
   const names = nodes.join(',');
-  const rest = state.picture.nodes.map(({ id }) => id).filter((id) => !nodes.includes(id));
-  const far = nodes[1] ?? state.picture.nodes.find(({ id }) => id !== first && id === state.picture.leader)?.id ?? rest[0];
+  const rest = state.status.nodes.map(({ id }) => id).filter((id) => !nodes.includes(id));
+  const far = nodes[1] ?? state.status.nodes.find(({ id }) => id !== first && id === state.status.leader)?.id ?? rest[0];
   if (rest.length === 0 && nodes.length < 2) return [];
   const partition: ClusterAction = { type: 'partition', groups: [nodes, rest], forMs: null };
   return [
@@ -68,8 +68,8 @@ function linkItems(state: ConsoleState, nodes: readonly NodeId[], first: NodeId)
 
 /** Items of the fault menu that partition the network in a named way: `minority`, `bridge` or `ring`. */
 function shapes(state: ConsoleState, node: NodeId): readonly FaultMenuItem[] {
-  const all = state.picture.nodes.map(({ id }) => id);
-  const scope = { picture: state.picture, marked: [], cursor: null, random: () => 0 };
+  const all = state.status.nodes.map(({ id }) => id);
+  const scope = { status: state.status, marked: [], cursor: null, random: () => 0 };
   const shape = (key: string, label: string, text: string): FaultMenuItem =>
     item(state, key, label, `partition ${text}`, { type: 'partition', groups: parsePartitionGroups(text, scope), forMs: null });
   return [
@@ -79,15 +79,15 @@ function shapes(state: ConsoleState, node: NodeId): readonly FaultMenuItem[] {
 }
 
 function steering(state: ConsoleState, node: NodeId): readonly FaultMenuItem[] {
-  const hasOtherData = state.picture.nodes.some(({ id, status }) => id === node && status?.divergence !== undefined);
+  const hasOtherData = state.status.nodes.some(({ id, status }) => id === node && status?.divergence !== undefined);
   const transfer: ClusterAction = { type: 'transfer', to: node };
   const canTransfer =
-    state.capabilities.has('transfer-leadership') && state.picture.leader !== node && state.picture.leader !== null;
+    state.capabilities.has('transfer-leadership') && state.status.leader !== node && state.status.leader !== null;
   return [
     ...(state.capabilities.has('elections') ? [item(state, 'e', 'election', `elect ${node}`, { type: 'campaign', node })] : []),
     ...(canTransfer ? [item(state, 't', 'transfer', `transfer ${node}`, transfer)] : []),
     ...(hasOtherData ? [written('f', 'refill', `refill ${node}`)] : []),
-    ...(state.picture.faults.length > 0 ? [item(state, 'h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
+    ...(state.status.faults.length > 0 ? [item(state, 'h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
   ];
 }
 
@@ -95,7 +95,7 @@ function steering(state: ConsoleState, node: NodeId): readonly FaultMenuItem[] {
 const databaseItems = (state: ConsoleState, nodes: readonly NodeId[]): readonly FaultMenuItem[] => [
   item(state, 'c', 'compact', 'compact', { type: 'compact', revision: null }),
   item(state, 'v', 'defragment', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),
-  ...(state.picture.nodes.some(({ alarms = [] }) => alarms.length > 0)
+  ...(state.status.nodes.some(({ alarms = [] }) => alarms.length > 0)
     ? [item(state, 'a', 'disarm', 'disarm', { type: 'disarm' })]
     : []),
 ];
@@ -104,8 +104,8 @@ const databaseItems = (state: ConsoleState, nodes: readonly NodeId[]): readonly 
  * Menu items that list or change the members. They open the command line instead of acting at once: a removed node cannot
  * rejoin under its name.
  */
-function memberItems({ capabilities, picture }: ConsoleState, node: NodeId): readonly FaultMenuItem[] {
-  const leader = picture.nodes.find(({ id }) => id === picture.leader);
+function memberItems({ capabilities, status }: ConsoleState, node: NodeId): readonly FaultMenuItem[] {
+  const leader = status.nodes.find(({ id }) => id === status.leader);
   const isLearner = leader?.status?.configuration.learners.includes(node) === true;
   // A node on this machine moves to a free port. For any other node the user types the address.
   const addressPrompt = capabilities.has('process-faults') ? '' : '=';
@@ -119,7 +119,7 @@ function memberItems({ capabilities, picture }: ConsoleState, node: NodeId): rea
 }
 
 function item(state: ConsoleState, key: string, label: string, line: string, action: ClusterAction): FaultMenuItem {
-  const { level, text } = predictActionConsequence(state.picture, action);
+  const { level, text } = predictActionConsequence(state.status, action);
   return { key, label, line, action, preview: text, level };
 }
 

@@ -13,9 +13,9 @@ export function isConsoleShowingLeaseTimes({ keys, moment, overlay, view }: Cons
 }
 
 export function requestConsoleLeaseOverview(state: ConsoleState): ConsoleUpdateResult<ConsoleState> {
-  const { leases, nextId, now, overlay, picture } = state;
+  const { leases, nextId, now, overlay, status } = state;
   const isDetailed = overlay?.type === 'leases';
-  const reloadMs = picture.polling === undefined ? RELOAD_MS : POLLED_RELOAD_MS;
+  const reloadMs = status.polling === undefined ? RELOAD_MS : POLLED_RELOAD_MS;
   const isFresh = leases.loadedAt !== null && now - leases.loadedAt < reloadMs && (!isDetailed || leases.isDetailed);
   if (!isConsoleShowingLeaseTimes(state) || leases.loading !== null || isFresh) return { state, effects: [] };
   return {

@@ -14,17 +14,17 @@ import { leaseTimeLeftMs } from './lease-state.ts';
 /** A lease is highlighted when less than this share of its TTL remains: clients that keep a lease alive renew it earlier. */
 const ENDING_SHARE = 1 / 3;
 
-export function renderLeasesView(state: ConsoleState, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+export function renderLeasesView(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { overview, problem } = state.leases;
-  const title = renderPanelTitle('LEASES', width, look);
+  const title = renderPanelTitle('LEASES', width, glyphs);
   if (state.moment !== null) return [title, createTableCell(' Leases of the past are not recorded.', 'dim')];
   if (problem !== null)
     return [title, createTableCell(` ${problem}`, 'bad'), createTableCell(' Trying again every second.', 'dim')];
   if (overview === null) return [title, createTableCell(' Loading the leases', 'dim')];
   const names = overview.names ?? [];
   return [
-    ...(names.length === 0 ? [] : nameRows(state, names, width, look)),
-    ...leaseRows(state, overview.leases, overview.count, width, look),
+    ...(names.length === 0 ? [] : nameRows(state, names, width, glyphs)),
+    ...leaseRows(state, overview.leases, overview.count, width, glyphs),
   ];
 }
 
@@ -40,7 +40,7 @@ function nameRows(
   state: ConsoleState,
   names: readonly LockOrElectionClaims[],
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const cells = (cellOf: (name: LockOrElectionClaims) => TerminalRow): readonly TerminalRow[] => names.map(cellOf);
   const waiting = ({ claims }: LockOrElectionClaims): TerminalRow => {
@@ -81,9 +81,9 @@ function nameRows(
       { title: 'WAITING', align: 'left', keep: 90, shrinkTo: 8, cells: cells(waiting) },
     ],
     width,
-    look,
+    glyphs,
   );
-  return [renderPanelTitle(`LOCKS AND ELECTIONS ${names.length}`, width, look), header, ...rows];
+  return [renderPanelTitle(`LOCKS AND ELECTIONS ${names.length}`, width, glyphs), header, ...rows];
 }
 
 function leaseRows(
@@ -91,9 +91,9 @@ function leaseRows(
   leases: readonly ListedLease[],
   count: number,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const title = renderPanelTitle(`LEASES ${formatWithCommas(count)}`, width, look);
+  const title = renderPanelTitle(`LEASES ${formatWithCommas(count)}`, width, glyphs);
   if (leases.length === 0) return [title, createTableCell(' There are none. put KEY VALUE --ttl 30s makes one.', 'dim')];
   const cells = (cellOf: (lease: ListedLease) => TerminalRow): readonly TerminalRow[] => leases.map(cellOf);
   const { header, rows } = renderTable(
@@ -128,7 +128,7 @@ function leaseRows(
       },
     ],
     width,
-    look,
+    glyphs,
   );
   const hidden = count - leases.length;
   return [
@@ -136,7 +136,7 @@ function leaseRows(
     header,
     ...rows,
     ...(hidden > 0
-      ? [createTableCell(`  ${look.ellipsis} and ${formatWithCommas(hidden)} more: lease ls --limit 0`, 'dim')]
+      ? [createTableCell(`  ${glyphs.ellipsis} and ${formatWithCommas(hidden)} more: lease ls --limit 0`, 'dim')]
       : []),
   ];
 }

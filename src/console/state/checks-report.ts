@@ -4,7 +4,7 @@ import type { ClusterSafetyCheckResults, InvariantCheckResult } from '../../ops/
 /** Formats the results of all invariant checks, violated ones first, as lines for a full page. */
 export function formatInvariantReport(
   { promises, coverage, traffic }: ClusterSafetyCheckResults,
-  picture: readonly string[],
+  status: readonly string[],
 ): readonly string[] {
   const { from, to, behind, skipped } = coverage;
   const entries = `Entries ${from} to ${to} were compared one by one; ${skipped} skipped, ${behind} left to check.`;
@@ -22,7 +22,7 @@ export function formatInvariantReport(
     '',
     `Operations of this console: ${traffic.verdict === 'none' ? 'none yet' : `${traffic.verdict}, ${traffic.checked} checked`}`,
     ...(traffic.detail === null ? [] : [`  ${traffic.detail}`]),
-    ...(picture.length === 0 ? [] : ['', ...picture]),
+    ...(status.length === 0 ? [] : ['', ...status]),
   ];
 }
 

@@ -21,16 +21,16 @@ export function statusResponseLateAfterMs({ polling }: ClusterStatus): number {
 
 /** Returns the milliseconds until the console must be redrawn; null when nothing on the screen depends on time. */
 export function nextRedrawDelayMs(state: ConsoleState): number | null {
-  const { picture, now, view, overlay } = state;
+  const { status, now, view, overlay } = state;
   // While a past moment is displayed, only its age changes, once a second. In an opened recording even that stays the same.
   if (state.moment !== null) return state.replay && state.flash === null ? null : SECOND_MS;
-  if (picture.nodes.some((node) => computeElectionTimerProgress(node, now) !== null)) return FRAME_MS;
+  if (status.nodes.some((node) => computeElectionTimerProgress(node, now) !== null)) return FRAME_MS;
   const waits = [
     state.flash !== null && state.flash.until !== Number.POSITIVE_INFINITY ? state.flash.until - now : null,
     state.quitArmedUntil === null ? null : state.quitArmedUntil - now,
     state.rate.perSecond > 0 || state.rate.samples.length > 1 ? SECOND_MS : null,
-    picture.faults.length > 0 ? SECOND_MS : null,
-    overlay?.type === 'node' && picture.nodes.some((node) => node.state !== 'up') ? SECOND_MS : null,
+    status.faults.length > 0 ? SECOND_MS : null,
+    overlay?.type === 'node' && status.nodes.some((node) => node.state !== 'up') ? SECOND_MS : null,
     view === 'keys' && keysWait(state) ? SECOND_MS : null,
     isConsoleShowingLeaseTimes(state) ? SECOND_MS : null,
     silentIn(state),
@@ -44,15 +44,15 @@ export function isConsoleViewTimeDependent({ view, overlay, moment, rate }: Cons
 }
 
 /** Returns the milliseconds until the console must show how long a node has not responded; null if no node has ever responded. */
-function silentIn({ picture, now }: ConsoleState): number | null {
-  const ages = picture.nodes
+function silentIn({ status, now }: ConsoleState): number | null {
+  const ages = status.nodes
     .filter((node) => node.state === 'up' && node.seenAt !== null)
     .map((node) => now - (node.seenAt ?? now));
   if (ages.length === 0) return null;
-  const lateMs = statusResponseLateAfterMs(picture);
+  const lateMs = statusResponseLateAfterMs(status);
   return ages.some((age) => age > lateMs) ? SECOND_MS : lateMs - Math.max(...ages) + FRAME_MS;
 }
 
-function keysWait({ keys, picture }: ConsoleState): boolean {
-  return keys.problem !== null || picture.nodes.some((node) => (node.status?.revision ?? 0) > keys.revision);
+function keysWait({ keys, status }: ConsoleState): boolean {
+  return keys.problem !== null || status.nodes.some((node) => (node.status?.revision ?? 0) > keys.revision);
 }

@@ -25,30 +25,30 @@ export interface ClusterHealthSummary {
 const LAG_WORTH_SAYING = 200;
 
 /** Describes the cluster's health in one sentence. `healKey`: the key that heals all faults. */
-export function summarizeClusterHealth(picture: ClusterStatus, healKey = 'H'): ClusterHealthSummary {
-  if (picture.nodes.length === 0) return { severity: 'warn', text: 'No node is known yet.' };
-  const links = computeConnectivity(picture);
+export function summarizeClusterHealth(status: ClusterStatus, healKey = 'H'): ClusterHealthSummary {
+  if (status.nodes.length === 0) return { severity: 'warn', text: 'No node is known yet.' };
+  const links = computeConnectivity(status);
   if (links.running.size === 0)
-    return { severity: 'error', text: `No node is running: no reads, no writes. ${remedy(picture, healKey)}` };
-  const quorum = majorityNodeCount(listVoters(picture).length);
+    return { severity: 'error', text: `No node is running: no reads, no writes. ${remedy(status, healKey)}` };
+  const quorum = majorityNodeCount(listVoters(status).length);
   const reach = maxVotersReachableByLeader(links);
-  if (reach < quorum) return stopped(picture, reach, quorum, healKey);
-  const leader = findLeaderNode(picture);
-  if (leader === null) return halted(picture, quorum) ?? leaderless(picture);
+  if (reach < quorum) return stopped(status, reach, quorum, healKey);
+  const leader = findLeaderNode(status);
+  if (leader === null) return halted(status, quorum) ?? leaderless(status);
   const own = countReachableVotes(leader.id, links);
   if (own < quorum) {
     return {
       severity: 'warn',
-      text: `${leader.id} leads but reaches only ${own} of ${listVoters(picture).length} nodes: a new leader will be elected.`,
+      text: `${leader.id} leads but reaches only ${own} of ${listVoters(status).length} nodes: a new leader will be elected.`,
     };
   }
   return (
-    alarmed(picture) ??
-    diverged(picture) ??
-    thin(picture, links, quorum) ??
-    repairing(picture, leader) ??
-    behind(picture, leader) ??
-    allWell(picture, leader, reach, quorum)
+    alarmed(status) ??
+    diverged(status) ??
+    thin(status, links, quorum) ??
+    repairing(status, leader) ??
+    behind(status, leader) ??
+    allWell(status, leader, reach, quorum)
   );
 }
 
@@ -59,8 +59,8 @@ function alarmed({ nodes }: ClusterStatus): ClusterHealthSummary | null {
   return { severity: 'error', text, short: `Writes are refused: ${joinWithConjunction(full)} is full.` };
 }
 
-function stopped(picture: ClusterStatus, reach: number, quorum: number, healKey: string): ClusterHealthSummary {
-  const text = `Writes are stopped: ${reach} of ${listVoters(picture).length} nodes connected, ${quorum} needed. ${remedy(picture, healKey)}`;
+function stopped(status: ClusterStatus, reach: number, quorum: number, healKey: string): ClusterHealthSummary {
+  const text = `Writes are stopped: ${reach} of ${listVoters(status).length} nodes connected, ${quorum} needed. ${remedy(status, healKey)}`;
   return { severity: 'error', text };
 }
 
@@ -79,19 +79,19 @@ const repairers = ({ nodes }: ClusterStatus): readonly NodeId[] =>
  * Explains why no leader can be elected because of damaged logs; null if one can. An election needs a majority of
  * undamaged logs, and only a leader can repair the others.
  */
-function halted(picture: ClusterStatus, quorum: number): ClusterHealthSummary | null {
-  const waiting = picture.nodes.find(({ state, status }) => state === 'up' && status?.waitsFor !== undefined);
+function halted(cluster: ClusterStatus, quorum: number): ClusterHealthSummary | null {
+  const waiting = cluster.nodes.find(({ state, status }) => state === 'up' && status?.waitsFor !== undefined);
   if (waiting?.status?.waitsFor !== undefined) return { severity: 'error', text: `No leader: ${waiting.status.waitsFor}.` };
-  const damaged = repairers(picture);
-  const whole = listVoters(picture).filter((id) => !damaged.includes(id)).length;
+  const damaged = repairers(cluster);
+  const whole = listVoters(cluster).filter((id) => !damaged.includes(id)).length;
   if (whole >= quorum) return null;
   const logs = damaged.length === 1 ? 'its log' : 'their logs';
   const text = `Writes are stopped: ${joinWithConjunction(damaged)} lost part of ${logs}, and ${formatCountWithNoun(whole, 'undamaged log')} cannot elect a leader. Restore one from a backup.`;
   return { severity: 'error', text };
 }
 
-function repairing(picture: ClusterStatus, leader: ObservedNode): ClusterHealthSummary | null {
-  const [first, ...others] = repairers(picture);
+function repairing(status: ClusterStatus, leader: ObservedNode): ClusterHealthSummary | null {
+  const [first, ...others] = repairers(status);
   if (first === undefined) return null;
   const names = joinWithConjunction([first, ...others]);
   const logs = others.length === 0 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
@@ -133,24 +133,24 @@ function leaderless({ nodes }: ClusterStatus): ClusterHealthSummary {
 }
 
 /** Reports the nodes whose failure alone would cost the quorum; null if there is no such node. */
-function thin(picture: ClusterStatus, links: ClusterConnectivity, quorum: number): ClusterHealthSummary | null {
+function thin(status: ClusterStatus, links: ClusterConnectivity, quorum: number): ClusterHealthSummary | null {
   const critical = links.all.filter((id) => {
     if (!links.running.has(id)) return false;
     const without = { ...links, running: new Set([...links.running].filter((other) => other !== id)) };
     return maxVotersReachableByLeader(without) < quorum;
   });
   if (critical.length === 0) return null;
-  if (picture.nodes.length === 1)
+  if (status.nodes.length === 1)
     return { severity: 'info', text: 'A single node: while it is down, there are no reads and no writes.' };
-  const healthy = critical.length === picture.nodes.length;
+  const healthy = critical.length === status.nodes.length;
   const text = healthy ? 'If any node fails, writes stop.' : `If ${joinWithConjunction(critical, 'or')} fails too, writes stop.`;
   return { severity: healthy ? 'info' : 'warn', text };
 }
 
-function behind(picture: ClusterStatus, leader: ObservedNode): ClusterHealthSummary | null {
-  const { nodes } = picture;
+function behind(cluster: ClusterStatus, leader: ObservedNode): ClusterHealthSummary | null {
+  const { nodes } = cluster;
   for (const node of nodes) {
-    const gone = findLogDivergence(node, picture);
+    const gone = findLogDivergence(node, cluster);
     if (gone !== null) {
       const entries = formatCountWithNoun(gone.count, 'entry', 'entries');
       return {
@@ -161,23 +161,23 @@ function behind(picture: ClusterStatus, leader: ObservedNode): ClusterHealthSumm
   }
   const lags = nodes
     .filter(({ state, status }) => state === 'up' && status !== null)
-    .map((node) => ({ id: node.id, lag: (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, picture) }))
+    .map((node) => ({ id: node.id, lag: (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, cluster) }))
     .filter(({ lag }) => lag > LAG_WORTH_SAYING);
   const [worst] = lags.toSorted((a, b) => b.lag - a.lag);
   if (worst === undefined) return null;
-  const cause = picture.faults.findLast(({ nodes: touched }) => touched.includes(worst.id));
+  const cause = cluster.faults.findLast(({ nodes: touched }) => touched.includes(worst.id));
   const why = cause === undefined ? ' and is catching up' : ` (fault ${cause.id}: ${cause.command})`;
   return { severity: 'info', text: `${worst.id} is ${formatCountWithNoun(worst.lag, 'entry', 'entries')} behind${why}.` };
 }
 
 /** Names the running nodes that get no messages from the leader, with the fault that blocks them; null when there are none. */
-function cutOff(picture: ClusterStatus, leader: ObservedNode): string | null {
-  const names = picture.nodes
+function cutOff(cluster: ClusterStatus, leader: ObservedNode): string | null {
+  const names = cluster.nodes
     .filter(({ id, state, status }) => id !== leader.id && state === 'up' && status !== null && status.leader !== leader.id)
     .map(({ id }) => id);
   const [first] = names;
   if (first === undefined) return null;
-  const [cut] = faultsBlockingLink(picture, leader.id, first);
+  const [cut] = faultsBlockingLink(cluster, leader.id, first);
   const cause = cut === undefined ? '' : ` (fault ${cut.id}: ${cut.command})`;
   return `${joinWithConjunction(names)} ${names.length === 1 ? 'gets' : 'get'} no messages from ${leader.id}${cause}.`;
 }
@@ -196,10 +196,10 @@ function away({ nodes, faults }: ClusterStatus, leader: ObservedNode): string | 
 
 const ENDING: ReadonlySet<string> = new Set(['kill', 'pause', 'power-loss']);
 
-function allWell(picture: ClusterStatus, leader: ObservedNode, reach: number, quorum: number): ClusterHealthSummary {
+function allWell(status: ClusterStatus, leader: ObservedNode, reach: number, quorum: number): ClusterHealthSummary {
   const spare = reach - quorum;
-  const unreached = cutOff(picture, leader);
-  const problem = unreached ?? away(picture, leader);
+  const unreached = cutOff(status, leader);
+  const problem = unreached ?? away(status, leader);
   const survives = `Writes survive ${formatCountWithNoun(spare, 'more failure')}.`;
   if (problem === null) return { severity: 'info', text: `All nodes follow ${leader.id}. ${survives}` };
   return {

@@ -10,13 +10,13 @@ import { selectLoadedRaftLogEntries } from './log-window.ts';
 import type { ConsoleState } from './state.ts';
 
 export function describeLogEntryStatus(state: ConsoleState, index: number): readonly string[] {
-  const { picture } = state;
-  const leader = findLeaderNode(picture);
+  const { status } = state;
+  const leader = findLeaderNode(status);
   const at = (node: ObservedNode) => logMatrixCellAt(node, index, selectLoadedRaftLogEntries(state));
-  const judge = leader ?? picture.nodes.find((node) => node.id === state.nodeCursor) ?? null;
+  const judge = leader ?? status.nodes.find((node) => node.id === state.nodeCursor) ?? null;
   if (judge === null) return [];
   const own = at(judge);
-  const diverging = picture.nodes.filter((node) => at(node).state === 'doomed').map((node) => `${node.id} (T${at(node).term})`);
+  const diverging = status.nodes.filter((node) => at(node).state === 'doomed').map((node) => `${node.id} (T${at(node).term})`);
   const doomed =
     diverging.length === 0
       ? []
@@ -25,18 +25,18 @@ export function describeLogEntryStatus(state: ConsoleState, index: number): read
         ];
   if (own.state === 'absent') return [`Entry ${index} is not in the log of ${judge.id}.`, ...doomed];
   if (own.state === 'compacted') return [`Entry ${index} is in the snapshot of ${judge.id}.`, ...doomed];
-  const { disks, writing } = findNodesWithLogEntry(picture, index, (node) => at(node).term === own.term && own.term > 0);
-  const needed = majorityNodeCount(listVoters(picture).length);
-  const where = disks.length === picture.nodes.length ? 'on all nodes' : `on ${joinWithConjunction(disks)}`;
+  const { disks, writing } = findNodesWithLogEntry(status, index, (node) => at(node).term === own.term && own.term > 0);
+  const needed = majorityNodeCount(listVoters(status).length);
+  const where = disks.length === status.nodes.length ? 'on all nodes' : `on ${joinWithConjunction(disks)}`;
   const unwritten =
     writing.length === 0 ? '' : `; ${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} writing it`;
   if (own.state === 'committed')
     return [disks.length === 0 ? `Committed${unwritten}.` : `Committed: ${where}${unwritten}.`, ...doomed];
-  const voterCopies = listVoters(picture).filter((id) => disks.includes(id)).length;
+  const voterCopies = listVoters(status).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
   const count = enough ? `${needed} are enough` : `${voterCopies} of ${needed} needed`;
   const copies = disks.length === 0 ? `not yet on any disk (${needed} needed)` : `${where}, ${count}`;
-  const waits = explainPendingCommit(picture, leader, index, own.term, enough);
+  const waits = explainPendingCommit(status, leader, index, own.term, enough);
   return [`Not committed yet: ${copies}${unwritten}. ${waits}`, ...doomed];
 }
 
@@ -48,8 +48,8 @@ export function describeLogEntryContent(row: LogRow | null): string {
 }
 
 /** Finds a log entry that the console has loaded by its index, preferably in the leader's log, else in that of any node. */
-export function findLogEntryLoadedByConsole({ picture, log }: ConsoleState, index: number): LogRow | null {
-  const leader = findLeaderNode(picture);
+export function findLogEntryLoadedByConsole({ status, log }: ConsoleState, index: number): LogRow | null {
+  const leader = findLeaderNode(status);
   const first = leader === null ? null : findLogRow(log.loaded.get(leader.id), index);
   if (first !== null) return first;
   for (const rows of log.loaded.values()) {

@@ -81,7 +81,7 @@ function alarm(
 
 /** Callback that receives each cluster status and the events before it, to add them to the console's recording. */
 type Record = (
-  picture: ClusterStatus,
+  status: ClusterStatus,
   events: readonly ClusterEvent[],
   now: number,
   wall: number,
@@ -106,14 +106,14 @@ export function startConsoleDataFeed(
   const flush = (): void => {
     const now = clockwork.now();
     const { events, dropped } = waiting.take();
-    const [picture, checks, wall] = [driver.picture(), driver.checks(), clockwork.wall()];
+    const [status, checks, wall] = [driver.status(), driver.checks(), clockwork.wall()];
     const isQuiet =
-      events.length === 0 && happenedAt < flushedAt && rateClusterStatusChangeSignificance(flushed, picture) === 'still';
+      events.length === 0 && happenedAt < flushedAt && rateClusterStatusChangeSignificance(flushed, status) === 'still';
     const isDrawn = !isQuiet || now - drawnAt >= DRAW_QUIET_MS || isConsoleViewTimeDependent(store.state);
     flushedAt = now;
-    flushed = picture;
-    record(picture, events, now, wall, checks);
-    const message = { type: 'data', picture, ownsNodes: driver.ownsNodes, checks, events, dropped, now, wall } as const;
+    flushed = status;
+    record(status, events, now, wall, checks);
+    const message = { type: 'data', status, ownsNodes: driver.ownsNodes, checks, events, dropped, now, wall } as const;
     if (isDrawn) {
       drawnAt = now;
       store.dispatch(message);
@@ -130,8 +130,8 @@ export function startConsoleDataFeed(
     const isLively = clockwork.now() - happenedAt < LIVELY_MS;
     next.by(flushedAt + (isLively ? intervalMs() : runningInterval(intervalMs())));
   };
-  const look = (): void => {
-    const motion = rateClusterStatusChangeSignificance(flushed, driver.picture());
+  const observe = (): void => {
+    const motion = rateClusterStatusChangeSignificance(flushed, driver.status());
     if (motion === 'turns') soon();
     else if (motion === 'runs') atLeisure();
     else next.by(flushedAt + QUIET_MS);
@@ -140,7 +140,7 @@ export function startConsoleDataFeed(
     waiting.add(event);
     soon();
   };
-  const stops = [driver.onPicture(look), driver.onChecks(soon), driver.onEvent(take), clock.stop];
+  const stops = [driver.onStatus(observe), driver.onChecks(soon), driver.onEvent(take), clock.stop];
   flush();
   return () => {
     for (const stop of stops) stop();

@@ -63,12 +63,12 @@ export function findConsoleStoredKeyDetail(state: ConsoleState, key: string): Co
  * Whether the loaded details of a key must be loaded again: the store has newer changes, or a node has not answered or lags
  * behind. Details of a past moment never change.
  */
-function isOld({ at, loadedAt, history, answers }: ConsoleStoredKeyDetailState, { now, picture }: ConsoleState): boolean {
+function isOld({ at, loadedAt, history, answers }: ConsoleStoredKeyDetailState, { now, status: cluster }: ConsoleState): boolean {
   if (at !== null) return loadedAt === null;
-  const reloadMs = picture.polling === undefined ? RELOAD_MS : POLLED_RELOAD_MS;
+  const reloadMs = cluster.polling === undefined ? RELOAD_MS : POLLED_RELOAD_MS;
   if (loadedAt === null || now - loadedAt < reloadMs) return loadedAt === null;
   const seen = history?.revision ?? 0;
-  if (picture.nodes.some(({ status }) => (status?.revision ?? 0) > seen)) return true;
+  if (cluster.nodes.some(({ status }) => (status?.revision ?? 0) > seen)) return true;
   return [...answers.values()].some((answer) => 'problem' in answer || answer.revision < seen);
 }
 

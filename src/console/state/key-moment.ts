@@ -28,7 +28,7 @@ export function findRevisionsAtDisplayedMoment({
 }
 
 function newestIn(moment: RecordedClusterMoment): RecordedNodeRevisions | null {
-  const nodes = moment.picture.nodes.map(({ id, state, status }) => ({ id, state, revision: status?.revision ?? null }));
+  const nodes = moment.status.nodes.map(({ id, state, status }) => ({ id, state, revision: status?.revision ?? null }));
   const known = nodes.flatMap(({ revision }) => (revision === null ? [] : [revision]));
   return known.length === 0 ? null : { revision: Math.max(...known), nodes };
 }

@@ -15,20 +15,20 @@ export interface NodeLinkSummary {
 
 /** Computes the state of the network link between every two nodes, by `from>to`. */
 export const summarizeNodeLinks = memoizeRenderingByStateFields(
-  ['picture', 'roundTrips'],
-  ({ picture, roundTrips }): ReadonlyMap<string, NodeLinkSummary> => {
-    const { cuts } = computeConnectivity(picture);
+  ['status', 'roundTrips'],
+  ({ status, roundTrips }): ReadonlyMap<string, NodeLinkSummary> => {
+    const { cuts } = computeConnectivity(status);
     const links = new Map<string, NodeLinkSummary>();
-    for (const from of picture.nodes) {
-      for (const to of picture.nodes)
-        links.set(`${from.id}>${to.id}`, linkOf(picture, from, to, cuts, roundTrips.get(`${from.id}>${to.id}`) ?? null));
+    for (const from of status.nodes) {
+      for (const to of status.nodes)
+        links.set(`${from.id}>${to.id}`, linkOf(status, from, to, cuts, roundTrips.get(`${from.id}>${to.id}`) ?? null));
     }
     return links;
   },
 );
 
 function linkOf(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   from: ObservedNode,
   to: ObservedNode,
   cuts: ReadonlySet<string>,
@@ -39,7 +39,7 @@ function linkOf(
   if (from.id === to.id) return view('self');
   if (from.state !== 'up' || to.state !== 'up') return view('down');
   if (cuts.has(`${from.id}>${to.id}`)) return view('cut');
-  if (findNewestLinkFault(picture, from.id, to.id) !== null) return view('impaired');
+  if (findNewestLinkFault(status, from.id, to.id) !== null) return view('impaired');
   if (told === undefined) return view('unknown');
   return view(told.connected ? 'ok' : 'lost');
 }

@@ -24,13 +24,13 @@ export function activeListFilterText({ keys, events, filters }: ConsoleState, li
   return list === 'events' ? events.filter : filters[list];
 }
 
-type Filtered = Pick<ConsoleState, 'picture' | 'filters'>;
+type Filtered = Pick<ConsoleState, 'status' | 'filters'>;
 
 /** Returns the nodes whose name, state, role or kinds of faults match the filter. */
-export function filterConsoleNodes({ picture, filters }: Filtered): readonly ObservedNode[] {
-  if (filters.nodes === '') return picture.nodes;
-  return picture.nodes.filter(({ id, state, status }) => {
-    const faults = picture.faults.filter(({ nodes }) => nodes.includes(id)).map(({ kind }) => kind);
+export function filterConsoleNodes({ status: cluster, filters }: Filtered): readonly ObservedNode[] {
+  if (filters.nodes === '') return cluster.nodes;
+  return cluster.nodes.filter(({ id, state, status }) => {
+    const faults = cluster.faults.filter(({ nodes }) => nodes.includes(id)).map(({ kind }) => kind);
     return matchesFilterWords(
       `${id} ${state} ${state === 'up' ? (status?.role ?? 'starting') : ''} ${faults.join(' ')}`,
       filters.nodes,
@@ -38,9 +38,9 @@ export function filterConsoleNodes({ picture, filters }: Filtered): readonly Obs
   });
 }
 
-export function filterConsoleFaults({ picture, filters }: Filtered): readonly ActiveFault[] {
-  if (filters.faults === '') return picture.faults;
-  return picture.faults.filter(({ id, command, owner }) => matchesFilterWords(`${id} ${command} ${owner}`, filters.faults));
+export function filterConsoleFaults({ status, filters }: Filtered): readonly ActiveFault[] {
+  if (filters.faults === '') return status.faults;
+  return status.faults.filter(({ id, command, owner }) => matchesFilterWords(`${id} ${command} ${owner}`, filters.faults));
 }
 
 export function filterConsoleInvariantChecks(

@@ -17,23 +17,23 @@ export interface LogIndexWindow {
  * Returns a range of `count` log indexes that ends with the newest entry. If `index` is given, the range includes it, three
  * entries from the edge where possible.
  */
-export function logWindowAroundIndex(picture: ClusterStatus, index: number | null, count: number): LogIndexWindow {
-  const last = newestVisibleLogIndex(picture);
+export function logWindowAroundIndex(status: ClusterStatus, index: number | null, count: number): LogIndexWindow {
+  const last = newestVisibleLogIndex(status);
   const newest = Math.max(1, last - count + 1);
   if (index === null) return { first: newest, count };
   const first = Math.min(newest, Math.max(1, index - count + 4));
   return { first: index < first ? Math.max(1, index - 3) : first, count };
 }
 
-export const selectLoadedRaftLogEntries = ({ picture, log }: ConsoleState): ClusterStatusWithLogEntries => ({
-  picture,
+export const selectLoadedRaftLogEntries = ({ status, log }: ConsoleState): ClusterStatusWithLogEntries => ({
+  status,
   loaded: log.loaded,
 });
 
 /** Finds the next log index, forwards or backwards, whose term differs from the entry before. The keys `{` and `}` move there. */
 export function findNextLogTermChange(state: ConsoleState, from: number, step: 1 | -1): number | null {
-  const { picture } = state;
-  const judge = findLeaderNode(picture) ?? picture.nodes[0] ?? null;
+  const { status } = state;
+  const judge = findLeaderNode(status) ?? status.nodes[0] ?? null;
   if (judge?.status == null) return null;
   const termOf = (index: number): number => logMatrixCellAt(judge, index, selectLoadedRaftLogEntries(state)).term;
   for (let index = from + step; index > 1 && index <= judge.status.lastIndex; index += step) {

@@ -29,7 +29,7 @@ interface Stamped {
 export type ConsoleUpdateMessage =
   | (Stamped & {
       readonly type: 'data';
-      readonly picture: ClusterStatus;
+      readonly status: ClusterStatus;
       readonly ownsNodes: boolean;
       readonly checks?: ClusterSafetyCheckResults | null;
       readonly events: readonly ClusterEvent[];

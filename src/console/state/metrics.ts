@@ -34,15 +34,15 @@ export interface ClusterMetricsHistory {
 export const EMPTY_METRICS_HISTORY: ClusterMetricsHistory = { samples: [], open: null };
 
 /** Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. */
-export function addMetricsSample(metrics: ClusterMetricsHistory, picture: ClusterStatus, wall: number): ClusterMetricsHistory {
+export function addMetricsSample(metrics: ClusterMetricsHistory, cluster: ClusterStatus, wall: number): ClusterMetricsHistory {
   const second = Math.floor(wall / SECOND_MS);
-  const commit = Math.max(0, ...picture.nodes.map(({ status }) => status?.commitIndex ?? 0));
-  const leader = findLeaderNode(picture)?.status;
+  const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
+  const leader = findLeaderNode(cluster)?.status;
   const waiting = leader == null ? 0 : leader.lastIndex - leader.commitIndex;
   const { open } = metrics;
   if (open === null || second < open.second) return { samples: metrics.samples, open: { second, commit, waiting, looks: 1 } };
   if (second === open.second) return { ...metrics, open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 } };
-  const sample = sampleOf(picture, open, commit, second - open.second);
+  const sample = sampleOf(cluster, open, commit, second - open.second);
   return { samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), open: { second, commit, waiting, looks: 1 } };
 }
 

@@ -10,7 +10,7 @@ export function updateConsoleCommitRate(state: ConsoleState): ConsoleState {
   const { samples } = state.rate;
   const newest = samples.at(-1);
   if (newest !== undefined && newest.commit === commit && samples.length === 1) return state;
-  const windowMs = state.picture.polling === undefined ? WINDOW_MS.subscribed : WINDOW_MS.polled;
+  const windowMs = state.status.polling === undefined ? WINDOW_MS.subscribed : WINDOW_MS.polled;
   const kept = samples.filter((sample) => state.now - sample.at <= windowMs);
   const all = newest !== undefined && state.now - newest.at < 50 ? kept : [...kept, { at: state.now, commit }];
   const first = all[0];
@@ -25,10 +25,10 @@ export function updateConsoleCommitRate(state: ConsoleState): ConsoleState {
 /**
  * Returns the commit index that the console shows for the cluster: the leader's, or without a leader the highest of all nodes.
  */
-export function findClusterCommitIndex({ picture }: Pick<ConsoleState, 'picture'>): number {
-  return findLeaderNode(picture)?.status?.commitIndex ?? highestReportedCommitIndex({ picture });
+export function findClusterCommitIndex({ status }: Pick<ConsoleState, 'status'>): number {
+  return findLeaderNode(status)?.status?.commitIndex ?? highestReportedCommitIndex({ status });
 }
 
-function highestReportedCommitIndex({ picture }: Pick<ConsoleState, 'picture'>): number {
-  return Math.max(0, ...picture.nodes.map((node) => node.status?.commitIndex ?? 0));
+function highestReportedCommitIndex({ status }: Pick<ConsoleState, 'status'>): number {
+  return Math.max(0, ...status.nodes.map((node) => node.status?.commitIndex ?? 0));
 }

@@ -14,10 +14,10 @@ export type RecordingNavigationStep =
   | 'time-on'
   | 'end';
 
-/** The recorded state of the cluster at a past moment. Times in `picture` are wall-clock milliseconds, like `wall`. */
+/** The recorded state of the cluster at a past moment. Times in `status` are wall-clock milliseconds, like `wall`. */
 export interface RecordedClusterMoment {
   readonly wall: number;
-  readonly picture: ClusterStatus;
+  readonly status: ClusterStatus;
   /** Cluster events until the displayed past moment, sorted by time. */
   readonly events: readonly ClusterEvent[];
   /** Results of the invariant checks at the displayed past moment; null if none were recorded. */
@@ -105,7 +105,7 @@ export class ClusterRecordingNavigator {
     const frame = at.seq !== null && last !== undefined ? last.frame : this.#recording.frameAt(at.time);
     return {
       wall: at.time,
-      picture: this.#recording.pictureAt(frame),
+      status: this.#recording.statusAt(frame),
       checks: this.#recording.checksAt(frame),
       events: removeDuplicateFaultEvents(events.slice(0, count).map(({ event }) => event)),
       place: { count, of: events.length },

@@ -22,12 +22,12 @@ export const DISPLAYED_RTT_REFRESH_INTERVAL_MS = 10_000;
 
 export function suppressRoundTripJitter(
   shown: ReadonlyMap<string, number>,
-  picture: ClusterStatus,
+  cluster: ClusterStatus,
   jitterMs: number = JITTER_MS,
 ): ReadonlyMap<string, number> {
   const next = new Map<string, number>();
   let changed = false;
-  for (const { id, status } of picture.nodes) {
+  for (const { id, status } of cluster.nodes) {
     for (const { peer, rttMs } of status?.links ?? []) {
       if (rttMs === null) continue;
       const name = `${id}>${peer}`;

@@ -156,12 +156,12 @@ export interface LessonPaneState {
 export interface ConsoleState {
   readonly size: TerminalSize;
   /**
-   * The past moment that all views of the console show; null shows the present. `picture` and `events` are then of that moment.
+   * The past moment that all views of the console show; null shows the present. `status` and `events` are then of that moment.
    */
   readonly moment: RecordedClusterMoment | null;
   /** The present state of the cluster, kept while the console displays a past moment. */
   readonly live: {
-    readonly picture: ClusterStatus;
+    readonly status: ClusterStatus;
     readonly events: readonly ClusterEvent[];
     readonly checks: ClusterSafetyCheckResults | null;
   } | null;
@@ -173,7 +173,7 @@ export interface ConsoleState {
   readonly pinned: string | null;
   readonly theme: ThemeName;
   readonly keymap: Keymap;
-  readonly picture: ClusterStatus;
+  readonly status: ClusterStatus;
   readonly capabilities: ReadonlySet<ClusterDriverCapability>;
   readonly ownsNodes: boolean;
   /** Time of the newest message to the console in monotonic milliseconds; `wall` is the same time in milliseconds since 1970. */
@@ -241,7 +241,7 @@ export const EMPTY_CONSOLE_KEY_LIST: ConsoleKeyListState = {
 
 export interface ConsoleStateOptions {
   readonly size: TerminalSize;
-  readonly picture: ClusterStatus;
+  readonly status: ClusterStatus;
   readonly capabilities: ReadonlySet<ClusterDriverCapability>;
   readonly ownsNodes: boolean;
   readonly replay: boolean;
@@ -262,9 +262,9 @@ export interface ConsoleStateOptions {
 /** Reads the initial state of a console from its cluster driver. */
 export function readConsoleStateFromDriver(
   driver: ClusterDriver,
-): Pick<ConsoleStateOptions, 'picture' | 'capabilities' | 'ownsNodes' | 'pinned'> {
+): Pick<ConsoleStateOptions, 'status' | 'capabilities' | 'ownsNodes' | 'pinned'> {
   const { capabilities, gate, ownsNodes } = driver;
-  return { picture: driver.picture(), capabilities, ownsNodes, pinned: gate?.pinned ?? null };
+  return { status: driver.status(), capabilities, ownsNodes, pinned: gate?.pinned ?? null };
 }
 
 export function createConsoleState({ tortured = false, ...start }: ConsoleStateOptions): ConsoleState {
@@ -278,12 +278,12 @@ export function createConsoleState({ tortured = false, ...start }: ConsoleStateO
     metrics: start.metrics ?? EMPTY_METRICS_HISTORY,
     trials: start.trials ?? EMPTY_FAULT_EXPERIMENT_HISTORY,
     rate: { perSecond: 0, samples: [] },
-    roundTrips: suppressRoundTripJitter(new Map(), start.picture),
+    roundTrips: suppressRoundTripJitter(new Map(), start.status),
     settledAt: start.now,
     view: tortured ? 'checks' : 'overview',
     previous: 'overview',
-    nodeCursor: start.picture.nodes[0]?.id ?? null,
-    linkCursor: start.picture.nodes[1]?.id ?? null,
+    nodeCursor: start.status.nodes[0]?.id ?? null,
+    linkCursor: start.status.nodes[1]?.id ?? null,
     linkEdit: null,
     marked: [],
     faultCursor: 0,

@@ -9,7 +9,7 @@ export const FAULT_OBSERVATION_MS = 30_000;
  * Milliseconds for which the console keeps cluster statuses to forecast a fault's effects. The list of faults is read only twice
  * a second, so a fault is noticed late, and its forecast needs the status from before it.
  */
-const PICTURES_MS = 3_000;
+const STATUSES_MS = 3_000;
 const SEEN_LATE_MS = 600;
 const MAX_TRIALS = 32;
 
@@ -44,10 +44,10 @@ export interface FaultExperimentHistory {
   readonly list: readonly FaultExperiment[];
   readonly samples: readonly CommitIndexSample[];
   /** Cluster statuses of the last seconds, oldest first. */
-  readonly pictures: readonly { readonly at: number; readonly picture: ClusterStatus }[];
+  readonly statuses: readonly { readonly at: number; readonly status: ClusterStatus }[];
 }
 
-export const EMPTY_FAULT_EXPERIMENT_HISTORY: FaultExperimentHistory = { list: [], samples: [], pictures: [] };
+export const EMPTY_FAULT_EXPERIMENT_HISTORY: FaultExperimentHistory = { list: [], samples: [], statuses: [] };
 
 /**
  * Updates the observation of all faults. A fault older than this console is not observed, because its forecast needs
@@ -55,23 +55,23 @@ export const EMPTY_FAULT_EXPERIMENT_HISTORY: FaultExperimentHistory = { list: []
  */
 export function updateFaultExperiments(
   trials: FaultExperimentHistory,
-  picture: ClusterStatus,
+  status: ClusterStatus,
   wall: number,
 ): FaultExperimentHistory {
-  const samples = withCommit(trials.samples, picture, wall);
-  const last = trials.pictures.at(-1)?.picture ?? null;
-  const kept = trials.pictures.filter(({ at }) => wall - at <= PICTURES_MS);
-  const pictures = last === picture ? trials.pictures : [...kept, { at: wall, picture }];
-  const open = trials.list.map((trial) => watched(trial, samples, picture, wall));
-  const begun = last === null || last.faults === picture.faults ? [] : begin({ ...trials, samples }, last, picture);
+  const samples = withCommit(trials.samples, status, wall);
+  const last = trials.statuses.at(-1)?.status ?? null;
+  const kept = trials.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
+  const statuses = last === status ? trials.statuses : [...kept, { at: wall, status }];
+  const open = trials.list.map((trial) => watched(trial, samples, status, wall));
+  const begun = last === null || last.faults === status.faults ? [] : begin({ ...trials, samples }, last, status);
   const changed = begun.length > 0 || open.some((trial, i) => trial !== trials.list[i]);
-  return { list: changed ? [...open, ...begun].slice(-MAX_TRIALS) : trials.list, samples, pictures };
+  return { list: changed ? [...open, ...begun].slice(-MAX_TRIALS) : trials.list, samples, statuses };
 }
 
-function withCommit(samples: readonly CommitIndexSample[], picture: ClusterStatus, wall: number): readonly CommitIndexSample[] {
-  const commit = Math.max(0, ...picture.nodes.map(({ status }) => status?.commitIndex ?? 0));
-  const revision = Math.max(0, ...picture.nodes.map(({ status }) => status?.revision ?? 0));
-  const leader = findLeaderNode(picture)?.status;
+function withCommit(samples: readonly CommitIndexSample[], cluster: ClusterStatus, wall: number): readonly CommitIndexSample[] {
+  const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
+  const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
+  const leader = findLeaderNode(cluster)?.status;
   const waits = leader != null && leader.lastIndex > leader.commitIndex;
   const newest = samples.at(-1);
   if (newest !== undefined && newest.commit === commit && newest.waits === waits) return samples;
@@ -106,23 +106,23 @@ const samplesSince = (samples: readonly CommitIndexSample[], since: number): rea
 
 /** Starts to observe new faults, each with a forecast from the cluster status before it. */
 function begin(
-  { list, samples, pictures }: FaultExperimentHistory,
+  { list, samples, statuses }: FaultExperimentHistory,
   last: ClusterStatus,
-  picture: ClusterStatus,
+  status: ClusterStatus,
 ): readonly FaultExperiment[] {
-  const fresh = picture.faults.filter(
+  const fresh = status.faults.filter(
     ({ id }) => !last.faults.some((each) => each.id === id) && !list.some((trial) => trial.fault.id === id),
   );
   return fresh.flatMap((fault): readonly FaultExperiment[] => {
-    const before = pictures.findLast(({ at }) => at <= fault.since)?.picture;
+    const before = statuses.findLast(({ at }) => at <= fault.since)?.status;
     if (before === undefined || before.faults.some(({ id }) => id === fault.id)) return [];
-    const others = picture.faults.filter(({ id }) => id < fault.id);
+    const others = status.faults.filter(({ id }) => id < fault.id);
     const forecast = forecastFault({ ...before, faults: others }, fault);
     return [
       {
         fault,
         forecast,
-        over: endOf(fault, picture.faults, fault.since),
+        over: endOf(fault, status.faults, fault.since),
         samples: samplesSince(samples, fault.since),
         told: null,
       },

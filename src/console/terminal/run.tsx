@@ -118,7 +118,7 @@ class Session {
       playScenario: (name) => this.#playScenario(name),
       state: () => this.#store.state,
       traveller: this.#traveller,
-      record: (event) => this.#recording.append(this.#driver.picture(), [event], this.#clockwork.now(), this.#clockwork.wall()),
+      record: (event) => this.#recording.append(this.#driver.status(), [event], this.#clockwork.now(), this.#clockwork.wall()),
       saveRecording: (file) => this.#saveRecording(file),
     });
     const glyphs = options.ascii ? ASCII_GLYPHS : UTF8_GLYPHS;
@@ -247,7 +247,7 @@ class Session {
   }
 
   async #saveRecording(file: string | null): Promise<string> {
-    const { name } = this.#store.state.picture;
+    const { name } = this.#store.state.status;
     const wall = this.#clockwork.wall();
     const stamp = new Date(wall).toISOString().slice(0, 19).replaceAll(':', '-');
     const path = file ?? `raftkv-${name}-${stamp}.ndjson`;
@@ -295,7 +295,7 @@ class Session {
   }
 
   #quit(detach: boolean): void {
-    const { name } = this.#store.state.picture;
+    const { name } = this.#store.state.status;
     const owned = this.#driver.ownsNodes;
     const flag = name === 'default' ? '' : ` --cluster ${name}`;
     if (detach) this.#driver.detach();

@@ -14,11 +14,11 @@ const SHOWN_WRITERS = 3;
 export function renderKeyTree(
   { cursor, prefix, problem, report }: Extract<ConsoleState['overlay'], { readonly type: 'tree' }>,
   { height, width }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const keys = report === null ? '' : ` ${formatWithCommas(report.keys)}`;
   const where: TerminalRow = prefix === '' ? [] : [createTextSpan(sanitizeUntrustedText(prefix, 40), 'key')];
-  const title = renderPanelTitle(`TREE OF KEYS${keys}`, width, look, where);
+  const title = renderPanelTitle(`TREE OF KEYS${keys}`, width, glyphs, where);
   if (problem !== null) return [title, createTableCell(` ${problem}`, 'bad')];
   if (report === null) return [title, createTableCell(' Counting the keys', 'dim')];
   if (report.rows.length === 0) return [title, createTableCell(' No key begins so.', 'dim')];
@@ -26,11 +26,11 @@ export function renderKeyTree(
   const top = Math.max(0, scrollOffsetForCursor(report.rows.length, cursor, room));
   const shown = report.rows.slice(top, top + room);
   const { header, rows } = renderTable(
-    columnsOf(report.rows, shown, cursor - top, report.recentWrites, width, look),
+    columnsOf(report.rows, shown, cursor - top, report.recentWrites, width, glyphs),
     width,
-    look,
+    glyphs,
   );
-  return [title, header, ...rows.map((row, i) => (top + i === cursor ? highlightSelectedRow(row, width, look.ellipsis) : row))];
+  return [title, header, ...rows.map((row, i) => (top + i === cursor ? highlightSelectedRow(row, width, glyphs.ellipsis) : row))];
 }
 
 function columnsOf(
@@ -39,7 +39,7 @@ function columnsOf(
   cursor: number,
   recentWrites: number,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly ConsoleTableColumn[] {
   const total = all.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
   const cells = (textOf: (row: KeyTreeRow) => string): readonly TerminalRow[] => shown.map((row) => createTableCell(textOf(row)));
@@ -51,7 +51,7 @@ function columnsOf(
       keep: 100,
       shrinkTo: Math.floor(width * 0.4),
       cells: shown.map(({ prefix }, i) => [
-        createTextSpan(i === cursor ? `${look.cursor} ` : '  ', 'key'),
+        createTextSpan(i === cursor ? `${glyphs.cursor} ` : '  ', 'key'),
         createTextSpan(sanitizeUntrustedText(prefix, width), i === cursor ? 'bold' : 'plain'),
       ]),
     },

@@ -78,7 +78,7 @@ function textInView(state: ConsoleState): CopyableText | null {
       return named('command', filterConsoleFaults(state)[state.faultCursor]?.command);
     case 'overview':
     case 'links':
-      return named('address', state.picture.nodes.find(({ id }) => id === state.nodeCursor)?.url);
+      return named('address', state.status.nodes.find(({ id }) => id === state.nodeCursor)?.url);
     default:
       return null;
   }

@@ -180,12 +180,12 @@ export class ConsoleEffectRunner {
   }
 
   #context(marked: readonly NodeId[], cursor: NodeId | null): CommandContext {
-    const { moment, picture, events, lastFailure, ...state } = this.#world.state();
+    const { moment, status, events, lastFailure, ...state } = this.#world.state();
     const { driver: present } = this.#world;
     const driver =
       moment === null
         ? present
-        : new RecordedClusterDriver(picture, events.items, createReadClientAtPastMoment(state, moment, present.kv));
+        : new RecordedClusterDriver(status, events.items, createReadClientAtPastMoment(state, moment, present.kv));
     const readOnly = consoleReadOnlyReason({ ...state, moment });
     return {
       driver,
@@ -279,7 +279,7 @@ export class ConsoleEffectRunner {
 
   async #loadLog({ window, nodes, first, count }: ConsoleEffect & { type: 'load-log' }): Promise<void> {
     const loaded = new Map<NodeId, readonly LogRow[]>();
-    const { nodes: known } = this.#world.driver.picture();
+    const { nodes: known } = this.#world.driver.status();
     const load = async (node: NodeId): Promise<void> => {
       // Index of the node's last compacted log entry. Compacted entries cannot be requested from a node, so the request starts
       // after them.

@@ -34,7 +34,7 @@ export async function loadKeyDetail(
   key: string,
   at: RecordedNodeRevisions | null,
 ): Promise<LoadedKeyDetail> {
-  const nodes = at?.nodes ?? driver.picture().nodes.map(({ id, state }) => ({ id, state }));
+  const nodes = at?.nodes ?? driver.status().nodes.map(({ id, state }) => ({ id, state }));
   const answers = nodes.map(async (node) => [node.id, await askReplica(driver, node, key)] as const);
   const [history, replicas] = await Promise.all([askHistory(driver, key, at), Promise.all(answers)]);
   return { ...history, answers: new Map(replicas) };

@@ -145,7 +145,7 @@ function changeAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdate
             state,
             `restart ${nodes.join(',')}`,
             { type: 'restart', nodes },
-            state.picture.leader !== null && nodes.includes(state.picture.leader),
+            state.status.leader !== null && nodes.includes(state.status.leader),
           );
     case 'undo':
       return noFaults(state) ?? runOrConfirmClusterAction(state, 'undo', { type: 'undo' });
@@ -171,7 +171,7 @@ function changeAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdate
     case 'mark':
       return still(toggleMark(state));
     case 'mark-all': {
-      const all = state.picture.nodes.map(({ id }) => id);
+      const all = state.status.nodes.map(({ id }) => id);
       return still({ ...state, marked: state.marked.length === all.length ? [] : all });
     }
     case 'filter':
@@ -207,7 +207,7 @@ const NO_NODE = 'No node is known yet.';
 const NO_KEY = 'No key under the cursor.';
 
 function noFaults(state: ConsoleState): ConsoleUpdateResult<ConsoleState> | null {
-  return state.picture.faults.length === 0 ? nothing(state, NO_FAULT) : null;
+  return state.status.faults.length === 0 ? nothing(state, NO_FAULT) : null;
 }
 
 function healOne(state: ConsoleState): ConsoleUpdateResult<ConsoleState> {
@@ -282,11 +282,11 @@ function openDetail(state: ConsoleState): ConsoleState {
 
 function openReport(state: ConsoleState, checks: ClusterSafetyCheckResults): ConsoleState {
   const { culprit, drawn = [] } = checks.traffic;
-  const picture =
+  const status =
     culprit === null ? drawn : renderOperationTimelineText(culprit, { width: Math.max(40, state.size.columns - 8), ascii: true });
   return {
     ...state,
-    overlay: { type: 'output', title: 'checks', lines: formatInvariantReport(checks, picture), prose: false, top: 0 },
+    overlay: { type: 'output', title: 'checks', lines: formatInvariantReport(checks, status), prose: false, top: 0 },
   };
 }
 
@@ -309,7 +309,7 @@ function toEnd(state: ConsoleState, action: 'first' | 'last'): ConsoleUpdateResu
   if (state.view === 'keys')
     return action === 'first' ? still(moveConsoleCursorToFirstKey(state)) : moveConsoleCursorToLastKey(state);
   if (state.view === 'log')
-    return still(moveConsoleLogCursor(state, action === 'first' ? 1 : newestVisibleLogIndex(state.picture)));
+    return still(moveConsoleLogCursor(state, action === 'first' ? 1 : newestVisibleLogIndex(state.status)));
   if (state.view === 'events') {
     const last = filterVisibleEvents(state.events).length - 1;
     return still({ ...state, events: { ...state.events, cursor: action === 'first' ? Math.max(0, last) : null } });
@@ -351,7 +351,7 @@ function moveInEvents(state: ConsoleState, step: number): ConsoleState {
 
 function moveSideways(state: ConsoleState, step: 1 | -1): ConsoleState {
   if (state.view === 'log') return moveConsoleLogCursor(state, logCursorIndex(state) + step);
-  return { ...state, linkCursor: shifted(state.picture.nodes, state.linkCursor, step) };
+  return { ...state, linkCursor: shifted(state.status.nodes, state.linkCursor, step) };
 }
 
 function shifted(nodes: readonly ObservedNode[], from: NodeId | null, step: number): NodeId | null {

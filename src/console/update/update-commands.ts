@@ -21,8 +21,8 @@ const MAX_LINES = 1_000;
 const QUIT_ARMED_MS = 1_500;
 
 /** Formats the shell's prompt with the names of the cluster and its leader: `demo n1> `, or `demo (no leader)> `. */
-export function formatConsoleShellPrompt({ picture }: ConsoleState): string {
-  return `${picture.name} ${picture.leader ?? '(no leader)'}> `;
+export function formatConsoleShellPrompt({ status }: ConsoleState): string {
+  return `${status.name} ${status.leader ?? '(no leader)'}> `;
 }
 
 /** Runs a command in the console. A typed command is added to the history; a command that a key runs is not. */
@@ -49,7 +49,7 @@ export function runOrConfirmClusterAction(
   const reason = consoleReadOnlyReason(state);
   if (reason !== null) return { state: showFlashMessage({ ...state, overlay: null }, reason, 'warn'), effects: [] };
   const { state: next, id } = opened(state, line);
-  const consequence = predictActionConsequence(state.picture, action);
+  const consequence = predictActionConsequence(state.status, action);
   if (consequence.level > 0 || asks)
     return { state: openConsoleActionConfirmation(next, { id, line, action, consequence, where: 'key' }), effects: [] };
   return { state: { ...next, overlay: null }, effects: [{ type: 'act', id, line, action, where: 'key' }] };
@@ -81,7 +81,7 @@ export function openConsoleActionConfirmation(
       type: 'confirm',
       question: nodes === '' ? line : `${line} (${nodes})`,
       detail: consequence.text,
-      expected: consequence.level === 2 ? state.picture.name : null,
+      expected: consequence.level === 2 ? state.status.name : null,
       typed: '',
       since: state.now,
       yes:
@@ -99,7 +99,7 @@ export function runConfirmedConsoleEffect(
   yes: ConsoleEffect,
 ): ConsoleUpdateResult<ConsoleState> {
   if (yes.type === 'act') {
-    const now = predictActionConsequence(state.picture, yes.action);
+    const now = predictActionConsequence(state.status, yes.action);
     const isAsAsked = now.harm === undefined ? now.text === detail : detail.includes(now.harm);
     if (now.level > 0 && !isAsAsked)
       return { state: openConsoleActionConfirmation(state, { ...yes, consequence: now }), effects: [] };
@@ -232,7 +232,7 @@ export function handleInterruptKey(state: ConsoleState): ConsoleUpdateResult<Con
     return { state: showFlashMessage(state, stoppedText(state), 'warn'), effects: [{ type: 'cancel' }] };
   }
   if (state.quitArmedUntil !== null) return { state, effects: [{ type: 'quit', detach: false }] };
-  const nodes = state.picture.nodes.length;
+  const nodes = state.status.nodes.length;
   const stop =
     state.torture !== null
       ? ' and ends the run'
@@ -274,8 +274,8 @@ export function requestConsoleQuit(state: ConsoleState): ConsoleUpdateResult<Con
   };
 }
 
-function whatStops({ picture, capabilities, lesson, keymap }: ConsoleState): string {
-  const count = picture.nodes.length;
+function whatStops({ status, capabilities, lesson, keymap }: ConsoleState): string {
+  const count = status.nodes.length;
   if (!capabilities.has('detach'))
     return lesson === null ? 'the nodes stop' : 'the nodes stop; your place in the lesson is saved';
   return `the ${count === 1 ? 'node stops' : `${count} nodes stop`}, the data stays on disk; ${keyboardKeyLabelForAction(keymap, 'detach')} quits and keeps ${count === 1 ? 'it' : 'them'} running`;

@@ -17,7 +17,7 @@ const RELOAD_MS = 1_000;
 const POLLED_PAGE = 40;
 const POLLED_RELOAD_MS = 5_000;
 
-const isPolled = ({ picture }: ConsoleState): boolean => picture.polling !== undefined;
+const isPolled = ({ status }: ConsoleState): boolean => status.polling !== undefined;
 const pageRows = (state: ConsoleState): number => (isPolled(state) ? POLLED_PAGE : PAGE);
 const reloadMs = (state: ConsoleState): number => (isPolled(state) ? POLLED_RELOAD_MS : RELOAD_MS);
 
@@ -89,9 +89,9 @@ function atMoment(state: ConsoleState): ConsoleState {
 }
 
 /** Whether the displayed key list may be outdated, because the store has a newer revision. Past moments never change. */
-function hasChanged({ picture, keys }: ConsoleState): boolean {
+function hasChanged({ status, keys }: ConsoleState): boolean {
   if (keys.at !== null) return false;
-  return picture.nodes.some((node) => (node.status?.revision ?? 0) > keys.revision);
+  return status.nodes.some((node) => (node.status?.revision ?? 0) > keys.revision);
 }
 
 function request(

@@ -77,7 +77,7 @@ export function submitDueLinkFaultEdit(state: ConsoleState, id: number): Console
 /** Returns the delay, loss and other faults that are set on a network link, including an edit that is not submitted yet. */
 export function computeEditedLinkImpairment(state: ConsoleState, { from, to }: Link): LinkImpairment {
   const { linkEdit, now } = state;
-  const fault = findNewestLinkFault(state.picture, from, to);
+  const fault = findNewestLinkFault(state.status, from, to);
   const isHere = linkEdit !== null && linkEdit.from === from && linkEdit.to === to;
   if (isHere && (linkEdit.sentAt === null || (now - linkEdit.sentAt < SEEN_LATE_MS && fault?.id === linkEdit.fault?.id)))
     return linkEdit.rule;
@@ -106,7 +106,7 @@ function edit(state: ConsoleState, change: (rule: LinkImpairment) => LinkImpairm
     if (isDraft(linkEdit) && (linkEdit.from !== link.from || linkEdit.to !== link.to))
       return submitLinkFaultEditBeforeAction(state, (settled) => edit(settled, change));
     const id = state.nextId;
-    const fault = isDraft(linkEdit) ? linkEdit.fault : findNewestLinkFault(state.picture, link.from, link.to);
+    const fault = isDraft(linkEdit) ? linkEdit.fault : findNewestLinkFault(state.status, link.from, link.to);
     const next: LinkFaultEdit = { id, ...link, rule: change(computeEditedLinkImpairment(state, link)), fault, sentAt: null };
     return { state: { ...state, nextId: id + 1, linkEdit: next, flash: null }, effects: [{ type: 'await-link-edit', id }] };
   });
@@ -125,7 +125,7 @@ function sendEdit(
   { from, to, rule, fault: before, ...rest }: LinkFaultEdit,
 ): ConsoleUpdateResult<ConsoleState> {
   const sent: ConsoleState = { ...state, linkEdit: { from, to, rule, fault: before, ...rest, sentAt: state.now } };
-  const fault = findNewestLinkFault(state.picture, from, to);
+  const fault = findNewestLinkFault(state.status, from, to);
   const text = formatLinkImpairment(rule);
   if (text === '') return fault === null ? still({ ...sent, linkEdit: null }) : healed(sent, fault.id);
   if (fault !== null && text === formatLinkImpairment(parseLinkImpairmentOfFault(fault)))
@@ -152,14 +152,14 @@ function healed(state: ConsoleState, fault: number): ConsoleUpdateResult<Console
 }
 
 function reset(state: ConsoleState, { from, to }: Link): ConsoleUpdateResult<ConsoleState> {
-  const fault = findNewestLinkFault(state.picture, from, to);
+  const fault = findNewestLinkFault(state.status, from, to);
   return fault === null
     ? still(showFlashMessage(state, `The link from ${from} to ${to} has no faults.`, 'info'))
     : healed(state, fault.id);
 }
 
 function toggle(state: ConsoleState, link: Link): ConsoleUpdateResult<ConsoleState> {
-  const fault = findNewestLinkFault(state.picture, link.from, link.to);
+  const fault = findNewestLinkFault(state.status, link.from, link.to);
   if (fault !== null) return healed(state, fault.id);
   const cut: ClusterAction = { type: 'link', ...link, bothWays: false, drop: 1, delayMs: [0, 0], duplicate: 0, forMs: null };
   return runOrConfirmClusterAction(state, `cut ${link.from} ${link.to}`, cut);

@@ -8,25 +8,25 @@ import type { ConsoleState } from '../state/state.ts';
 import { showFlashMessage } from './flash.ts';
 
 export function moveConsoleLogCursor(state: ConsoleState, to: number): ConsoleState {
-  const newest = newestVisibleLogIndex(state.picture);
+  const newest = newestVisibleLogIndex(state.status);
   const index = Math.max(1, Math.min(newest, to));
   return { ...state, log: { ...state.log, index: to >= newest ? null : index } };
 }
 
 /** Returns the index of the log entry under the cursor; the newest entry's if none is selected. */
 export function logCursorIndex(state: ConsoleState): number {
-  return state.log.index ?? newestVisibleLogIndex(state.picture);
+  return state.log.index ?? newestVisibleLogIndex(state.status);
 }
 
 export function moveCursorToTermChange(state: ConsoleState, step: 1 | -1): ConsoleState {
   const found = findNextLogTermChange(state, logCursorIndex(state), step);
   if (found !== null) return moveConsoleLogCursor(state, found);
-  if (step === 1 && state.log.index !== null) return moveConsoleLogCursor(state, newestVisibleLogIndex(state.picture));
+  if (step === 1 && state.log.index !== null) return moveConsoleLogCursor(state, newestVisibleLogIndex(state.status));
   return showFlashMessage(state, `No ${step === 1 ? 'later' : 'earlier'} change of term in the loaded entries.`, 'info');
 }
 
 export function toggleLogFollowing(state: ConsoleState): ConsoleState {
-  return { ...state, log: { ...state.log, index: state.log.index === null ? newestVisibleLogIndex(state.picture) : null } };
+  return { ...state, log: { ...state.log, index: state.log.index === null ? newestVisibleLogIndex(state.status) : null } };
 }
 
 /**
@@ -36,18 +36,18 @@ export function toggleLogFollowing(state: ConsoleState): ConsoleState {
 export function requestVisibleLogEntries(state: ConsoleState): ConsoleUpdateResult<ConsoleState> {
   if (state.moment !== null || state.view !== 'log' || state.log.loading !== null) return { state, effects: [] };
   const window = visibleRaftLogWindow(state);
-  const last = Math.min(newestVisibleLogIndex(state.picture), window.first + window.count - 1);
-  const teller = findLeaderNode(state.picture)?.id ?? state.nodeCursor;
+  const last = Math.min(newestVisibleLogIndex(state.status), window.first + window.count - 1);
+  const teller = findLeaderNode(state.status)?.id ?? state.nodeCursor;
   const name = `${window.first} ${last} ${teller ?? ''} ${state.nodeCursor ?? ''}`;
   if (last === 0 || state.log.loadedFor === name) return { state, effects: [] };
   const none = new Map();
-  const nodes = state.picture.nodes
+  const nodes = state.status.nodes
     .filter((node) => node.state === 'up')
     .filter(
       (node) =>
         node.id === teller ||
         node.id === state.nodeCursor ||
-        logMatrixCellAt(node, window.first, { picture: state.picture, loaded: none }).state === 'unknown',
+        logMatrixCellAt(node, window.first, { status: state.status, loaded: none }).state === 'unknown',
     )
     .map((node) => node.id);
   if (nodes.length === 0) return { state, effects: [] };

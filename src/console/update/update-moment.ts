@@ -43,22 +43,22 @@ export function showRecordedMoment(
     const what = move.startsWith('election') ? 'election' : 'event';
     return showFlashMessage(state, `No ${back ? 'earlier' : 'later'} ${what} is recorded${since}.`, 'info');
   }
-  const { picture, events, checks } = moment;
-  const known = (id: string | null): boolean => picture.nodes.some((node) => node.id === id);
-  const live = state.live ?? { picture: state.picture, events: state.events.items, checks: state.checks };
-  const index = state.log.index !== null && state.log.index <= newestVisibleLogIndex(picture) ? state.log.index : null;
+  const { status, events, checks } = moment;
+  const known = (id: string | null): boolean => status.nodes.some((node) => node.id === id);
+  const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
+  const index = state.log.index !== null && state.log.index <= newestVisibleLogIndex(status) ? state.log.index : null;
   return {
     ...state,
     live,
     moment,
-    picture,
+    status,
     checks,
-    roundTrips: suppressRoundTripJitter(new Map(), picture),
+    roundTrips: suppressRoundTripJitter(new Map(), status),
     events: { ...state.events, items: events, cursor: null },
-    nodeCursor: known(state.nodeCursor) ? state.nodeCursor : (picture.nodes[0]?.id ?? null),
-    linkCursor: known(state.linkCursor) ? state.linkCursor : (picture.nodes[1]?.id ?? null),
+    nodeCursor: known(state.nodeCursor) ? state.nodeCursor : (status.nodes[0]?.id ?? null),
+    linkCursor: known(state.linkCursor) ? state.linkCursor : (status.nodes[1]?.id ?? null),
     log: { index, loaded: new Map(), loading: null, loadedFor: null },
-    faultCursor: Math.max(0, Math.min(state.faultCursor, picture.faults.length - 1)),
+    faultCursor: Math.max(0, Math.min(state.faultCursor, status.faults.length - 1)),
     flash: null,
   };
 }
@@ -70,9 +70,9 @@ export function returnToLiveView(state: ConsoleState): ConsoleUpdateResult<Conso
     ...state,
     moment: null,
     live: null,
-    picture: live.picture,
+    status: live.status,
     checks: live.checks,
-    roundTrips: suppressRoundTripJitter(new Map(), live.picture),
+    roundTrips: suppressRoundTripJitter(new Map(), live.status),
     events: { ...state.events, items: removeDuplicateFaultEvents(live.events), cursor: null },
     log: { index: null, loaded: new Map(), loading: null, loadedFor: null },
   };
@@ -92,12 +92,12 @@ export function bufferUpdateWhileShowingPast(
   );
   return {
     ...state,
-    metrics: addMetricsSample(state.metrics, message.picture, message.wall),
-    trials: updateFaultExperiments(state.trials, message.picture, message.wall),
+    metrics: addMetricsSample(state.metrics, message.status, message.wall),
+    trials: updateFaultExperiments(state.trials, message.status, message.wall),
     now: message.now,
     wall: message.wall,
     ownsNodes: message.ownsNodes,
-    live: { picture: message.picture, events: items, checks: message.checks ?? state.live.checks },
+    live: { status: message.status, events: items, checks: message.checks ?? state.live.checks },
     events: { ...state.events, dropped: state.events.dropped + message.dropped },
   };
 }

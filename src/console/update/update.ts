@@ -134,24 +134,24 @@ function withLoads({ state, effects }: ConsoleUpdateResult<ConsoleState>): Conso
 
 function takeData(state: ConsoleState, message: ConsoleUpdateMessage & { type: 'data' }): ConsoleState {
   if (state.live !== null) return clearExpiredFlashMessage(bufferUpdateWhileShowingPast(state, message));
-  const { picture } = message;
-  const known = (id: string | null): boolean => picture.nodes.some((node) => node.id === id);
+  const { status } = message;
+  const known = (id: string | null): boolean => status.nodes.some((node) => node.id === id);
   const settles = message.now - state.settledAt >= DISPLAYED_RTT_REFRESH_INTERVAL_MS;
   const next = {
     ...state,
-    picture,
+    status,
     checks: message.checks ?? state.checks,
-    metrics: addMetricsSample(state.metrics, picture, message.wall),
-    trials: updateFaultExperiments(state.trials, picture, message.wall),
+    metrics: addMetricsSample(state.metrics, status, message.wall),
+    trials: updateFaultExperiments(state.trials, status, message.wall),
     ownsNodes: message.ownsNodes,
     now: message.now,
     wall: message.wall,
-    nodeCursor: known(state.nodeCursor) ? state.nodeCursor : (picture.nodes[0]?.id ?? null),
-    linkCursor: known(state.linkCursor) ? state.linkCursor : (picture.nodes[1]?.id ?? null),
-    roundTrips: suppressRoundTripJitter(state.roundTrips, picture, settles ? undefined : RTT_JITTER_TOLERANCE_MS),
+    nodeCursor: known(state.nodeCursor) ? state.nodeCursor : (status.nodes[0]?.id ?? null),
+    linkCursor: known(state.linkCursor) ? state.linkCursor : (status.nodes[1]?.id ?? null),
+    roundTrips: suppressRoundTripJitter(state.roundTrips, status, settles ? undefined : RTT_JITTER_TOLERANCE_MS),
     settledAt: settles ? message.now : state.settledAt,
     marked: state.marked.every(known) ? state.marked : state.marked.filter(known),
-    faultCursor: Math.max(0, Math.min(state.faultCursor, picture.faults.length - 1)),
+    faultCursor: Math.max(0, Math.min(state.faultCursor, status.faults.length - 1)),
     events: addEventsToConsoleEventList(state.events, message.events, message.dropped),
   };
   return clearExpiredFlashMessage(updateConsoleCommitRate(moveCursorsToVisibleRows(next)));

@@ -29,38 +29,38 @@ import {
 } from './parts.ts';
 import { renderTortureTestPanel } from './torture-block.ts';
 
-export function renderInvariantChecksView(state: ConsoleState, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+export function renderInvariantChecksView(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { torture } = state;
   const block =
-    torture === null ? [] : renderTortureTestPanel(torture, width, look, keyboardKeyLabelForAction(state.keymap, 'quit'));
-  return [...block, ...promisesAndTraffic(state, width, look)];
+    torture === null ? [] : renderTortureTestPanel(torture, width, glyphs, keyboardKeyLabelForAction(state.keymap, 'quit'));
+  return [...block, ...promisesAndTraffic(state, width, glyphs)];
 }
 
 function promisesAndTraffic(
   { checks, moment, torture, keymap, filters }: ConsoleState,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   if (checks === null) {
     const why = moment === null ? 'This cluster is not checked.' : 'No checks were recorded before this moment.';
-    return [renderPanelTitle('CHECKS', width, look), [createTextSpan(` ${why}`, 'dim')]];
+    return [renderPanelTitle('CHECKS', width, glyphs), [createTextSpan(` ${why}`, 'dim')]];
   }
   const { coverage, traffic } = checks;
   const { header, rows } = renderTable(
-    columnsOf(filterConsoleInvariantChecks(checks.promises, { filters }), width, look),
+    columnsOf(filterConsoleInvariantChecks(checks.promises, { filters }), width, glyphs),
     width,
-    look,
+    glyphs,
   );
   const lines = [
-    renderPanelTitle(titleOf(checks), width, look, [...renderFilterRemark(filters.checks), ...coverageWords(coverage)]),
+    renderPanelTitle(titleOf(checks), width, glyphs, [...renderFilterRemark(filters.checks), ...coverageWords(coverage)]),
     header,
     ...rows,
     // Separates two panels by an empty row, except during a torture run, whose progress takes the space.
     ...(torture === null ? [EMPTY_TERMINAL_ROW] : []),
-    renderPanelTitle('OPERATIONS OF THIS CONSOLE', width, look),
-    ...trafficRows(traffic, width, look, keymap),
+    renderPanelTitle('OPERATIONS OF THIS CONSOLE', width, glyphs),
+    ...trafficRows(traffic, width, glyphs, keymap),
   ];
-  return lines.map((line) => truncateRowToWidth(line, width, look.ellipsis));
+  return lines.map((line) => truncateRowToWidth(line, width, glyphs.ellipsis));
 }
 
 function titleOf({ promises }: ClusterSafetyCheckResults): string {
@@ -81,7 +81,7 @@ function coverageWords({ from, to, behind, skipped }: LogRangeComparedBetweenNod
 function columnsOf(
   promises: readonly InvariantCheckResult[],
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly ConsoleTableColumn[] {
   const column = (
     title: string,
@@ -96,7 +96,7 @@ function columnsOf(
   });
   return [
     column('   INVARIANT', 'left', 100, (check) => [
-      createTextSpan(` ${glyphOf(check.state, look)} `, STYLES[check.state]),
+      createTextSpan(` ${glyphOf(check.state, glyphs)} `, STYLES[check.state]),
       createTextSpan(check.id.replaceAll('-', ' '), check.state === 'broken' ? 'bad' : 'plain'),
     ]),
     column('CHECKED', 'right', 90, ({ checked }) => createTableCell(formatWithCommas(checked), checked === 0 ? 'dim' : 'plain')),
@@ -117,15 +117,15 @@ const STYLES: Readonly<Record<InvariantCheckResult['state'], TerminalTextStyle>>
   'not-yet': 'dim',
 };
 
-function glyphOf(state: InvariantCheckResult['state'], look: TerminalGlyphs): string {
-  if (state === 'broken') return look.broken;
-  return state === 'holds' ? look.holds : look.ellipsis;
+function glyphOf(state: InvariantCheckResult['state'], glyphs: TerminalGlyphs): string {
+  if (state === 'broken') return glyphs.broken;
+  return state === 'holds' ? glyphs.holds : glyphs.ellipsis;
 }
 
 function trafficRows(
   traffic: LiveLinearizabilityCheckResult,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   keymap: Keymap,
 ): readonly TerminalRow[] {
   const { verdict, checked, waiting, unknown, leftOut, lastAt, detail } = traffic;
@@ -138,7 +138,7 @@ function trafficRows(
             createTextSpan(' and run put or get.', 'dim'),
           ]
         : [createTextSpan('Checking the first operations.', 'dim')];
-    return [[createTextSpan(` ${look.ellipsis} `, 'dim'), ...none]];
+    return [[createTextSpan(` ${glyphs.ellipsis} `, 'dim'), ...none]];
   }
   const counts = renderLabelValuePairs([
     ['  checked', formatWithCommas(checked)],
@@ -147,7 +147,7 @@ function trafficRows(
     ['skipped', formatWithCommas(leftOut)],
     ['last', lastAt === null ? '-' : formatClockTime(lastAt, false)],
   ]);
-  const [glyph, words, style] = VERDICTS[verdict](look);
+  const [glyph, words, style] = VERDICTS[verdict](glyphs);
   const line: TerminalRow = [createTextSpan(` ${glyph} `, style), createTextSpan(words, style), ...counts];
   return detail === null
     ? [line]
@@ -162,10 +162,10 @@ const howToSee = (keymap: Keymap): TerminalRow => [
 const VERDICTS: Readonly<
   Record<
     Exclude<LiveLinearizabilityCheckResult['verdict'], 'none'>,
-    (look: TerminalGlyphs) => readonly [glyph: string, words: string, style: TerminalTextStyle]
+    (glyphs: TerminalGlyphs) => readonly [glyph: string, words: string, style: TerminalTextStyle]
   >
 > = {
-  linearizable: (look) => [look.holds, 'linearizable', 'good'],
-  'not-linearizable': (look) => [look.broken, 'NOT LINEARIZABLE', 'bad'],
-  'gave-up': (look) => [look.unknown, 'undecided', 'warn'],
+  linearizable: (glyphs) => [glyphs.holds, 'linearizable', 'good'],
+  'not-linearizable': (glyphs) => [glyphs.broken, 'NOT LINEARIZABLE', 'bad'],
+  'gave-up': (glyphs) => [glyphs.unknown, 'undecided', 'warn'],
 };

@@ -39,20 +39,20 @@ import { renderPromptLine } from './shell-view.ts';
 import { renderTortureTestLine } from './torture-block.ts';
 
 /** Draws the cluster summary at the top. On a narrow screen, the least important parts are omitted. */
-export function renderConsoleHeader(state: ConsoleState, width: number, look: TerminalGlyphs): TerminalRow {
-  const { picture } = state;
-  const count = picture.nodes.length;
-  const up = picture.nodes.filter((node) => node.state === 'up').length;
+export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: TerminalGlyphs): TerminalRow {
+  const { status } = state;
+  const count = status.nodes.length;
+  const up = status.nodes.filter((node) => node.state === 'up').length;
   const right = liveness(state);
   const parts: readonly TerminalRow[] = [
-    [createTextSpan(` ${sanitizeUntrustedText(picture.name, 20)}`, 'bold')],
-    ...(isBroken(state) ? [[createTextSpan(`${look.broken} INVARIANT VIOLATED`, 'bad')]] : []),
+    [createTextSpan(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold')],
+    ...(isBroken(state) ? [[createTextSpan(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')]] : []),
     [createTextSpan(`${up}/${count} up`, up === count ? 'good' : 'warn')],
     [
-      createTextSpan(`T${picture.term} `),
-      picture.leader === null
+      createTextSpan(`T${status.term} `),
+      status.leader === null
         ? createTextSpan('no leader', 'bad')
-        : createTextSpan(`${look.leader} ${picture.leader} leads`, 'leader'),
+        : createTextSpan(`${glyphs.leader} ${status.leader} leads`, 'leader'),
     ],
     quorumPart(state),
     [createTextSpan('commit ', 'dim'), createTextSpan(String(findClusterCommitIndex(state)))],
@@ -64,7 +64,7 @@ export function renderConsoleHeader(state: ConsoleState, width: number, look: Te
           ] as TerminalRow,
         ]
       : []),
-    ...(picture.faults.length === 0 ? [] : [[createTextSpan(formatCountWithNoun(picture.faults.length, 'fault'), 'warn')]]),
+    ...(status.faults.length === 0 ? [] : [[createTextSpan(formatCountWithNoun(status.faults.length, 'fault'), 'warn')]]),
   ];
   let line: TerminalRow = EMPTY_TERMINAL_ROW;
   for (const part of parts) {
@@ -72,7 +72,7 @@ export function renderConsoleHeader(state: ConsoleState, width: number, look: Te
     if (measureRowWidth(next) + measureRowWidth(right) + 2 > width) break;
     line = next;
   }
-  return alignLeftAndRight(line, right, width, look.ellipsis);
+  return alignLeftAndRight(line, right, width, glyphs.ellipsis);
 }
 
 /** Whether any invariant is violated, so that the header must show an alarm; view 9 shows which. */
@@ -81,30 +81,30 @@ function isBroken({ checks }: ConsoleState): boolean {
   return checks.traffic.verdict === 'not-linearizable' || checks.promises.some(({ state }) => state === 'broken');
 }
 
-function quorumPart({ picture }: ConsoleState): TerminalRow {
-  if (picture.nodes.length === 0) return EMPTY_TERMINAL_ROW;
-  const quorum = majorityNodeCount(listVoters(picture).length);
-  const spare = maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(picture), picture)) - quorum;
-  const style: TerminalTextStyle = spare < 0 ? 'bad' : spare === 0 && picture.nodes.length > 1 ? 'warn' : 'plain';
+function quorumPart({ status }: ConsoleState): TerminalRow {
+  if (status.nodes.length === 0) return EMPTY_TERMINAL_ROW;
+  const quorum = majorityNodeCount(listVoters(status).length);
+  const spare = maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(status), status)) - quorum;
+  const style: TerminalTextStyle = spare < 0 ? 'bad' : spare === 0 && status.nodes.length > 1 ? 'warn' : 'plain';
   const words = spare < 0 ? 'not reached' : `${spare === 0 ? 'none' : String(spare)} to spare`;
   return [createTextSpan('quorum ', 'dim'), createTextSpan(`${quorum}, `), createTextSpan(words, style)];
 }
 
 /** Returns the label in the console's header that says whether the displayed data are live, outdated or from the past. */
-function liveness({ picture, now, moment, replay, writable }: ConsoleState): TerminalRow {
+function liveness({ status, now, moment, replay, writable }: ConsoleState): TerminalRow {
   if (moment !== null) return [createTextSpan(replay ? 'REPLAY ' : 'PAST ', 'warn')];
   const only: TerminalRow = writable ? [] : [createTextSpan('read-only  ', 'warn')];
-  const newest = Math.max(...picture.nodes.map(({ seenAt }) => seenAt ?? Number.NEGATIVE_INFINITY));
-  if (picture.nodes.every((node) => node.state !== 'up')) return [...only, createTextSpan('ALL DOWN ', 'bad')];
+  const newest = Math.max(...status.nodes.map(({ seenAt }) => seenAt ?? Number.NEGATIVE_INFINITY));
+  if (status.nodes.every((node) => node.state !== 'up')) return [...only, createTextSpan('ALL DOWN ', 'bad')];
   if (newest === Number.NEGATIVE_INFINITY) return [...only, createTextSpan('CONNECTING ', 'warn')];
   const age = now - newest;
-  const isSilent = age > statusResponseLateAfterMs(picture);
+  const isSilent = age > statusResponseLateAfterMs(status);
   return [...only, isSilent ? createTextSpan(`NO CONTACT ${formatAge(age)} `, 'bad') : createTextSpan('LIVE ', 'good')];
 }
 
 const drawTabs = memoizeRenderingByStateFields(
   ['keymap', 'view'],
-  (state, faults: number, width: number, look: TerminalGlyphs): TerminalRow => {
+  (state, faults: number, width: number, glyphs: TerminalGlyphs): TerminalRow => {
     const name = (id: string, title: string): string => (id === 'faults' && faults > 0 ? `${title} ${faults}` : title);
     const keyOf = (id: ConsoleViewId, key: string): string =>
       formatKeyboardKeyLabel(state.keymap.find(({ action }) => action === `view-${id}`)?.keys[0] ?? key);
@@ -117,12 +117,12 @@ const drawTabs = memoizeRenderingByStateFields(
     const short = CONSOLE_VIEWS.map(({ id, key, title }) =>
       tab(id === state.view, id === state.view ? `${keyOf(id, key)} ${name(id, title)}` : keyOf(id, key)),
     );
-    return truncateRowToWidth(short, width, look.ellipsis);
+    return truncateRowToWidth(short, width, glyphs.ellipsis);
   },
 );
 
-export const renderViewTabs = (state: ConsoleState, width: number, look: TerminalGlyphs): TerminalRow =>
-  drawTabs(state, state.picture.faults.length, width, look);
+export const renderViewTabs = (state: ConsoleState, width: number, glyphs: TerminalGlyphs): TerminalRow =>
+  drawTabs(state, state.status.faults.length, width, glyphs);
 
 export const NOTICE_STYLES: Readonly<Record<NoticeSeverity, TerminalTextStyle>> = { info: 'plain', warn: 'warn', error: 'bad' };
 
@@ -139,27 +139,30 @@ export interface RenderedStatusLine {
 export function renderConsoleStatusLine(
   state: ConsoleState,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   wall: number,
 ): RenderedStatusLine {
   const { overlay, flash } = state;
-  const noticeLine = (row: TerminalRow): RenderedStatusLine => ({ row: truncateRowToWidth(row, width, look.ellipsis), x: null });
+  const noticeLine = (row: TerminalRow): RenderedStatusLine => ({
+    row: truncateRowToWidth(row, width, glyphs.ellipsis),
+    x: null,
+  });
   if (overlay?.type === 'command')
     return written(
       renderPromptLine(
         `:${escapeForTerminal(formatConsoleShellPrompt(state)).replace(/> $/, '')}> `,
         overlay.prompt.line,
         width,
-        look,
+        glyphs,
         suggestLineFromCommandHistory(overlay.prompt.line.text, state.history),
       ),
     );
   if (overlay?.type === 'filter')
     return written(
-      renderPromptLine(overlay.target === 'keys' ? ' prefix: ' : ` filter ${overlay.target}: `, overlay.line, width, look),
+      renderPromptLine(overlay.target === 'keys' ? ' prefix: ' : ` filter ${overlay.target}: `, overlay.line, width, glyphs),
     );
-  if (overlay?.type === 'confirm') return question(overlay, width, look);
-  if (overlay?.type === 'menu') return chosenLine(state, overlay.cursor, width, look);
+  if (overlay?.type === 'confirm') return question(overlay, width, glyphs);
+  if (overlay?.type === 'menu') return chosenLine(state, overlay.cursor, width, glyphs);
   if (flash !== null)
     return noticeLine([
       createTextSpan(' '),
@@ -171,13 +174,13 @@ export function renderConsoleStatusLine(
   if (state.torture !== null && state.view !== 'checks')
     return noticeLine([
       createTextSpan(' '),
-      ...renderTortureTestLine(state.torture, width, look, keyboardKeyLabelForAction(state.keymap, 'quit')),
+      ...renderTortureTestLine(state.torture, width, glyphs, keyboardKeyLabelForAction(state.keymap, 'quit')),
     ]);
   const {
     severity,
     text,
     short = text,
-  } = summarizeClusterHealth(state.picture, keyboardKeyLabelForAction(state.keymap, 'heal-all'));
+  } = summarizeClusterHealth(state.status, keyboardKeyLabelForAction(state.keymap, 'heal-all'));
   const said = measureTextWidth(text) < width ? text : short;
   return noticeLine([createTextSpan(` ${said}`, NOTICE_STYLES[severity])]);
 }
@@ -191,7 +194,7 @@ function momentText({ replay }: ConsoleState, moment: RecordedClusterMoment, wal
 }
 
 /** Draws the whole command of the selected item of the fault menu on the status line, because a narrow menu may truncate it. */
-function chosenLine(state: ConsoleState, cursor: number, width: number, look: TerminalGlyphs): RenderedStatusLine {
+function chosenLine(state: ConsoleState, cursor: number, width: number, glyphs: TerminalGlyphs): RenderedStatusLine {
   const item = buildFaultMenu(state)[cursor];
   if (item === undefined) return { row: EMPTY_TERMINAL_ROW, x: null };
   const style: TerminalTextStyle = item.level > 0 ? 'warn' : 'plain';
@@ -199,7 +202,7 @@ function chosenLine(state: ConsoleState, cursor: number, width: number, look: Te
     row: truncateRowToWidth(
       [createTextSpan(` ${item.line}: `, 'bold'), createTextSpan(item.preview, style)],
       width,
-      look.ellipsis,
+      glyphs.ellipsis,
     ),
     x: null,
   };
@@ -220,13 +223,13 @@ export function canStatusLineFitQuestion(
   return expected === null && measureTextWidth(escapeForTerminal(`${asked}: ${detail}`)) + YES_NO.length + 3 <= width;
 }
 
-function question(overlay: ConsoleOverlay & { type: 'confirm' }, width: number, look: TerminalGlyphs): RenderedStatusLine {
+function question(overlay: ConsoleOverlay & { type: 'confirm' }, width: number, glyphs: TerminalGlyphs): RenderedStatusLine {
   const { question: asked, detail, expected, typed } = overlay;
   if (expected === null) {
     const told = canStatusLineFitQuestion(overlay, width)
       ? createStyledRow([` ${asked}: `, 'bold'], [detail, 'warn'])
       : createStyledRow([` ${asked}?`, 'bold']);
-    const row = alignLeftAndRight(told, [createTextSpan(YES_NO, 'active')], width, look.ellipsis);
+    const row = alignLeftAndRight(told, [createTextSpan(YES_NO, 'active')], width, glyphs.ellipsis);
     return { row, x: null };
   }
   const lead = ` Type ${sanitizeUntrustedText(expected, 20)} to confirm: `;

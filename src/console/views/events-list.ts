@@ -23,23 +23,23 @@ type PanelState = Pick<ConsoleState, 'events' | 'keymap'>;
 /** Panel for the overview with the newest events, the last one at the bottom, without a cursor. */
 export const renderRecentEventsPanel = memoizeRenderingByStateFields(['events', 'keymap'], drawPanel);
 
-function drawPanel(state: PanelState, width: number, height: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function drawPanel(state: PanelState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   if (height < 2) return [];
   const events = collapsePreVoteEvents(state.events.items).slice(-(height - 1));
-  const title = renderPanelTitle(`EVENTS ${formatWithCommas(state.events.items.length)}`, width, look, [
+  const title = renderPanelTitle(`EVENTS ${formatWithCommas(state.events.items.length)}`, width, glyphs, [
     createTextSpan('press ', 'dim'),
     createTextSpan(keyboardKeyLabelForAction(state.keymap, 'view-events'), 'key'),
     createTextSpan(' for all', 'dim'),
   ]);
   if (events.length === 0) return [title, [createTextSpan(NO_EVENTS, 'dim')]];
-  return [title, ...events.map((event) => eventRow(event, width, look, false))];
+  return [title, ...events.map((event) => eventRow(event, width, glyphs, false))];
 }
 
 const NO_EVENTS = ' No events since this console opened.';
 
-function eventRow(event: ClusterEvent, width: number, look: TerminalGlyphs, withKind = true): TerminalRow {
+function eventRow(event: ClusterEvent, width: number, glyphs: TerminalGlyphs, withKind = true): TerminalRow {
   const wide = width >= 60;
-  const node = padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(event.node ?? '--', 8), 8, look.ellipsis), wide ? 4 : 3);
+  const node = padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(event.node ?? '--', 8), 8, glyphs.ellipsis), wide ? 4 : 3);
   return [
     createTextSpan(` ${formatClockTime(event.time, wide)} `, 'dim'),
     createTextSpan(`${node} `, event.node === null ? 'dim' : 'bold'),
@@ -61,7 +61,7 @@ export function renderEventsView(
   state: ConsoleState,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const all = filterVisibleEvents(state.events);
   const { cursor, filter, dropped } = state.events;
@@ -79,15 +79,15 @@ export function renderEventsView(
     ...(filter === '' ? [] : [createTextSpan('filter ', 'dim'), createTextSpan(`${sanitizeUntrustedText(filter, 30)}  `, 'key')]),
     createTextSpan(cursor === null ? 'following' : `press ${keyboardKeyLabelForAction(state.keymap, 'follow')} to follow`, 'dim'),
   ];
-  const title = renderPanelTitle(`EVENTS ${count}`, width, look, note);
+  const title = renderPanelTitle(`EVENTS ${count}`, width, glyphs, note);
   if (all.length === 0) {
     const text = filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.';
     return [title, [createTextSpan(text, 'dim')]];
   }
   const rows = shown.map((event, i) => {
-    const line = eventRow(event, width, look);
+    const line = eventRow(event, width, glyphs);
     return first + i === at
-      ? highlightSelectedRow([createTextSpan(look.cursor, 'key'), ...trimmed(line)], width, look.ellipsis)
+      ? highlightSelectedRow([createTextSpan(glyphs.cursor, 'key'), ...trimmed(line)], width, glyphs.ellipsis)
       : line;
   });
   return [title, ...rows];

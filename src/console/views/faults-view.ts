@@ -23,14 +23,14 @@ export function renderActiveFaultsPanel(
   state: ConsoleState,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const { faults } = state.picture;
+  const { faults } = state.status;
   const note: TerminalRow =
     faults.length === 0
       ? []
       : [createTextSpan(keyboardKeyLabelForAction(state.keymap, 'heal-all'), 'key'), createTextSpan(' heals all', 'dim')];
-  const title = renderPanelTitle(`FAULTS ${faults.length}`, width, look, note);
+  const title = renderPanelTitle(`FAULTS ${faults.length}`, width, glyphs, note);
   if (faults.length === 0)
     return [
       title,
@@ -50,7 +50,7 @@ export function renderActiveFaultsPanel(
         createTextSpan(` ${fault.id} `, 'bold'),
         createTextSpan(sanitizeUntrustedText(fault.command, width), 'warn'),
         createTextSpan(`  ${ageOf(fault, state.wall)}`, 'dim'),
-        ...(isBroken(state, fault) ? [createTextSpan(`  ${look.broken} not as predicted`, 'bad')] : []),
+        ...(isBroken(state, fault) ? [createTextSpan(`  ${glyphs.broken} not as predicted`, 'bad')] : []),
         ...(fault === newest
           ? [
               createTextSpan(`  ${keyboardKeyLabelForAction(state.keymap, 'undo')}`, 'key'),
@@ -81,21 +81,22 @@ export function renderFaultsView(
   state: ConsoleState,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const faults = filterConsoleFaults(state);
-  const all = state.picture.faults.length;
-  const title = renderPanelTitle(`FAULTS ${all}`, width, look, renderFilterRemark(state.filters.faults));
+  const all = state.status.faults.length;
+  const title = renderPanelTitle(`FAULTS ${all}`, width, glyphs, renderFilterRemark(state.filters.faults));
   if (faults.length === 0 && all > 0) return [title, createTableCell(' No fault matches. Esc clears the filter.', 'dim')];
-  if (faults.length === 0) return [title, [], ...nothingBroken(state), [], ...renderEndedFaults(state, width, height - 6, look)];
-  const { header, rows } = renderTable(columnsOf(state, width, look), width, look);
+  if (faults.length === 0)
+    return [title, [], ...nothingBroken(state), [], ...renderEndedFaults(state, width, height - 6, glyphs)];
+  const { header, rows } = renderTable(columnsOf(state, width, glyphs), width, glyphs);
   const chosen = faults[state.faultCursor];
-  const pane = chosen === undefined || height < 10 ? [] : [[], ...renderFaultExperiment(state, chosen, width, look)];
+  const pane = chosen === undefined || height < 10 ? [] : [[], ...renderFaultExperiment(state, chosen, width, glyphs)];
   const room = Math.max(1, Math.min(faults.length, height - 2 - pane.length));
   const left = height - 2 - room - pane.length;
   const top = Math.max(0, Math.min(state.faultCursor - Math.floor(room / 2), rows.length - room));
-  const shown = rows.map((line, i) => (i === state.faultCursor ? highlightSelectedRow(line, width, look.ellipsis) : line));
-  const ended = left < 3 ? [] : [[], ...renderEndedFaults(state, width, left - 1, look)];
+  const shown = rows.map((line, i) => (i === state.faultCursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line));
+  const ended = left < 3 ? [] : [[], ...renderEndedFaults(state, width, left - 1, glyphs)];
   return [title, header, ...shown.slice(top, top + room), ...pane, ...ended];
 }
 
@@ -123,7 +124,7 @@ const howToBreak = (keymap: Keymap): readonly TerminalRow[] => [
   ],
 ];
 
-function columnsOf(state: ConsoleState, width: number, look: TerminalGlyphs): readonly ConsoleTableColumn[] {
+function columnsOf(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly ConsoleTableColumn[] {
   const { faultCursor, wall } = state;
   const faults = filterConsoleFaults(state);
   const column = (
@@ -141,7 +142,7 @@ function columnsOf(state: ConsoleState, width: number, look: TerminalGlyphs): re
     createTableCell(until === null ? 'when healed' : `in ${formatAge(until - wall)}`, until === null ? 'dim' : 'plain');
   return [
     column('    ID', 'right', 90, ({ id }, i) => [
-      createTextSpan(i === faultCursor ? `${look.cursor} ` : '  ', 'key'),
+      createTextSpan(i === faultCursor ? `${glyphs.cursor} ` : '  ', 'key'),
       createTextSpan(String(id), 'bold'),
     ]),
     {
@@ -151,7 +152,7 @@ function columnsOf(state: ConsoleState, width: number, look: TerminalGlyphs): re
     column('FOR', 'right', 80, ({ since }) => createTableCell(formatAge(wall - since))),
     column('ENDS', 'right', 70, ends),
     ...(faults.some((fault) => findFaultExperiment(state, fault) !== null)
-      ? [column('RESULT', 'left', 65, (fault) => [renderFaultExperimentVerdict(state, fault, look)])]
+      ? [column('RESULT', 'left', 65, (fault) => [renderFaultExperimentVerdict(state, fault, glyphs)])]
       : []),
     column('SET BY', 'left', 60, ({ owner }) => createTableCell(owner === 'cli' ? 'cli' : 'console', 'dim')),
     column('NODES', 'left', 50, ({ nodes }) => createTableCell(nodes.join(' '))),

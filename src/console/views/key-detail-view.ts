@@ -63,35 +63,35 @@ export function renderKeyDetailView(
   state: ConsoleState,
   open: Open,
   area: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const { versions, list, replicas, room } = partsOf(state, open, area, look);
+  const { versions, list, replicas, room } = partsOf(state, open, area, glyphs);
   const { width } = area;
   const chosen = versions[open.version] ?? null;
-  const value = valuePart(chosen, versions[open.version + 1] ?? null, open.top, { width, height: room }, look);
+  const value = valuePart(chosen, versions[open.version + 1] ?? null, open.top, { width, height: room }, glyphs);
   const title = renderPanelTitle(
     `KEY ${sanitizeUntrustedText(open.key, width)}`,
     width,
-    look,
+    glyphs,
     chosen === null ? [] : aboutOf(chosen),
   );
   return [title, ...list, ...replicas, ...value];
 }
 
 /** Returns how many rows the displayed value of a key can be scrolled. */
-export function maxValueScrollOffset(state: ConsoleState, open: Open, area: ConsoleViewArea, look: TerminalGlyphs): number {
-  const { versions, room } = partsOf(state, open, area, look);
+export function maxValueScrollOffset(state: ConsoleState, open: Open, area: ConsoleViewArea, glyphs: TerminalGlyphs): number {
+  const { versions, room } = partsOf(state, open, area, glyphs);
   const chosen = versions[open.version];
   if (chosen?.type !== 'put') return 0;
   return valueLines(chosen, versions[open.version + 1] ?? null, area.width).lines.length - Math.max(1, room - 1);
 }
 
-function partsOf(state: ConsoleState, open: Open, { width, height }: ConsoleViewArea, look: TerminalGlyphs): Parts {
+function partsOf(state: ConsoleState, open: Open, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): Parts {
   const detail = findConsoleStoredKeyDetail(state, open.key);
   const versions = versionsOf(state, open.key, detail);
-  const replicas = renderKeyReplicasPanel(detail, width, look, height >= 26);
+  const replicas = renderKeyReplicasPanel(detail, width, glyphs, height >= 26);
   const listed = Math.max(2, Math.min(versions.length, Math.floor((height - replicas.length) * 0.35)));
-  const list = versionPanel(versions, open.version, detail, { width, height: listed + 1 }, look);
+  const list = versionPanel(versions, open.version, detail, { width, height: listed + 1 }, glyphs);
   return { versions, list, replicas, room: Math.max(1, height - 1 - list.length - replicas.length) };
 }
 
@@ -117,12 +117,12 @@ function versionPanel(
   cursor: number,
   detail: ConsoleStoredKeyDetailState | null,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const title = renderPanelTitle(
     `VERSIONS ${versions.length === 0 ? '' : `${cursor + 1} of ${versions.length}`}`,
     width,
-    look,
+    glyphs,
     reachOf(detail),
   );
   if (versions.length === 0) {
@@ -143,7 +143,7 @@ function versionPanel(
         align: 'left',
         keep: 100,
         cells: shown.map(({ revision }, i) => [
-          createTextSpan(here(i) ? `${look.cursor} ` : '  ', 'key'),
+          createTextSpan(here(i) ? `${glyphs.cursor} ` : '  ', 'key'),
           createTextSpan(`rev ${revision}`, here(i) ? 'bold' : 'plain'),
         ]),
       },
@@ -167,9 +167,9 @@ function versionPanel(
       },
     ],
     width,
-    look,
+    glyphs,
   );
-  return [title, ...rows.map((line, i) => (here(i) ? highlightSelectedRow(line, width, look.ellipsis) : line))];
+  return [title, ...rows.map((line, i) => (here(i) ? highlightSelectedRow(line, width, glyphs.ellipsis) : line))];
 }
 
 function writerOf({ origin }: KeyVersionWithOptionalOrigin): string {
@@ -189,11 +189,16 @@ function reachOf(detail: ConsoleStoredKeyDetailState | null): TerminalRow {
 export function renderKeyReplicasPanel(
   detail: ConsoleStoredKeyDetailState | null,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   roomy: boolean,
 ): readonly TerminalRow[] {
   const rows = detail === null ? [] : compareKeyReplicas(detail);
-  const title = renderPanelTitle('ON EACH NODE', width, look, detail?.loadedAt == null ? [createTextSpan('loading', 'dim')] : []);
+  const title = renderPanelTitle(
+    'ON EACH NODE',
+    width,
+    glyphs,
+    detail?.loadedAt == null ? [createTextSpan('loading', 'dim')] : [],
+  );
   if (rows.length === 0) return roomy ? [title] : [];
   if (!roomy)
     return [
@@ -218,7 +223,7 @@ export function renderKeyReplicasPanel(
       },
     ],
     width,
-    look,
+    glyphs,
   );
   return [title, ...lines];
 }
@@ -233,11 +238,11 @@ function valuePart(
   before: KeyVersionWithOptionalOrigin | null,
   top: number,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  if (chosen === null) return [renderPanelTitle('VALUE', width, look)];
+  if (chosen === null) return [renderPanelTitle('VALUE', width, glyphs)];
   if (chosen.type === 'delete')
-    return [renderPanelTitle('DELETED', width, look), createTableCell(' The version below is what was deleted.', 'dim')];
+    return [renderPanelTitle('DELETED', width, glyphs), createTableCell(' The version below is what was deleted.', 'dim')];
   const { kind, lines, cut } = valueLines(chosen, before, width);
   const room = Math.max(1, height - 1);
   const from = Math.max(0, Math.min(top, lines.length - room));
@@ -246,7 +251,7 @@ function valuePart(
   const compared = before?.type === 'put' ? `against rev ${before.revision}` : '';
   const remark = [compared, part].filter(Boolean).join('  ');
   return [
-    renderPanelTitle(kind === 'empty' ? '(empty)' : kind, width, look, remark === '' ? [] : [createTextSpan(remark, 'dim')]),
+    renderPanelTitle(kind === 'empty' ? '(empty)' : kind, width, glyphs, remark === '' ? [] : [createTextSpan(remark, 'dim')]),
     ...shown,
   ];
 }
@@ -284,8 +289,8 @@ export function renderReplicasBelowValue(
   state: ConsoleState,
   kv: KeyValue,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const detail = findConsoleStoredKeyDetail(state, kv.key);
-  return fitRowsToHeight(renderKeyReplicasPanel(detail, width, look, true), state.picture.nodes.length + 1);
+  return fitRowsToHeight(renderKeyReplicasPanel(detail, width, glyphs, true), state.status.nodes.length + 1);
 }

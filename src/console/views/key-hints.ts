@@ -9,29 +9,29 @@ import type { ConsoleState } from '../state/state.ts';
 import { NOTICE_STYLES } from './chrome.ts';
 
 /** Draws hints for the keys that work in the current view, the most useful first. The help (`?`) lists all keys. */
-export const renderKeyHints = (state: ConsoleState, width: number, look: TerminalGlyphs): TerminalRow =>
-  drawHints(state, state.picture.faults.length === 0, width, look);
+export const renderKeyHints = (state: ConsoleState, width: number, glyphs: TerminalGlyphs): TerminalRow =>
+  drawHints(state, state.status.faults.length === 0, width, glyphs);
 
 const HINTED = ['overlay', 'view', 'moment', 'writable', 'keymap', 'capabilities', 'replay', 'torture', 'lesson'] as const;
 type Hinted = Pick<ConsoleState, (typeof HINTED)[number]>;
 
 const drawHints = memoizeRenderingByStateFields(
   HINTED,
-  (state, noFaults: boolean, width: number, look: TerminalGlyphs): TerminalRow => {
+  (state, noFaults: boolean, width: number, glyphs: TerminalGlyphs): TerminalRow => {
     const { overlay } = state;
     if (overlay?.type === 'command' && overlay.prompt.preview !== null) {
       const { text, severity } = overlay.prompt.preview;
       return truncateRowToWidth(
         [createTextSpan(` ${sanitizeUntrustedText(text, width)}`, severity === 'info' ? 'dim' : NOTICE_STYLES[severity])],
         width,
-        look.ellipsis,
+        glyphs.ellipsis,
       );
     }
     const fixed =
       overlay === null && state.view !== 'shell'
         ? state.keymap.filter(({ action }) => ALWAYS.includes(action)).flatMap(hintOf)
         : [];
-    return hints(hintsOf(state, noFaults), fixed, width, look);
+    return hints(hintsOf(state, noFaults), fixed, width, glyphs);
   },
 );
 
@@ -185,7 +185,7 @@ function hintOf({ hint, keys }: KeyBinding): readonly Hint[] {
   return hint === null || keys[0] === undefined ? [] : [[formatKeyboardKeyLabel(keys[0]), hint]];
 }
 
-function hints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, look: TerminalGlyphs): TerminalRow {
+function hints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, glyphs: TerminalGlyphs): TerminalRow {
   const needs = ([key, text]: Hint): number => key.length + measureTextWidth(text) + 3;
   const drawn = ([key, text]: Hint): TerminalRow => [createTextSpan(` ${key}`, 'key'), createTextSpan(` ${text} `, 'dim')];
   let room = width - fixed.reduce((sum, hint) => sum + needs(hint), 0);
@@ -196,6 +196,6 @@ function hints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, lo
     shown.push(hint);
     room -= needs(hint);
   }
-  const more: TerminalRow = shown.length < pairs.length ? [createTextSpan(` ${look.ellipsis}`, 'dim')] : [];
-  return truncateRowToWidth([...shown.flatMap(drawn), ...more, ...fixed.flatMap(drawn)], width, look.ellipsis);
+  const more: TerminalRow = shown.length < pairs.length ? [createTextSpan(` ${glyphs.ellipsis}`, 'dim')] : [];
+  return truncateRowToWidth([...shown.flatMap(drawn), ...more, ...fixed.flatMap(drawn)], width, glyphs.ellipsis);
 }

@@ -24,26 +24,26 @@ import { createTableCell, renderLabelValuePairs, renderPanelTitle, renderTable }
 export function renderKeysView(
   state: ConsoleState,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const plan = computeKeysViewLayout(state.size);
   if (plan.beside > 0) {
     const left = width - plan.beside - 3;
     return joinPanelsSideBySide(
       [
-        { rows: fitRowsToHeight(keyList(state, left, height, look), height), width: left },
-        { rows: valueAndNodes(state, plan.beside, height, look), width: plan.beside },
+        { rows: fitRowsToHeight(keyList(state, left, height, glyphs), height), width: left },
+        { rows: valueAndNodes(state, plan.beside, height, glyphs), width: plan.beside },
       ],
-      look,
+      glyphs,
     );
   }
-  const list = fitRowsToHeight(keyList(state, width, plan.list, look), plan.list);
-  return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, 0, look)];
+  const list = fitRowsToHeight(keyList(state, width, plan.list, glyphs), plan.list);
+  return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, 0, glyphs)];
 }
 
-function keyList(state: ConsoleState, width: number, height: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function keyList(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { keys } = state;
-  const title = renderPanelTitle(titleOf(state), width, look, remarkOf(state));
+  const title = renderPanelTitle(titleOf(state), width, glyphs, remarkOf(state));
   if (keys.problem !== null)
     return [title, createTableCell(` ${keys.problem}`, 'bad'), createTableCell(' Trying again every second.', 'dim')];
   if (keys.rows.length === 0) return [title, ...emptyRows(state)];
@@ -59,7 +59,7 @@ function keyList(state: ConsoleState, width: number, height: number, look: Termi
         keep: 100,
         shrinkTo: Math.floor(width * 0.4),
         cells: shown.map((kv, i) => [
-          createTextSpan(here(i) ? `${look.cursor} ` : '  ', 'key'),
+          createTextSpan(here(i) ? `${glyphs.cursor} ` : '  ', 'key'),
           createTextSpan(sanitizeUntrustedText(kv.key, width), here(i) ? 'bold' : 'plain'),
         ]),
       },
@@ -100,9 +100,9 @@ function keyList(state: ConsoleState, width: number, height: number, look: Termi
       },
     ],
     width,
-    look,
+    glyphs,
   );
-  return [title, header, ...rows.map((line, i) => (here(i) ? highlightSelectedRow(line, width, look.ellipsis) : line))];
+  return [title, header, ...rows.map((line, i) => (here(i) ? highlightSelectedRow(line, width, glyphs.ellipsis) : line))];
 }
 
 function titleOf({ keys }: ConsoleState): string {
@@ -139,12 +139,12 @@ function keyUnderCursor({ keys }: ConsoleState): KeyValue | null {
 }
 
 /** Draws the value of the selected key and, on large screens, also the key's state on each node. */
-function valueAndNodes(state: ConsoleState, width: number, height: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function valueAndNodes(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const kv = keyUnderCursor(state);
-  if (kv === null || classifyTerminalSize(state.size) !== 'L') return valuePane(state, width, height, 0, look);
-  const nodes = renderReplicasBelowValue(state, kv, width, look);
+  if (kv === null || classifyTerminalSize(state.size) !== 'L') return valuePane(state, width, height, 0, glyphs);
+  const nodes = renderReplicasBelowValue(state, kv, width, glyphs);
   const value = height - nodes.length;
-  return [...fitRowsToHeight(valuePane(state, width, value, 0, look), value), ...nodes];
+  return [...fitRowsToHeight(valuePane(state, width, value, 0, glyphs), value), ...nodes];
 }
 
 function valuePane(
@@ -152,17 +152,17 @@ function valuePane(
   width: number,
   height: number,
   top: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const kv = keyUnderCursor(state);
-  if (kv === null) return [renderPanelTitle('VALUE', width, look)];
-  return valuePanel(kv, width, height, top, look);
+  if (kv === null) return [renderPanelTitle('VALUE', width, glyphs)];
+  return valuePanel(kv, width, height, top, glyphs);
 }
 
-function valuePanel(kv: KeyValue, width: number, height: number, top: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function valuePanel(kv: KeyValue, width: number, height: number, top: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { kind, rows, cut } = renderStoredValue(kv.value, Math.max(8, width - 2));
   const size = formatByteSize(storedByteLength(kv.value));
-  const title = renderPanelTitle(`VALUE ${kind === 'empty' ? '(empty)' : kind}`, width, look, [createTextSpan(size, 'dim')]);
+  const title = renderPanelTitle(`VALUE ${kind === 'empty' ? '(empty)' : kind}`, width, glyphs, [createTextSpan(size, 'dim')]);
   const about: TerminalRow = renderLabelValuePairs([
     [' created', String(kv.createRevision)],
     ['changed', String(kv.modRevision)],
@@ -177,6 +177,6 @@ function valuePanel(kv: KeyValue, width: number, height: number, top: number, lo
     title,
     about,
     ...shown.slice(0, -1),
-    [createTextSpan(` ${look.ellipsis} `, 'dim'), createTextSpan('Enter', 'key'), createTextSpan(' shows more', 'dim')],
+    [createTextSpan(` ${glyphs.ellipsis} `, 'dim'), createTextSpan('Enter', 'key'), createTextSpan(' shows more', 'dim')],
   ];
 }

@@ -30,15 +30,15 @@ export function renderLessonPane(
   { shown, typed, folded }: LessonPaneState,
   width: number,
   body: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const title = renderPanelTitle(headline(shown), width, look, [createTextSpan(`${shown.step}/${shown.of}`, 'dim')]);
+  const title = renderPanelTitle(headline(shown), width, glyphs, [createTextSpan(`${shown.step}/${shown.of}`, 'dim')]);
   if (folded) return [title];
-  const rows = pageRows(shown, typed, Math.min(width - 2, WIDEST), look);
+  const rows = pageRows(shown, typed, Math.min(width - 2, WIDEST), glyphs);
   const usual = body < 26 ? 7 : body < 46 ? 12 : 15;
   const room = Math.max(Math.min(usual, body - 1), Math.min(rows.length, shown.figure === null ? body - MIN_VIEW : body - 1));
   const height = Math.max(1, room);
-  const cut = rows.length > height ? [...rows.slice(0, height - 1), [createTextSpan(` ${look.ellipsis}`, 'dim')]] : rows;
+  const cut = rows.length > height ? [...rows.slice(0, height - 1), [createTextSpan(` ${glyphs.ellipsis}`, 'dim')]] : rows;
   return [title, ...fitRowsToHeight(cut, height)];
 }
 
@@ -47,41 +47,41 @@ function headline({ title, part, past, language }: LessonPage): string {
   return `${lead} ${title}${language === 'zh' ? '：' : ': '}${part}`;
 }
 
-function pageRows(shown: LessonPage, typed: string, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function pageRows(shown: LessonPage, typed: string, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { text, because, caption, language, remember } = shown;
   return [
-    ...verdictRows(shown, width, look),
-    ...(remember === null ? [] : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, width, 'bold', look)),
-    ...prose(text, width, 'plain', look),
-    ...(because === null ? [] : prose(because, width, 'dim', look)),
-    ...choiceRows(shown, width, look),
+    ...verdictRows(shown, width, glyphs),
+    ...(remember === null ? [] : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, width, 'bold', glyphs)),
+    ...prose(text, width, 'plain', glyphs),
+    ...(because === null ? [] : prose(because, width, 'dim', glyphs)),
+    ...choiceRows(shown, width, glyphs),
     ...(shown.kind === 'guess' ? [guessRow(shown, typed)] : []),
-    ...deedRows(shown.deeds, width, look),
-    ...(shown.waiting === null || shown.kind !== 'busy' ? [] : prose(waitingText(shown), width, 'warn', look)),
+    ...statementRows(shown.statements, width, glyphs),
+    ...(shown.waiting === null || shown.kind !== 'busy' ? [] : prose(waitingText(shown), width, 'warn', glyphs)),
     ...figureRows(shown, width),
-    ...(caption === '' ? [] : prose(caption, width, 'bold', look)),
+    ...(caption === '' ? [] : prose(caption, width, 'bold', glyphs)),
     ...(shown.kind === 'ready' ? [[createTextSpan(` ${LESSON_PANE_TEXTS.ready[language]}`, 'key')]] : []),
   ];
 }
 
-const prose = (text: string, width: number, style: TerminalTextStyle, look: TerminalGlyphs): readonly TerminalRow[] =>
-  wrapMultilingualText(sanitizeUntrustedText(text, width * 8), width, look.ellipsis).map((line) => [
+const prose = (text: string, width: number, style: TerminalTextStyle, glyphs: TerminalGlyphs): readonly TerminalRow[] =>
+  wrapMultilingualText(sanitizeUntrustedText(text, width * 8), width, glyphs.ellipsis).map((line) => [
     createTextSpan(` ${line}`, style),
   ]);
 
-function verdictRows(shown: LessonPage, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function verdictRows(shown: LessonPage, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { verdict } = shown;
   const line = describeLessonPredictionVerdict(shown);
   if (line === null) return [];
   const isGood = verdict === 'right' || verdict === 'close';
-  const glyph = isGood ? look.holds : verdict === 'wrong' ? look.broken : look.unknown;
-  return prose(`${glyph} ${line}`, width, isGood ? 'good' : 'warn', look);
+  const glyph = isGood ? glyphs.holds : verdict === 'wrong' ? glyphs.broken : glyphs.unknown;
+  return prose(`${glyph} ${line}`, width, isGood ? 'good' : 'warn', glyphs);
 }
 
-function choiceRows({ choices, chosen, kind }: LessonPage, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function choiceRows({ choices, chosen, kind }: LessonPage, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   if (kind !== 'ask') return [];
   return choices.flatMap(({ id, text }, i) =>
-    wrapMultilingualText(sanitizeUntrustedText(text, width * 4), width - 4, look.ellipsis).map((line, row): TerminalRow => {
+    wrapMultilingualText(sanitizeUntrustedText(text, width * 4), width - 4, glyphs.ellipsis).map((line, row): TerminalRow => {
       const letter = row === 0 ? 'abcd'.charAt(i) : ' ';
       return [createTextSpan(`  ${letter}  `, 'key'), createTextSpan(line, id === chosen ? 'good' : 'plain')];
     }),
@@ -96,16 +96,20 @@ function guessRow({ unit, chosen }: LessonPage, typed: string): TerminalRow {
   ];
 }
 
-function deedRows(deeds: readonly LessonPageScenarioStatement[], width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function statementRows(
+  statements: readonly LessonPageScenarioStatement[],
+  width: number,
+  glyphs: TerminalGlyphs,
+): readonly TerminalRow[] {
   const rows: { row: TerminalRow; cells: number }[] = [];
-  for (const { text, state, lines } of deeds) {
+  for (const { text, state, lines } of statements) {
     const answer = lines.length === 0 ? '' : `: ${lines.join(' ')}`;
     const [mark, style]: readonly [string, TerminalTextStyle] =
-      state === 'done' ? [look.holds, 'good'] : state === 'doing' ? [look.cursor, 'warn'] : ['>', 'dim'];
+      state === 'done' ? [glyphs.holds, 'good'] : state === 'doing' ? [glyphs.cursor, 'warn'] : ['>', 'dim'];
     for (const [i, line] of wrapMultilingualText(
       sanitizeUntrustedText(`${text}${answer}`, width),
       width - 4,
-      look.ellipsis,
+      glyphs.ellipsis,
     ).entries()) {
       const piece: TerminalRow = [
         createTextSpan(` ${i === 0 ? mark : ' '} `, style),

@@ -23,12 +23,12 @@ import { nodeRoleGlyph, nodeRoleStyle, renderFilterRemark, renderPanelTitle, ren
 const CELL = 7;
 
 /** Draws the matrix of network links between nodes. `cursor`: whether the selected cell is drawn inverse. */
-function linkMatrix(state: ConsoleState, width: number, look: TerminalGlyphs, cursor: boolean): readonly TerminalRow[] {
-  const { nodes } = state.picture;
+function linkMatrix(state: ConsoleState, width: number, glyphs: TerminalGlyphs, cursor: boolean): readonly TerminalRow[] {
+  const { nodes } = state.status;
   const links = summarizeNodeLinks(state);
   const ids = Math.min(8, Math.max(2, ...nodes.map(({ id }) => id.length)));
   const cellWidth = Math.max(ids + 1, Math.min(CELL, Math.floor((width - ids - 6) / Math.max(1, nodes.length))));
-  const label = (id: string): string => truncateTextToWidth(id, ids, look.ellipsis);
+  const label = (id: string): string => truncateTextToWidth(id, ids, glyphs.ellipsis);
   const header: TerminalRow = [
     createTextSpan(padEndToWidth('  FROM', ids + 6), 'dim'),
     ...nodes.map(({ id }) => {
@@ -38,15 +38,15 @@ function linkMatrix(state: ConsoleState, width: number, look: TerminalGlyphs, cu
   ];
   const rows = filterConsoleNodes(state).map((from) => {
     const line: TerminalRow = [
-      ...renderRowCursorAndMark(cursor && from.id === state.nodeCursor, false, look),
-      createTextSpan(`${nodeRoleGlyph(from, look)} `, nodeRoleStyle(from)),
+      ...renderRowCursorAndMark(cursor && from.id === state.nodeCursor, false, glyphs),
+      createTextSpan(`${nodeRoleGlyph(from, glyphs)} `, nodeRoleStyle(from)),
       createTextSpan(padEndToWidth(label(from.id), ids + 2), from.state === 'up' ? 'bold' : 'dim'),
       ...nodes.flatMap((to) => {
         const here = cursor && from.id === state.nodeCursor && to.id === state.linkCursor;
-        return linkCell(links.get(`${from.id}>${to.id}`), cellWidth, look, here);
+        return linkCell(links.get(`${from.id}>${to.id}`), cellWidth, glyphs, here);
       }),
     ];
-    return cursor && from.id === state.nodeCursor ? highlightSelectedRow(line, width, look.ellipsis) : line;
+    return cursor && from.id === state.nodeCursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line;
   });
   return [header, ...rows];
 }
@@ -54,43 +54,47 @@ function linkMatrix(state: ConsoleState, width: number, look: TerminalGlyphs, cu
 function linkCell(
   link: NodeLinkSummary | undefined,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   here: boolean,
 ): readonly StyledTextSpan[] {
-  const [text, style] = linkText(link, look, width - 1);
+  const [text, style] = linkText(link, glyphs, width - 1);
   const shown = createTextSpan(text, style);
   return [createTextSpan(' '.repeat(Math.max(1, width - text.length))), here ? { ...shown, inverse: true } : shown];
 }
 
-function linkText(link: NodeLinkSummary | undefined, look: TerminalGlyphs, width: number): readonly [string, TerminalTextStyle] {
+function linkText(
+  link: NodeLinkSummary | undefined,
+  glyphs: TerminalGlyphs,
+  width: number,
+): readonly [string, TerminalTextStyle] {
   const rtt = link?.rttMs == null ? '' : formatDurationMs(link.rttMs);
   const timed = (glyph: string): string => (rtt === '' || rtt.length + 1 > width ? glyph : `${rtt}${glyph}`);
   switch (link?.state) {
     case 'self':
-      return [look.self, 'dim'];
+      return [glyphs.self, 'dim'];
     case 'ok':
-      return [rtt !== '' && rtt.length <= width ? rtt : look.linkOk, 'good'];
+      return [rtt !== '' && rtt.length <= width ? rtt : glyphs.linkOk, 'good'];
     case 'impaired':
-      return [timed(look.linkSlow), 'warn'];
+      return [timed(glyphs.linkSlow), 'warn'];
     case 'cut':
-      return [width >= 4 ? `cut${look.linkCut}` : look.linkCut, 'bad'];
+      return [width >= 4 ? `cut${glyphs.linkCut}` : glyphs.linkCut, 'bad'];
     case 'down':
-      return [look.linkDown, 'dim'];
+      return [glyphs.linkDown, 'dim'];
     case 'lost':
-      return [width >= 5 ? `lost${look.linkLost}` : look.linkLost, 'warn'];
+      return [width >= 5 ? `lost${glyphs.linkLost}` : glyphs.linkLost, 'warn'];
     default:
-      return [look.absent, 'dim'];
+      return [glyphs.absent, 'dim'];
   }
 }
 
-export function renderLinksPanel(state: ConsoleState, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+export function renderLinksPanel(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   return [
-    renderPanelTitle('LINKS', width, look, [
+    renderPanelTitle('LINKS', width, glyphs, [
       createTextSpan('RTT  press ', 'dim'),
       createTextSpan(keyboardKeyLabelForAction(state.keymap, 'view-links'), 'key'),
       createTextSpan(consoleReadOnlyReason(state) === null ? ' to edit' : ' for details', 'dim'),
     ]),
-    ...linkMatrix(state, width, look, false),
+    ...linkMatrix(state, width, glyphs, false),
   ];
 }
 
@@ -98,27 +102,27 @@ export function renderLinksView(
   state: ConsoleState,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const legend: TerminalRow = [
     createTextSpan(' '),
     ...(
       [
-        [look.linkSlow, 'warn', ' slow or lossy   '],
-        [`cut${look.linkCut}`, 'bad', ' drops every message   '],
-        [look.linkDown, 'dim', ' node down   '],
-        [`lost${look.linkLost}`, 'warn', ' no connection'],
+        [glyphs.linkSlow, 'warn', ' slow or lossy   '],
+        [`cut${glyphs.linkCut}`, 'bad', ' drops every message   '],
+        [glyphs.linkDown, 'dim', ' node down   '],
+        [`lost${glyphs.linkLost}`, 'warn', ' no connection'],
       ] as const
     ).flatMap(([glyph, style, text]) => [createTextSpan(glyph, style), createTextSpan(text, 'dim')]),
   ];
   const rows = [
-    renderPanelTitle('LINKS', width, look, [
+    renderPanelTitle('LINKS', width, glyphs, [
       ...renderFilterRemark(state.filters.nodes),
       createTextSpan('round-trip time from each row to each column', 'dim'),
     ]),
-    ...linkMatrix(state, width, look, true),
+    ...linkMatrix(state, width, glyphs, true),
     [],
-    ...chosenLink(state, look),
+    ...chosenLink(state, glyphs),
   ];
   const keys = [[], editKeys(state)];
   const below = rows.length + keys.length + 2 <= height ? [...keys, [], legend] : keys;
@@ -143,7 +147,7 @@ function editKeys({ keymap, capabilities }: ConsoleState): TerminalRow {
 }
 
 /** Describes the network link under the cursor in words. */
-function chosenLink(state: ConsoleState, look: TerminalGlyphs): readonly TerminalRow[] {
+function chosenLink(state: ConsoleState, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { nodeCursor, linkCursor } = state;
   if (nodeCursor === null || linkCursor === null) return [];
   if (nodeCursor === linkCursor)
@@ -173,29 +177,29 @@ function chosenLink(state: ConsoleState, look: TerminalGlyphs): readonly Termina
   ].filter((part) => part !== '');
   return [
     [
-      createTextSpan(` ${nodeCursor} ${look.arrow} ${linkCursor} `, 'bold'),
+      createTextSpan(` ${nodeCursor} ${glyphs.arrow} ${linkCursor} `, 'bold'),
       createTextSpan(words[link?.state ?? 'unknown']),
       createTextSpan(`   ${facts.join(', ')}`, 'dim'),
     ],
-    ...setOnLink(state, nodeCursor, linkCursor, look),
+    ...setOnLink(state, nodeCursor, linkCursor, glyphs),
   ];
 }
 
 /** Describes the faults that are set on a network link, or that will be set when the current edit is submitted. */
 function setOnLink(
-  { picture, linkEdit, keymap }: ConsoleState,
+  { status, linkEdit, keymap }: ConsoleState,
   from: NodeId,
   to: NodeId,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const fault = findNewestLinkFault(picture, from, to);
+  const fault = findNewestLinkFault(status, from, to);
   if (linkEdit?.sentAt === null && linkEdit.from === from && linkEdit.to === to) {
     const becomes = formatLinkImpairment(linkEdit.rule) || 'no faults';
-    const stays = ` ${look.ellipsis} ${keyboardKeyLabelForAction(keymap, 'back')} cancels`;
+    const stays = ` ${glyphs.ellipsis} ${keyboardKeyLabelForAction(keymap, 'back')} cancels`;
     return [[createTextSpan(` new setting: ${becomes}`, 'warn'), createTextSpan(stays, 'dim')]];
   }
   if (fault === null) return [];
-  const back = fault === picture.faults.at(-1) ? describeLinkFaultAfterUndo(fault) : null;
+  const back = fault === status.faults.at(-1) ? describeLinkFaultAfterUndo(fault) : null;
   const undoes = back === null ? '' : `, ${keyboardKeyLabelForAction(keymap, 'undo')} goes back to ${back}`;
   const heals = `   ${keyboardKeyLabelForAction(keymap, 'cut-link')} heals it${undoes}`;
   return [[createTextSpan(` fault ${fault.id}: ${fault.command.slice(0, 120)}`, 'warn'), createTextSpan(heals, 'dim')]];

@@ -30,22 +30,22 @@ export interface LogMatrixOptions {
 }
 
 /** Draws the log matrix: a row of index labels, then one row for each node. */
-export function renderLogMatrix(state: ConsoleState, options: LogMatrixOptions, look: TerminalGlyphs): readonly TerminalRow[] {
-  const leader = findLeaderNode(state.picture);
+export function renderLogMatrix(state: ConsoleState, options: LogMatrixOptions, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const leader = findLeaderNode(state.status);
   const rows = filterConsoleNodes(state).flatMap((node) => {
-    const line = nodeRow(state, node, options, look);
+    const line = nodeRow(state, node, options, glyphs);
     const shown =
-      node.id === state.nodeCursor && options.index !== null ? highlightSelectedRow(line, options.width, look.ellipsis) : line;
-    const commit = clampLogPositionsToLeader(node, state.picture)?.commitIndex;
-    return options.marks ? [shown, markRow(node, leader, commit, options, look)] : [shown];
+      node.id === state.nodeCursor && options.index !== null ? highlightSelectedRow(line, options.width, glyphs.ellipsis) : line;
+    const commit = clampLogPositionsToLeader(node, state.status)?.commitIndex;
+    return options.marks ? [shown, markRow(node, leader, commit, options, glyphs)] : [shown];
   });
-  return [ruler(state, options, look), ...rows];
+  return [ruler(state, options, glyphs), ...rows];
 }
 
 /** Draws the top row of the log matrix with labels: one for every fifth log index, and one for the index under the cursor. */
-function ruler(state: ConsoleState, { plan, window, index }: LogMatrixOptions, look: TerminalGlyphs): TerminalRow {
+function ruler(state: ConsoleState, { plan, window, index }: LogMatrixOptions, glyphs: TerminalGlyphs): TerminalRow {
   const cells: StyledTextSpan[] = [createTextSpan(' '.repeat(plan.label))];
-  const last = Math.min(window.first + window.count - 1, Math.max(1, newestVisibleLogIndex(state.picture)));
+  const last = Math.min(window.first + window.count - 1, Math.max(1, newestVisibleLogIndex(state.status)));
   let x = 0;
   for (let at = window.first; at <= last; at += 1) {
     const label = String(at);
@@ -58,37 +58,37 @@ function ruler(state: ConsoleState, { plan, window, index }: LogMatrixOptions, l
     cells.push(createTextSpan(' '.repeat(start - x)), createTextSpan(label, at === index ? 'key' : 'dim'));
     x = start + label.length;
   }
-  return x === 0 ? [...cells, createTextSpan(`${look.dot} the logs are empty`, 'dim')] : cells;
+  return x === 0 ? [...cells, createTextSpan(`${glyphs.dot} the logs are empty`, 'dim')] : cells;
 }
 
-function nodeRow(state: ConsoleState, node: ObservedNode, options: LogMatrixOptions, look: TerminalGlyphs): TerminalRow {
+function nodeRow(state: ConsoleState, node: ObservedNode, options: LogMatrixOptions, glyphs: TerminalGlyphs): TerminalRow {
   const { plan, window, index } = options;
   const label: TerminalRow = [
     ...renderRowCursorAndMark(
       index !== null && node.id === state.nodeCursor,
       index !== null && state.marked.includes(node.id),
-      look,
+      glyphs,
     ),
-    createTextSpan(nodeRoleGlyph(node, look), nodeRoleStyle(node)),
+    createTextSpan(nodeRoleGlyph(node, glyphs), nodeRoleStyle(node)),
     createTextSpan(' '),
     createTextSpan(
-      padEndToWidth(truncateTextToWidth(node.id, plan.label - 5, look.ellipsis), plan.label - 4),
+      padEndToWidth(truncateTextToWidth(node.id, plan.label - 5, glyphs.ellipsis), plan.label - 4),
       node.state === 'up' ? 'bold' : 'dim',
     ),
   ];
-  const last = newestVisibleLogIndex(state.picture);
+  const last = newestVisibleLogIndex(state.status);
   const logs = selectLoadedRaftLogEntries(state);
   const cells: StyledTextSpan[] = [];
   let run: { readonly cell: LogMatrixCell; count: number } | null = null;
   const end = (): void => {
-    if (run !== null) cells.push(drawCells(run.cell, run.count, plan.cell, look));
+    if (run !== null) cells.push(drawCells(run.cell, run.count, plan.cell, glyphs));
     run = null;
   };
   for (let at = window.first; at < window.first + window.count && at <= last; at += 1) {
     const here = logMatrixCellAt(node, at, logs);
     if (at === index) {
       end();
-      cells.push({ ...drawCells(here, 1, plan.cell, look), inverse: true });
+      cells.push({ ...drawCells(here, 1, plan.cell, glyphs), inverse: true });
     } else if (run !== null && run.cell.state === here.state && run.cell.term === here.term) run.count += 1;
     else {
       end();
@@ -98,13 +98,13 @@ function nodeRow(state: ConsoleState, node: ObservedNode, options: LogMatrixOpti
   end();
   const beyond = Math.min(window.count, window.first + window.count - 1 - last);
   if (beyond > 0) cells.push(createTextSpan(' '.repeat(beyond * plan.cell)));
-  return plan.remark === 0 ? [...label, ...cells] : [...label, ...cells, ...remarkOf(node, state.picture, plan.remark, look)];
+  return plan.remark === 0 ? [...label, ...cells] : [...label, ...cells, ...remarkOf(node, state.status, plan.remark, glyphs)];
 }
 
 /**
  * Draws `count` neighbouring cells of the log matrix with the same content as one span, which is faster than one span for each.
  */
-function drawCells({ state, term }: LogMatrixCell, count: number, width: number, look: TerminalGlyphs): StyledTextSpan {
+function drawCells({ state, term }: LogMatrixCell, count: number, width: number, glyphs: TerminalGlyphs): StyledTextSpan {
   const inner = padStartToWidth(String(term), width - 2);
   switch (state) {
     case 'committed':
@@ -118,7 +118,7 @@ function drawCells({ state, term }: LogMatrixCell, count: number, width: number,
     case 'unknown':
       return createTextSpan(padEndToWidth(' ?', width).repeat(count), 'dim');
     case 'absent':
-      return createTextSpan(padEndToWidth(` ${look.absent}`, width).repeat(count), 'dim');
+      return createTextSpan(padEndToWidth(` ${glyphs.absent}`, width).repeat(count), 'dim');
   }
 }
 
@@ -126,14 +126,14 @@ function drawCells({ state, term }: LogMatrixCell, count: number, width: number,
  * Draws the remark beside a node's row of the log matrix: the replication progress that the leader reports for the node, or a
  * problem with its log.
  */
-function remarkOf(node: ObservedNode, picture: ClusterStatus, width: number, look: TerminalGlyphs): TerminalRow {
-  const text = truncateTextToWidth(`  ${remarkText(node, picture, width - 2, look)}`, width, look.ellipsis);
-  return [createTextSpan(text, findLogDivergence(node, picture) === null ? 'dim' : 'bad')];
+function remarkOf(node: ObservedNode, status: ClusterStatus, width: number, glyphs: TerminalGlyphs): TerminalRow {
+  const text = truncateTextToWidth(`  ${remarkText(node, status, width - 2, glyphs)}`, width, glyphs.ellipsis);
+  return [createTextSpan(text, findLogDivergence(node, status) === null ? 'dim' : 'bad')];
 }
 
-function remarkText(node: ObservedNode, picture: ClusterStatus, width: number, look: TerminalGlyphs): string {
-  const leader = findLeaderNode(picture);
-  const gone = findLogDivergence(node, picture);
+function remarkText(node: ObservedNode, status: ClusterStatus, width: number, glyphs: TerminalGlyphs): string {
+  const leader = findLeaderNode(status);
+  const gone = findLogDivergence(node, status);
   if (gone !== null) {
     const whole = `${gone.count} of ${joinWithConjunction(gone.terms.map((term) => `T${term}`))} to be deleted`;
     return whole.length <= width ? whole : `${gone.count} to be deleted`;
@@ -151,7 +151,7 @@ function remarkText(node: ObservedNode, picture: ClusterStatus, width: number, l
   if (whole.length <= width) return whole;
   // A short form of `match 12 next 13` for a narrow column. The text is never truncated within a number, which would read as
   // another number.
-  return probes ? `${look.next} ${nextIndex} probe` : `${look.match} ${matchIndex} ${look.next} ${nextIndex}`;
+  return probes ? `${glyphs.next} ${nextIndex} probe` : `${glyphs.match} ${matchIndex} ${glyphs.next} ${nextIndex}`;
 }
 
 /** Draws the row of marks below a node's log entries: `▲` at the commit index, `m` at the match index, `›` at the next index. */
@@ -160,7 +160,7 @@ function markRow(
   leader: ObservedNode | null,
   commit: number | undefined,
   { plan, window }: LogMatrixOptions,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): TerminalRow {
   if (node.status === null) return [];
   const progress = node.id === leader?.id ? undefined : leader?.status?.peers.find(({ id }) => id === node.id);
@@ -168,9 +168,9 @@ function markRow(
   const add = (index: number | undefined, glyph: string): void => {
     if (index !== undefined && index > 0) marks.set(index, (marks.get(index) ?? '') + glyph);
   };
-  add(commit, look.commit);
-  add(progress?.matchIndex, look.match);
-  add(progress?.nextIndex, look.next);
+  add(commit, glyphs.commit);
+  add(progress?.matchIndex, glyphs.match);
+  add(progress?.nextIndex, glyphs.next);
   const cells = Array.from({ length: window.count }, (_, i) => {
     const mark = marks.get(window.first + i) ?? '';
     return createTextSpan(padEndToWidth(mark === '' ? '' : ` ${mark}`, plan.cell).slice(0, plan.cell), 'dim');
@@ -178,7 +178,7 @@ function markRow(
   return [createTextSpan(' '.repeat(plan.label)), ...cells];
 }
 
-export function renderLogMatrixLegend(look: TerminalGlyphs, marks: boolean): TerminalRow {
+export function renderLogMatrixLegend(glyphs: TerminalGlyphs, marks: boolean): TerminalRow {
   const pieces: TerminalRow = [
     createTextSpan('[t]', 'plain', true),
     createTextSpan(' committed  ', 'dim'),
@@ -186,17 +186,17 @@ export function renderLogMatrixLegend(look: TerminalGlyphs, marks: boolean): Ter
     createTextSpan(' in log only  ', 'dim'),
     createTextSpan('!t!', 'bad'),
     createTextSpan(' will be deleted  ', 'dim'),
-    createTextSpan(look.absent),
+    createTextSpan(glyphs.absent),
     createTextSpan(' absent', 'dim'),
   ];
   if (!marks) return pieces;
   return [
     ...pieces,
-    createTextSpan(`  ${look.commit}`),
+    createTextSpan(`  ${glyphs.commit}`),
     createTextSpan(' commit ', 'dim'),
-    createTextSpan(look.match),
+    createTextSpan(glyphs.match),
     createTextSpan(' match ', 'dim'),
-    createTextSpan(look.next),
+    createTextSpan(glyphs.next),
     createTextSpan(' next', 'dim'),
   ];
 }

@@ -31,19 +31,19 @@ const MIN_WORDS = 2;
 export function renderLogView(
   state: ConsoleState,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  if (!doesClusterReportLogEntries(state.picture)) return renderReplicationView(state, { width, height }, look);
-  const newest = newestVisibleLogIndex(state.picture);
-  if (newest === 0) return [renderPanelTitle('LOG', width, look), createTableCell(' The logs are empty.', 'dim')];
+  if (!doesClusterReportLogEntries(state.status)) return renderReplicationView(state, { width, height }, glyphs);
+  const newest = newestVisibleLogIndex(state.status);
+  if (newest === 0) return [renderPanelTitle('LOG', width, glyphs), createTableCell(' The logs are empty.', 'dim')];
   const index = logCursorIndex(state);
   const window = visibleRaftLogWindow(state);
   const count = filterConsoleNodes(state).length;
   // The description of the selected log entry. It gets fewer rows if the logs of all nodes would not fit otherwise.
-  const words = entryRows(state, index, { width, height: Math.max(MIN_WORDS, height - 2 - count) }, look);
+  const words = entryRows(state, index, { width, height: Math.max(MIN_WORDS, height - 2 - count) }, glyphs);
   const marks = height >= count * 2 + 4 + words.length;
   const plan = computeLogMatrixLayout(state, width);
-  const matrix = renderLogMatrix(state, { plan, window, width, index, marks }, look);
+  const matrix = renderLogMatrix(state, { plan, window, width, index, marks }, glyphs);
   const last = Math.min(newest, window.first + window.count - 1);
   const remark: TerminalRow = [
     ...renderFilterRemark(state.filters.nodes),
@@ -52,11 +52,11 @@ export function renderLogView(
       'dim',
     ),
   ];
-  const title = renderPanelTitle(`LOG ${window.first}..${last} of ${newest}`, width, look, remark);
+  const title = renderPanelTitle(`LOG ${window.first}..${last} of ${newest}`, width, glyphs, remark);
   const room = Math.max(0, height - 1 - words.length);
   const shown = fitMatrix(matrix, state, room, marks ? 2 : 1);
   const spare = height - 1 - shown.length - words.length;
-  const list = spare >= 4 ? entryList(state, window, index, width, spare, look) : [];
+  const list = spare >= 4 ? entryList(state, window, index, width, spare, glyphs) : [];
   return [title, ...shown, ...fitRowsToHeight(list, Math.max(0, spare)), ...words];
 }
 
@@ -82,24 +82,24 @@ function entryRows(
   state: ConsoleState,
   index: number,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const row = findLogEntryLoadedByConsole(state, index);
   const told = sanitizeUntrustedText(describeLogEntryContent(row), width * 2);
   const proposed = proposedAt(row);
   const sentences = describeLogEntryStatus(state, index).flatMap((sentence) =>
-    wrapTextByWord(sentence, width - 2, look.ellipsis),
+    wrapTextByWord(sentence, width - 2, glyphs.ellipsis),
   );
-  const explained = renderLogMatrixLegend(look, true);
+  const explained = renderLogMatrixLegend(glyphs, true);
   const head: readonly TerminalRow[] = [
-    renderPanelTitle(`ENTRY ${index}`, width, look, proposed === null ? [] : [createTextSpan(`proposed ${proposed}`, 'dim')]),
+    renderPanelTitle(`ENTRY ${index}`, width, glyphs, proposed === null ? [] : [createTextSpan(`proposed ${proposed}`, 'dim')]),
     ...(told === '' ? [] : [[createTextSpan(' '), createTextSpan(told, row?.kind === 'command' ? 'string' : 'dim')]]),
   ];
   const most = Math.max(0, Math.min(3, height - head.length));
   const said = sentences.slice(0, most).map((line, i) => {
     const isCut = i === most - 1 && sentences.length > most;
     return createTableCell(
-      ` ${isCut ? `${textPrefixOfWidth(line, width - 1 - measureTextWidth(look.ellipsis))}${look.ellipsis}` : line}`,
+      ` ${isCut ? `${textPrefixOfWidth(line, width - 1 - measureTextWidth(glyphs.ellipsis))}${glyphs.ellipsis}` : line}`,
     );
   });
   const fits = measureRowWidth(explained) + 1 <= width && head.length + said.length < height;
@@ -107,16 +107,16 @@ function entryRows(
 }
 
 /** Names the nodes that have a log entry, each in the style of the entry's state there. */
-function renderEntryHolders(state: ConsoleState, at: number, look: TerminalGlyphs): TerminalRow {
+function renderEntryHolders(state: ConsoleState, at: number, glyphs: TerminalGlyphs): TerminalRow {
   const logs = selectLoadedRaftLogEntries(state);
-  return state.picture.nodes.map((node) => {
+  return state.status.nodes.map((node) => {
     const held = logMatrixCellAt(node, at, logs);
     const style =
       held.state === 'doomed' ? 'bad' : held.state === 'committed' ? 'good' : held.state === 'logged' ? 'plain' : 'dim';
     const gone = held.state === 'absent' || held.state === 'unknown';
     // Marks a node's log entry that conflicts with the leader's log with `!` too, because colour must not be the only sign.
     const lead = held.state === 'doomed' ? '!' : ' ';
-    return createTextSpan(gone ? ` ${look.absent.padEnd(node.id.length)}` : `${lead}${node.id}`, style);
+    return createTextSpan(gone ? ` ${glyphs.absent.padEnd(node.id.length)}` : `${lead}${node.id}`, style);
   });
 }
 
@@ -127,16 +127,16 @@ function entryList(
   index: number,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const logs = selectLoadedRaftLogEntries(state);
-  const last = Math.min(newestVisibleLogIndex(state.picture), window.first + window.count - 1);
+  const last = Math.min(newestVisibleLogIndex(state.status), window.first + window.count - 1);
   const room = height - 2;
   const first = Math.max(window.first, Math.min(index - Math.floor(room / 2), last - room + 1));
   const shown = Array.from({ length: Math.max(0, Math.min(room, last - first + 1)) }, (_, i) => first + i);
   const rows = shown.map((at) => findLogEntryLoadedByConsole(state, at));
   const termOf = (at: number): number =>
-    rows[at - first]?.term ?? Math.max(0, ...state.picture.nodes.map((node) => logMatrixCellAt(node, at, logs).term));
+    rows[at - first]?.term ?? Math.max(0, ...state.status.nodes.map((node) => logMatrixCellAt(node, at, logs).term));
   const { header, rows: lines } = renderTable(
     [
       {
@@ -144,7 +144,7 @@ function entryList(
         align: 'right',
         keep: 100,
         cells: shown.map((at) => [
-          createTextSpan(at === index ? `${look.cursor} ` : '  ', 'key'),
+          createTextSpan(at === index ? `${glyphs.cursor} ` : '  ', 'key'),
           createTextSpan(String(at), at === index ? 'bold' : 'plain'),
         ]),
       },
@@ -160,7 +160,7 @@ function entryList(
         keep: 40,
         cells: rows.map((row) => createTableCell(proposedAt(row) ?? '', 'dim')),
       },
-      { title: ' ON', align: 'left', keep: 60, cells: shown.map((at) => renderEntryHolders(state, at, look)) },
+      { title: ' ON', align: 'left', keep: 60, cells: shown.map((at) => renderEntryHolders(state, at, glyphs)) },
       {
         title: 'COMMAND',
         align: 'left',
@@ -172,11 +172,11 @@ function entryList(
       },
     ],
     width,
-    look,
+    glyphs,
   );
-  const all = lines.map((line, i) => (shown[i] === index ? highlightSelectedRow(line, width, look.ellipsis) : line));
-  const compacted = findLeaderNode(state.picture)?.status?.compactedIndex ?? 0;
+  const all = lines.map((line, i) => (shown[i] === index ? highlightSelectedRow(line, width, glyphs.ellipsis) : line));
+  const compacted = findLeaderNode(state.status)?.status?.compactedIndex ?? 0;
   const title = compacted === 0 ? 'ENTRIES' : `ENTRIES  compacted up to ${compacted}`;
   const remark: TerminalRow = state.moment === null ? [] : [createTextSpan('commands are not recorded', 'dim')];
-  return [renderPanelTitle(title, width, look, remark), header, ...all];
+  return [renderPanelTitle(title, width, glyphs, remark), header, ...all];
 }

@@ -49,7 +49,7 @@ const MAX_IN_COLUMN = 2;
 export function renderMetricsView(
   state: ConsoleState,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const large = classifyTerminalSize(state.size) === 'L';
   const columns = large ? 3 : width >= 76 ? 2 : 1;
@@ -58,8 +58,8 @@ export function renderMetricsView(
   const tall = Math.floor(height / rows);
   return Array.from({ length: rows }, (_, y) => {
     const plots = PLOTS.slice(y * columns, (y + 1) * columns);
-    const panels = plots.map((plot) => ({ rows: fitRowsToHeight(panel(state, plot, each, tall, look), tall), width: each }));
-    return joinPanelsSideBySide(panels, look);
+    const panels = plots.map((plot) => ({ rows: fitRowsToHeight(panel(state, plot, each, tall, glyphs), tall), width: each }));
+    return joinPanelsSideBySide(panels, glyphs);
   }).flat();
 }
 
@@ -67,22 +67,22 @@ export function renderMetricsView(
 export function renderMetricsPlotColumn(
   state: ConsoleState,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const count = Math.min(MAX_IN_COLUMN, Math.floor(height / MIN_ROWS));
   const tall = Math.floor(height / Math.max(1, count));
-  return PLOTS.slice(0, count).flatMap((plot) => fitRowsToHeight(panel(state, plot, width, tall, look), tall));
+  return PLOTS.slice(0, count).flatMap((plot) => fitRowsToHeight(panel(state, plot, width, tall, glyphs), tall));
 }
 
 /** Draws the plot of one metric: its title, the area under the curve, and the time axis. */
-function panel(state: ConsoleState, plot: Plot, width: number, height: number, look: TerminalGlyphs): readonly TerminalRow[] {
-  const perCell = look.braille ? 2 : 1;
+function panel(state: ConsoleState, plot: Plot, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const perCell = glyphs.braille ? 2 : 1;
   const label = 8;
   const cells = Math.max(1, width - label);
   const series = extractMetricSeriesFromHistory(state.metrics, state.wall, cells * perCell, plot.pick);
   const known = series.filter((value) => value !== null);
   const top = chooseChartMaximum(series, plot.least);
-  const draw = look.braille ? drawBrailleChart : drawAsciiChart;
+  const draw = glyphs.braille ? drawBrailleChart : drawAsciiChart;
   const room = Math.max(1, height - 2);
   const last = known.at(-1);
   const title = last === undefined ? plot.title : `${plot.title} ${plot.text(last)}`;
@@ -91,7 +91,7 @@ function panel(state: ConsoleState, plot: Plot, width: number, height: number, l
     const mark = y === 0 ? plot.text(top) : y === room - 1 ? '0' : '';
     return [createTextSpan(`${mark.padStart(label - 1)} `, 'dim'), createTextSpan(line, plot.style)];
   });
-  return [renderPanelTitle(title, width, look, most), ...area, axisRow(state, cells, perCell, label, width, look)];
+  return [renderPanelTitle(title, width, glyphs, most), ...area, axisRow(state, cells, perCell, label, width, glyphs)];
 }
 
 /**
@@ -103,19 +103,19 @@ function axisRow(
   perCell: number,
   label: number,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): TerminalRow {
   const last = Math.floor(state.wall / 1_000) - 1;
   const marks = new Map<number, readonly [string, TerminalTextStyle]>();
   for (const event of state.events.items) {
-    const mark = markOf(event, look);
+    const mark = markOf(event, glyphs);
     const ago = last - Math.floor(event.time / 1_000);
     const cell = cells - 1 - Math.floor(ago / perCell);
     // If two events share a cell of the plot's time axis, an injected fault takes precedence.
     if (mark !== null && ago >= 0 && cell >= 0 && marks.get(cell)?.[0] !== '!') marks.set(cell, mark);
   }
   const line: TerminalRow = Array.from({ length: cells }, (_, x) => {
-    const [glyph, style] = marks.get(x) ?? [look.horizontal, 'dim'];
+    const [glyph, style] = marks.get(x) ?? [glyphs.horizontal, 'dim'];
     return createTextSpan(glyph, style);
   });
   const clock = formatClockTime(state.wall, false);
@@ -127,12 +127,12 @@ function axisRow(
       createTextSpan(` ${clock}`, 'dim'),
     ],
     width,
-    look.ellipsis,
+    glyphs.ellipsis,
   );
 }
 
-function markOf(event: ClusterEvent, look: TerminalGlyphs): readonly [string, TerminalTextStyle] | null {
+function markOf(event: ClusterEvent, glyphs: TerminalGlyphs): readonly [string, TerminalTextStyle] | null {
   if (event.kind === 'fault' || (event.kind === 'command' && event.fault !== null))
     return event.severity === 'warn' || event.kind === 'command' ? ['!', 'bad'] : ['+', 'good'];
-  return isRaftEventOfType(event, 'role') && event.raft.role === 'leader' ? [look.leader, 'leader'] : null;
+  return isRaftEventOfType(event, 'role') && event.raft.role === 'leader' ? [glyphs.leader, 'leader'] : null;
 }

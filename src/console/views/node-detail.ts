@@ -24,19 +24,19 @@ export function renderNodeDetails(
   state: ConsoleState,
   node: ObservedNode,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const process = renderLabelValuePairs([
     [' pid', node.pid === null ? '-' : String(node.pid)],
     ['at', sanitizeUntrustedText(node.url, width)],
   ]);
   const head: TerminalRow = [
-    createTextSpan(` ${nodeRoleGlyph(node, look)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
+    createTextSpan(` ${nodeRoleGlyph(node, glyphs)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
     ...lastAnswer(state, node),
   ];
   const { status } = node;
-  const title = renderPanelTitle(`NODE ${node.id}`, width, look);
-  const positions = clampLogPositionsToLeader(node, state.picture);
+  const title = renderPanelTitle(`NODE ${node.id}`, width, glyphs);
+  const positions = clampLogPositionsToLeader(node, state.status);
   if (status === null || positions === null) return [title, head, process, createTableCell(' It has not answered yet.', 'dim')];
   return [
     title,
@@ -69,7 +69,7 @@ export function renderNodeDetails(
     ]),
     renderLabelValuePairs([[' members', joinWithConjunction(status.configuration.voters.map(String))]]),
     ...voteRows(status),
-    ...peerRows(node, width, look),
+    ...peerRows(node, width, glyphs),
   ];
 }
 
@@ -91,7 +91,7 @@ const roundedTo = (value: number, step: number): number => Math.round(value / st
 function lastAnswer(state: ConsoleState, node: ObservedNode): TerminalRow {
   if (node.seenAt === null) return [createTextSpan('   no answer yet', 'dim')];
   const age = state.now - node.seenAt;
-  return age > statusResponseLateAfterMs(state.picture)
+  return age > statusResponseLateAfterMs(state.status)
     ? [createTextSpan(`   last answer ${formatAge(age)} ago`, node.state === 'up' ? 'warn' : 'dim')]
     : [];
 }
@@ -100,7 +100,7 @@ function lastAnswer(state: ConsoleState, node: ObservedNode): TerminalRow {
  * Draws a table with the replication progress that a node reports for its peers. Only a leader reports any; for other nodes there
  * is no table.
  */
-function peerRows(node: ObservedNode, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function peerRows(node: ObservedNode, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const peers = node.status?.peers ?? [];
   if (peers.length === 0 || node.state !== 'up') return [];
   const { header, rows } = renderTable(
@@ -127,7 +127,7 @@ function peerRows(node: ObservedNode, width: number, look: TerminalGlyphs): read
       },
     ],
     width,
-    look,
+    glyphs,
   );
   return [[], header, ...rows];
 }
@@ -137,13 +137,13 @@ export function renderNodeDetailView(
   state: ConsoleState,
   id: string,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const node = state.picture.nodes.find((each) => each.id === id);
+  const node = state.status.nodes.find((each) => each.id === id);
   if (node === undefined) return [createTableCell(' This node is no longer in the cluster.', 'warn')];
-  const leader = findLeaderNode(state.picture);
+  const leader = findLeaderNode(state.status);
   const progress = leader?.status?.peers.find((peer) => peer.id === node.id);
-  const rows = renderNodeDetails(state, node, width, look);
+  const rows = renderNodeDetails(state, node, width, glyphs);
   const links = (node.status?.links ?? []).map(
     (link): TerminalRow => [
       createTextSpan(` ${link.peer} `, 'bold'),
@@ -165,6 +165,6 @@ export function renderNodeDetailView(
             ['state', progress.state],
           ]),
         ]),
-    ...(links.length === 0 ? [] : [[], renderPanelTitle('LINKS', width, look), ...links]),
+    ...(links.length === 0 ? [] : [[], renderPanelTitle('LINKS', width, glyphs), ...links]),
   ];
 }

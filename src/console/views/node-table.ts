@@ -43,15 +43,15 @@ export function renderNodeTable(
   state: ConsoleState,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   hasLinkPanel = false,
 ): readonly TerminalRow[] {
   const nodes = filterConsoleNodes(state);
-  const all = state.picture.nodes;
+  const all = state.status.nodes;
   const up = all.filter((node) => node.state === 'up').length;
-  const { header, rows } = renderTable(columnsOf(state, nodes, look, hasLinkPanel), width, look);
+  const { header, rows } = renderTable(columnsOf(state, nodes, glyphs, hasLinkPanel), width, glyphs);
   const lines = rows.map((line, i) =>
-    nodes[i]?.id === state.nodeCursor && state.view !== 'links' ? highlightSelectedRow(line, width, look.ellipsis) : line,
+    nodes[i]?.id === state.nodeCursor && state.view !== 'links' ? highlightSelectedRow(line, width, glyphs.ellipsis) : line,
   );
   const marked = state.marked.length === 0 ? [] : [createTextSpan(`${state.marked.length} selected`, 'key')];
   const remark = [...renderFilterRemark(state.filters.nodes), ...marked];
@@ -59,7 +59,7 @@ export function renderNodeTable(
   const room = Math.max(1, height - 2);
   const at = nodes.findIndex(({ id }) => id === state.nodeCursor);
   const top = Math.max(0, Math.min(at - Math.floor(room / 2), lines.length - room));
-  return [renderPanelTitle(`NODES ${up}/${all.length}`, width, look, remark), header, ...lines.slice(top, top + room)].slice(
+  return [renderPanelTitle(`NODES ${up}/${all.length}`, width, glyphs, remark), header, ...lines.slice(top, top + room)].slice(
     0,
     height,
   );
@@ -77,23 +77,23 @@ const right = (title: string, keep: number, cellOf: CellOf): ColumnSpec => ({ ti
 function columnsOf(
   state: ConsoleState,
   nodes: readonly ObservedNode[],
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   hasLinkPanel: boolean,
 ): readonly ConsoleTableColumn[] {
   const links = summarizeNodeLinks(state);
-  if (!doesClusterReportLogEntries(state.picture)) return fill(progressColumns(state, look, links, hasLinkPanel), nodes);
+  if (!doesClusterReportLogEntries(state.status)) return fill(progressColumns(state, glyphs, links, hasLinkPanel), nodes);
   const specs = [
-    { ...left('  NODE', 100, (node) => nameCell(node, state, look)), shrinkTo: 12 },
+    { ...left('  NODE', 100, (node) => nameCell(node, state, glyphs)), shrinkTo: 12 },
     left('ROLE', 90, (node) =>
-      createTableCell(`${nodeRoleGlyph(node, look)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
+      createTableCell(`${nodeRoleGlyph(node, glyphs)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
     ),
     right('TERM', 80, (node) => number(node, node.status?.term)),
-    right('COMMIT', 75, (node) => number(node, clampLogPositionsToLeader(node, state.picture)?.commitIndex)),
-    right('APPLY', 40, (node) => number(node, clampLogPositionsToLeader(node, state.picture)?.appliedIndex)),
-    right('LAST', 60, (node) => number(node, clampLogPositionsToLeader(node, state.picture)?.lastIndex)),
-    right('LAG', 65, (node) => lagOf(node, state.picture)),
-    left('LEADER', 70, (node) => timerCell(node, state, look)),
-    left('LINKS', hasLinkPanel ? 5 : 50, (node) => linkCell(node, state, links, look)),
+    right('COMMIT', 75, (node) => number(node, clampLogPositionsToLeader(node, state.status)?.commitIndex)),
+    right('APPLY', 40, (node) => number(node, clampLogPositionsToLeader(node, state.status)?.appliedIndex)),
+    right('LAST', 60, (node) => number(node, clampLogPositionsToLeader(node, state.status)?.lastIndex)),
+    right('LAG', 65, (node) => lagOf(node, state.status)),
+    left('LEADER', 70, (node) => timerCell(node, state, glyphs)),
+    left('LINKS', hasLinkPanel ? 5 : 50, (node) => linkCell(node, state, links, glyphs)),
     right('RTT', 20, (node) => rttCell(node, state, links)),
     right('KEYS', 15, (node) => number(node, node.status?.keys, formatWithCommas)),
     right('FSYNC', 10, (node) => number(node, node.status?.sync.p99Ms, formatDurationMs)),
@@ -108,26 +108,26 @@ const fill = (specs: readonly ColumnSpec[], nodes: readonly ObservedNode[]): rea
 /** Columns of the node table for clusters that do not report log entries: replication progress replaces the last log index. */
 function progressColumns(
   state: ConsoleState,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   links: ReadonlyMap<string, NodeLinkSummary>,
   hasLinkPanel: boolean,
 ): readonly ColumnSpec[] {
-  const leader = findLeaderNode(state.picture);
+  const leader = findLeaderNode(state.status);
   const peer = ({ id }: ObservedNode): MemberStatus['peers'][number] | undefined =>
     leader?.status?.peers.find((each) => each.id === id);
   return [
-    { ...left('  NODE', 100, (node) => nameCell(node, state, look)), shrinkTo: 8 },
+    { ...left('  NODE', 100, (node) => nameCell(node, state, glyphs)), shrinkTo: 8 },
     left('ROLE', 90, (node) =>
-      createTableCell(`${nodeRoleGlyph(node, look)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
+      createTableCell(`${nodeRoleGlyph(node, glyphs)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
     ),
     right('TERM', 80, (node) => number(node, node.status?.term)),
     right('COMMIT', 78, (node) => number(node, node.status?.commitIndex)),
     right('APPLIED', 60, (node) => number(node, node.status?.appliedIndex)),
     right('MATCH', 75, (node) => number(node, node === leader ? node.status?.durableIndex : peer(node)?.matchIndex)),
     right('NEXT', 70, (node) => number(node, peer(node)?.nextIndex)),
-    right('LAG', 85, (node) => lagOf(node, state.picture)),
+    right('LAG', 85, (node) => lagOf(node, state.status)),
     right('FSYNC', 50, (node) => number(node, node.status?.sync.p99Ms, formatDurationMs)),
-    left('LINKS', hasLinkPanel ? 5 : 30, (node) => linkCell(node, state, links, look)),
+    left('LINKS', hasLinkPanel ? 5 : 30, (node) => linkCell(node, state, links, glyphs)),
     right('KEYS', 15, (node) => number(node, node.status?.keys, formatWithCommas)),
     { ...left('FAULTS', 45, (node) => faultCell(node, state)), shrinkTo: 10 },
   ];
@@ -138,70 +138,70 @@ function number({ state }: ObservedNode, value: number | undefined, shown: (valu
   return value === undefined ? createTableCell('-', 'dim') : createTableCell(shown(value), state === 'up' ? 'plain' : 'dim');
 }
 
-function nameCell(node: ObservedNode, state: ConsoleState, look: TerminalGlyphs): TerminalRow {
-  const marks = renderRowCursorAndMark(node.id === state.nodeCursor, state.marked.includes(node.id), look);
+function nameCell(node: ObservedNode, state: ConsoleState, glyphs: TerminalGlyphs): TerminalRow {
+  const marks = renderRowCursorAndMark(node.id === state.nodeCursor, state.marked.includes(node.id), glyphs);
   return [...marks, createTextSpan(node.id.slice(0, 40), node.state === 'up' ? 'bold' : 'dim')];
 }
 
 /** Draws the number of committed log entries that the node does not have on disk. */
-function lagOf(node: ObservedNode, picture: ClusterStatus): TerminalRow {
-  const leader = findLeaderNode(picture);
+function lagOf(node: ObservedNode, status: ClusterStatus): TerminalRow {
+  const leader = findLeaderNode(status);
   if (leader === null || leader.status === null || node.id === leader.id) return createTableCell('-', 'dim');
   // Index up to which the node's log matches the leader's, if the node does not respond: the leader's number is then newer than
   // the node's last status.
   const match = node.state === 'up' ? 0 : (leader.status.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0);
   if (node.status === null && match === 0) return createTableCell('-', 'dim');
-  const lag = Math.max(0, leader.status.commitIndex - Math.max(match, knownDurableIndex(node, picture)));
+  const lag = Math.max(0, leader.status.commitIndex - Math.max(match, knownDurableIndex(node, status)));
   return createTableCell(formatWithCommas(lag), lag === 0 ? 'plain' : 'warn');
 }
 
-function timerCell(node: ObservedNode, state: ConsoleState, look: TerminalGlyphs): TerminalRow {
+function timerCell(node: ObservedNode, state: ConsoleState, glyphs: TerminalGlyphs): TerminalRow {
   const timer = computeElectionTimerProgress(node, state.now);
   if (timer === null) return createTableCell(formatLeaderOrVotes(node), node.state === 'up' ? 'plain' : 'dim');
   const full = Math.round(timer.part * 8);
   return [
-    createTextSpan(look.full.repeat(full), 'warn'),
-    createTextSpan(look.empty.repeat(8 - full), 'dim'),
+    createTextSpan(glyphs.full.repeat(full), 'warn'),
+    createTextSpan(glyphs.empty.repeat(8 - full), 'dim'),
     createTextSpan(` ${formatLeaderOrVotes(node)}`, 'warn'),
   ];
 }
 
 function linkCell(
   node: ObservedNode,
-  { picture }: ConsoleState,
+  { status }: ConsoleState,
   links: ReadonlyMap<string, NodeLinkSummary>,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): TerminalRow {
-  return picture.nodes.map((peer) => linkSpan(links.get(`${node.id}>${peer.id}`), look));
+  return status.nodes.map((peer) => linkSpan(links.get(`${node.id}>${peer.id}`), glyphs));
 }
 
-function linkSpan(link: NodeLinkSummary | undefined, look: TerminalGlyphs): StyledTextSpan {
-  const [glyph, style] = linkGlyph(link, look);
+function linkSpan(link: NodeLinkSummary | undefined, glyphs: TerminalGlyphs): StyledTextSpan {
+  const [glyph, style] = linkGlyph(link, glyphs);
   return createTextSpan(glyph, style);
 }
 
-function linkGlyph(link: NodeLinkSummary | undefined, look: TerminalGlyphs): readonly [string, TerminalTextStyle] {
+function linkGlyph(link: NodeLinkSummary | undefined, glyphs: TerminalGlyphs): readonly [string, TerminalTextStyle] {
   switch (link?.state) {
     case 'self':
-      return [look.self, 'dim'];
+      return [glyphs.self, 'dim'];
     case 'ok':
-      return [look.linkOk, 'good'];
+      return [glyphs.linkOk, 'good'];
     case 'impaired':
-      return [look.linkSlow, 'warn'];
+      return [glyphs.linkSlow, 'warn'];
     case 'cut':
-      return [look.linkCut, 'bad'];
+      return [glyphs.linkCut, 'bad'];
     case 'down':
-      return [look.linkDown, 'dim'];
+      return [glyphs.linkDown, 'dim'];
     case 'lost':
-      return [look.linkLost, 'warn'];
+      return [glyphs.linkLost, 'warn'];
     default:
       return [' ', 'plain'];
   }
 }
 
-function rttCell(node: ObservedNode, { picture }: ConsoleState, links: ReadonlyMap<string, NodeLinkSummary>): TerminalRow {
-  if (picture.leader === null || picture.leader === node.id) return createTableCell('-', 'dim');
-  const rtt = links.get(`${picture.leader}>${node.id}`)?.rttMs ?? null;
+function rttCell(node: ObservedNode, { status }: ConsoleState, links: ReadonlyMap<string, NodeLinkSummary>): TerminalRow {
+  if (status.leader === null || status.leader === node.id) return createTableCell('-', 'dim');
+  const rtt = links.get(`${status.leader}>${node.id}`)?.rttMs ?? null;
   return rtt === null || node.state !== 'up'
     ? createTableCell('-', 'dim')
     : createTableCell(formatDurationMs(rtt), rtt >= 50 ? 'warn' : 'plain');
@@ -211,9 +211,9 @@ function rttCell(node: ObservedNode, { picture }: ConsoleState, links: ReadonlyM
 function faultCell(node: ObservedNode, state: ConsoleState): TerminalRow {
   const age = node.seenAt === null ? 0 : state.now - node.seenAt;
   const old =
-    node.state === 'up' && age > statusResponseLateAfterMs(state.picture)
+    node.state === 'up' && age > statusResponseLateAfterMs(state.status)
       ? [createTextSpan(`no answer ${formatAge(age)}  `, 'warn')]
       : [];
-  const commands = state.picture.faults.filter(({ nodes }) => nodes.includes(node.id)).map(({ command }) => command.slice(0, 60));
+  const commands = state.status.faults.filter(({ nodes }) => nodes.includes(node.id)).map(({ command }) => command.slice(0, 60));
   return commands.length === 0 ? old : [...old, createTextSpan(commands.join('; '), 'warn')];
 }

@@ -17,19 +17,19 @@ const WHOLE_LINES = 3;
 export function renderOutputPanel(
   overlay: Output,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const all = brokenLines(overlay, width, look);
+  const all = brokenLines(overlay, width, glyphs);
   const room = roomFor(all, height);
   const top = Math.max(0, Math.min(overlay.top, all.length - room));
   const part: TerminalRow = all.length > room ? [createTextSpan(`${top + 1}..${top + room} of ${all.length}`, 'dim')] : [];
   const lines = all.slice(top, top + room).map((line) => createTableCell(` ${sanitizeUntrustedText(line, width)}`));
-  return [renderPanelTitle(sanitizeUntrustedText(overlay.title, Math.floor(width / 2)), width, look, part), ...lines];
+  return [renderPanelTitle(sanitizeUntrustedText(overlay.title, Math.floor(width / 2)), width, glyphs, part), ...lines];
 }
 
 /** Returns how many rows the displayed command output can be scrolled. */
-export function maxOutputPanelScrollOffset(overlay: Output, { width, height }: ConsoleViewArea, look: TerminalGlyphs): number {
-  const all = brokenLines(overlay, width, look);
+export function maxOutputPanelScrollOffset(overlay: Output, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): number {
+  const all = brokenLines(overlay, width, glyphs);
   return all.length - roomFor(all, height);
 }
 
@@ -37,9 +37,9 @@ function roomFor(lines: readonly string[], height: number): number {
   return Math.max(1, Math.min(lines.length, height - 2));
 }
 
-function brokenLines({ lines, prose }: Output, width: number, look: TerminalGlyphs): readonly string[] {
+function brokenLines({ lines, prose }: Output, width: number, glyphs: TerminalGlyphs): readonly string[] {
   if (prose)
-    return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width - 2, look.ellipsis));
+    return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width - 2, glyphs.ellipsis));
   if (lines.length > WHOLE_LINES) return lines;
   return lines.flatMap((line) =>
     line === '' ? [''] : wrapTextByGrapheme(sanitizeUntrustedText(line, width * 200), width - 2, 200),

@@ -27,29 +27,29 @@ export function renderOverlayOnView(
   state: ConsoleState,
   overlay: ConsoleOverlay,
   area: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   switch (overlay.type) {
     case 'menu':
-      return bottom(body, faultMenu(state, overlay.cursor, area, look), area);
+      return bottom(body, faultMenu(state, overlay.cursor, area, glyphs), area);
     case 'help':
-      return helpView(state, overlay, area, look);
+      return helpView(state, overlay, area, glyphs);
     case 'output':
-      return bottom(body, renderOutputPanel(overlay, area, look), area);
+      return bottom(body, renderOutputPanel(overlay, area, glyphs), area);
     case 'node':
-      return scrolled(renderNodeDetailView(state, overlay.node, area.width, look), overlay.top, area);
+      return scrolled(renderNodeDetailView(state, overlay.node, area.width, glyphs), overlay.top, area);
     case 'value':
-      return renderKeyDetailView(state, overlay, area, look);
+      return renderKeyDetailView(state, overlay, area, glyphs);
     case 'tree':
-      return fitRowsToHeight(renderKeyTree(overlay, area, look), area.height);
+      return fitRowsToHeight(renderKeyTree(overlay, area, glyphs), area.height);
     case 'leases':
-      return fitRowsToHeight(scrolled(renderLeasesView(state, area.width, look), overlay.top, area), area.height);
+      return fitRowsToHeight(scrolled(renderLeasesView(state, area.width, glyphs), overlay.top, area), area.height);
     case 'event':
-      return bottom(body, eventRows(state, overlay.seq, area, look), area);
+      return bottom(body, eventRows(state, overlay.seq, area, glyphs), area);
     case 'command':
-      return bottom(body, renderCompletionCandidates(overlay.prompt, area.width, Math.min(8, area.height), look), area);
+      return bottom(body, renderCompletionCandidates(overlay.prompt, area.width, Math.min(8, area.height), glyphs), area);
     case 'confirm':
-      return bottom(body, questionRows(overlay, area, look), area);
+      return bottom(body, questionRows(overlay, area, glyphs), area);
     case 'filter':
       return body;
   }
@@ -74,24 +74,24 @@ function faultMenu(
   state: ConsoleState,
   cursor: number,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const items = buildFaultMenu(state);
   const labels = Math.max(8, ...items.map(({ label }) => label.length));
   const rows = items.map((item, i): TerminalRow => {
     const line: TerminalRow = [
-      createTextSpan(i === cursor ? `${look.cursor} ` : '  ', 'key'),
+      createTextSpan(i === cursor ? `${glyphs.cursor} ` : '  ', 'key'),
       createTextSpan(item.key, 'key'),
       createTextSpan(`  ${padEndToWidth(item.label, labels)}  `, 'bold'),
       createTextSpan(escapeForTerminal(item.preview), item.level > 0 ? 'warn' : 'dim'),
     ];
-    return i === cursor ? highlightSelectedRow(line, width, look.ellipsis) : line;
+    return i === cursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line;
   });
   const room = Math.max(1, height - 1);
   const top = scrollOffsetForCursor(rows.length, cursor, room);
   const remark: TerminalRow = [createTextSpan('press a letter, or j/k and Enter', 'dim')];
   return [
-    renderPanelTitle(`FAULT ON ${selectedConsoleNodeIds(state).join(' ')}`, width, look, remark),
+    renderPanelTitle(`FAULT ON ${selectedConsoleNodeIds(state).join(' ')}`, width, glyphs, remark),
     ...rows.slice(top, top + room),
   ];
 }
@@ -100,38 +100,38 @@ function faultMenu(
 function questionRows(
   overlay: ConsoleOverlay & { type: 'confirm' },
   { width }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   if (canStatusLineFitQuestion(overlay, width)) return [];
   const text = `${escapeForTerminal(overlay.question)}: ${escapeForTerminal(overlay.detail)}.`;
   return [
-    renderPanelTitle('SURE?', width, look),
-    ...wrapTextByWord(text, width - 2, look.ellipsis)
+    renderPanelTitle('SURE?', width, glyphs),
+    ...wrapTextByWord(text, width - 2, glyphs.ellipsis)
       .slice(0, 4)
       .map((line) => createTableCell(` ${line}`, 'warn')),
   ];
 }
 
-function eventRows(state: ConsoleState, seq: number, { width }: ConsoleViewArea, look: TerminalGlyphs): readonly TerminalRow[] {
+function eventRows(state: ConsoleState, seq: number, { width }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const event = filterVisibleEvents(state.events).find((each) => each.seq === seq);
   if (event === undefined)
-    return [renderPanelTitle('EVENT', width, look), createTableCell(' This event is no longer stored.', 'dim')];
+    return [renderPanelTitle('EVENT', width, glyphs), createTableCell(' This event is no longer stored.', 'dim')];
   const about = [event.node ?? 'cluster', event.kind, event.severity, formatClockTime(event.time)]
     .map((part) => escapeForTerminal(part))
     .join('   ');
   const wrapped = (text: string): readonly string[] =>
-    wrapTextByWord(sanitizeUntrustedText(text, width * 6), width - 2, look.ellipsis);
-  const story = { picture: state.picture, events: state.events.items, wall: state.wall, failure: null };
-  const causes = [...describeFaultExperiment(state, event.fault), ...explainClusterEventCause(story, event)].flatMap(wrapped);
+    wrapTextByWord(sanitizeUntrustedText(text, width * 6), width - 2, glyphs.ellipsis);
+  const context = { status: state.status, events: state.events.items, wall: state.wall, failure: null };
+  const causes = [...describeFaultExperiment(state, event.fault), ...explainClusterEventCause(context, event)].flatMap(wrapped);
   return [
-    renderPanelTitle('EVENT', width, look),
+    renderPanelTitle('EVENT', width, glyphs),
     createTableCell(` ${about}`, 'dim'),
     ...wrapped(event.text)
       .slice(0, 8)
       .map((line) => createTableCell(` ${line}`)),
     ...(causes.length === 0
       ? []
-      : [renderPanelTitle('WHY', width, look), ...causes.slice(0, 12).map((line) => createTableCell(` ${line}`))]),
+      : [renderPanelTitle('WHY', width, glyphs), ...causes.slice(0, 12).map((line) => createTableCell(` ${line}`))]),
   ];
 }
 
@@ -148,12 +148,12 @@ function chosenRows(
   { left, right }: ConsoleHelpEntry,
   nameWidth: number,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const parts = wrapTextByWord(right, Math.max(1, width - nameWidth - 5), look.ellipsis);
+  const parts = wrapTextByWord(right, Math.max(1, width - nameWidth - 5), glyphs.ellipsis);
   return parts.map((part, place) => {
-    const row = place === 0 ? helpRow(` ${look.cursor} `, left, nameWidth, part) : helpRow('   ', '', nameWidth, part);
-    return highlightSelectedRow(row, width, look.ellipsis);
+    const row = place === 0 ? helpRow(` ${glyphs.cursor} `, left, nameWidth, part) : helpRow('   ', '', nameWidth, part);
+    return highlightSelectedRow(row, width, glyphs.ellipsis);
   });
 }
 
@@ -161,7 +161,7 @@ function helpView(
   state: ConsoleState,
   overlay: ConsoleOverlay & { type: 'help' },
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const entries = listConsoleHelpEntries(state, overlay.filter, overlay.palette);
   const left = Math.min(34, Math.floor(width * 0.45), Math.max(10, ...entries.map((entry) => measureTextWidth(entry.left))));
@@ -174,7 +174,7 @@ function helpView(
       group = entry.group;
     }
     if (i !== overlay.cursor) lines.push({ row: helpRow('   ', entry.left, left, entry.right), entry: i });
-    else for (const row of chosenRows(entry, left, width, look)) lines.push({ row, entry: i });
+    else for (const row of chosenRows(entry, left, width, glyphs)) lines.push({ row, entry: i });
   }
   const at = Math.max(
     0,
@@ -198,7 +198,7 @@ function helpView(
         ];
   const shown = lines.slice(top, top + room).map(({ row }) => row);
   return [
-    renderPanelTitle(overlay.palette ? 'PALETTE' : 'HELP', width, look, note),
+    renderPanelTitle(overlay.palette ? 'PALETTE' : 'HELP', width, glyphs, note),
     ...(entries.length === 0 ? [createTableCell(' Nothing matches.', 'dim')] : shown),
   ];
 }

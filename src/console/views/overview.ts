@@ -27,29 +27,33 @@ import { renderNodeDetails } from './node-detail.ts';
 import { renderNodeTable } from './node-table.ts';
 import { createTableCell, renderLabelValuePairs, renderPanelTitle } from './parts.ts';
 
-export function renderClusterOverview(state: ConsoleState, area: ConsoleViewArea, look: TerminalGlyphs): readonly TerminalRow[] {
-  if (!doesClusterReportLogEntries(state.picture)) return withDatabases(state, area, look);
+export function renderClusterOverview(
+  state: ConsoleState,
+  area: ConsoleViewArea,
+  glyphs: TerminalGlyphs,
+): readonly TerminalRow[] {
+  if (!doesClusterReportLogEntries(state.status)) return withDatabases(state, area, glyphs);
   switch (classifyTerminalSize(state.size)) {
     case 'L':
-      return large(state, area, look);
+      return large(state, area, glyphs);
     case 'M':
-      return medium(state, area, look);
+      return medium(state, area, glyphs);
     default:
-      return small(state, area, look);
+      return small(state, area, glyphs);
   }
 }
 
-function small(state: ConsoleState, { width, height }: ConsoleViewArea, look: TerminalGlyphs): readonly TerminalRow[] {
-  const count = state.picture.nodes.length;
+function small(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const count = state.status.nodes.length;
   const [nodes = 0, strip = 0, events = 0] = allocatePanelHeights(height, [
     { least: Math.min(count + 2, height), most: count + 2 },
     { least: Math.min(count + 2, 8), most: count + 2 },
     { least: 3, most: height },
   ]);
   return [
-    ...renderNodeTable(state, width, nodes, look),
-    ...(strip > 2 ? logStrip(state, width, strip, look) : []),
-    ...renderRecentEventsPanel(state, width, events, look),
+    ...renderNodeTable(state, width, nodes, glyphs),
+    ...(strip > 2 ? logStrip(state, width, strip, glyphs) : []),
+    ...renderRecentEventsPanel(state, width, events, glyphs),
   ];
 }
 
@@ -57,50 +61,50 @@ function small(state: ConsoleState, { width, height }: ConsoleViewArea, look: Te
 const SIDE_COLUMN_FROM = 110;
 
 /** Draws the overview for clusters that report database files, such as etcd: databases and problems replace the logs. */
-function withDatabases(state: ConsoleState, { width, height }: ConsoleViewArea, look: TerminalGlyphs): readonly TerminalRow[] {
-  const count = state.picture.nodes.length;
+function withDatabases(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const count = state.status.nodes.length;
   const right = width < SIDE_COLUMN_FROM ? 0 : Math.min(50, Math.max(38, count * 7 + 12));
   const left = right === 0 ? width : width - right - 3;
-  const databases = renderEtcdDatabasesPanel(state, left, look);
+  const databases = renderEtcdDatabasesPanel(state, left, glyphs);
   const [top = 0, middle = 0, problems = 0, events = 0] = allocatePanelHeights(height, [
     { least: Math.min(count + 2, height), most: count + 2 },
     { least: databases.length, most: databases.length },
     { least: 4, most: Math.max(6, Math.floor(height * 0.4)) },
     { least: 2, most: height },
   ]);
-  const troubles = renderEtcdDatabaseProblemsPanel(state, left, problems, look);
+  const troubles = renderEtcdDatabaseProblemsPanel(state, left, problems, glyphs);
   const column = [
-    ...fitRowsToHeight(renderNodeTable(state, left, top, look, right > 0), top),
+    ...fitRowsToHeight(renderNodeTable(state, left, top, glyphs, right > 0), top),
     ...databases.slice(0, middle),
     ...troubles,
-    ...renderRecentEventsPanel(state, left, events + problems - troubles.length, look),
+    ...renderRecentEventsPanel(state, left, events + problems - troubles.length, glyphs),
   ];
   if (right === 0) return column;
-  const beside = [...renderLinksPanel(state, right, look), [], ...sideColumn(state, right, height - count - 3, look)];
+  const beside = [...renderLinksPanel(state, right, glyphs), [], ...sideColumn(state, right, height - count - 3, glyphs)];
   return joinPanelsSideBySide(
     [
       { rows: fitRowsToHeight(column, height), width: left },
       { rows: fitRowsToHeight(beside, height), width: right },
     ],
-    look,
+    glyphs,
   );
 }
 
 /** Draws the newest entries of every node's log for the overview. */
-function logStrip(state: ConsoleState, width: number, height: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function logStrip(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const plan = computeLogMatrixLayout(state, width);
   const window = overviewRaftLogWindow(state, width);
-  const rows = renderLogMatrix(state, { plan, window, width, index: null, marks: false }, look);
-  return [stripTitle(state, width, look), ...rows].slice(0, height);
+  const rows = renderLogMatrix(state, { plan, window, width, index: null, marks: false }, glyphs);
+  return [stripTitle(state, width, glyphs), ...rows].slice(0, height);
 }
 
-const stripTitle = memoizeRenderingByStateFields([], (_, width: number, look: TerminalGlyphs): TerminalRow => {
-  const explained = renderLogMatrixLegend(look, false);
-  return renderPanelTitle('LOG', width, look, measureRowWidth(explained) + 16 <= width ? explained : []);
+const stripTitle = memoizeRenderingByStateFields([], (_, width: number, glyphs: TerminalGlyphs): TerminalRow => {
+  const explained = renderLogMatrixLegend(glyphs, false);
+  return renderPanelTitle('LOG', width, glyphs, measureRowWidth(explained) + 16 <= width ? explained : []);
 });
 
-function medium(state: ConsoleState, { width, height }: ConsoleViewArea, look: TerminalGlyphs): readonly TerminalRow[] {
-  const count = state.picture.nodes.length;
+function medium(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const count = state.status.nodes.length;
   const right = Math.min(50, Math.max(38, count * 7 + 12));
   const left = width - right - 3;
   const [top = 0, strip = 0, bottom = 0] = allocatePanelHeights(height, [
@@ -110,31 +114,31 @@ function medium(state: ConsoleState, { width, height }: ConsoleViewArea, look: T
   ]);
   const upper = joinPanelsSideBySide(
     [
-      { rows: renderNodeTable(state, left, top, look, true), width: left },
-      { rows: renderLinksPanel(state, right, look), width: right },
+      { rows: renderNodeTable(state, left, top, glyphs, true), width: left },
+      { rows: renderLinksPanel(state, right, glyphs), width: right },
     ],
-    look,
+    glyphs,
   );
   const lower = joinPanelsSideBySide(
     [
-      { rows: renderRecentEventsPanel(state, left, bottom, look), width: left },
-      { rows: sideColumn(state, right, bottom, look), width: right },
+      { rows: renderRecentEventsPanel(state, left, bottom, glyphs), width: left },
+      { rows: sideColumn(state, right, bottom, glyphs), width: right },
     ],
-    look,
+    glyphs,
   );
-  return [...fitRowsToHeight(upper, top), ...fitRowsToHeight(logStrip(state, width, strip, look), strip), ...lower];
+  return [...fitRowsToHeight(upper, top), ...fitRowsToHeight(logStrip(state, width, strip, glyphs), strip), ...lower];
 }
 
 /** Draws the overview's side column with the injected faults and key figures of the leader. */
-function sideColumn(state: ConsoleState, width: number, height: number, look: TerminalGlyphs): readonly TerminalRow[] {
-  const vitals = vitalsPanel(state, width, look);
-  const faults = Math.max(2, Math.min(state.picture.faults.length + 1, height - vitals.length - 1));
-  return [...fitRowsToHeight(renderActiveFaultsPanel(state, width, faults, look), faults), [], ...vitals].slice(0, height);
+function sideColumn(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const vitals = vitalsPanel(state, width, glyphs);
+  const faults = Math.max(2, Math.min(state.status.faults.length + 1, height - vitals.length - 1));
+  return [...fitRowsToHeight(renderActiveFaultsPanel(state, width, faults, glyphs), faults), [], ...vitals].slice(0, height);
 }
 
-function vitalsPanel(state: ConsoleState, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
-  const leader = findLeaderNode(state.picture);
-  const title = renderPanelTitle(leader === null ? 'LEADER' : `LEADER ${leader.id}`, width, look);
+function vitalsPanel(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const leader = findLeaderNode(state.status);
+  const title = renderPanelTitle(leader === null ? 'LEADER' : `LEADER ${leader.id}`, width, glyphs);
   if (leader?.status == null) return [title, createTableCell(' There is no leader.', 'warn')];
   const { status } = leader;
   const waiting = status.lastIndex - status.commitIndex;
@@ -154,7 +158,7 @@ function vitalsPanel(state: ConsoleState, width: number, look: TerminalGlyphs): 
       ['p99', status.sync.count === 0 ? '-' : formatDurationMs(status.sync.p99Ms)],
       ['syncs', formatWithCommas(status.sync.count)],
     ]),
-    ...(doesClusterReportLogEntries(state.picture)
+    ...(doesClusterReportLogEntries(state.status)
       ? [
           renderLabelValuePairs([
             [' sessions', formatWithCommas(status.sessions)],
@@ -165,8 +169,8 @@ function vitalsPanel(state: ConsoleState, width: number, look: TerminalGlyphs): 
   ];
 }
 
-function large(state: ConsoleState, { width, height }: ConsoleViewArea, look: TerminalGlyphs): readonly TerminalRow[] {
-  const count = state.picture.nodes.length;
+function large(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const count = state.status.nodes.length;
   const right = Math.min(64, Math.max(52, Math.floor(width * 0.3)));
   const left = width - right - 3;
   const [top = 0, strip = 0, bottom = 0] = allocatePanelHeights(height, [
@@ -178,32 +182,32 @@ function large(state: ConsoleState, { width, height }: ConsoleViewArea, look: Te
   const matrix = renderLogMatrix(
     state,
     { plan, window: overviewRaftLogWindow(state, left), width: left, index: null, marks: true },
-    look,
+    glyphs,
   );
   const leftColumn = [
-    ...fitRowsToHeight(renderNodeTable(state, left, top, look, true), top),
-    ...fitRowsToHeight([renderPanelTitle('LOG', left, look, renderLogMatrixLegend(look, true)), ...matrix], strip),
-    ...renderRecentEventsPanel(state, left, bottom, look),
+    ...fitRowsToHeight(renderNodeTable(state, left, top, glyphs, true), top),
+    ...fitRowsToHeight([renderPanelTitle('LOG', left, glyphs, renderLogMatrixLegend(glyphs, true)), ...matrix], strip),
+    ...renderRecentEventsPanel(state, left, bottom, glyphs),
   ];
-  const node = state.picture.nodes.find(({ id }) => id === state.nodeCursor) ?? null;
+  const node = state.status.nodes.find(({ id }) => id === state.nodeCursor) ?? null;
   const rightColumn = [
-    ...renderLinksPanel(state, right, look),
+    ...renderLinksPanel(state, right, glyphs),
     [],
     ...fitRowsToHeight(
-      renderActiveFaultsPanel(state, right, Math.min(8, state.picture.faults.length + 2), look),
-      Math.min(8, state.picture.faults.length + 2),
+      renderActiveFaultsPanel(state, right, Math.min(8, state.status.faults.length + 2), glyphs),
+      Math.min(8, state.status.faults.length + 2),
     ),
-    ...vitalsPanel(state, right, look),
+    ...vitalsPanel(state, right, glyphs),
     [],
-    ...(node === null ? [] : renderNodeDetails(state, node, right, look)),
+    ...(node === null ? [] : renderNodeDetails(state, node, right, glyphs)),
     [],
   ];
-  const plots = renderMetricsPlotColumn(state, { width: right, height: height - rightColumn.length }, look);
+  const plots = renderMetricsPlotColumn(state, { width: right, height: height - rightColumn.length }, glyphs);
   return joinPanelsSideBySide(
     [
       { rows: fitRowsToHeight(leftColumn, height), width: left },
       { rows: fitRowsToHeight([...rightColumn, ...plots], height), width: right },
     ],
-    look,
+    glyphs,
   );
 }

@@ -14,11 +14,11 @@ import {
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 
 /** Draws a panel title across the whole width: `── NODES 4/5 ─────────── remark ──`. */
-export function renderPanelTitle(title: string, width: number, look: TerminalGlyphs, remark: TerminalRow = []): TerminalRow {
-  const line = look.horizontal;
+export function renderPanelTitle(title: string, width: number, glyphs: TerminalGlyphs, remark: TerminalRow = []): TerminalRow {
+  const line = glyphs.horizontal;
   const head: TerminalRow = [
     createTextSpan(`${line} `, 'dim'),
-    createTextSpan(truncateTextToWidth(title, Math.max(0, width - 4), look.ellipsis), 'title'),
+    createTextSpan(truncateTextToWidth(title, Math.max(0, width - 4), glyphs.ellipsis), 'title'),
     createTextSpan(' ', 'dim'),
   ];
   const room = width - measureRowWidth(head);
@@ -29,7 +29,7 @@ export function renderPanelTitle(title: string, width: number, look: TerminalGly
   return truncateRowToWidth(
     [...head, createTextSpan(line.repeat(Math.max(0, room - measureRowWidth(note))), 'dim'), ...note],
     width,
-    look.ellipsis,
+    glyphs.ellipsis,
   );
 }
 
@@ -48,7 +48,7 @@ export interface ConsoleTableColumn {
 export function renderTable(
   columns: readonly ConsoleTableColumn[],
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): { readonly header: TerminalRow; readonly rows: readonly TerminalRow[] } {
   let kept = columns.map((column) => {
     const natural = Math.max(measureTextWidth(column.title), ...column.cells.map(measureRowWidth));
@@ -69,7 +69,7 @@ export function renderTable(
   const line = (cellOf: (column: ConsoleTableColumn) => TerminalRow): TerminalRow =>
     kept.flatMap((column, i) => [
       ...(i === 0 ? [] : [createTextSpan('  ')]),
-      ...aligned(cellOf(column), widths[i] ?? 0, column.align, look),
+      ...aligned(cellOf(column), widths[i] ?? 0, column.align, glyphs),
     ]);
   return {
     header: line((column) => [createTextSpan(column.title, 'dim')]),
@@ -77,10 +77,10 @@ export function renderTable(
   };
 }
 
-function aligned(cell: TerminalRow, width: number, align: 'left' | 'right', look: TerminalGlyphs): TerminalRow {
+function aligned(cell: TerminalRow, width: number, align: 'left' | 'right', glyphs: TerminalGlyphs): TerminalRow {
   const missing = width - measureRowWidth(cell);
   if (align === 'right' && missing > 0) return [createTextSpan(' '.repeat(missing)), ...cell];
-  return fitRowToWidth(cell, width, look.ellipsis);
+  return fitRowToWidth(cell, width, glyphs.ellipsis);
 }
 
 export const createTableCell = (text: string, style: TerminalTextStyle = 'plain'): TerminalRow => [createTextSpan(text, style)];
@@ -104,19 +104,19 @@ export function nodeRoleStyle({ state, status }: ObservedNode): TerminalTextStyl
   return status.role === 'candidate' || status.role === 'pre-candidate' || status.repairing ? 'warn' : 'plain';
 }
 
-export function nodeRoleGlyph({ state, status }: ObservedNode, look: TerminalGlyphs): string {
-  if (state === 'down') return look.down;
-  if (state === 'paused') return look.paused;
-  if (status === null) return look.unknown;
+export function nodeRoleGlyph({ state, status }: ObservedNode, glyphs: TerminalGlyphs): string {
+  if (state === 'down') return glyphs.down;
+  if (state === 'paused') return glyphs.paused;
+  if (status === null) return glyphs.unknown;
   switch (status.role) {
     case 'leader':
-      return look.leader;
+      return glyphs.leader;
     case 'follower':
-      return look.follower;
+      return glyphs.follower;
     case 'learner':
-      return look.learner;
+      return glyphs.learner;
     default:
-      return look.candidate;
+      return glyphs.candidate;
   }
 }
 
@@ -127,8 +127,8 @@ export function raftTermStyle(term: number): TerminalTextStyle {
 }
 
 /** Draws two cells at the start of a node's row: the first marks the cursor, the second a node that the user has marked. */
-export function renderRowCursorAndMark(here: boolean, marked: boolean, look: TerminalGlyphs): TerminalRow {
-  return [createTextSpan(here ? look.cursor : ' ', 'key'), createTextSpan(marked ? look.mark : ' ', 'key')];
+export function renderRowCursorAndMark(here: boolean, marked: boolean, glyphs: TerminalGlyphs): TerminalRow {
+  return [createTextSpan(here ? glyphs.cursor : ' ', 'key'), createTextSpan(marked ? glyphs.mark : ' ', 'key')];
 }
 
 /** Draws the filter of a list for the list's title: `filter n2  `. Empty without a filter. */

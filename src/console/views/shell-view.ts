@@ -27,28 +27,28 @@ export interface RenderedConsoleView {
 export function renderShellView(
   state: ConsoleState,
   { width, height }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): RenderedConsoleView {
-  const menu = renderCompletionCandidates(state.prompt, width, Math.max(0, Math.min(8, height - 4)), look);
-  const note = previewRow(state.prompt, width, look);
+  const menu = renderCompletionCandidates(state.prompt, width, Math.max(0, Math.min(8, height - 4)), glyphs);
+  const note = previewRow(state.prompt, width, glyphs);
   const room = consoleShellTranscriptHeight(height, menu.length + note.length);
-  const all = state.transcript.length === 0 ? welcome(look) : renderConsoleShellTranscript(state, width, look);
+  const all = state.transcript.length === 0 ? welcome(glyphs) : renderConsoleShellTranscript(state, width, glyphs);
   const back = Math.min(state.transcriptTop, Math.max(0, all.length - room));
   const shown = all.slice(Math.max(0, all.length - room - back), all.length - back);
   const remark: TerminalRow = back > 0 ? [createTextSpan(`${back} lines below, PgDn`, 'key')] : [];
-  const title = renderPanelTitle('SHELL', width, look, remark);
+  const title = renderPanelTitle('SHELL', width, glyphs, remark);
   const { row, x } = renderPromptLine(
     escapeForTerminal(formatConsoleShellPrompt(state)),
     state.prompt.line,
     width,
-    look,
+    glyphs,
     suggestLineFromCommandHistory(state.prompt.line.text, state.history),
   );
   const rows = [title, ...shown, row, ...note, ...menu];
   return { rows, cursor: { x, y: 1 + shown.length } };
 }
 
-function welcome(look: TerminalGlyphs): readonly TerminalRow[] {
+function welcome(glyphs: TerminalGlyphs): readonly TerminalRow[] {
   return [
     [
       createTextSpan(' put greeting "hello"', 'string'),
@@ -57,7 +57,7 @@ function welcome(look: TerminalGlyphs): readonly TerminalRow[] {
     [
       createTextSpan(' Tab completes, ', 'dim'),
       createTextSpan('help', 'key'),
-      createTextSpan(` lists every command ${look.dot} `, 'dim'),
+      createTextSpan(` lists every command ${glyphs.dot} `, 'dim'),
       createTextSpan('Esc', 'key'),
       createTextSpan(' returns to the previous view', 'dim'),
     ],
@@ -69,14 +69,14 @@ export function renderPromptLine(
   prompt: string,
   line: LineEditorState,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   ghost = '',
 ): { readonly row: TerminalRow; readonly x: number } {
-  const lead = truncateTextToWidth(line.search === null ? prompt : searchPrompt(line), Math.floor(width / 2), look.ellipsis);
+  const lead = truncateTextToWidth(line.search === null ? prompt : searchPrompt(line), Math.floor(width / 2), glyphs.ellipsis);
   const room = Math.max(2, width - measureTextWidth(lead) - 1);
   const beforeCursor = escapeForTerminal(line.text.slice(Math.max(0, line.cursor - room * 16), line.cursor));
   const afterCursor = sanitizeUntrustedText(line.text.slice(line.cursor), room);
-  const left = tailOf(beforeCursor, room - 1, line.cursor > room * 16, look);
+  const left = tailOf(beforeCursor, room - 1, line.cursor > room * 16, glyphs);
   const used = measureTextWidth(left);
   const right = textPrefixOfWidth(afterCursor, room - used);
   const grey =
@@ -92,12 +92,12 @@ function searchPrompt(line: LineEditorState): string {
 }
 
 /** Returns the end of a text that fits into `width` cells, after an ellipsis if the text is truncated. */
-function tailOf(text: string, width: number, already: boolean, look: TerminalGlyphs): string {
+function tailOf(text: string, width: number, already: boolean, glyphs: TerminalGlyphs): string {
   if (!already && measureTextWidth(text) <= width) return text;
   let from = Math.max(0, text.length - width);
   while (from < text.length && measureTextWidth(text.slice(from)) > width - 1) from += 1;
   if (/^[\udc00-\udfff]/.test(text.slice(from))) from += 1;
-  return look.ellipsis + text.slice(from);
+  return glyphs.ellipsis + text.slice(from);
 }
 
 /** Draws the candidates for completing the typed command in columns, as in a shell. */
@@ -105,7 +105,7 @@ export function renderCompletionCandidates(
   { candidates }: ConsoleCommandPromptState,
   width: number,
   maxRows: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   if (candidates.length === 0 || maxRows === 0) return [];
   const described = candidates.some(({ summary }) => summary !== '');
@@ -114,7 +114,7 @@ export function renderCompletionCandidates(
     const rows = candidates.map(
       ({ text, summary }): TerminalRow => [
         createTextSpan(
-          `  ${padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(text, 24), longest, look.ellipsis), longest)}  `,
+          `  ${padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(text, 24), longest, glyphs.ellipsis), longest)}  `,
           'key',
         ),
         createTextSpan(summary, 'dim'),
@@ -135,7 +135,7 @@ export function renderCompletionCandidates(
       .slice(i, i + perRow)
       .map(({ text }) =>
         createTextSpan(
-          padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(text, 40), cellWidth - 1, look.ellipsis), cellWidth),
+          padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(text, 40), cellWidth - 1, glyphs.ellipsis), cellWidth),
           'key',
         ),
       );
@@ -147,9 +147,9 @@ export function renderCompletionCandidates(
 function previewRow(
   { preview, candidates }: ConsoleCommandPromptState,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   if (preview === null || candidates.length > 0) return [];
   const style: TerminalTextStyle = preview.severity === 'info' ? 'dim' : preview.severity === 'warn' ? 'warn' : 'bad';
-  return [[createTextSpan(truncateTextToWidth(` ${escapeForTerminal(preview.text)}`, width, look.ellipsis), style)]];
+  return [[createTextSpan(truncateTextToWidth(` ${escapeForTerminal(preview.text)}`, width, glyphs.ellipsis), style)]];
 }

@@ -15,17 +15,17 @@ import { renderLabelValuePairs, renderPanelTitle } from './parts.ts';
 export function renderTortureTestPanel(
   { progress, end }: TortureRunState,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   quit: string,
 ): readonly TerminalRow[] {
   const rows = [
     ...(progress === null ? [[createTextSpan(' The run is starting.', 'dim')]] : numbers(progress)),
-    ...(end === null ? standing(progress, width, look) : ending(end, width, look)),
+    ...(end === null ? standing(progress, width, glyphs) : ending(end, width, glyphs)),
   ];
   const title = progress === null || end !== null ? 'TORTURE' : `TORTURE epoch ${progress.epoch}: ${progress.phase}`;
   return [
-    renderPanelTitle(title, width, look, remark(progress, end, quit)),
-    ...rows.map((row) => truncateRowToWidth(row, width, look.ellipsis)),
+    renderPanelTitle(title, width, glyphs, remark(progress, end, quit)),
+    ...rows.map((row) => truncateRowToWidth(row, width, glyphs.ellipsis)),
   ];
 }
 
@@ -35,17 +35,17 @@ export function renderTortureTestPanel(
 export function renderTortureTestLine(
   { progress, end }: TortureRunState,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
   quit: string,
 ): TerminalRow {
   if (end !== null) {
-    const [glyph, style] = marks(end.verdict, look);
+    const [glyph, style] = marks(end.verdict, glyphs);
     return [createTextSpan(`${glyph} Torture: ${sanitizeUntrustedText(end.text, width)}; ${quit} quits`, style)];
   }
   if (progress === null) return [createTextSpan('Torture run is starting.', 'bold')];
   const { epoch, phase, faults, opsPerSecond, violations, leftMs } = progress;
   if (violations.length > 0)
-    return [createTextSpan(`${look.broken} Torture: ${sanitizeUntrustedText(violations[0] ?? '', width)}`, 'bad')];
+    return [createTextSpan(`${glyphs.broken} Torture: ${sanitizeUntrustedText(violations[0] ?? '', width)}`, 'bad')];
   const now = faults.length === 0 ? '' : ` (${faults.join(', ')})`;
   const text = `Torture, epoch ${epoch}: ${phase}${now}, ${formatWithCommas(opsPerSecond)}/s, ${leftText(leftMs)}`;
   return [createTextSpan(sanitizeUntrustedText(text, width), 'bold')];
@@ -83,30 +83,30 @@ function numbers(progress: TortureProgress): readonly TerminalRow[] {
   ];
 }
 
-function standing(progress: TortureProgress | null, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function standing(progress: TortureProgress | null, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   if (progress === null) return [];
   const { faults, violations } = progress;
   const now: TerminalRow = [
     createTextSpan(' active faults ', 'dim'),
     faults.length === 0 ? createTextSpan('none') : createTextSpan(sanitizeUntrustedText(faults.join(', '), width), 'warn'),
   ];
-  return violations.length === 0 ? [now] : [now, problemRow(violations, width, look)];
+  return violations.length === 0 ? [now] : [now, problemRow(violations, width, glyphs)];
 }
 
 function ending(
   { verdict, text, problems, folder }: TortureRunOutcome,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const [glyph, style] = marks(verdict, look);
+  const [glyph, style] = marks(verdict, glyphs);
   const said: TerminalRow = [createTextSpan(` ${glyph} `, style), createTextSpan(text, style)];
   const row: TerminalRow = problems.length === 0 ? said : [...said, createTextSpan(': ', style), ...words(problems, width)];
   if (folder === null) return [row];
   return [row, [createTextSpan('   report, history and events: ', 'dim'), createTextSpan(sanitizeUntrustedText(folder, width))]];
 }
 
-function problemRow(problems: readonly string[], width: number, look: TerminalGlyphs): TerminalRow {
-  return [createTextSpan(` ${look.broken} `, 'bad'), ...words(problems, width)];
+function problemRow(problems: readonly string[], width: number, glyphs: TerminalGlyphs): TerminalRow {
+  return [createTextSpan(` ${glyphs.broken} `, 'bad'), ...words(problems, width)];
 }
 
 function words(problems: readonly string[], width: number): TerminalRow {
@@ -114,7 +114,7 @@ function words(problems: readonly string[], width: number): TerminalRow {
   return [createTextSpan(`${which}${sanitizeUntrustedText(problems[0] ?? '', width)}`, 'bad')];
 }
 
-function marks(verdict: TortureVerdict, look: TerminalGlyphs): readonly [glyph: string, style: TerminalTextStyle] {
-  if (verdict === 'kept') return [look.holds, 'good'];
-  return verdict === 'interrupted' ? [look.unknown, 'warn'] : [look.broken, 'bad'];
+function marks(verdict: TortureVerdict, glyphs: TerminalGlyphs): readonly [glyph: string, style: TerminalTextStyle] {
+  if (verdict === 'kept') return [glyphs.holds, 'good'];
+  return verdict === 'interrupted' ? [glyphs.unknown, 'warn'] : [glyphs.broken, 'bad'];
 }

@@ -30,9 +30,9 @@ export function consoleShellTranscriptHeight(height: number, below: number): num
 export function renderConsoleShellTranscript(
   { transcript }: Pick<ConsoleState, 'transcript'>,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  return transcript.flatMap((entry) => entryRows(entry, width, look));
+  return transcript.flatMap((entry) => entryRows(entry, width, glyphs));
 }
 
 /** Scrolls the shell's output back by `rows`, or forward if negative, but not beyond its ends. */
@@ -52,15 +52,15 @@ export function consoleShellTranscriptPageRows(state: ConsoleState): number {
   return Math.max(1, consoleShellTranscriptHeight(computeViewArea(state).height, 0) - 1);
 }
 
-function entryRows(entry: ConsoleShellTranscriptEntry, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function entryRows(entry: ConsoleShellTranscriptEntry, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const said: TerminalRow = [
     createTextSpan(entry.prompt, 'dim'),
     createTextSpan(sanitizeUntrustedText(entry.line, width), 'bold'),
   ];
   const soFar = (entry.soFar ?? []).map((line): TerminalRow => [createTextSpan(sanitizeUntrustedText(line, width))]);
-  if (entry.result === null) return [said, ...soFar, [createTextSpan(` ${look.ellipsis} running, Ctrl-C stops it`, 'dim')]];
+  if (entry.result === null) return [said, ...soFar, [createTextSpan(` ${glyphs.ellipsis} running, Ctrl-C stops it`, 'dim')]];
   const style: TerminalTextStyle = entry.result.exit === 0 ? 'plain' : entry.result.exit === 3 ? 'warn' : 'bad';
-  const told = resultLines(entry.result, width, look);
+  const told = resultLines(entry.result, width, glyphs);
   const lines = told.map((line): TerminalRow => [createTextSpan(sanitizeUntrustedText(line, width), style)]);
   const all = [said, ...soFar, ...lines];
   return entry.result.trailer === ''
@@ -71,15 +71,15 @@ function entryRows(entry: ConsoleShellTranscriptEntry, width: number, look: Term
 function resultLines(
   { lines, prose }: NonNullable<ConsoleShellTranscriptEntry['result']>,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly string[] {
   if (prose === true)
-    return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width, look.ellipsis));
+    return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width, glyphs.ellipsis));
   const [only = '', ...others] = lines;
   if (others.length > 0 || only.length <= width) return lines;
   const said = sanitizeUntrustedText(only, width * 4);
   if (said.split(' ').every((word) => measureTextWidth(word) <= width) && measureTextWidth(said) <= width * 3)
-    return wrapTextByWord(said, width, look.ellipsis);
+    return wrapTextByWord(said, width, glyphs.ellipsis);
   const rows = wrapTextByGrapheme(sanitizeUntrustedText(only, width * (VALUE_ROWS + 1)), width, VALUE_ROWS + 1);
-  return rows.length <= VALUE_ROWS ? rows : [...rows.slice(0, VALUE_ROWS), look.ellipsis];
+  return rows.length <= VALUE_ROWS ? rows : [...rows.slice(0, VALUE_ROWS), glyphs.ellipsis];
 }

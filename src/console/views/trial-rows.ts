@@ -23,15 +23,15 @@ export function displayedFaultExperimentOutcome({ events, wall }: ConsoleState, 
 export function renderFaultExperimentVerdict(
   state: ConsoleState,
   fault: Pick<ActiveFault, 'id'>,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): StyledTextSpan {
   const trial = findFaultExperiment(state, fault);
   if (trial === null) return createTextSpan('');
   switch (displayedFaultExperimentOutcome(state, trial).verdict) {
     case 'kept':
-      return createTextSpan(`${look.holds} as predicted`, 'good');
+      return createTextSpan(`${glyphs.holds} as predicted`, 'good');
     case 'broken':
-      return createTextSpan(`${look.broken} not as predicted`, 'bad');
+      return createTextSpan(`${glyphs.broken} not as predicted`, 'bad');
     case 'open':
       return createTextSpan('measuring', 'dim');
     case 'cut short':
@@ -44,29 +44,29 @@ export function renderFaultExperiment(
   state: ConsoleState,
   fault: ActiveFault,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const trial = findFaultExperiment(state, fault);
-  const title = renderPanelTitle(`FAULT ${fault.id}`, width, look, [renderFaultExperimentVerdict(state, fault, look)]);
+  const title = renderPanelTitle(`FAULT ${fault.id}`, width, glyphs, [renderFaultExperimentVerdict(state, fault, glyphs)]);
   if (trial === null)
     return [title, createTableCell(' This fault is older than this console, so there is no prediction.', 'dim')];
-  return [title, ...told(displayedFaultExperimentOutcome(state, trial), width, look)];
+  return [title, ...told(displayedFaultExperimentOutcome(state, trial), width, glyphs)];
 }
 
 function told(
   { predicted, observed, wrong }: FaultExperimentOutcome,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const labelled = (label: string, text: string, style: StyledTextSpan['style']): readonly TerminalRow[] =>
-    wrapTextByWord(sanitizeUntrustedText(text, width * 4), width - 13, look.ellipsis).map((line, i) => [
+    wrapTextByWord(sanitizeUntrustedText(text, width * 4), width - 13, glyphs.ellipsis).map((line, i) => [
       createTextSpan(` ${(i === 0 ? label : '').padEnd(11)}`, 'dim'),
       createTextSpan(line, style),
     ]);
   return [
     ...labelled('predicted', predicted, 'plain'),
     ...labelled('observed', observed === '' ? 'not known yet' : observed, observed === '' ? 'dim' : 'plain'),
-    ...(wrong.length === 0 ? [] : labelled(`${look.broken} but`, wrong.join(', '), 'bad')),
+    ...(wrong.length === 0 ? [] : labelled(`${glyphs.broken} but`, wrong.join(', '), 'bad')),
   ];
 }
 
@@ -84,9 +84,9 @@ export function renderEndedFaults(
   state: ConsoleState,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const active = new Set(state.picture.faults.map(({ id }) => id));
+  const active = new Set(state.status.faults.map(({ id }) => id));
   const ended = state.trials.list.filter(({ fault }) => !active.has(fault.id) && fault.since <= state.wall).toReversed();
   if (ended.length === 0 || height < 2) return [];
   const rows = ended.slice(0, height - 1).map((trial): TerminalRow => {
@@ -95,9 +95,9 @@ export function renderEndedFaults(
       createTextSpan(` ${formatClockTime(trial.fault.since, false)} `, 'dim'),
       createTextSpan(sanitizeUntrustedText(trial.fault.command, width)),
       createTextSpan('  '),
-      renderFaultExperimentVerdict(state, trial.fault, look),
+      renderFaultExperimentVerdict(state, trial.fault, glyphs),
       createTextSpan(observed === '' ? '' : `  ${observed}`, 'dim'),
     ];
   });
-  return [renderPanelTitle(`ENDED ${ended.length}`, width, look), ...rows];
+  return [renderPanelTitle(`ENDED ${ended.length}`, width, glyphs), ...rows];
 }

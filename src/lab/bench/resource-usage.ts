@@ -26,7 +26,7 @@ interface Reading {
   readonly atMs: number;
 }
 
-interface Look {
+interface Sample {
   readonly nodes: readonly ObservedNode[];
   readonly self: Reading;
   readonly completed: number;
@@ -37,19 +37,19 @@ const PATIENCE_MS = 2_000;
 
 /** Measures processor time and memory of the nodes and of this program during the measured period of a benchmark. */
 export class BenchmarkResourceUsageMeter {
-  readonly #driver: Pick<ClusterDriver, 'picture' | 'refresh'>;
-  readonly #looks: Look[] = [];
+  readonly #driver: Pick<ClusterDriver, 'status' | 'refresh'>;
+  readonly #samples: Sample[] = [];
 
-  constructor(driver: Pick<ClusterDriver, 'picture' | 'refresh'>) {
+  constructor(driver: Pick<ClusterDriver, 'status' | 'refresh'>) {
     this.#driver = driver;
   }
 
-  async look(completed: number): Promise<void> {
+  async poll(completed: number): Promise<void> {
     const atMs = performance.now();
     const { user, system } = process.cpuUsage();
     await this.#driver.refresh(PATIENCE_MS);
-    this.#looks.push({
-      nodes: this.#driver.picture().nodes,
+    this.#samples.push({
+      nodes: this.#driver.status().nodes,
       self: { busyMs: (user + system) / 1_000, atMs },
       completed,
       atMs,
@@ -58,7 +58,7 @@ export class BenchmarkResourceUsageMeter {
 
   /** The measured resource usage; null unless it was read at both the start and the end of the benchmark's measured period. */
   report(): BenchmarkResourceUsageReport | null {
-    const [from, to] = this.#looks;
+    const [from, to] = this.#samples;
     if (from === undefined || to === undefined) return null;
     const perMs = (to.completed - from.completed) / (to.atMs - from.atMs);
     const rows = to.nodes.map((node) => nodeUsage(from.nodes.find(({ id }) => id === node.id) ?? null, node, perMs));

@@ -11,7 +11,7 @@ import type { RaftEvent } from '../../store/raft/messages.ts';
  */
 export interface ExecutedLessonStatement {
   /** The command as the lesson contains it, with names instead of node ids, such as `kill $first`. */
-  readonly deed: string;
+  readonly statement: string;
   readonly lines: readonly string[];
   readonly from: number;
   readonly to: number;
@@ -35,7 +35,7 @@ export interface ElectionCandidateVotes {
 type Told<Type extends RaftEvent['type']> = RaftEvent & { readonly type: Type };
 
 export class LessonObservations {
-  readonly #picture: () => ClusterStatus;
+  readonly #status: () => ClusterStatus;
   readonly #fill: (text: string) => string;
   readonly #events: ClusterEvent[] = [];
   readonly #done: ExecutedLessonStatement[] = [];
@@ -43,8 +43,8 @@ export class LessonObservations {
   readonly #words = new Map<string, readonly string[]>();
 
   /** `fill` replaces each `$name` in a lesson's text by the node to which the lesson has given this name. */
-  constructor(picture: () => ClusterStatus, fill: (text: string) => string) {
-    this.#picture = picture;
+  constructor(status: () => ClusterStatus, fill: (text: string) => string) {
+    this.#status = status;
     this.#fill = fill;
   }
 
@@ -56,8 +56,8 @@ export class LessonObservations {
     this.#done.push(done);
   }
 
-  get picture(): ClusterStatus {
-    return this.#picture();
+  get status(): ClusterStatus {
+    return this.#status();
   }
 
   /** Returns the node to which the lesson has given a name such as `first`. */
@@ -69,8 +69,8 @@ export class LessonObservations {
    * Returns the newest executed command of the lesson that starts with `words`; null if there is none, for example after resuming
    * the lesson in the middle.
    */
-  deed(words: string): ExecutedLessonStatement | null {
-    return this.#done.findLast(({ deed }) => deed.startsWith(words)) ?? null;
+  statement(words: string): ExecutedLessonStatement | null {
+    return this.#done.findLast(({ statement }) => statement.startsWith(words)) ?? null;
   }
 
   /**
@@ -78,13 +78,13 @@ export class LessonObservations {
    * happened`. `words`: how the command begins.
    */
   answer(words: string): string | null {
-    const done = this.deed(words);
+    const done = this.statement(words);
     return done === null ? null : done.lines.join(' ').replace(/^[a-z][a-z0-9-]*: (?=unknown|refused|no answer|OK|")/, '');
   }
 
   /** Returns how many milliseconds a command of the lesson took; null if it has not run. `words`: how the command begins. */
   tookMs(words: string): number | null {
-    const done = this.deed(words);
+    const done = this.statement(words);
     return done === null ? null : done.to - done.from;
   }
 
@@ -110,7 +110,7 @@ export class LessonObservations {
    * Returns the first leader elected after a command of the lesson began; null if there is none. `words`: how the command begins.
    */
   leaderAfter(words: string): ElectedLeader | null {
-    const from = this.deed(words)?.from;
+    const from = this.statement(words)?.from;
     if (from === undefined) return null;
     for (const { event, node, at } of this.#told('role')) {
       if (at >= from && event.role === 'leader') return { node, term: event.term, at };
@@ -124,13 +124,13 @@ export class LessonObservations {
    */
   untilLeader(words: string, since: 'done' | 'begun' = 'done'): number | null {
     const led = this.leaderAfter(words);
-    const done = this.deed(words);
+    const done = this.statement(words);
     return led === null || done === null ? null : Math.max(0, Math.round(led.at - (since === 'done' ? done.to : done.from)));
   }
 
   /** Returns all candidacies since a command of the lesson began, oldest first. Pre-votes are left out: they change no term. */
   candidacies(words: string): readonly ElectionCandidateVotes[] {
-    const from = this.deed(words)?.from;
+    const from = this.statement(words)?.from;
     if (from === undefined) return [];
     const stood = this.#told('election').filter(({ event, at }) => at >= from && !event.preVote);
     return stood.map(({ event: { term }, node, at }) => {
@@ -146,7 +146,7 @@ export class LessonObservations {
 
   /** Returns the nodes that have truncated their logs since a command of the lesson began. */
   truncated(words: string): readonly NodeId[] {
-    const from = this.deed(words)?.from ?? Number.POSITIVE_INFINITY;
+    const from = this.statement(words)?.from ?? Number.POSITIVE_INFINITY;
     return [
       ...new Set(
         this.#told('truncated')

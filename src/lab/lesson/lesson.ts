@@ -86,7 +86,7 @@ export interface LessonNumberPredictionStep extends Of<'guess'> {
 
 /** A lesson step that executes statements of the scenario language without a pause between them. */
 export interface LessonActionStep extends Of<'do'> {
-  readonly deeds: readonly string[];
+  readonly statements: readonly string[];
 }
 
 /**
@@ -96,7 +96,7 @@ export interface LessonActionStep extends Of<'do'> {
 export interface LessonWaitStep extends Of<'observe'> {
   readonly until: readonly string[] | ((facts: LessonObservations) => boolean);
   /** Statements that the lesson executes as soon as the awaited conditions hold, for example `let first = leader`. */
-  readonly deeds?: readonly string[];
+  readonly statements?: readonly string[];
 }
 
 /** A lesson step that compares the learner's prediction with what has happened on the cluster. */

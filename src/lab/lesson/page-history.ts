@@ -11,7 +11,7 @@ export class LessonPageHistory {
   readonly #onShown: (shown: LessonPage) => void;
   readonly #pages: LessonPage[] = [];
   /** Index of the earlier lesson page that the learner reads again; null if the newest page is shown. */
-  #looking: number | null = null;
+  #polling: number | null = null;
   #turned = 0;
 
   constructor(onShown: (shown: LessonPage) => void) {
@@ -19,8 +19,8 @@ export class LessonPageHistory {
   }
 
   get shown(): LessonPage | null {
-    if (this.#looking === null) return this.#pages.at(-1) ?? null;
-    const page = this.#pages[this.#looking];
+    if (this.#polling === null) return this.#pages.at(-1) ?? null;
+    const page = this.#pages[this.#polling];
     return page === undefined ? null : { ...page, past: true, repeats: false };
   }
 
@@ -28,7 +28,7 @@ export class LessonPageHistory {
     this.#turned += 1;
     this.#pages.push({ ...page, page: this.#turned });
     if (this.#pages.length > MAX_PAGES) this.#pages.shift();
-    this.#looking = null;
+    this.#polling = null;
     this.#tell();
   }
 
@@ -36,16 +36,16 @@ export class LessonPageHistory {
     const last = this.#pages.at(-1);
     if (last === undefined) return;
     this.#pages[this.#pages.length - 1] = { ...last, ...change };
-    if (this.#looking === null) this.#tell();
+    if (this.#polling === null) this.#tell();
   }
 
   /** Handles a learner's input that turns to a page shown before. Returns false if the input is meant for the newest page. */
   leaf({ type }: LessonUserInput): boolean {
     const last = this.#pages.length - 1;
     if (type === 'back') {
-      this.#looking = Math.max(0, (this.#looking ?? last) - 1);
-    } else if (this.#looking !== null) {
-      if (type === 'next') this.#looking = this.#looking + 1 >= last ? null : this.#looking + 1;
+      this.#polling = Math.max(0, (this.#polling ?? last) - 1);
+    } else if (this.#polling !== null) {
+      if (type === 'next') this.#polling = this.#polling + 1 >= last ? null : this.#polling + 1;
     } else {
       return false;
     }

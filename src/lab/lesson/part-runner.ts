@@ -32,7 +32,7 @@ export class LessonPartRunner {
   #prepared: { readonly leader: NodeId | null; readonly newest: number } | null = null;
 
   constructor(world: ScenarioEnvironment, lesson: LessonClusterSize) {
-    const present = (): readonly NodeId[] => world.driver.picture().nodes.map(({ id }) => id);
+    const present = (): readonly NodeId[] => world.driver.status().nodes.map(({ id }) => id);
     this.#world = world;
     this.#lesson = lesson;
     // Names that the lesson gives to nodes. Command output shows the nodes' ids instead, because the learner sees these ids in
@@ -40,7 +40,7 @@ export class LessonPartRunner {
     this.#names = new ScenarioNodeNames(present, new Set(present()));
     this.#player = new ScenarioInterpreter(world);
     this.facts = new LessonObservations(
-      () => world.driver.picture(),
+      () => world.driver.status(),
       (text) => this.#names.fill(text),
     );
     // True while `onEvent` delivers the remembered events, which it does synchronously at the start. They belong to earlier parts
@@ -59,12 +59,12 @@ export class LessonPartRunner {
   async prepare({ leader }: LessonPart): Promise<string | null> {
     const { driver } = this.#world;
     try {
-      await this.#world.look();
-      if (driver.picture().faults.length > 0) await this.#world.run(driver.act({ type: 'heal', fault: null }));
+      await this.#world.poll();
+      if (driver.status().faults.length > 0) await this.#world.run(driver.act({ type: 'heal', fault: null }));
       await removeJoinedNodes(this.#world, this.#lesson);
       await this.#player.prepare(leader === null ? null : this.#nodeOf(leader), START_PATIENCE_MS);
       this.#player.enter(new ScenarioContext(this.#world, this.#names));
-      this.#prepared = { leader: driver.picture().leader, newest: newestVisibleLogIndex(driver.picture()) };
+      this.#prepared = { leader: driver.status().leader, newest: newestVisibleLogIndex(driver.status()) };
       return null;
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
@@ -75,9 +75,9 @@ export class LessonPartRunner {
    * Whether the cluster is unchanged since it was prepared for this part of the lesson: no faults, the same leader, no writes.
    */
   get isAsPrepared(): boolean {
-    const picture = this.#world.driver.picture();
-    const isWhole = picture.faults.length === 0 && picture.nodes.every(({ state }) => state === 'up');
-    return isWhole && picture.leader === this.#prepared?.leader && newestVisibleLogIndex(picture) === this.#prepared.newest;
+    const status = this.#world.driver.status();
+    const isWhole = status.faults.length === 0 && status.nodes.every(({ state }) => state === 'up');
+    return isWhole && status.leader === this.#prepared?.leader && newestVisibleLogIndex(status) === this.#prepared.newest;
   }
 
   /**
@@ -87,10 +87,11 @@ export class LessonPartRunner {
   async play(text: string): Promise<ScenarioStatementResult> {
     const from = this.#world.wall();
     try {
-      const deed = parseScenarioStatement(text);
-      if (deed.type === 'say' || deed.type === 'cluster') throw new UsageError(`"${text}" is nothing that a lesson does`);
-      const played = await this.#player.play(deed);
-      this.facts.addDone({ deed: text, lines: played.lines, from, to: this.#world.wall() });
+      const statement = parseScenarioStatement(text);
+      if (statement.type === 'say' || statement.type === 'cluster')
+        throw new UsageError(`"${text}" is nothing that a lesson does`);
+      const played = await this.#player.play(statement);
+      this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#world.wall() });
       return played;
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') throw error;
@@ -107,7 +108,7 @@ export class LessonPartRunner {
   }
 
   #nodeOf(name: string): NodeId {
-    const found = this.#world.driver.picture().nodes.find(({ id }) => id === name);
+    const found = this.#world.driver.status().nodes.find(({ id }) => id === name);
     if (found === undefined) throw new Error(`there is no node ${name}`);
     return found.id;
   }
@@ -117,7 +118,7 @@ export class LessonPartRunner {
 async function removeJoinedNodes(world: ScenarioEnvironment, { anySize, nodes: count }: LessonClusterSize): Promise<void> {
   if (anySize === true) return;
   const numberOf = (id: NodeId): number => Number(id.slice(1));
-  const ids = world.driver.picture().nodes.map(({ id }) => id);
+  const ids = world.driver.status().nodes.map(({ id }) => id);
   const joined = ids.toSorted((a, b) => numberOf(a) - numberOf(b)).slice(count);
   for (const node of joined) await world.run(world.driver.act({ type: 'remove-member', node, force: false }));
 }
@@ -129,7 +130,7 @@ async function removeJoinedNodes(world: ScenarioEnvironment, { anySize, nodes: c
 export async function restoreClusterAfterLesson(world: ScenarioEnvironment, lesson: LessonClusterSize): Promise<void> {
   const { driver } = world;
   try {
-    if (driver.picture().faults.length > 0) await world.run(driver.act({ type: 'heal', fault: null }));
+    if (driver.status().faults.length > 0) await world.run(driver.act({ type: 'heal', fault: null }));
     await removeJoinedNodes(world, lesson);
     const { kvs } = await world.run(driver.kv.range({ start: LESSON_KEY_PREFIX, prefix: LESSON_KEY_PREFIX, keysOnly: true }));
     for (const { key } of kvs) await world.run(driver.kv.delete(key));

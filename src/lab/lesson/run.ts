@@ -139,7 +139,7 @@ export class LessonRun {
    */
   async #replay(step: LessonStep): Promise<void> {
     this.#isBegun ||= step.type === 'do';
-    if (step.type === 'do') await this.#deeds(step.deeds);
+    if (step.type === 'do') await this.#statements(step.statements);
     else if (step.type === 'observe') await this.#await(step);
     else if (step.type === 'watch') {
       this.#isHurried = true;
@@ -190,12 +190,12 @@ export class LessonRun {
   }
 
   async #do(step: LessonActionStep): Promise<void> {
-    const deeds = step.deeds.map((text): LessonPageScenarioStatement => ({ text, state: 'to-do', lines: [] }));
-    this.#page(step, { kind: 'ready', deeds });
+    const statements = step.statements.map((text): LessonPageScenarioStatement => ({ text, state: 'to-do', lines: [] }));
+    this.#page(step, { kind: 'ready', statements });
     await this.#enter();
     this.#book.write({ kind: 'busy' });
     await this.#begin();
-    await this.#deeds(step.deeds, deeds);
+    await this.#statements(step.statements, statements);
     if (this.#goesOnByItself()) return;
     this.#book.write({ kind: 'done' });
     await this.#enter();
@@ -210,22 +210,22 @@ export class LessonRun {
     return next?.type === 'observe' || next?.type === 'compare';
   }
 
-  async #deeds(deeds: readonly string[], shown: readonly LessonPageScenarioStatement[] | null = null): Promise<void> {
+  async #statements(statements: readonly string[], shown: readonly LessonPageScenarioStatement[] | null = null): Promise<void> {
     const list = [...(shown ?? [])];
     const mark = (place: number, change: Partial<LessonPageScenarioStatement>): void => {
-      const deed = list[place];
-      if (deed === undefined) return;
-      list[place] = { ...deed, ...change };
-      this.#book.write({ deeds: [...list] });
+      const statement = list[place];
+      if (statement === undefined) return;
+      list[place] = { ...statement, ...change };
+      this.#book.write({ statements: [...list] });
     };
-    for (const [i, deed] of deeds.entries()) {
+    for (const [i, statement] of statements.entries()) {
       mark(i, { state: 'doing' });
-      const { lines, problem } = await this.#workshop.play(deed);
+      const { lines, problem } = await this.#workshop.play(statement);
       this.#start.signal.throwIfAborted();
       // Shows the command as done, with its output. The output of `show` is left out, because the console's log view already
       // shows it.
-      mark(i, { state: 'done', lines: deed.startsWith('show ') ? [] : lines });
-      if (problem !== null) await this.#trouble(`${deed}: ${problem}`);
+      mark(i, { state: 'done', lines: statement.startsWith('show ') ? [] : lines });
+      if (problem !== null) await this.#trouble(`${statement}: ${problem}`);
     }
   }
 
@@ -241,7 +241,7 @@ export class LessonRun {
         if (problem !== null) await this.#trouble(null);
       }
     }
-    await this.#deeds(step.deeds ?? []);
+    await this.#statements(step.statements ?? []);
   }
 
   async #compare(step: LessonPredictionCheckStep): Promise<void> {

@@ -34,7 +34,7 @@ export interface LessonPage {
   readonly kind: LessonPageKind;
   readonly text: string;
   readonly scene: LessonConsoleView | null;
-  readonly deeds: readonly LessonPageScenarioStatement[];
+  readonly statements: readonly LessonPageScenarioStatement[];
   /** The condition of the cluster for which the lesson step waits; null if there is none. */
   readonly waiting: string | null;
   readonly choices: readonly LessonPageAnswerOption[];
@@ -68,7 +68,7 @@ export type LessonUserInput =
 /** Default values for those fields of a lesson page that most steps leave empty. */
 export const EMPTY_LESSON_PAGE = {
   scene: null,
-  deeds: [],
+  statements: [],
   waiting: null,
   choices: [],
   chosen: null,

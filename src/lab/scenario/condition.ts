@@ -31,7 +31,7 @@ export const SCENARIO_CONDITION_HELP: readonly (readonly [form: string, meaning:
   ['NODES agree', 'they run and have the same log, all of it committed and applied'],
   ['NODES follow NODE', 'they take that node for the leader'],
   [`NODES are [not] ${SCENARIO_NODE_STATES.join('|')}`, 'leaderless: it runs and knows no leader'],
-  ['NODES have N entries', 'that many of those that the story has added'],
+  ['NODES have N entries', 'that many of those that the scenario has added'],
   ['NODES have a snapshot, NODES have no snapshot', 'on their disks, taken by themselves or installed from a leader'],
   ['KEY = VALUE on NODES, KEY is absent on NODES', 'what each of them has in its own store'],
 ];

@@ -15,7 +15,7 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, stage
     case 'leader':
       return isLed(stage, stage.nodes(condition.among));
     case 'no-leader':
-      return stage.picture.leader === null;
+      return stage.status.leader === null;
     case 'agree':
       return agree(stage.views(condition.nodes));
     case 'follow': {
@@ -41,10 +41,10 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, stage
  * Checks that one of the nodes `among` leads and answers requests: its term is the newest of all nodes, and it has committed an
  * entry in it.
  */
-function isLed({ picture }: ScenarioContext, among: readonly NodeId[]): boolean {
-  const leader = picture.nodes.find(({ id }) => id === picture.leader)?.status ?? null;
+function isLed({ status: cluster }: ScenarioContext, among: readonly NodeId[]): boolean {
+  const leader = cluster.nodes.find(({ id }) => id === cluster.leader)?.status ?? null;
   if (leader === null || !among.includes(leader.id)) return false;
-  const newest = Math.max(...picture.nodes.filter(({ state }) => state === 'up').map(({ status }) => status?.term ?? 0));
+  const newest = Math.max(...cluster.nodes.filter(({ state }) => state === 'up').map(({ status }) => status?.term ?? 0));
   return leader.term === newest && leader.tail.terms[leader.commitIndex - leader.tail.first] === leader.term;
 }
 

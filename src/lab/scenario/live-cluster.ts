@@ -44,7 +44,7 @@ export async function adoptClusterForScenario(
   signal: AbortSignal,
 ): Promise<LiveScenarioEnvironment> {
   try {
-    const { dir, name, nodes: members } = driver.picture();
+    const { dir, name, nodes: members } = driver.status();
     if (dir === null) throw new Error('a scenario injects faults, so it needs a cluster on this machine');
     if (members.length !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${members.length}`);
     if (snapshotEntries !== null)

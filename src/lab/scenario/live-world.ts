@@ -27,7 +27,7 @@ export class LiveScenarioEnvironment implements ScenarioEnvironment {
   #lookedAt = 0;
 
   constructor(parts: LiveScenarioEnvironmentOptions) {
-    this.driver = createDriverWithReplacedMethods(parts.driver, { picture: () => this.#fresh() });
+    this.driver = createDriverWithReplacedMethods(parts.driver, { status: () => this.#fresh() });
     this.#parts = parts;
   }
 
@@ -36,7 +36,7 @@ export class LiveScenarioEnvironment implements ScenarioEnvironment {
    * afterwards, a lost response means an unknown outcome.
    */
   async ask(node: NodeId, request: ScenarioNodeRequest, deadlineMs: number): Promise<ScenarioNodeResponse> {
-    const url = this.driver.picture().nodes.find(({ id }) => id === node)?.url;
+    const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
     if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
     const until = performance.now() + deadlineMs;
     const { token } = this.#parts;
@@ -73,14 +73,14 @@ export class LiveScenarioEnvironment implements ScenarioEnvironment {
   async until(isSo: () => Promise<boolean>, patienceMs: number): Promise<boolean> {
     const end = performance.now() + patienceMs;
     for (;;) {
-      await this.look();
+      await this.poll();
       if (await isSo()) return true;
       if (performance.now() >= end) return false;
       await this.#sleep(LOOK_MS);
     }
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const since = performance.now();
     await this.#parts.driver.refresh(ASK_MS);
     this.#lookedAt = since;
@@ -99,15 +99,15 @@ export class LiveScenarioEnvironment implements ScenarioEnvironment {
    * since.
    */
   #fresh(): ClusterStatus {
-    const picture = this.#parts.driver.picture();
-    const nodes = picture.nodes.map((node) => {
+    const cluster = this.#parts.driver.status();
+    const nodes = cluster.nodes.map((node) => {
       const isOld = node.state === 'up' && (node.seenAt ?? 0) < this.#lookedAt;
       return isOld ? { ...node, status: null } : node;
     });
     const leads = ({ state, status }: ObservedNode): boolean => state === 'up' && status?.role === 'leader';
     const newest = Math.max(...nodes.filter(leads).map(({ status }) => status?.term ?? 0));
     const leader = nodes.find((node) => leads(node) && node.status?.term === newest)?.id ?? null;
-    return { ...picture, nodes, leader };
+    return { ...cluster, nodes, leader };
   }
 }
 

@@ -7,7 +7,7 @@ export function formatScenarioCommandResult(result: CommandResult, isRead: boole
   const failure = failureIn(result);
   if (failure !== null && isRead) return ['no answer'];
   if (failure !== null) return [failure.outcome === 'unknown' ? 'unknown: it may have happened' : 'refused: it did not happen'];
-  return isDeed(result) ? [] : result.lines;
+  return isStatement(result) ? [] : result.lines;
 }
 
 /**
@@ -38,6 +38,6 @@ export function faultIdFromCommandResult({ json }: CommandResult): number | null
  * Whether a command's result is that of an action, such as a kill. Scenario output leaves out its text, since process and fault
  * numbers differ between runs.
  */
-function isDeed({ json }: CommandResult): boolean {
+function isStatement({ json }: CommandResult): boolean {
   return typeof json === 'object' && json !== null && 'done' in json;
 }

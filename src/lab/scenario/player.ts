@@ -66,7 +66,7 @@ export class ScenarioInterpreter {
     if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} does not come to lead`);
     await this.#world.run(driver.kv.delete(NOBODYS_KEY));
     await this.#settle(patienceMs);
-    const first = driver.picture().leader;
+    const first = driver.status().leader;
     if (first === null) throw new Error('no node leads');
     const opened = await this.#world.run(
       this.#world.ask(first, { type: 'write', command: { type: 'open-session' } }, patienceMs),
@@ -79,50 +79,52 @@ export class ScenarioInterpreter {
     this.#stageOrNull = stage;
   }
 
-  async play(deed: Exclude<ScenarioScriptStatement, { readonly type: 'say' | 'cluster' }>): Promise<ScenarioStatementResult> {
-    await this.#world.look();
+  async play(
+    statement: Exclude<ScenarioScriptStatement, { readonly type: 'say' | 'cluster' }>,
+  ): Promise<ScenarioStatementResult> {
+    await this.#world.poll();
     const stage = this.#stage;
-    switch (deed.type) {
+    switch (statement.type) {
       case 'let':
-        stage.names.give(deed.name, stage.nodes(deed.nodes));
+        stage.names.give(statement.name, stage.nodes(statement.nodes));
         return done();
       case 'lead':
-        return (await this.#lead(stage.node(deed.node))) ? done() : failed('it does not come to lead');
+        return (await this.#lead(stage.node(statement.node))) ? done() : failed('it does not come to lead');
       case 'wait':
-        return (await this.#until(deed.condition)) ? done() : failed(`not so after ${PATIENCE_MS / 1_000} s`);
+        return (await this.#until(statement.condition)) ? done() : failed(`not so after ${PATIENCE_MS / 1_000} s`);
       case 'pass':
-        await this.#world.pass(deed.ms);
+        await this.#world.pass(statement.ms);
         return done();
       case 'expect':
-        return (await isScenarioConditionMet(deed.condition, stage)) ? done() : failed('it is not so');
+        return (await isScenarioConditionMet(statement.condition, stage)) ? done() : failed('it is not so');
       case 'show':
         return done(
-          await (deed.what === 'log'
+          await (statement.what === 'log'
             ? formatScenarioRaftLogs
-            : deed.what === 'keys'
+            : statement.what === 'keys'
               ? describeStoredKeysOfScenarioNodes
-              : describeScenarioNodeRoles)(stage, deed.nodes),
+              : describeScenarioNodeRoles)(stage, statement.nodes),
         );
       case 'command':
-        return this.#command(deed);
+        return this.#command(statement);
       case 'begin':
-        this.#begun.set(deed.name, this.#start(deed.command));
+        this.#begun.set(statement.name, this.#start(statement.command));
         return done();
       case 'finish':
-        return this.#finish(this.#find(deed.name), deed.name);
+        return this.#finish(this.#find(statement.name), statement.name);
       case 'retry':
-        return this.#retry(deed.name, deed.at);
+        return this.#retry(statement.name, statement.at);
       case 'end':
-        return this.#end(stage.names.fill(deed.words));
+        return this.#end(stage.names.fill(statement.words));
       case 'repeat':
-        return this.#repeat(deed.times, deed.command);
+        return this.#repeat(statement.times, statement.command);
       default:
-        return assertUnreachable(deed);
+        return assertUnreachable(statement);
     }
   }
 
   get #stage(): ScenarioContext {
-    if (this.#stageOrNull === null) throw new Error('the story has not begun');
+    if (this.#stageOrNull === null) throw new Error('the scenario has not begun');
     return this.#stageOrNull;
   }
 
@@ -209,9 +211,9 @@ export class ScenarioInterpreter {
    */
   async #lead(node: NodeId): Promise<boolean> {
     const { driver } = this.#world;
-    const leads = (): Promise<boolean> => Promise.resolve(driver.picture().leader === node);
+    const leads = (): Promise<boolean> => Promise.resolve(driver.status().leader === node);
     const end = PATIENCE_MS / TRANSFER_MS;
-    for (let i = 0; i < end && driver.picture().leader !== node; i += 1) {
+    for (let i = 0; i < end && driver.status().leader !== node; i += 1) {
       await this.#world.run(driver.act({ type: 'transfer', to: node }).catch(() => null));
       if (await this.#world.until(leads, TRANSFER_MS)) break;
     }
@@ -222,7 +224,7 @@ export class ScenarioInterpreter {
   #settle(patienceMs: number, everybody = true): Promise<boolean> {
     const { driver } = this.#world;
     return this.#world.until(() => {
-      const { leader, nodes } = driver.picture();
+      const { leader, nodes } = driver.status();
       const status = nodes.find(({ id }) => id === leader)?.status ?? null;
       const settled = nodes.every(({ state, status: each }) => {
         if (state !== 'up') return !everybody;

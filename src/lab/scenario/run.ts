@@ -49,7 +49,7 @@ export async function runScenarioScript(
   const outputs: (readonly string[])[] = [];
   const world = await open(script.shape);
   try {
-    const run = new StoryRun(script, world, options.audience ?? {});
+    const run = new ScenarioRun(script, world, options.audience ?? {});
     for (const block of script.blocks) {
       const output = await run.block(block);
       outputs.push(output);
@@ -67,7 +67,7 @@ export async function runScenarioScript(
 
 const START_PATIENCE_MS = 15_000;
 
-class StoryRun {
+class ScenarioRun {
   readonly #script: ScenarioScript;
   readonly #world: ScenarioEnvironment;
   readonly #audience: ScenarioCallbacks;
@@ -95,16 +95,16 @@ class StoryRun {
     const wanted = expected ?? [];
     if (wanted.length === output.length && wanted.every((each, i) => each === output[i])) return;
     const seen = [...wanted.map((each) => `expected  ${each}`), ...output.map((each) => `came      ${each}`)];
-    throw new ScenarioFailure(this.#script.file, line, 'the story goes another way than it is written', seen);
+    throw new ScenarioFailure(this.#script.file, line, 'the scenario goes another way than it is written', seen);
   }
 
-  async #carryOut({ deed, line, text }: ScenarioLine): Promise<readonly string[]> {
+  async #carryOut({ statement, line, text }: ScenarioLine): Promise<readonly string[]> {
     const { file } = this.#script;
     try {
-      if (deed.type === 'say') return [];
-      if (deed.type === 'cluster') return await this.#begin(deed.leader);
-      if (this.#player === null) throw new ScenarioScriptError(file, line, 'a story begins with its cluster');
-      const { lines, problem } = await this.#player.play(deed);
+      if (statement.type === 'say') return [];
+      if (statement.type === 'cluster') return await this.#begin(statement.leader);
+      if (this.#player === null) throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
+      const { lines, problem } = await this.#player.play(statement);
       if (problem !== null) throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#sight(lines));
       return lines;
     } catch (error) {
@@ -119,12 +119,12 @@ class StoryRun {
 
   async #begin(leader: string | null): Promise<readonly string[]> {
     const world = this.#world;
-    await world.look();
+    await world.poll();
     const player = new ScenarioInterpreter(world);
     await player.prepare(leader === null ? null : this.#nodeOf(leader), START_PATIENCE_MS);
     const stage = new ScenarioContext(
       world,
-      new ScenarioNodeNames(() => world.driver.picture().nodes.map(({ id }) => id), literalNames(this.#script)),
+      new ScenarioNodeNames(() => world.driver.status().nodes.map(({ id }) => id), literalNames(this.#script)),
     );
     player.enter(stage);
     this.#player = player;
@@ -134,14 +134,14 @@ class StoryRun {
   }
 
   #nodeOf(name: string): NodeId {
-    const found = this.#world.driver.picture().nodes.find(({ id }) => id === name);
+    const found = this.#world.driver.status().nodes.find(({ id }) => id === name);
     if (found === undefined) throw new Error(`there is no node ${name}`);
     return found.id;
   }
 
   async #sight(lines: readonly string[]): Promise<readonly string[]> {
     if (this.#stage === null) return lines;
-    await this.#world.look();
+    await this.#world.poll();
     return [...lines, ...describeScenarioNodeRoles(this.#stage, 'all')];
   }
 }
@@ -151,6 +151,6 @@ class StoryRun {
  * ids.
  */
 function literalNames({ blocks }: ScenarioScript): ReadonlySet<string> {
-  const deeds = blocks.flatMap(({ sentences }) => sentences).filter(({ deed }) => deed.type !== 'say');
-  return new Set(deeds.flatMap(({ text }) => text.match(/\bn\d\b/g) ?? []));
+  const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
+  return new Set(statements.flatMap(({ text }) => text.match(/\bn\d\b/g) ?? []));
 }

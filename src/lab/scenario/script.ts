@@ -8,7 +8,7 @@ export interface ScenarioLine {
   /** Line number of the statement in the scenario file, counted from 1. */
   readonly line: number;
   readonly text: string;
-  readonly deed: ScenarioScriptStatement;
+  readonly statement: ScenarioScriptStatement;
 }
 
 /** One paragraph of a scenario: its statements and the expected result below them; `expected` is null without one. */
@@ -56,7 +56,7 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
 
 function parseLine(file: string, line: number, text: string): ScenarioLine | null {
   if (text.startsWith('#')) return null;
-  return { line, text, deed: ScenarioScriptError.within(file, line, () => parseScenarioStatement(text)) };
+  return { line, text, statement: ScenarioScriptError.within(file, line, () => parseScenarioStatement(text)) };
 }
 
 function titleOf(lines: readonly string[]): string {
@@ -69,13 +69,13 @@ function titleOf(lines: readonly string[]): string {
  * starts from a known state.
  */
 function shapeOf(file: string, blocks: readonly ScenarioBlockWithExpectedOutput[]): ScenarioClusterSpec {
-  const deeds = blocks.flatMap(({ sentences }) => sentences).filter(({ deed }) => deed.type !== 'say');
-  const [first, ...others] = deeds;
-  if (first?.deed.type !== 'cluster')
-    throw new ScenarioScriptError(file, first?.line ?? 1, 'a story begins with its cluster', 'write cluster 5');
-  const second = others.find(({ deed }) => deed.type === 'cluster');
-  if (second !== undefined) throw new ScenarioScriptError(file, second.line, 'a story has one cluster');
-  return first.deed.shape;
+  const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
+  const [first, ...others] = statements;
+  if (first?.statement.type !== 'cluster')
+    throw new ScenarioScriptError(file, first?.line ?? 1, 'a scenario begins with its cluster', 'write cluster 5');
+  const second = others.find(({ statement }) => statement.type === 'cluster');
+  if (second !== undefined) throw new ScenarioScriptError(file, second.line, 'a scenario has one cluster');
+  return first.statement.shape;
 }
 
 /** Returns the scenario's text with the expected output of each block replaced by `outputs`, which has one element per block. */

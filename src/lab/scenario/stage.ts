@@ -19,13 +19,13 @@ export class ScenarioContext {
   constructor(world: ScenarioEnvironment, names: ScenarioNodeNames) {
     this.world = world;
     this.names = names;
-    const { nodes, term } = world.driver.picture();
+    const { nodes, term } = world.driver.status();
     this.#before = asLogIndex(Math.max(0, ...nodes.map(({ status }) => status?.lastIndex ?? 0)));
     this.terms.meet([term]);
   }
 
-  get picture(): ClusterStatus {
-    return this.world.driver.picture();
+  get status(): ClusterStatus {
+    return this.world.driver.status();
   }
 
   /** Parses a node selector of a scenario, which may contain names that the scenario has given to nodes. Throws a UsageError. */
@@ -39,7 +39,7 @@ export class ScenarioContext {
 
   views(text: string): readonly ObservedNode[] {
     const nodes = this.nodes(text);
-    return this.picture.nodes.filter(({ id }) => nodes.includes(id));
+    return this.status.nodes.filter(({ id }) => nodes.includes(id));
   }
 
   /**
@@ -67,6 +67,6 @@ export class ScenarioContext {
   }
 
   #scope(): Parameters<typeof parseNodeSet>[1] {
-    return { picture: this.picture, marked: [], cursor: null, random: () => 0 };
+    return { status: this.status, marked: [], cursor: null, random: () => 0 };
   }
 }

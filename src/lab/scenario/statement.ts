@@ -59,7 +59,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'cluster',
     usage: ['cluster 5', 'cluster 5 led by n1', 'cluster 5 led by n1 with snapshots every 50'],
-    summary: 'a fresh cluster that serves; every story begins with it. Snapshots: after so many entries',
+    summary: 'a fresh cluster that serves; every scenario begins with it. Snapshots: after so many entries',
     parse: (rest) => {
       const match = /^(\S+)(?: led by (\S+))?(?: with snapshots every (\S+))?$/.exec(rest);
       if (match === null) return undefined;
@@ -110,7 +110,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'expect',
     usage: ['expect x = 1 on all', 'expect $old is not leader'],
-    summary: 'the story fails when it is not so now',
+    summary: 'the scenario fails when it is not so now',
     parse: (rest) => ({ type: 'expect', condition: parseScenarioCondition(rest) }),
   },
   {
@@ -177,9 +177,10 @@ export function parseScenarioStatement(text: string): ScenarioScriptStatement {
   const [name = ''] = text.split(/\s/, 1);
   const verb = SCENARIO_VERBS.find((each) => each.name === name);
   if (verb === undefined) return parseCommand(text);
-  const deed = verb.parse(text.slice(name.length).trim());
-  if (deed === undefined) throw new UsageError(`"${text}" cannot be understood`, { next: `write ${verb.usage.join(', or ')}` });
-  return deed;
+  const statement = verb.parse(text.slice(name.length).trim());
+  if (statement === undefined)
+    throw new UsageError(`"${text}" cannot be understood`, { next: `write ${verb.usage.join(', or ')}` });
+  return statement;
 }
 
 /**
@@ -199,7 +200,7 @@ function parseCommand(text: string): ScenarioCommand {
   if (at !== null && spec.group !== 'keys and values')
     throw new UsageError(`${spec.name} is not asked of one node`, { next: `write ${line}` });
   if (spec.group !== 'keys and values' && rest.some(({ text: word }) => word.split(',').includes('random')))
-    throw new UsageError('a story is the same every time: random has no place in it', { next: 'name a node' });
+    throw new UsageError('a scenario is the same every time: random has no place in it', { next: 'name a node' });
   parseCommandArguments(spec, rest);
   return { type: 'command', line, at };
 }

@@ -63,7 +63,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
     this.#faults = new ScenarioSimFaultController(cluster);
   }
 
-  picture(): ClusterStatus {
+  status(): ClusterStatus {
     const nodes = [...this.#cluster.nodes.values()].map((node) => this.#viewOf(node));
     const leaders = nodes.filter(({ state, status }) => state === 'up' && status?.role === 'leader');
     const newest = Math.max(...nodes.map(({ status }) => status?.term ?? 0));
@@ -78,8 +78,8 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return Promise.resolve();
   }
 
-  /** Never calls a listener for changes of the simulated cluster's status: `picture()` always returns the current one. */
-  onPicture(): () => void {
+  /** Never calls a listener for changes of the simulated cluster's status: `status()` always returns the current one. */
+  onStatus(): () => void {
     return () => {};
   }
 
@@ -167,14 +167,14 @@ export class SimulatedClusterDriver implements ClusterDriver {
       case 'disarm':
         throw new Error('A simulated node has no database file.');
       case 'stop':
-        throw new Error('A simulated cluster ends with its story.');
+        throw new Error('A simulated cluster ends with its scenario.');
       default:
         return assertUnreachable(action);
     }
   }
 
   #transfer(to: NodeId): ClusterActionResult {
-    const { leader } = this.picture();
+    const { leader } = this.status();
     if (leader === null) throw new Error('There is no leader now.');
     if (leader === to) throw new Error(`${to} is already the leader.`);
     if (this.#cluster.nodes.get(to)?.state !== 'up') throw new Error(`${to} is not running: it cannot become leader.`);

@@ -79,7 +79,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   static async open(shape: ScenarioClusterSpec, seed = SEED): Promise<SimulatedScenarioEnvironment> {
     const world = new SimulatedScenarioEnvironment(shape, seed);
     world.#cluster.start();
-    await world.until(() => Promise.resolve(world.driver.picture().leader !== null), START_PATIENCE_MS);
+    await world.until(() => Promise.resolve(world.driver.status().leader !== null), START_PATIENCE_MS);
     const opened = await world.run(world.#send({ type: 'write', command: { type: 'open-session' } }, START_PATIENCE_MS, null));
     if (opened.type === 'write' && opened.reply.type === 'session') world.#session = opened.reply.session;
     return world;
@@ -130,7 +130,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
     }
   }
 
-  look(): Promise<void> {
+  poll(): Promise<void> {
     return Promise.resolve();
   }
 
@@ -166,7 +166,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   }
 
   #targetOf(request: ScenarioNodeRequest): NodeId | null {
-    const { leader, nodes } = this.driver.picture();
+    const { leader, nodes } = this.driver.status();
     if (request.type === 'write' || !request.stale) return leader;
     return nodes.find(({ state }) => state === 'up')?.id ?? null;
   }

@@ -29,7 +29,7 @@ export interface ScenarioEnvironment {
   /** Current time in milliseconds, on the clock that gives the cluster's events their times. */
   wall(): number;
   /** Requests the newest status of the scenario's cluster. */
-  look(): Promise<void>;
+  poll(): Promise<void>;
   close(): Promise<void>;
 }
 

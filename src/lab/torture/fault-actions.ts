@@ -22,15 +22,15 @@ const DESCRIBED_DRAWS: readonly TortureDraws[] = Object.values(PROCESS_AND_LINK_
  */
 export function resolvePlannedTortureFault(
   fault: PlannedTortureFault,
-  picture: ClusterStatus,
+  status: ClusterStatus,
   rotten: ReadonlySet<NodeId>,
 ): ClusterAction | null {
   const random = createSeededRandom(fault.seed);
   const all = shuffleItems(
-    picture.nodes.map(({ id }) => id),
+    status.nodes.map(({ id }) => id),
     random,
   );
-  const leader = picture.leader ?? all[0];
+  const leader = status.leader ?? all[0];
   if (leader === undefined) return null;
   const followers = all.filter((id) => id !== leader);
   const minority = Math.floor((all.length - 1) / 2);

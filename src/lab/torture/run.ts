@@ -191,7 +191,7 @@ export class TortureRunner {
     const done: Promise<TortureFaultResult>[] = [];
     for (const fault of faults) {
       if (this.#aborted) break;
-      const action = resolvePlannedTortureFault(fault, driver.picture(), this.#rotten);
+      const action = resolvePlannedTortureFault(fault, driver.status(), this.#rotten);
       const { kind } = fault;
       if (action === null) {
         done.push(Promise.resolve({ kind, text: 'not possible in this cluster', hit: false }));
@@ -262,9 +262,9 @@ export class TortureRunner {
     for (;;) {
       await this.#startEnded();
       await driver.refresh(REFRESH_MS);
-      const picture = driver.picture();
-      if (goal === 0) goal = highestNodeCommitIndex(picture);
-      const obstacle = findConvergenceObstacle(picture, goal);
+      const status = driver.status();
+      if (goal === 0) goal = highestNodeCommitIndex(status);
+      const obstacle = findConvergenceObstacle(status, goal);
       if (obstacle === null || this.#aborted || this.#isViolated || performance.now() > giveUpAt) return obstacle;
       await pauseUnlessAborted(this.#parts.signal, TORTURE_POLL_MS);
     }
@@ -276,7 +276,7 @@ export class TortureRunner {
    */
   async #startEnded(): Promise<void> {
     const { driver } = this.#parts;
-    const down = driver.picture().nodes.filter(({ state }) => state === 'down');
+    const down = driver.status().nodes.filter(({ state }) => state === 'down');
     if (down.length > 0) await driver.act({ type: 'restart', nodes: down.map(({ id }) => id) }).catch(() => null);
   }
 
@@ -332,7 +332,7 @@ export class TortureRunner {
       this.#parts.signal,
       async () => {
         await driver.refresh(REFRESH_MS);
-        return findStateHashMismatches(driver.picture());
+        return findStateHashMismatches(driver.status());
       },
       RECOVERY_MS,
     );
@@ -360,7 +360,7 @@ export class TortureRunner {
     onProgress({
       phase: this.#phase,
       epoch: this.#epoch,
-      faults: driver.picture().faults.map(({ command }) => command),
+      faults: driver.status().faults.map(({ command }) => command),
       opsPerSecond: Math.round(this.#rate(RATE_WINDOW_MS)),
       acked: this.#meter.acked,
       unknown: this.#meter.unknown,
@@ -375,7 +375,7 @@ export class TortureRunner {
   #result(): TortureResult {
     return {
       options: this.#parts.options,
-      nodes: this.#parts.driver.picture().nodes.length,
+      nodes: this.#parts.driver.status().nodes.length,
       interrupted: this.#aborted,
       elapsedMs: Math.round(this.#elapsed()),
       epochs: this.#epochs.toSorted((a, b) => a.epoch - b.epoch),

@@ -27,12 +27,12 @@ export class TortureClusterObserver {
 
   constructor(driver: ClusterDriver) {
     this.#driver = driver;
-    const { leader, term } = driver.picture();
+    const { leader, term } = driver.status();
     this.#leader = leader;
     this.#term = term;
     const past = Date.now();
     this.#stop = [
-      driver.onPicture(() => this.#look()),
+      driver.onStatus(() => this.#poll()),
       driver.onEvent((event) => {
         if (event.time >= past) this.#heard(event);
       }),
@@ -73,8 +73,8 @@ export class TortureClusterObserver {
     for (const end of this.#stop) end();
   }
 
-  #look(): void {
-    const { leader, term, nodes } = this.#driver.picture();
+  #poll(): void {
+    const { leader, term, nodes } = this.#driver.status();
     if (leader !== null && (leader !== this.#leader || term !== this.#term)) {
       if (this.#leader !== null) this.leaderChanges += 1;
       this.#leader = leader;

@@ -300,13 +300,13 @@ export interface ClusterDriver {
   readonly kv: KvClient;
   /** True while this program owns the cluster's nodes: it launched them and will stop them when the driver closes. */
   readonly ownsNodes: boolean;
-  picture(): ClusterStatus;
+  status(): ClusterStatus;
   /** Asks every node for its status once and resolves when all have answered or `timeoutMs` has passed. */
   refresh(timeoutMs: number): Promise<void>;
   /**
    * Calls `listener` after changes of the cluster status, at most once per event-loop turn. Returns a function that ends this.
    */
-  onPicture(listener: () => void): () => void;
+  onStatus(listener: () => void): () => void;
   /** Calls `listener` with each past event of the cluster in order, then with each new one. */
   onEvent(listener: (event: ClusterEvent) => void): () => void;
   /** Reads at most 256 rows of one node's log, starting at index `from`. */

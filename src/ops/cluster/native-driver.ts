@@ -114,7 +114,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
     const clients = admin === undefined ? [client] : [client, admin];
     this.#members = new ClusterMemberListTracker({ clients, keeper: this.#keeper, local });
     const options = { client, keeper: this.#keeper, members: this.#members, dir: start.dir, checks: this.#checks };
-    this.#watch = new ClusterMonitor({ ...options, onLook: () => void this.#endDueFaults() });
+    this.#watch = new ClusterMonitor({ ...options, onPoll: () => void this.#endDueFaults() });
     if (watch) this.#watch.start();
   }
 
@@ -122,27 +122,27 @@ export class RaftkvClusterDriver implements ClusterDriver {
     return this.#ownsNodes;
   }
 
-  picture(): ClusterStatus {
-    return this.#keeper.picture;
+  status(): ClusterStatus {
+    return this.#keeper.status;
   }
 
   /** Reads the process states and the active faults on this machine. Sends no request to a node. */
-  look(): Promise<void> {
-    return this.#watch.look();
+  poll(): Promise<void> {
+    return this.#watch.poll();
   }
 
   /** Requests the status of all nodes. Never rejects: a node that does not respond keeps its old status. */
   async refresh(timeoutMs: number): Promise<void> {
-    await this.#watch.look();
+    await this.#watch.poll();
     await this.#askAll(timeoutMs);
-    const { leader } = this.#keeper.picture;
-    const status = this.#keeper.picture.nodes.find(({ id }) => id === leader)?.status ?? null;
+    const { leader } = this.#keeper.status;
+    const status = this.#keeper.status.nodes.find(({ id }) => id === leader)?.status ?? null;
     if (status !== null && (await this.#members.hear(status))) await this.#askAll(timeoutMs);
   }
 
   async #askAll(timeoutMs: number): Promise<void> {
     await Promise.all(
-      this.#keeper.picture.nodes.map(async ({ id, state }) => {
+      this.#keeper.status.nodes.map(async ({ id, state }) => {
         if (this.#local !== null && state !== 'up') return;
         try {
           const status = await this.#client.status(id, { deadlineMs: timeoutMs, retry: false });
@@ -153,12 +153,12 @@ export class RaftkvClusterDriver implements ClusterDriver {
       }),
     );
     if (this.#local !== null) return;
-    const { nodes } = this.#keeper.picture;
+    const { nodes } = this.#keeper.status;
     for (const { id, state } of nodes)
       if (state === 'down' && isReachableByPeer(id, nodes)) this.#keeper.updateNode(id, { state: 'up' });
   }
 
-  onPicture(listener: () => void): () => void {
+  onStatus(listener: () => void): () => void {
     return this.#keeper.onChange(listener);
   }
 
@@ -167,7 +167,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
   }
 
   checks(): ClusterSafetyCheckResults | null {
-    return this.#watches ? this.#checks.picture() : null;
+    return this.#watches ? this.#checks.status() : null;
   }
 
   onChecks(listener: () => void): () => void {
@@ -195,11 +195,11 @@ export class RaftkvClusterDriver implements ClusterDriver {
    */
   async act(action: ClusterAction): Promise<ClusterActionResult> {
     const local = this.#local;
-    const known = new Set(this.#keeper.picture.nodes.map(({ id }) => id));
+    const known = new Set(this.#keeper.status.nodes.map(({ id }) => id));
     const stranger = nodesNamed(action).find((node) => !known.has(node));
     if (stranger !== undefined) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
     const result = await (local === null ? this.#actRemotely(action) : this.#carryOut(local, action));
-    await this.#watch.look();
+    await this.#watch.poll();
     return result;
   }
 
@@ -258,7 +258,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
     try {
       if (action.type === 'transfer') return await this.#transfer(remote.admin, action.to);
       if (action.type === 'campaign') return await this.#campaign(remote.admin, action.node);
-      return await changeRemoteClusterMembers({ ...remote, nodes: () => this.#keeper.picture.nodes }, action);
+      return await changeRemoteClusterMembers({ ...remote, nodes: () => this.#keeper.status.nodes }, action);
     } catch (error) {
       if (error instanceof RpcError && error.kind === 'FORBIDDEN')
         throw new ClusterError('This needs the admin token: give --token-file admin.token.');
@@ -314,8 +314,8 @@ export class RaftkvClusterDriver implements ClusterDriver {
   }
 
   async #findLeader(): Promise<NodeId> {
-    if (!this.#watches || this.#keeper.picture.leader === null) await this.refresh(1_000);
-    const { leader } = this.#keeper.picture;
+    if (!this.#watches || this.#keeper.status.leader === null) await this.refresh(1_000);
+    const { leader } = this.#keeper.status;
     if (leader === null) throw new ClusterError('There is no leader now.');
     return leader;
   }
@@ -326,9 +326,9 @@ export class RaftkvClusterDriver implements ClusterDriver {
   async #endDueFaults(): Promise<void> {
     if (this.#local === null || this.#closing !== null) return;
     const now = Date.now();
-    if (!this.#keeper.picture.faults.some(({ until }) => until !== null && until <= now)) return;
+    if (!this.#keeper.status.faults.some(({ until }) => until !== null && until <= now)) return;
     await this.#local.faults.expire(now).catch(() => null);
-    await this.#watch.look();
+    await this.#watch.poll();
   }
 
   async #close(): Promise<void> {

@@ -53,7 +53,7 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
   const local = { dir, file, admin, faults: createClusterFaultController(dir, file, owner, admin), owner, guard };
   const driver = new RaftkvClusterDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
   // Reads which node processes run. Without this call, the first cluster status would not show it.
-  await driver.look();
+  await driver.poll();
   return driver;
 }
 

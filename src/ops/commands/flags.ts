@@ -87,5 +87,5 @@ export function kvReadOptionsFromFlags(context: CommandContext, args: ParsedComm
 }
 
 export function nodeSelectionContextFromCommand(context: CommandContext): NodeSelectionContext {
-  return { picture: context.driver.picture(), marked: context.marked, cursor: context.cursor, random: Math.random };
+  return { status: context.driver.status(), marked: context.marked, cursor: context.cursor, random: Math.random };
 }

@@ -10,7 +10,7 @@ import { bridgePartitionGroups, ringPartitionGroups } from '../../store/fault/pr
 import type { ClusterStatus } from '../cluster/driver.ts';
 
 export interface NodeSelectionContext {
-  readonly picture: ClusterStatus;
+  readonly status: ClusterStatus;
   readonly marked: readonly NodeId[];
   readonly cursor: NodeId | null;
   /** Returns a random number, uniformly distributed in [0, 1), to select the nodes of `random`. */
@@ -109,7 +109,7 @@ function listedGroups(text: string, scope: NodeSelectionContext): readonly (read
 }
 
 function idsOf(scope: NodeSelectionContext): readonly NodeId[] {
-  return scope.picture.nodes.map((node) => node.id);
+  return scope.status.nodes.map((node) => node.id);
 }
 
 function evaluate(name: string, scope: NodeSelectionContext): readonly NodeId[] {
@@ -130,7 +130,7 @@ function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly N
     case 'leader':
       return [leaderOf(scope)];
     case 'followers': {
-      const { leader } = scope.picture;
+      const { leader } = scope.status;
       return ids.filter((id) => id !== leader);
     }
     case 'minority':
@@ -151,22 +151,22 @@ function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly N
   }
 }
 
-function leaderOf({ picture }: NodeSelectionContext): NodeId {
-  if (picture.leader === null) throw new UsageError('there is no leader now', { next: 'name a node, or wait for an election' });
-  return picture.leader;
+function leaderOf({ status }: NodeSelectionContext): NodeId {
+  if (status.leader === null) throw new UsageError('there is no leader now', { next: 'name a node, or wait for an election' });
+  return status.leader;
 }
 
-function minority({ picture }: NodeSelectionContext): readonly NodeId[] {
-  const voters = picture.nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
+function minority({ status: cluster }: NodeSelectionContext): readonly NodeId[] {
+  const voters = cluster.nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
   const count = Math.floor((voters.length - 1) / 2);
   if (count === 0) throw new UsageError('a cluster this small has no minority', { next: 'name a node' });
-  const others = voters.filter((id) => id !== picture.leader);
+  const others = voters.filter((id) => id !== cluster.leader);
   return others.slice(-count);
 }
 
-function randomNode({ picture, random }: NodeSelectionContext): NodeId {
-  const up = picture.nodes.filter((node) => node.state === 'up');
-  const pool = up.length > 0 ? up : picture.nodes;
+function randomNode({ status, random }: NodeSelectionContext): NodeId {
+  const up = status.nodes.filter((node) => node.state === 'up');
+  const pool = up.length > 0 ? up : status.nodes;
   const node = pool[Math.min(pool.length - 1, Math.floor(random() * pool.length))];
   if (node === undefined) throw new UsageError('the cluster has no nodes', { next: 'start one: raftkv-tui start 5' });
   return node.id;

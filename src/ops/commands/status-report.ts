@@ -7,14 +7,14 @@ import { listVoters, majorityNodeCount } from '../explain/connectivity.ts';
 import { clampLogPositionsToLeader } from '../explain/log-cells.ts';
 
 /** Creates the output of `status --json`. Its fields are a stable interface for programs. */
-export function clusterStatusJson(picture: ClusterStatus): Readonly<Record<string, unknown>> {
+export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string, unknown>> {
   return {
-    cluster: picture.name,
-    dir: picture.dir,
-    leader: picture.leader,
-    term: picture.term,
-    nodes: picture.nodes.map((node) => ({ id: node.id, url: node.url, pid: node.pid, state: node.state, ...numbers(node) })),
-    faults: picture.faults.map(({ id, command, since, until, owner }) => ({ id, command, since, until, owner })),
+    cluster: status.name,
+    dir: status.dir,
+    leader: status.leader,
+    term: status.term,
+    nodes: status.nodes.map((node) => ({ id: node.id, url: node.url, pid: node.pid, state: node.state, ...numbers(node) })),
+    faults: status.faults.map(({ id, command, since, until, owner }) => ({ id, command, since, until, owner })),
   };
 }
 
@@ -62,9 +62,9 @@ function roleWord({ state, status }: ObservedNode, isLocal: boolean): string {
  * Exit code of the `status` command: 4 if the cluster has no leader or no majority although it was not stopped on purpose, else
  * 0.
  */
-export function clusterStatusExitCode(picture: ClusterStatus): 0 | 4 {
-  const { leader, nodes } = picture;
-  const voters = listVoters(picture);
+export function clusterStatusExitCode(status: ClusterStatus): 0 | 4 {
+  const { leader, nodes } = status;
+  const voters = listVoters(status);
   if (nodes.every(({ isStopped }) => isStopped)) return 0;
   const up = nodes.filter(({ id, state }) => state === 'up' && voters.includes(id)).length;
   return leader !== null && up >= majorityNodeCount(voters.length) ? 0 : 4;
@@ -82,36 +82,36 @@ function describeVersions({ nodes }: ClusterStatus): { readonly suffix: string; 
   return { suffix: '', lines: [`versions: ${groups.join('; ')}`] };
 }
 
-export function formatClusterStatus(picture: ClusterStatus): readonly string[] {
-  const up = picture.nodes.filter((node) => node.state === 'up').length;
-  const leads = picture.leader === null ? 'no leader' : `${picture.leader} leads`;
-  const rows = picture.nodes.map((node) => {
-    const at = clampLogPositionsToLeader(node, picture);
+export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
+  const up = cluster.nodes.filter((node) => node.state === 'up').length;
+  const leads = cluster.leader === null ? 'no leader' : `${cluster.leader} leads`;
+  const rows = cluster.nodes.map((node) => {
+    const at = clampLogPositionsToLeader(node, cluster);
     const numbers = [node.status?.term, at?.commitIndex, at?.appliedIndex, at?.lastIndex, node.status?.keys];
     return [
       node.id,
-      roleWord(node, picture.dir !== null),
+      roleWord(node, cluster.dir !== null),
       ...numbers.map((value) => (value === undefined ? '-' : String(value))),
       node.pid === null ? '-' : String(node.pid),
       node.url,
     ];
   });
   // What the nodes wait for, without duplicates, since several nodes may wait for the same thing.
-  const waits = new Set(picture.nodes.flatMap(({ state, status }) => (state === 'up' && status?.waitsFor) || []));
-  const faults = picture.faults.map((fault) => `fault ${fault.id}: ${fault.command}`);
-  const differences = picture.nodes.flatMap(({ id, state, status }) =>
+  const waits = new Set(cluster.nodes.flatMap(({ state, status }) => (state === 'up' && status?.waitsFor) || []));
+  const faults = cluster.faults.map((fault) => `fault ${fault.id}: ${fault.command}`);
+  const differences = cluster.nodes.flatMap(({ id, state, status }) =>
     state === 'up' && status?.divergence ? [describeStateDivergence(id, status.divergence)] : [],
   );
-  const versions = describeVersions(picture);
+  const versions = describeVersions(cluster);
   return [
-    `${picture.name}  ${up}/${picture.nodes.length} up  T${picture.term}  ${leads}${versions.suffix}`,
+    `${cluster.name}  ${up}/${cluster.nodes.length} up  T${cluster.term}  ${leads}${versions.suffix}`,
     ...alignTextColumns(
       [['NODE', 'ROLE', 'TERM', 'COMMIT', 'APPLIED', 'LAST', 'KEYS', 'PID', 'URL'], ...rows],
       [2, 3, 4, 5, 6, 7],
     ),
     ...versions.lines,
     ...[...waits].map((reason) => `${reason}.`),
-    ...formatNodeResourceWarnings(picture.nodes),
+    ...formatNodeResourceWarnings(cluster.nodes),
     ...faults,
     ...differences,
   ];

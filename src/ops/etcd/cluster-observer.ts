@@ -66,7 +66,7 @@ export class EtcdClusterObserver {
     this.#origin = caller.members.find(({ url }) => url !== '')?.url ?? '';
     this.store = new ClusterStatusStore({ name, dir, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
-    this.#compared = this.store.picture;
+    this.#compared = this.store.status;
     this.store.onChange(() => this.#compare());
   }
 
@@ -240,7 +240,7 @@ export class EtcdClusterObserver {
 
   #compare(): void {
     const before = this.#compared;
-    this.#compared = this.store.picture;
+    this.#compared = this.store.status;
     for (const event of this.events.compare(before, this.#compared, performance.now())) this.emit(event);
   }
 }

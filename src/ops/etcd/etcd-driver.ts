@@ -31,7 +31,7 @@ const REMOTE: readonly ClusterDriverCapability[] = [
 ];
 
 /** Interval in milliseconds at which the etcd driver reads the state of local processes and the active faults. */
-const LOOK_EVERY_MS = 500;
+const POLL_MS = 500;
 
 /** Controls the etcd members that run as processes on this machine. */
 export interface LocalEtcdMemberController {
@@ -40,7 +40,7 @@ export interface LocalEtcdMemberController {
   /** Carries out an action on the processes of local etcd members. Returns null if the action needs no process. */
   act(action: ClusterAction): Promise<ClusterActionResult> | null;
   /** Reads the faults that are active on the local etcd members. */
-  look(): Promise<ClusterStatus['faults']>;
+  poll(): Promise<ClusterStatus['faults']>;
   detach(): void;
   close(): Promise<void>;
 }
@@ -56,7 +56,7 @@ export class EtcdDriver implements ClusterDriver {
   readonly kv: KvClient;
   readonly #options: EtcdDriverOptions;
   readonly #observer: EtcdClusterObserver;
-  #looking: NodeJS.Timeout | undefined;
+  #polling: NodeJS.Timeout | undefined;
   #closing: Promise<void> | null = null;
 
   constructor(options: EtcdDriverOptions) {
@@ -66,17 +66,17 @@ export class EtcdDriver implements ClusterDriver {
     this.#observer = new EtcdClusterObserver(options);
     if (options.watch) this.#observer.start();
     if (options.watch && options.local !== null)
-      this.#looking = setInterval(() => void this.look().catch(() => undefined), LOOK_EVERY_MS);
+      this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
   }
 
   /** Reads the process states and the active faults of the etcd members on this machine. Sends no request to a member. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const { findProcess, local } = this.#options;
     if (local === null || findProcess === null) return;
     const { store } = this.#observer;
     const [faults, ...found] = await Promise.all([
-      local.look(),
-      ...store.picture.nodes.map(async ({ id }) => ({ id, process: await findProcess(id) })),
+      local.poll(),
+      ...store.status.nodes.map(async ({ id }) => ({ id, process: await findProcess(id) })),
     ]);
     store.updateFaults(faults);
     for (const { id, process } of found) if (process !== null) store.updateNode(id, process);
@@ -86,16 +86,16 @@ export class EtcdDriver implements ClusterDriver {
     return this.#options.local?.ownsNodes ?? false;
   }
 
-  picture(): ClusterStatus {
-    return this.#observer.store.picture;
+  status(): ClusterStatus {
+    return this.#observer.store.status;
   }
 
   async refresh(timeoutMs: number): Promise<void> {
-    await this.look();
+    await this.poll();
     await this.#observer.refresh(timeoutMs);
   }
 
-  onPicture(listener: () => void): () => void {
+  onStatus(listener: () => void): () => void {
     return this.#observer.store.onChange(listener);
   }
 
@@ -130,7 +130,7 @@ export class EtcdDriver implements ClusterDriver {
     this.#refuseStrangers(action);
     const { caller, local } = this.#options;
     const result = await (local?.act(action) ?? runEtcdMaintenanceAction({ caller, observer: this.#observer }, action));
-    await this.look();
+    await this.poll();
     return result;
   }
 
@@ -152,13 +152,13 @@ export class EtcdDriver implements ClusterDriver {
           : 'node' in action && action.type !== 'add-member' && action.node !== null
             ? [action.node]
             : [];
-    const known = new Set(this.#observer.store.picture.nodes.map(({ id }) => id));
+    const known = new Set(this.#observer.store.status.nodes.map(({ id }) => id));
     const stranger = named.find((node) => !known.has(node));
     if (stranger !== undefined) throw new ClusterError(`There is no member ${stranger} in this cluster.`);
   }
 
   async #close(): Promise<void> {
-    clearInterval(this.#looking);
+    clearInterval(this.#polling);
     this.#observer.stop();
     try {
       await this.#options.local?.close();

@@ -104,7 +104,7 @@ export async function openLocalEtcdCluster(
   const own = new Set(file.nodes.map(({ id }) => id));
   const findProcess: EtcdMemberProcessFinder = async (id) => (own.has(id) ? findNodeProcess(dir, id) : null);
   const driver = new EtcdDriver({ name: file.name, dir, caller, known: new Map(), findProcess, local, watch });
-  await driver.look();
+  await driver.poll();
   return driver;
 }
 
@@ -168,7 +168,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
     return { text: stopped.length === 0 ? 'no member was running' : `stopped ${stopped.join(', ')}`, fault: null };
   }
 
-  async look(): ReturnType<LocalEtcdMemberController['look']> {
+  async poll(): ReturnType<LocalEtcdMemberController['poll']> {
     return (await readActiveFaultLedger(this.#options.dir)).faults.map(convertLedgerEntryToActiveFault);
   }
 

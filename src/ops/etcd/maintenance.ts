@@ -86,8 +86,8 @@ async function moveLeader(context: EtcdMaintenanceDependencies, to: NodeId): Pro
 }
 
 async function findLeader({ observer }: EtcdMaintenanceDependencies): Promise<NodeId> {
-  if (observer.store.picture.leader === null) await observer.refresh(LEADER_MS);
-  const { leader } = observer.store.picture;
+  if (observer.store.status.leader === null) await observer.refresh(LEADER_MS);
+  const { leader } = observer.store.status;
   if (leader === null) throw new ClusterError('There is no leader now.');
   return leader;
 }

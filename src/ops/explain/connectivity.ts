@@ -40,26 +40,26 @@ export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] 
  */
 const KNOWN = new WeakMap<readonly ActiveFault[], { readonly nodes: string; readonly connectivity: ClusterConnectivity }>();
 
-export function computeConnectivity(picture: ClusterStatus): ClusterConnectivity {
-  const nodes = [...picture.nodes.map(({ id, state }) => `${id} ${state}`), ...listVoters(picture)].join();
-  const known = KNOWN.get(picture.faults);
+export function computeConnectivity(status: ClusterStatus): ClusterConnectivity {
+  const nodes = [...status.nodes.map(({ id, state }) => `${id} ${state}`), ...listVoters(status)].join();
+  const known = KNOWN.get(status.faults);
   if (known?.nodes === nodes) return known.connectivity;
-  const connectivity = freshConnectivity(picture);
-  KNOWN.set(picture.faults, { nodes, connectivity });
+  const connectivity = freshConnectivity(status);
+  KNOWN.set(status.faults, { nodes, connectivity });
   return connectivity;
 }
 
-function freshConnectivity(picture: ClusterStatus): ClusterConnectivity {
-  const all = picture.nodes.map((node) => node.id);
-  const crippled = crippledBy(picture.faults);
-  const running = new Set(picture.nodes.filter(({ id, state }) => state === 'up' && !crippled.includes(id)).map(({ id }) => id));
-  return { all, voters: listVoters(picture), running, cuts: cutsOf(picture.faults, all) };
+function freshConnectivity(status: ClusterStatus): ClusterConnectivity {
+  const all = status.nodes.map((node) => node.id);
+  const crippled = crippledBy(status.faults);
+  const running = new Set(status.nodes.filter(({ id, state }) => state === 'up' && !crippled.includes(id)).map(({ id }) => id));
+  return { all, voters: listVoters(status), running, cuts: cutsOf(status.faults, all) };
 }
 
 /** Predicts which nodes could exchange messages after an action, if nothing else changes meanwhile. */
 export function predictConnectivityAfterAction(
   before: ClusterConnectivity,
-  picture: ClusterStatus,
+  status: ClusterStatus,
   action: ClusterAction,
 ): ClusterConnectivity {
   if (isLastingFaultAction(action)) {
@@ -77,11 +77,11 @@ export function predictConnectivityAfterAction(
     case 'heal':
       return afterHeal(
         before,
-        picture,
-        action.fault === null ? picture.faults : picture.faults.filter((f) => f.id === action.fault),
+        status,
+        action.fault === null ? status.faults : status.faults.filter((f) => f.id === action.fault),
       );
     case 'undo':
-      return afterHeal(before, picture, newestActiveFault(picture), true);
+      return afterHeal(before, status, newestActiveFault(status), true);
     case 'stop':
       return { ...before, running: new Set() };
     case 'rot':
@@ -136,12 +136,12 @@ function without(running: ReadonlySet<NodeId>, nodes: readonly NodeId[]): Readon
  */
 function afterHeal(
   before: ClusterConnectivity,
-  picture: ClusterStatus,
+  status: ClusterStatus,
   healed: readonly ActiveFault[],
   goesBack = false,
 ): ClusterConnectivity {
   const former = goesBack ? healed.flatMap((fault) => (fault.former === undefined ? [] : [{ ...fault, ...fault.former }])) : [];
-  const left = [...picture.faults.filter((fault) => !healed.includes(fault)), ...former];
+  const left = [...status.faults.filter((fault) => !healed.includes(fault)), ...former];
   const held = new Set([...crippledBy(left), ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes)]);
   const back = healed
     .filter(({ kind }) => kind === 'disk' || stopsProcesses(kind))

@@ -38,85 +38,85 @@ export interface ActionConsequence {
  * Predicts the effect of an action from the last known cluster status. The status may be outdated, so the prediction is
  * no guarantee.
  */
-export function predictActionConsequence(picture: ClusterStatus, action: ClusterAction): ActionConsequence {
+export function predictActionConsequence(status: ClusterStatus, action: ClusterAction): ActionConsequence {
   switch (action.type) {
     case 'kill':
     case 'pause':
     case 'isolate':
     case 'power-loss':
-      return ofStoppedNodes(picture, action);
+      return ofStoppedNodes(status, action);
     case 'rot':
       return ofRot(action);
     case 'disk':
     case 'clock':
-      return ofNodeFault(picture, action);
+      return ofNodeFault(status, action);
     case 'stall':
-      return { level: action.nodes.length > 1 ? 1 : 0, text: describeNodeStallEffect(picture, action) };
+      return { level: action.nodes.length > 1 ? 1 : 0, text: describeNodeStallEffect(status, action) };
     case 'partition':
-      return ofPartition(picture, action);
+      return ofPartition(status, action);
     case 'link':
-      return ofLink(action.instead === true ? withoutFormer(picture, action) : picture, action);
+      return ofLink(action.instead === true ? withoutFormer(status, action) : status, action);
     case 'restart':
-      return ofRestart(picture, action);
+      return ofRestart(status, action);
     case 'resume':
-      return ofReturning(picture, action);
+      return ofReturning(status, action);
     case 'heal':
     case 'undo':
-      return ofHealing(picture, action);
+      return ofHealing(status, action);
     case 'transfer':
-      return ofTransfer(picture, action.to);
+      return ofTransfer(status, action.to);
     case 'campaign':
-      return ofCampaign(picture, action.node);
+      return ofCampaign(status, action.node);
     case 'refill':
-      return ofRefill(picture, action);
+      return ofRefill(status, action);
     case 'add-member':
     case 'remove-member':
     case 'promote-member':
     case 'update-member':
-      return ofMemberChange(picture, action);
+      return ofMemberChange(status, action);
     case 'compact':
     case 'defragment':
     case 'disarm':
-      return predictEtcdDatabaseAction(picture, action);
+      return predictEtcdDatabaseAction(status, action);
     case 'stop':
-      return { level: 2, text: `all ${plural(picture.nodes.length, 'node')} stop, for all users; the data stays on disk` };
+      return { level: 2, text: `all ${plural(status.nodes.length, 'node')} stop, for all users; the data stays on disk` };
   }
 }
 
 /** Predicts the effect of a membership change. A change that would stop writes is refused without `--force`. */
-function ofMemberChange(picture: ClusterStatus, action: MembershipChangeAction): ActionConsequence {
-  const { stopsWrites, text } = predictMemberChange(picture, action);
+function ofMemberChange(status: ClusterStatus, action: MembershipChangeAction): ActionConsequence {
+  const { stopsWrites, text } = predictMemberChange(status, action);
   if (!stopsWrites || action.force) return { level: stopsWrites ? 1 : 0, text };
   return { level: 0, text: `${text}: refused without --force` };
 }
 
 function ofStoppedNodes(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   action: Extract<ClusterAction, { readonly forMs: number | null; readonly nodes: readonly NodeId[] }>,
 ): ActionConsequence {
   const warning = findFaultDescriptor(action.type)?.warning;
-  const consequence = ofLosing(picture, action, action.nodes);
+  const consequence = ofLosing(status, action, action.nodes);
   return warning === undefined ? consequence : withWords(warning, consequence);
 }
 
 function ofLosing(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   action: ClusterAction & { forMs: number | null },
   nodes: readonly NodeId[],
 ): ActionConsequence {
-  const before = computeConnectivity(picture);
+  const before = computeConnectivity(status);
   const idle = nodes.filter((id) => !before.running.has(id));
   if (idle.length === nodes.length) return { level: 0, text: `${list(idle)} ${idle.length === 1 ? 'is' : 'are'} not running` };
-  const after = predictConnectivityAfterAction(before, picture, action);
-  const { text, stops } = compare(picture, before, after);
-  const election = stops ? '' : `${formatElectionForecast(forecastConnectivityChangeImpact(picture, after, noticeOf(action)))}, `;
-  const leads = picture.leader !== null && nodes.includes(picture.leader) ? `${picture.leader} leads: ${election}` : '';
+  const after = predictConnectivityAfterAction(before, status, action);
+  const { text, stops } = compare(status, before, after);
+  const election = stops ? '' : `${formatElectionForecast(forecastConnectivityChangeImpact(status, after, noticeOf(action)))}, `;
+  const leads = status.leader !== null && nodes.includes(status.leader) ? `${status.leader} leads: ${election}` : '';
   return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${lasting(action.forMs)}` };
 }
 
-function ofRefill(picture: ClusterStatus, action: ClusterAction & { type: 'refill' }): ActionConsequence {
-  const before = computeConnectivity(picture);
-  const { text } = compare(picture, before, predictConnectivityAfterAction(before, picture, action));
+function ofRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill' }): ActionConsequence {
+  const before = computeConnectivity(status);
+  const { text } = compare(status, before, predictConnectivityAfterAction(before, status, action));
   const { node } = action;
   return { level: 1, text: `${node} stops, its data are moved aside and copied again from the leader; meanwhile ${text}` };
 }
@@ -127,11 +127,11 @@ function noticeOf(action: ClusterAction): LeaderLossDetectionCause {
   return action.type === 'kill' || action.type === 'power-loss' ? 'closed' : 'silence';
 }
 
-function ofNodeFault(picture: ClusterStatus, action: DiskOrClockFaultAction): ActionConsequence {
-  const { leader } = picture;
+function ofNodeFault(status: ClusterStatus, action: DiskOrClockFaultAction): ActionConsequence {
+  const { leader } = status;
   const words = describeDiskOrClockFaultEffect(action.type, action.effect, { nodes: action.nodes, leader });
   if (operationsBlockedByDiskOrClockFault(action.type, action.effect) !== null)
-    return withWords(words, ofLosing(picture, action, action.nodes));
+    return withWords(words, ofLosing(status, action, action.nodes));
   const leads = leader !== null && action.nodes.includes(leader) && !words.includes(`${leader} leads`) ? `${leader} leads: ` : '';
   return { level: 0, text: `${leads}${words}${lasting(action.forMs)}` };
 }
@@ -148,11 +148,11 @@ function withWords(words: string, { level, text }: ActionConsequence): ActionCon
 
 /** Describes how an action changes the number of connected voters, and whether it would stop writes that are possible before. */
 function compare(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   before: ClusterConnectivity,
   after: ClusterConnectivity,
 ): { text: string; stops: boolean } {
-  const count = listVoters(picture).length;
+  const count = listVoters(status).length;
   const quorum = majorityNodeCount(count);
   const left = maxVotersReachableByLeader(after);
   const had = maxVotersReachableByLeader(before) >= quorum;
@@ -164,19 +164,19 @@ function compare(
   return { text: `${left} of ${count} left, quorum ${quorum}${spare}`, stops: false };
 }
 
-function ofPartition(picture: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {
-  const before = computeConnectivity(picture);
-  const after = predictConnectivityAfterAction(before, picture, action);
-  const quorum = majorityNodeCount(listVoters(picture).length);
-  if (new Set(action.groups.flat()).size < action.groups.flat().length) return ofOverlap(picture, action, before, after);
+function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {
+  const before = computeConnectivity(status);
+  const after = predictConnectivityAfterAction(before, status, action);
+  const quorum = majorityNodeCount(listVoters(status).length);
+  if (new Set(action.groups.flat()).size < action.groups.flat().length) return ofOverlap(status, action, before, after);
   const working = action.groups.find((group) => group.some((id) => countReachableVotes(id, after) >= quorum));
   if (working === undefined) {
-    const { text, stops } = compare(picture, before, after);
+    const { text, stops } = compare(status, before, after);
     return { level: stops ? 1 : 0, text: `no side has a quorum: ${stops ? 'writes stop' : text}${lasting(action.forMs)}` };
   }
-  const leaderOutside = picture.leader !== null && !working.includes(picture.leader);
+  const leaderOutside = status.leader !== null && !working.includes(status.leader);
   const election = leaderOutside
-    ? `; ${picture.leader} leads on the other side: ${formatElectionForecast(forecastConnectivityChangeImpact(picture, after, 'silence'))}`
+    ? `; ${status.leader} leads on the other side: ${formatElectionForecast(forecastConnectivityChangeImpact(status, after, 'silence'))}`
     : '';
   return {
     level: 0,
@@ -189,17 +189,17 @@ function ofPartition(picture: ClusterStatus, action: ClusterAction & { type: 'pa
  * the groups.
  */
 function ofOverlap(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   action: ClusterAction & { type: 'partition' },
   before: ClusterConnectivity,
   after: ClusterConnectivity,
 ): ActionConsequence {
-  const { leader } = picture;
-  const quorum = majorityNodeCount(listVoters(picture).length);
+  const { leader } = status;
+  const quorum = majorityNodeCount(listVoters(status).length);
   const able = after.all.filter((id) => countReachableVotes(id, after) >= quorum);
   const lasts = lasting(action.forMs);
   if (able.length === 0) {
-    const { text, stops } = compare(picture, before, after);
+    const { text, stops } = compare(status, before, after);
     return { level: stops ? 1 : 0, text: `no node reaches a majority: ${stops ? 'writes stop' : text}${lasts}` };
   }
   const who = able.length === after.all.length ? 'each node' : list(able);
@@ -208,7 +208,7 @@ function ofOverlap(
   if (!able.includes(leader))
     return {
       level: 0,
-      text: `${reach}; ${leader} does not: ${formatElectionForecast(forecastConnectivityChangeImpact(picture, after, 'silence'))}${lasts}`,
+      text: `${reach}; ${leader} does not: ${formatElectionForecast(forecastConnectivityChangeImpact(status, after, 'silence'))}${lasts}`,
     };
   const apart = after.all.filter((id) => after.running.has(id) && !mutuallyReachableNodes(leader, after).includes(id));
   const cutOff = apart.length === 0 ? '' : `; ${leader} does not reach ${list(apart)}`;
@@ -216,35 +216,35 @@ function ofOverlap(
 }
 
 /** The cluster status without the link fault that the new one on the same link would replace. */
-function withoutFormer(picture: ClusterStatus, { from, to }: ClusterAction & { type: 'link' }): ClusterStatus {
-  const former = findNewestLinkFault(picture, from, to);
-  return former === null ? picture : { ...picture, faults: picture.faults.filter((fault) => fault !== former) };
+function withoutFormer(status: ClusterStatus, { from, to }: ClusterAction & { type: 'link' }): ClusterStatus {
+  const former = findNewestLinkFault(status, from, to);
+  return former === null ? status : { ...status, faults: status.faults.filter((fault) => fault !== former) };
 }
 
-function ofLink(picture: ClusterStatus, action: ClusterAction & { type: 'link' }): ActionConsequence {
-  const before = computeConnectivity(picture);
-  const after = predictConnectivityAfterAction(before, picture, action);
+function ofLink(status: ClusterStatus, action: ClusterAction & { type: 'link' }): ActionConsequence {
+  const before = computeConnectivity(status);
+  const after = predictConnectivityAfterAction(before, status, action);
   const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}`;
   const effects = [
     action.drop >= 1 ? 'every message is lost' : action.drop > 0 ? `${percent(action.drop)} of messages are lost` : '',
     action.delayMs[1] > 0 ? `${spanText(action.delayMs)} ms delay` : '',
     action.duplicate > 0 ? `${percent(action.duplicate)} arrive twice` : '',
   ].filter((part) => part !== '');
-  const { stops } = compare(picture, before, after);
-  const quorum = majorityNodeCount(listVoters(picture).length);
-  const { leader } = picture;
+  const { stops } = compare(status, before, after);
+  const quorum = majorityNodeCount(listVoters(status).length);
+  const { leader } = status;
   const losesLeader =
     leader !== null && countReachableVotes(leader, before) >= quorum && countReachableVotes(leader, after) < quorum;
   const end = stops
     ? '; no quorum: writes stop'
     : losesLeader
-      ? `; ${leader} loses its quorum: ${formatElectionForecast(forecastConnectivityChangeImpact(picture, after, 'silence'))}`
+      ? `; ${leader} loses its quorum: ${formatElectionForecast(forecastConnectivityChangeImpact(status, after, 'silence'))}`
       : '';
   return { level: stops ? 1 : 0, text: `${path}: ${effects.join(', ')}${end}${lasting(action.forMs)}` };
 }
 
-function ofReturning(picture: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
-  const before = computeConnectivity(picture);
+function ofReturning(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
+  const before = computeConnectivity(status);
   const idle = action.nodes.filter((id) => !before.running.has(id));
   if (idle.length === 0) {
     const all = list(action.nodes);
@@ -252,58 +252,58 @@ function ofReturning(picture: ClusterStatus, action: ClusterAction & { nodes: re
   }
   return {
     level: 0,
-    text: `${list(idle)} ${idle.length === 1 ? 'comes' : 'come'} back; ${returned(picture, before, predictConnectivityAfterAction(before, picture, action))}`,
+    text: `${list(idle)} ${idle.length === 1 ? 'comes' : 'come'} back; ${returned(status, before, predictConnectivityAfterAction(before, status, action))}`,
   };
 }
 
 /** Predicts the effect of a restart: a running node is stopped first, which has the effect of a kill until it runs again. */
-function ofRestart(picture: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
-  const before = computeConnectivity(picture);
+function ofRestart(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
+  const before = computeConnectivity(status);
   const running = action.nodes.filter((id) => before.running.has(id));
-  if (running.length === 0) return ofReturning(picture, action);
-  const { level, text } = ofLosing(picture, { type: 'kill', nodes: running, forMs: null }, running);
+  if (running.length === 0) return ofReturning(status, action);
+  const { level, text } = ofLosing(status, { type: 'kill', nodes: running, forMs: null }, running);
   const stopped = `${list(running)} ${running.length === 1 ? 'is' : 'are'} stopped and started again; until then: ${text}`;
   if (running.length === action.nodes.length) return { level, text: stopped };
-  return { level, text: `${ofReturning(picture, action).text}; ${stopped}` };
+  return { level, text: `${ofReturning(status, action).text}; ${stopped}` };
 }
 
-function returned(picture: ClusterStatus, before: ClusterConnectivity, after: ClusterConnectivity): string {
-  const quorum = majorityNodeCount(listVoters(picture).length);
+function returned(status: ClusterStatus, before: ClusterConnectivity, after: ClusterConnectivity): string {
+  const quorum = majorityNodeCount(listVoters(status).length);
   const reach = maxVotersReachableByLeader(after);
-  if (reach < quorum) return `${reach} of ${listVoters(picture).length}, still no quorum`;
+  if (reach < quorum) return `${reach} of ${listVoters(status).length}, still no quorum`;
   const resumed = maxVotersReachableByLeader(before) < quorum ? ': writes can continue' : '';
-  return `${reach} of ${listVoters(picture).length}, quorum ${quorum}${resumed}`;
+  return `${reach} of ${listVoters(status).length}, quorum ${quorum}${resumed}`;
 }
 
-function ofHealing(picture: ClusterStatus, action: ClusterAction & { type: 'heal' | 'undo' }): ActionConsequence {
+function ofHealing(status: ClusterStatus, action: ClusterAction & { type: 'heal' | 'undo' }): ActionConsequence {
   const chosen =
     action.type === 'undo'
-      ? newestActiveFault(picture)
-      : picture.faults.filter((f) => action.fault === null || f.id === action.fault);
+      ? newestActiveFault(status)
+      : status.faults.filter((f) => action.fault === null || f.id === action.fault);
   if (chosen.length === 0) return { level: 0, text: 'no fault is active' };
-  const before = computeConnectivity(picture);
+  const before = computeConnectivity(status);
   const [first] = chosen;
   const back = action.type === 'undo' && first !== undefined ? describeLinkFaultAfterUndo(first) : null;
   const ends = chosen.length === 1 ? `${first?.command ?? ''} ends` : `${chosen.length} faults end`;
   const what = back === null ? ends : `${first?.command ?? ''} goes back to ${back}`;
-  return { level: 0, text: `${what}; ${returned(picture, before, predictConnectivityAfterAction(before, picture, action))}` };
+  return { level: 0, text: `${what}; ${returned(status, before, predictConnectivityAfterAction(before, status, action))}` };
 }
 
-function ofTransfer(picture: ClusterStatus, to: NodeId): ActionConsequence {
-  if (picture.leader === null) return { level: 0, text: 'there is no leader now' };
-  if (!listVoters(picture).includes(to)) return { level: 0, text: `${to} is a learner: it cannot become leader` };
-  if (picture.leader === to) return { level: 0, text: `${to} is already the leader` };
-  if (!computeConnectivity(picture).running.has(to)) return { level: 0, text: `${to} is not running: it cannot become leader` };
+function ofTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
+  if (status.leader === null) return { level: 0, text: 'there is no leader now' };
+  if (!listVoters(status).includes(to)) return { level: 0, text: `${to} is a learner: it cannot become leader` };
+  if (status.leader === to) return { level: 0, text: `${to} is already the leader` };
+  if (!computeConnectivity(status).running.has(to)) return { level: 0, text: `${to} is not running: it cannot become leader` };
   return { level: 0, text: `${to} becomes leader as soon as its log is up to date; writes wait until then` };
 }
 
-function ofCampaign(picture: ClusterStatus, node: NodeId): ActionConsequence {
-  if (!computeConnectivity(picture).running.has(node))
+function ofCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
+  if (!computeConnectivity(status).running.has(node))
     return { level: 0, text: `${node} is not running: it cannot start an election` };
-  if (!listVoters(picture).includes(node)) return { level: 0, text: `${node} is a learner: it cannot start an election` };
-  if (picture.leader === node) return { level: 0, text: `${node} is already the leader` };
-  if (picture.leader === null) return { level: 0, text: `${node} asks for pre-votes, then for votes` };
-  return { level: 0, text: `${node} asks for pre-votes; nodes that follow ${picture.leader} refuse` };
+  if (!listVoters(status).includes(node)) return { level: 0, text: `${node} is a learner: it cannot start an election` };
+  if (status.leader === node) return { level: 0, text: `${node} is already the leader` };
+  if (status.leader === null) return { level: 0, text: `${node} asks for pre-votes, then for votes` };
+  return { level: 0, text: `${node} asks for pre-votes; nodes that follow ${status.leader} refuse` };
 }
 
 const spanText = ([least, most]: readonly [number, number]): string => (least === most ? String(most) : `${least} to ${most}`);

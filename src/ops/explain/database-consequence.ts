@@ -21,14 +21,14 @@ export interface EtcdDatabaseActionConsequence {
  */
 const DEFRAGMENT_BYTES_PER_SECOND = 4e9 / 15;
 
-export function predictEtcdDatabaseAction(picture: ClusterStatus, action: DatabaseAction): EtcdDatabaseActionConsequence {
+export function predictEtcdDatabaseAction(status: ClusterStatus, action: DatabaseAction): EtcdDatabaseActionConsequence {
   switch (action.type) {
     case 'compact':
-      return ofCompaction(picture, action.revision);
+      return ofCompaction(status, action.revision);
     case 'defragment':
-      return ofDefragmentation(picture, action);
+      return ofDefragmentation(status, action);
     case 'disarm':
-      return ofDisarming(picture);
+      return ofDisarming(status);
   }
 }
 
@@ -41,10 +41,10 @@ function ofCompaction({ nodes }: ClusterStatus, revision: number | null): EtcdDa
 }
 
 function ofDefragmentation(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   { nodes }: DatabaseAction & { readonly type: 'defragment' },
 ): EtcdDatabaseActionConsequence {
-  const chosen = picture.nodes.filter(({ id, state }) => nodes.includes(id) && state === 'up');
+  const chosen = status.nodes.filter(({ id, state }) => nodes.includes(id) && state === 'up');
   if (chosen.length === 0) return { level: 0, text: `${nodes.join(', ')}: no answer, so nothing can be defragmented` };
   const freed = chosen.reduce(
     (sum, { database }) => sum + (database === undefined ? 0 : database.allocatedBytes - database.usedBytes),
@@ -52,11 +52,11 @@ function ofDefragmentation(
   );
   const order = chosen
     .map(({ id }) => id)
-    .toSorted((one, other) => Number(one === picture.leader) - Number(other === picture.leader));
+    .toSorted((one, other) => Number(one === status.leader) - Number(other === status.leader));
   const most = Math.max(0, ...chosen.map(secondsOf));
   const each = `${order.join(', then ')}: each answers nothing for about ${most < 1 ? 'a second' : `${Math.ceil(most)} s`}`;
-  const { running } = computeConnectivity(picture);
-  const voters = listVoters(picture);
+  const { running } = computeConnectivity(status);
+  const voters = listVoters(status);
   const left = voters.filter((id) => running.has(id)).length - 1;
   const quorum = majorityNodeCount(voters.length);
   const stops = left < quorum ? `; meanwhile ${left} of ${voters.length} answer, so writes stop` : '';

@@ -68,7 +68,7 @@ const CHECKS: readonly ((context: DoctorContext, asked: readonly AskedNode[]) =>
   findDivergence,
   findFullDisks,
   findShortages,
-  ({ picture }) => findEtcdDatabaseProblems(picture),
+  ({ status }) => findEtcdDatabaseProblems(status),
   findSlowDisks,
   findBusyNodes,
   findFlappingLeader,
@@ -83,31 +83,31 @@ const CHECKS: readonly ((context: DoctorContext, asked: readonly AskedNode[]) =>
 
 /** Finds all problems of a cluster, errors before warnings. */
 export function findClusterProblems(context: DoctorContext): readonly ClusterProblem[] {
-  const asked = context.picture.nodes.filter((node): node is AskedNode => node.state === 'up' && node.status !== null);
+  const asked = context.status.nodes.filter((node): node is AskedNode => node.state === 'up' && node.status !== null);
   const troubles = CHECKS.flatMap((check) => check(context, asked));
   return [...troubles.filter(({ severity }) => severity === 'error'), ...troubles.filter(({ severity }) => severity === 'warn')];
 }
 
-function findLostQuorum({ picture }: DoctorContext): readonly ClusterProblem[] {
-  const reach = maxVotersReachableByLeader(computeConnectivity(picture));
-  const quorum = majorityNodeCount(listVoters(picture).length);
+function findLostQuorum({ status }: DoctorContext): readonly ClusterProblem[] {
+  const reach = maxVotersReachableByLeader(computeConnectivity(status));
+  const quorum = majorityNodeCount(listVoters(status).length);
   if (reach >= quorum) return [];
-  const text = `Writes have stopped: ${reach} of ${listVoters(picture).length} nodes work together, and ${quorum} are needed.`;
-  const lost = hasDatabaseFiles(picture)
+  const text = `Writes have stopped: ${reach} of ${listVoters(status).length} nodes work together, and ${quorum} are needed.`;
+  const lost = hasDatabaseFiles(status)
     ? 'start the members that are down; if their disks are lost for good: etcdctl snapshot restore'
     : 'restart all; if their disks are lost for good: raftkv-tui recover';
-  const fix = picture.faults.length > 0 ? 'heal' : lost;
+  const fix = status.faults.length > 0 ? 'heal' : lost;
   return [{ id: 'quorum', severity: 'error', nodes: [], text, fix }];
 }
 
 const hasDatabaseFiles = ({ nodes }: ClusterStatus): boolean => nodes.some(({ database }) => database !== undefined);
 
-function findNodesDown({ picture }: DoctorContext): readonly ClusterProblem[] {
-  return picture.nodes
+function findNodesDown({ status }: DoctorContext): readonly ClusterProblem[] {
+  return status.nodes
     .filter(({ state, isStopped }) => state !== 'up' && isStopped !== true)
     .map((node) => {
       const { id, silence, state } = node;
-      const lacks = missingEntries(picture, node);
+      const lacks = missingEntries(status, node);
       const told = { id: 'node-down', severity: 'warn', nodes: [id] } as const;
       if (silence !== undefined)
         return {
@@ -240,8 +240,8 @@ function findClockOffsets({ now, wall }: DoctorContext, asked: readonly AskedNod
   });
 }
 
-function findEvenVoters({ picture }: DoctorContext, asked: readonly AskedNode[]): readonly ClusterProblem[] {
-  const newest = asked.find(({ id }) => id === picture.leader) ?? asked[0];
+function findEvenVoters({ status }: DoctorContext, asked: readonly AskedNode[]): readonly ClusterProblem[] {
+  const newest = asked.find(({ id }) => id === status.leader) ?? asked[0];
   const voters = newest?.status.configuration.voters.length ?? 1;
   if (voters % 2 === 1) return [];
   const text = `${voters} voters survive no more failures than ${voters - 1}, and each write waits for one more.`;
@@ -256,8 +256,8 @@ function findUnevenVersions(_: DoctorContext, asked: readonly AskedNode[]): read
   return [{ id: 'versions', severity: 'warn', nodes: [], text, fix: 'update the older nodes, one after the other' }];
 }
 
-function findLaggingFollowers({ picture }: DoctorContext, asked: readonly AskedNode[]): readonly ClusterProblem[] {
-  const leader = asked.find(({ id }) => id === picture.leader);
+function findLaggingFollowers({ status }: DoctorContext, asked: readonly AskedNode[]): readonly ClusterProblem[] {
+  const leader = asked.find(({ id }) => id === status.leader);
   return (leader?.status.peers ?? []).flatMap(({ id, matchIndex }) => {
     const lag = (leader?.status.lastIndex ?? 0) - matchIndex;
     if (lag < MAX_LAG_ENTRIES || !asked.some((node) => node.id === id)) return [];
@@ -276,7 +276,7 @@ function findRefusedConnections(_: DoctorContext, asked: readonly AskedNode[]): 
   );
 }
 
-function findActiveFaults({ picture: { faults } }: DoctorContext): readonly ClusterProblem[] {
+function findActiveFaults({ status: { faults } }: DoctorContext): readonly ClusterProblem[] {
   if (faults.length === 0) return [];
   const nodes = [...new Set(faults.flatMap((fault) => fault.nodes.map(String)))];
   const text = `${formatCountWithNoun(faults.length, 'fault')} injected on ${joinWithConjunction(nodes)}: ${formatFaultList(faults)}.`;

@@ -6,7 +6,7 @@ import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../
 import type { LastFailedConsoleCommand } from './last-failure.ts';
 
 export interface ExplanationContext {
-  readonly picture: ClusterStatus;
+  readonly status: ClusterStatus;
   /** Events of the cluster up to the explained moment, sorted by time. */
   readonly events: readonly ClusterEvent[];
   /** The moment to explain to the user, in wall-clock milliseconds since 1970. */

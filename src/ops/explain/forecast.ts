@@ -64,14 +64,14 @@ export function forecastFault(before: ClusterStatus, fault: ActiveFault): FaultF
 }
 
 export function forecastConnectivityChangeImpact(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   after: ClusterConnectivity,
   notice: LeaderLossDetectionCause,
   unsure = false,
 ): FaultForecast {
-  const { leader } = picture;
-  const before = computeConnectivity(picture);
-  const quorum = majorityNodeCount(listVoters(picture).length);
+  const { leader } = status;
+  const before = computeConnectivity(status);
+  const quorum = majorityNodeCount(listVoters(status).length);
   const works = (id: NodeId, links: ClusterConnectivity): boolean => countReachableVotes(id, links) >= quorum;
   const lost = after.all.filter((id) => works(id, before) && !works(id, after));
   const said = { leader, lost, winners: [], withinMs: WITHIN_MS[notice] };
@@ -79,14 +79,14 @@ export function forecastConnectivityChangeImpact(
     return { ...said, election: false, writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop' };
   const leads = leader !== null && works(leader, before);
   if (leads && works(leader, after)) return { ...said, election: unsure ? null : false, writes: 'go on' };
-  const winners = after.all.filter((id) => works(id, after) && isCurrent(picture, id));
+  const winners = after.all.filter((id) => works(id, after) && isCurrent(status, id));
   return { ...said, winners, election: leads ? true : null, writes: 'pause' };
 }
 
 /** Whether the node has every committed entry, as far as is known. Only such a node can win an election (Raft §5.4.1). */
-function isCurrent(picture: ClusterStatus, id: NodeId): boolean {
-  const leader = findLeaderNode(picture)?.status ?? null;
-  const own = picture.nodes.find((node) => node.id === id)?.status ?? null;
+function isCurrent(status: ClusterStatus, id: NodeId): boolean {
+  const leader = findLeaderNode(status)?.status ?? null;
+  const own = status.nodes.find((node) => node.id === id)?.status ?? null;
   if (own === null) return true;
   if (own.repairing || own.divergence?.stopped) return false;
   if (leader === null || leader.id === id) return true;

@@ -7,10 +7,10 @@ import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
  * Returns the newest log index to display. Statuses have different ages, so under load a follower's log may seem hundreds of
  * entries longer than its leader's. The last index of the leader therefore counts, and that of nodes that do not follow it.
  */
-export function newestVisibleLogIndex(picture: ClusterStatus): number {
-  const leader = findLeaderNode(picture);
+export function newestVisibleLogIndex(status: ClusterStatus): number {
+  const leader = findLeaderNode(status);
   const telling =
-    leader?.status == null ? picture.nodes : picture.nodes.filter((node) => node === leader || !follows(node, leader));
+    leader?.status == null ? status.nodes : status.nodes.filter((node) => node === leader || !follows(node, leader));
   return Math.max(0, ...telling.map((node) => node.status?.lastIndex ?? 0));
 }
 
@@ -30,9 +30,9 @@ export interface NodeLogIndexesAndRevision {
  * Returns a node's log positions for display; null before its first status. Statuses have different ages, so a
  * follower's positions may exceed its leader's; they are then limited to those of the leader.
  */
-export function clampLogPositionsToLeader(node: ObservedNode, picture: ClusterStatus): NodeLogIndexesAndRevision | null {
+export function clampLogPositionsToLeader(node: ObservedNode, cluster: ClusterStatus): NodeLogIndexesAndRevision | null {
   const { status } = node;
-  const leader = findLeaderNode(picture);
+  const leader = findLeaderNode(cluster);
   if (status === null || leader?.status == null || leader.id === node.id) return status;
   const { commitIndex, lastIndex, revision } = leader.status;
   return {
@@ -67,21 +67,21 @@ export interface LogMatrixCell {
 export function logMatrixCellAt(
   node: ObservedNode,
   index: number,
-  { picture, loaded }: ClusterStatusWithLogEntries,
+  { status: cluster, loaded }: ClusterStatusWithLogEntries,
 ): LogMatrixCell {
   const { status } = node;
   if (status === null) return { state: 'unknown', term: 0 };
-  const leader = findLeaderNode(picture);
+  const leader = findLeaderNode(cluster);
   if (index > status.lastIndex) return acknowledged(node, index, leader, loaded) ?? { state: 'absent', term: 0 };
   if (index <= status.compactedIndex) return { state: 'compacted', term: 0 };
-  const at = termAt(node, index, loaded) ?? agreedTerm(picture, index, status, loaded);
+  const at = termAt(node, index, loaded) ?? agreedTerm(cluster, index, status, loaded);
   if (at === null) return { state: 'unknown', term: 0 };
   if (index <= status.commitIndex) return { state: 'committed', term: at };
   return { state: isDoomed(node, index, at, leader, loaded) ? 'doomed' : 'logged', term: at };
 }
 
 export interface ClusterStatusWithLogEntries {
-  readonly picture: ClusterStatus;
+  readonly status: ClusterStatus;
   /** Log entries that were requested from the nodes separately, because node statuses contain only the newest ones. */
   readonly loaded: ReadonlyMap<NodeId, readonly LogRow[]>;
 }
@@ -102,10 +102,10 @@ function acknowledged(
 }
 
 /** Highest log index known to be on a node's disk, by its own status or its leader's; 0 if unknown. */
-export function knownDurableIndex(node: ObservedNode, picture: ClusterStatus): number {
+export function knownDurableIndex(node: ObservedNode, cluster: ClusterStatus): number {
   const { status } = node;
   if (status === null) return 0;
-  const leader = findLeaderNode(picture);
+  const leader = findLeaderNode(cluster);
   const match =
     leader !== null && follows(node, leader) ? leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex : undefined;
   return Math.max(Math.min(status.lastIndex, status.durableIndex), match ?? 0);
@@ -113,12 +113,12 @@ export function knownDurableIndex(node: ObservedNode, picture: ClusterStatus): n
 
 /** Finds the nodes that have a log entry: `disks` on disk, `writing` only in memory so far. */
 export function findNodesWithLogEntry(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   index: number,
   has: (node: ObservedNode) => boolean,
 ): { readonly disks: readonly NodeId[]; readonly writing: readonly NodeId[] } {
-  const holders = picture.nodes.filter(has);
-  const isOnDisk = (node: ObservedNode): boolean => knownDurableIndex(node, picture) >= index;
+  const holders = status.nodes.filter(has);
+  const isOnDisk = (node: ObservedNode): boolean => knownDurableIndex(node, status) >= index;
   return {
     disks: holders.filter(isOnDisk).map(({ id }) => id),
     writing: holders.filter((node) => !isOnDisk(node)).map(({ id }) => id),
@@ -173,8 +173,8 @@ function isDoomed(
   return led !== null && led !== at;
 }
 
-export function findLeaderNode(picture: ClusterStatus): ObservedNode | null {
-  return picture.nodes.find((node) => node.id === picture.leader) ?? null;
+export function findLeaderNode(status: ClusterStatus): ObservedNode | null {
+  return status.nodes.find((node) => node.id === status.leader) ?? null;
 }
 
 /**
@@ -183,11 +183,11 @@ export function findLeaderNode(picture: ClusterStatus): ObservedNode | null {
  */
 export function findLogDivergence(
   node: ObservedNode,
-  picture: ClusterStatus,
+  cluster: ClusterStatus,
 ): { readonly from: number; readonly count: number; readonly terms: readonly number[] } | null {
   const { status } = node;
   if (status === null) return null;
-  const logs: ClusterStatusWithLogEntries = { picture, loaded: new Map() };
+  const logs: ClusterStatusWithLogEntries = { status: cluster, loaded: new Map() };
   let from: number | null = null;
   const terms = new Set<number>();
   for (let index: number = status.lastIndex; index > status.commitIndex; index -= 1) {

@@ -9,8 +9,8 @@ export interface MemberChangeConsequence {
   readonly text: string;
 }
 
-export function predictMemberChange(picture: ClusterStatus, action: MembershipChangeAction): MemberChangeConsequence {
-  const voters = listVoters(picture);
+export function predictMemberChange(status: ClusterStatus, action: MembershipChangeAction): MemberChangeConsequence {
+  const voters = listVoters(status);
   const name = action.node ?? 'the new node';
   switch (action.type) {
     case 'add-member':
@@ -20,12 +20,12 @@ export function predictMemberChange(picture: ClusterStatus, action: MembershipCh
       );
     case 'promote-member':
       if (voters.includes(action.node)) return harmless(`${name} has a vote already`);
-      return withQuorum(picture, [...voters, action.node], `${name} gets a vote`);
+      return withQuorum(status, [...voters, action.node], `${name} gets a vote`);
     case 'remove-member': {
       if (!voters.includes(action.node)) return harmless(`${name} has no vote: the quorum stays as it is`);
-      const first = picture.leader === action.node ? `${name} leads and hands over first` : `${name} leaves`;
+      const first = status.leader === action.node ? `${name} leads and hands over first` : `${name} leaves`;
       return withQuorum(
-        picture,
+        status,
         voters.filter((id) => id !== action.node),
         first,
       );
@@ -39,11 +39,11 @@ export function predictMemberChange(picture: ClusterStatus, action: MembershipCh
 
 const harmless = (text: string): MemberChangeConsequence => ({ stopsWrites: false, text });
 
-function withQuorum(picture: ClusterStatus, after: readonly NodeId[], what: string): MemberChangeConsequence {
-  const { running } = computeConnectivity(picture);
+function withQuorum(status: ClusterStatus, after: readonly NodeId[], what: string): MemberChangeConsequence {
+  const { running } = computeConnectivity(status);
   const up = after.filter((id) => running.has(id)).length;
   const quorum = majorityNodeCount(after.length);
-  const text = `${what}; then ${countVoters(listVoters(picture).length, after.length)}`;
+  const text = `${what}; then ${countVoters(listVoters(status).length, after.length)}`;
   if (up >= quorum) return harmless(text);
   return { stopsWrites: true, text: `${text}; only ${up} of them ${up === 1 ? 'runs' : 'run'}, so writes stop` };
 }

@@ -29,32 +29,32 @@ export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, strin
  * Explains how `leader` won the election for `term`, one line for each event in order of time; empty if nothing about it is
  * recorded.
  */
-export function explainElectionWin(story: ExplanationContext, leader: NodeId, term: number): readonly string[] {
+export function explainElectionWin(context: ExplanationContext, leader: NodeId, term: number): readonly string[] {
   const won = findNewestRaftEvent(
-    story,
+    context,
     'role',
     (event) => event.node === leader && event.raft.role === 'leader' && event.raft.term === term,
   );
   if (won === null) return [];
   const stood = findNewestRaftEvent(
-    story,
+    context,
     'election',
     (event) => event.node === leader && !event.raft.preVote && event.raft.term === term && event.time <= won.time,
   );
-  const votes = story.events.filter(
+  const votes = context.events.filter(
     (event): event is ClusterEventOfRaftType<'vote-received'> =>
       isRaftEventOfType(event, 'vote-received') && event.node === leader && !event.raft.preVote && event.raft.term === term,
   );
   const from = votes.filter(({ raft }) => raft.granted).map(({ raft }) => raft.from);
-  const isAlone = story.picture.nodes.length === 1;
+  const isAlone = context.status.nodes.length === 1;
   const unnamed = isAlone ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
   const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
   const took = stood === null ? '' : `, ${formatTimeBetween(stood.time, won.time)} after it started the election`;
   const told = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReasonForScreen(won.raft.reason)}.`];
-  const cause = stood === null ? told : [...endOfReign(story, term, stood), standLine(story, stood)];
+  const cause = stood === null ? told : [...endOfReign(context, term, stood), standLine(context, stood)];
   return [
     ...cause,
-    `${leader} won term ${term} ${formatEventTime(story, won.time)}${took}: ${voters}.`,
+    `${leader} won term ${term} ${formatEventTime(context, won.time)}${took}: ${voters}.`,
     ...explainVoteRefusals(votes),
   ];
 }
@@ -63,8 +63,8 @@ export function explainElectionWin(story: ExplanationContext, leader: NodeId, te
  * Explains why a candidate started an election. The reason is taken from its first pre-vote for that term, which is more specific
  * than that of the vote.
  */
-function standLine(story: ExplanationContext, stood: ClusterEventOfRaftType<'election'>): string {
-  const asked = story.events.find(
+function standLine(context: ExplanationContext, stood: ClusterEventOfRaftType<'election'>): string {
+  const asked = context.events.find(
     (event) =>
       isRaftEventOfType(event, 'election') &&
       event.node === stood.node &&
@@ -78,15 +78,15 @@ function standLine(story: ExplanationContext, stood: ClusterEventOfRaftType<'ele
 /**
  * Explains why the previous leader lost its role, from the newest event about it before the next candidate started an election.
  */
-function endOfReign(story: ExplanationContext, term: number, stood: ClusterEventOfRaftType<'election'>): readonly string[] {
+function endOfReign(context: ExplanationContext, term: number, stood: ClusterEventOfRaftType<'election'>): readonly string[] {
   const before = findNewestRaftEvent(
-    story,
+    context,
     'role',
     (event) => event.raft.role === 'leader' && event.raft.term < term && event.time <= stood.time,
   );
   if (before === null) return [];
   const reign = `${before.node} led term ${before.raft.term} before.`;
-  const end = story.events.findLast(
+  const end = context.events.findLast(
     (event) => event.time >= before.time && event.time <= stood.time && endsReign(event, before.node),
   );
   if (end === undefined) return [reign];

@@ -13,44 +13,44 @@ import {
 } from './log-cells.ts';
 import { explainReplicationLag } from './why-silent.ts';
 
-export function explainLogEntry(story: ExplanationContext, index: number): readonly string[] {
-  const { picture } = story;
-  const newest = Math.max(newestVisibleLogIndex(picture), ...picture.nodes.map(({ status }) => status?.lastIndex ?? 0));
+export function explainLogEntry(context: ExplanationContext, index: number): readonly string[] {
+  const { status: cluster } = context;
+  const newest = Math.max(newestVisibleLogIndex(cluster), ...cluster.nodes.map(({ status }) => status?.lastIndex ?? 0));
   if (index > newest) return [`There is no entry ${index} yet: the newest in any log is ${newest}.`];
-  const leader = findLeaderNode(picture);
-  const judge = leader ?? findBestInformedNode(picture, index);
-  const at = (node: ObservedNode): LogMatrixCell => logMatrixCellAt(node, index, { picture, loaded: new Map() });
+  const leader = findLeaderNode(cluster);
+  const judge = leader ?? findBestInformedNode(cluster, index);
+  const at = (node: ObservedNode): LogMatrixCell => logMatrixCellAt(node, index, { status: cluster, loaded: new Map() });
   const own = judge === null ? null : at(judge);
   if (judge === null || own === null || own.state === 'absent')
     return [
       `Entry ${index} is not in the log of ${judge?.id ?? 'any node that is known'}.`,
-      ...otherEntries(picture, at, leader),
+      ...otherEntries(cluster, at, leader),
     ];
   if (own.state === 'compacted') return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
-  if (own.term === 0) return agedLines(picture, index);
+  if (own.term === 0) return agedLines(cluster, index);
   const { disks, writing } = findNodesWithLogEntry(
-    picture,
+    cluster,
     index,
     (node) => at(node).term === own.term && at(node).state !== 'doomed',
   );
-  const needed = majorityNodeCount(listVoters(picture).length);
+  const needed = majorityNodeCount(listVoters(cluster).length);
   const where = `on ${joinWithConjunction(disks)}`;
-  const voterCopies = listVoters(picture).filter((id) => disks.includes(id)).length;
+  const voterCopies = listVoters(cluster).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
-  const committed = picture.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term);
+  const committed = cluster.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term);
   const copies = enough
-    ? `and ${needed} of ${listVoters(picture).length} are enough`
+    ? `and ${needed} of ${listVoters(cluster).length} are enough`
     : `${voterCopies} of the ${needed} that are needed`;
   const name = `Entry ${index} of term ${own.term}`;
   const verdict = committed
-    ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(picture).length} are enough.`
+    ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(cluster).length} are enough.`
     : `${name} is not committed: ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
-  const waits = committed ? [] : [explainPendingCommit(picture, leader, index, own.term, enough)];
+  const waits = committed ? [] : [explainPendingCommit(cluster, leader, index, own.term, enough)];
   const unwritten =
     writing.length === 0
       ? []
       : [`${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} still writing it to disk.`];
-  return [verdict, ...unwritten, ...waits, ...lacking(story, leader, index, at), ...otherEntries(picture, at, leader)];
+  return [verdict, ...unwritten, ...waits, ...lacking(context, leader, index, at), ...otherEntries(cluster, at, leader)];
 }
 
 /**
@@ -73,7 +73,7 @@ function findBestInformedNode({ nodes }: ClusterStatus, index: number): Observed
  * (Raft §5.4.2).
  */
 export function explainPendingCommit(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   leader: ObservedNode | null,
   index: number,
   term: number,
@@ -84,7 +84,7 @@ export function explainPendingCommit(
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
   if (enough) return 'It will be committed in a moment.';
   const missing = leader.status.peers.filter(({ matchIndex }) => matchIndex < index).map(({ id }) => String(id));
-  const down = picture.nodes
+  const down = status.nodes
     .filter(({ id, state }) => missing.includes(id) && state !== 'up')
     .map(({ id, state }) => `${id} (${state})`);
   const awaited = missing.filter((id) => !down.some((name) => name.startsWith(`${id} `)));
@@ -93,23 +93,23 @@ export function explainPendingCommit(
 
 /** Returns one line for each node that does not have the log entry, with the reason. */
 function lacking(
-  story: ExplanationContext,
+  context: ExplanationContext,
   leader: ObservedNode | null,
   index: number,
   at: (node: ObservedNode) => LogMatrixCell,
 ): readonly string[] {
   if (leader === null) return [];
-  return story.picture.nodes
+  return context.status.nodes
     .filter((node) => node.id !== leader.id && at(node).state === 'absent' && (node.status?.lastIndex ?? 0) < index)
-    .map((node) => `${node.id} does not have it: ${explainReplicationLag(story, leader, node)}.`);
+    .map((node) => `${node.id} does not have it: ${explainReplicationLag(context, leader, node)}.`);
 }
 
 function otherEntries(
-  picture: ClusterStatus,
+  status: ClusterStatus,
   at: (node: ObservedNode) => LogMatrixCell,
   leader: ObservedNode | null,
 ): readonly string[] {
-  return picture.nodes
+  return status.nodes
     .filter((node) => at(node).state === 'doomed')
     .map(
       (node) =>

@@ -10,22 +10,22 @@ const NEAR_MS = 5_000;
 
 /** Explains what caused an event; empty if nothing is known. Later events are ignored, because they cannot be the cause. */
 export function explainClusterEventCause(whole: ExplanationContext, event: ClusterEvent): readonly string[] {
-  const story = { ...whole, events: whole.events.filter(({ time }) => time <= event.time) };
+  const context = { ...whole, events: whole.events.filter(({ time }) => time <= event.time) };
   if (isRaftEventOfType(event, 'role') && event.raft.role === 'leader')
-    return explainElectionWin(story, event.node, event.raft.term);
+    return explainElectionWin(context, event.node, event.raft.term);
   if (isRaftEventOfType(event, 'vote-received') && event.raft.refusal !== null)
     return [`${event.raft.from} refuses: ${VOTE_REFUSAL_EXPLANATIONS[event.raft.refusal]}.`];
   if (isRaftEventOfType(event, 'election')) {
-    const leader = findLeaderNode(story.picture);
-    const blocked = leader === null || leader.id === event.node ? null : explainBlockedLink(story, leader.id, event.node);
-    return blocked === null ? faultBefore(story, event) : [`It gets no messages from ${leader?.id}: ${blocked}.`];
+    const leader = findLeaderNode(context.status);
+    const blocked = leader === null || leader.id === event.node ? null : explainBlockedLink(context, leader.id, event.node);
+    return blocked === null ? faultBefore(context, event) : [`It gets no messages from ${leader?.id}: ${blocked}.`];
   }
   if (isRaftEventOfType(event, 'truncated'))
     return [
       'They never reached a majority, so no write in them was acknowledged. A follower adopts the log of its leader (Raft §5.3).',
     ];
   if (event.kind === 'process' || (isRaftEventOfType(event, 'role') && event.severity === 'warn'))
-    return faultBefore(story, event);
+    return faultBefore(context, event);
   return [];
 }
 

@@ -21,28 +21,28 @@ import { findLeaderNode } from './log-cells.ts';
 import { explainElectionWin, explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainRefusedConnections, explainStoppedNode } from './why-silent.ts';
 
-export function explainLeadership(story: ExplanationContext): readonly string[] {
-  const leader = findLeaderNode(story.picture);
-  return leader === null ? whyNone(story) : whyThis(story, leader);
+export function explainLeadership(context: ExplanationContext): readonly string[] {
+  const leader = findLeaderNode(context.status);
+  return leader === null ? whyNone(context) : whyThis(context, leader);
 }
 
-function whyThis(story: ExplanationContext, leader: ObservedNode): readonly string[] {
-  const { picture } = story;
-  const election = explainElectionWin(story, leader.id, picture.term);
-  const others = picture.nodes.filter(({ id }) => id !== leader.id);
-  const voters = listVoters(picture);
+function whyThis(context: ExplanationContext, leader: ObservedNode): readonly string[] {
+  const { status: cluster } = context;
+  const election = explainElectionWin(context, leader.id, cluster.term);
+  const others = cluster.nodes.filter(({ id }) => id !== leader.id);
+  const voters = listVoters(cluster);
   const followers = others
     .filter(({ id, state, status }) => voters.includes(id) && state === 'up' && status?.leader === leader.id)
     .map(({ id }) => id);
-  const quorum = majorityNodeCount(listVoters(picture).length);
+  const quorum = majorityNodeCount(listVoters(cluster).length);
   const stays =
     others.length === 0
       ? 'It is the only node, so it needs no followers.'
       : voters.length === 1
         ? 'It is the only voter, so it needs no followers.'
         : followers.length + 1 >= quorum
-          ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(picture).length} nodes, ${quorum} are needed.`
-          : `Only ${followers.length + 1} of ${listVoters(picture).length} nodes follow it and ${quorum} are needed: it will step down.`;
+          ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(cluster).length} nodes, ${quorum} are needed.`
+          : `Only ${followers.length + 1} of ${listVoters(cluster).length} nodes follow it and ${quorum} are needed: it will step down.`;
   const stale = others
     .filter(({ state, status }) => state === 'up' && status?.role === 'leader')
     .map(
@@ -50,63 +50,63 @@ function whyThis(story: ExplanationContext, leader: ObservedNode): readonly stri
         `${id} still acts as leader of term ${status?.term ?? 0}; without a majority it cannot commit anything.`,
     );
   return [
-    `${leader.id} leads term ${picture.term}.`,
+    `${leader.id} leads term ${cluster.term}.`,
     ...(election.length === 0 ? ['Its election is not among the recorded events.'] : election),
     stays,
     ...stale,
   ];
 }
 
-function whyNone(story: ExplanationContext): readonly string[] {
-  const { picture } = story;
-  const quorum = majorityNodeCount(listVoters(picture).length);
-  const links = computeConnectivity(picture);
+function whyNone(context: ExplanationContext): readonly string[] {
+  const { status } = context;
+  const quorum = majorityNodeCount(listVoters(status).length);
+  const links = computeConnectivity(status);
   const reach = maxVotersReachableByLeader(links);
-  const last = findNewestRaftEvent(story, 'role', (event) => event.raft.role === 'leader');
+  const last = findNewestRaftEvent(context, 'role', (event) => event.raft.role === 'leader');
   const before =
     last === null
       ? []
-      : [`The last leader was ${last.node}, elected in term ${last.raft.term} ${formatEventTime(story, last.time)}.`];
+      : [`The last leader was ${last.node}, elected in term ${last.raft.term} ${formatEventTime(context, last.time)}.`];
   if (reach < quorum) {
     return [
-      `There is no leader: ${reach} of ${listVoters(picture).length} nodes are connected, and an election needs ${quorum}.`,
-      ...missing(story),
-      ...explainRefusedConnections(story, null),
+      `There is no leader: ${reach} of ${listVoters(status).length} nodes are connected, and an election needs ${quorum}.`,
+      ...missing(context),
+      ...explainRefusedConnections(context, null),
       ...before,
     ];
   }
-  const refused = explainRefusedConnections(story, null);
+  const refused = explainRefusedConnections(context, null);
   if (refused.length > 0) return ['There is no leader, and some nodes refuse connections.', ...refused, ...before];
   return [
-    `There is no leader now, although ${reach} of ${listVoters(picture).length} nodes could elect one.`,
-    ...attempts(story),
+    `There is no leader now, although ${reach} of ${listVoters(status).length} nodes could elect one.`,
+    ...attempts(context),
     ...before,
   ];
 }
 
 /** Returns one line for each node that cannot take part in elections, with the reason. */
-function missing(story: ExplanationContext): readonly string[] {
-  const { picture } = story;
-  const links = computeConnectivity(picture);
-  return picture.nodes.flatMap((node) => {
-    const stopped = explainStoppedNode(story, node);
+function missing(context: ExplanationContext): readonly string[] {
+  const { status } = context;
+  const links = computeConnectivity(status);
+  return status.nodes.flatMap((node) => {
+    const stopped = explainStoppedNode(context, node);
     if (stopped !== null) return [`${node.id} cannot take part: ${stopped}.`];
     const partners = mutuallyReachableNodes(node.id, links).filter((id) => id !== node.id);
     if (!links.voters.includes(node.id) || countReachableVotes(node.id, links) >= majorityNodeCount(links.voters.length))
       return [];
-    const cutting = activeFaultsOnNode(picture, node.id).filter(({ kind }) => kind !== 'kill' && kind !== 'pause');
+    const cutting = activeFaultsOnNode(status, node.id).filter(({ kind }) => kind !== 'kill' && kind !== 'pause');
     const why = cutting.length === 0 ? '' : `: ${formatFaultList(cutting)}`;
     return [`${node.id} reaches ${partners.length === 0 ? 'no other node' : `only ${joinWithConjunction(partners)}`}${why}.`];
   });
 }
 
-function attempts(story: ExplanationContext): readonly string[] {
-  const standing = story.picture.nodes.filter(
+function attempts(context: ExplanationContext): readonly string[] {
+  const standing = context.status.nodes.filter(
     ({ state, status }) => state === 'up' && (status?.role === 'candidate' || status?.role === 'pre-candidate'),
   );
   if (standing.length === 0) return ['The first node whose election timeout ends will start an election.'];
   return standing.flatMap(({ id, status }) => [
     `${id} ${status?.role === 'candidate' ? `is a candidate in term ${status.term}` : `asks for pre-votes for term ${(status?.term ?? 0) + 1}`}.`,
-    ...explainVoteRefusals(findVoteRepliesToCandidate(story, id)),
+    ...explainVoteRefusals(findVoteRepliesToCandidate(context, id)),
   ]);
 }

@@ -19,19 +19,19 @@ import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.
 import { explainLeadership } from './why-leader.ts';
 import { explainBlockedLink, explainRefusedConnections, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
 
-export function explainNodeState(story: ExplanationContext, id: NodeId): readonly string[] {
-  const node = findObservedNode(story.picture, id);
+export function explainNodeState(context: ExplanationContext, id: NodeId): readonly string[] {
+  const node = findObservedNode(context.status, id);
   if (node === null) return [`There is no node ${id} in this cluster.`];
-  const stopped = explainStoppedNode(story, node);
-  if (stopped !== null) return [...whyStopped(story, node, stopped), ...divergenceLines(story, node)];
+  const stopped = explainStoppedNode(context, node);
+  if (stopped !== null) return [...whyStopped(context, node, stopped), ...divergenceLines(context, node)];
   if (node.status === null) return [`${id} runs but has not answered yet.`];
-  if (story.picture.leader === id) return explainLeadership(story);
-  const lines = whyRole(story, node, node.status);
+  if (context.status.leader === id) return explainLeadership(context);
+  const lines = whyRole(context, node, node.status);
   const told = lines.join(' ');
-  const rest = activeFaultsOnNode(story.picture, id).filter(({ command }) => !told.includes(command));
+  const rest = activeFaultsOnNode(context.status, id).filter(({ command }) => !told.includes(command));
   const others = rest.length === 0 ? [] : [`Other faults on it: ${formatFaultList(rest)}.`];
-  const refused = explainRefusedConnections(story, id).filter((line) => !told.includes(line.split(': ')[0] ?? line));
-  return [...repairLines(node, node.status), ...lines, ...refused, ...divergenceLines(story, node), ...others];
+  const refused = explainRefusedConnections(context, id).filter((line) => !told.includes(line.split(': ')[0] ?? line));
+  return [...repairLines(node, node.status), ...lines, ...refused, ...divergenceLines(context, node), ...others];
 }
 
 function repairLines({ id }: ObservedNode, { divergence, repairing, waitsFor }: MemberStatus): readonly string[] {
@@ -43,8 +43,8 @@ function repairLines({ id }: ObservedNode, { divergence, repairing, waitsFor }: 
   ];
 }
 
-function whyStopped({ picture }: ExplanationContext, node: ObservedNode, stopped: string): readonly string[] {
-  const leader = findLeaderNode(picture);
+function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped: string): readonly string[] {
+  const leader = findLeaderNode(status);
   const matchIndex = leader?.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
   const behind = (leader?.status?.lastIndex ?? 0) - Math.max(matchIndex, node.status?.lastIndex ?? 0);
   // Describes the log entries that a stopped node lacks. If it has not reported since this console started, it may already have
@@ -62,38 +62,38 @@ function whyStopped({ picture }: ExplanationContext, node: ObservedNode, stopped
   return [`${node.id}: ${stopped}.`, `${verb} ${node.id} brings it back${after}.`];
 }
 
-function whyRole(story: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+function whyRole(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
   switch (status.role) {
     case 'leader':
       return [
-        `${node.id} still acts as leader of term ${status.term}, but other nodes are in term ${story.picture.term}.`,
+        `${node.id} still acts as leader of term ${status.term}, but other nodes are in term ${context.status.term}.`,
         'Without a majority it cannot commit anything; it steps down when it learns of the newer term.',
       ];
     case 'candidate':
     case 'pre-candidate':
-      return whyStanding(story, node, status);
+      return whyStanding(context, node, status);
     default:
-      return whyFollowing(story, node, status);
+      return whyFollowing(context, node, status);
   }
 }
 
-function whyStanding(story: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
-  const { picture } = story;
-  const asked = findNewestRaftEvent(story, 'election', (event) => event.node === node.id);
-  const attempts = story.events.filter((event) => isRaftEventOfType(event, 'election') && event.node === node.id).length;
+function whyStanding(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+  const { status: cluster } = context;
+  const asked = findNewestRaftEvent(context, 'election', (event) => event.node === node.id);
+  const attempts = context.events.filter((event) => isRaftEventOfType(event, 'election') && event.node === node.id).length;
   const often = attempts > 1 ? ` (${ordinal(attempts)} recorded attempt)` : '';
-  const leader = findLeaderNode(picture);
-  const blocked = leader === null ? null : explainBlockedLink(story, leader.id, node.id);
-  const quorum = majorityNodeCount(listVoters(picture).length);
+  const leader = findLeaderNode(cluster);
+  const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);
+  const quorum = majorityNodeCount(listVoters(cluster).length);
   const granted = new Set([...(status.votes?.granted ?? []), node.id]).size;
   const pre = status.role === 'pre-candidate';
   return [
     pre
       ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(asked?.raft.reason)}.`
       : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(asked?.raft.reason)}.`,
-    ...(blocked === null ? [] : [`It gets no messages from ${leader?.id}, the leader of term ${picture.term}: ${blocked}.`]),
+    ...(blocked === null ? [] : [`It gets no messages from ${leader?.id}, the leader of term ${cluster.term}: ${blocked}.`]),
     `It has ${granted} of the ${quorum} ${pre ? 'pre-votes' : 'votes'} that it needs.`,
-    ...explainVoteRefusals(findVoteRepliesToCandidate(story, node.id)),
+    ...explainVoteRefusals(findVoteRepliesToCandidate(context, node.id)),
     ...(pre ? ['Pre-votes do not raise the term, so they do not disturb the other nodes.'] : []),
   ];
 }
@@ -107,9 +107,9 @@ function ordinal(count: number): string {
   return `${count}${teen || last === 0 || last > 3 ? 'th' : last === 1 ? 'st' : last === 2 ? 'nd' : 'rd'}`;
 }
 
-function whyFollowing(story: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
-  const { picture } = story;
-  const leader = findLeaderNode(picture);
+function whyFollowing(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+  const { status: cluster } = context;
+  const leader = findLeaderNode(cluster);
   if (status.leader === null || leader === null) {
     const left = status.election === null ? null : Math.max(0, status.election.timeoutMs - status.election.elapsedMs);
     const soon = left === null ? '' : ` Without a heartbeat it asks for pre-votes in ${Math.round(left)} ms.`;
@@ -117,12 +117,12 @@ function whyFollowing(story: ExplanationContext, node: ObservedNode, status: Mem
   }
   if (status.leader !== leader.id)
     return [
-      `${node.id} follows ${status.leader} in term ${status.term}: it does not know yet that ${leader.id} leads term ${picture.term}.`,
+      `${node.id} follows ${status.leader} in term ${status.term}: it does not know yet that ${leader.id} leads term ${cluster.term}.`,
     ];
-  const since = findNewestRaftEvent(story, 'role', (event) => event.node === node.id && event.raft.role === 'follower');
+  const since = findNewestRaftEvent(context, 'role', (event) => event.node === node.id && event.raft.role === 'follower');
   const from = since === null ? '' : `, since ${formatClockTime(since.time)}`;
   const follows = `${node.id} follows ${leader.id} in term ${status.term}${from}.`;
-  const lag = (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, picture);
+  const lag = (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, cluster);
   if (lag <= 0)
     return [
       follows,
@@ -132,7 +132,7 @@ function whyFollowing(story: ExplanationContext, node: ObservedNode, status: Mem
     ];
   return [
     follows,
-    `It lacks ${formatCountWithNoun(lag, 'committed entry', 'committed entries')}: ${explainReplicationLag(story, leader, node)}.`,
+    `It lacks ${formatCountWithNoun(lag, 'committed entry', 'committed entries')}: ${explainReplicationLag(context, leader, node)}.`,
   ];
 }
 
@@ -141,11 +141,11 @@ function isHeard(leader: ObservedNode, node: ObservedNode): boolean {
   return (leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0) > 0;
 }
 
-function divergenceLines({ picture }: ExplanationContext, node: ObservedNode): readonly string[] {
-  const gone = findLogDivergence(node, picture);
+function divergenceLines({ status }: ExplanationContext, node: ObservedNode): readonly string[] {
+  const gone = findLogDivergence(node, status);
   if (gone === null) return [];
   const them = gone.count === 1 ? `Entry ${gone.from}` : `Entries ${gone.from} to ${gone.from + gone.count - 1}`;
   return [
-    `${them} of its log, of ${gone.terms.length === 1 ? 'term' : 'terms'} ${joinWithConjunction(gone.terms.map(String))}, never reached a majority and conflict with the log of ${picture.leader ?? 'the leader'}: they will be deleted (Raft §5.3).`,
+    `${them} of its log, of ${gone.terms.length === 1 ? 'term' : 'terms'} ${joinWithConjunction(gone.terms.map(String))}, never reached a majority and conflict with the log of ${status.leader ?? 'the leader'}: they will be deleted (Raft §5.3).`,
   ];
 }

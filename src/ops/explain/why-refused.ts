@@ -19,17 +19,17 @@ const REASONS: Partial<Record<ErrorKind, string>> = {
   SHUTTING_DOWN: 'The node that was asked is ending. Nothing was done; another will answer.',
 };
 
-export function explainRefusedRequest(story: ExplanationContext): readonly string[] {
-  const { failure, picture } = story;
+export function explainRefusedRequest(context: ExplanationContext): readonly string[] {
+  const { failure, status } = context;
   if (failure === null) return ['No request was refused here. A shell and the console remember the latest refusal.'];
-  const about = `${failure.line.slice(0, 80)}: ${failure.message} (${formatEventTime(story, failure.time)})`;
+  const about = `${failure.line.slice(0, 80)}: ${failure.message} (${formatEventTime(context, failure.time)})`;
   const reason = REASONS[failure.kind];
   if (failure.kind !== 'NO_QUORUM' && failure.kind !== 'NOT_LEADER' && failure.kind !== 'UNKNOWN_OUTCOME')
     return reason === undefined ? [about] : [about, reason];
   const definite = reason ?? 'No leader with a majority could be found in time, so nothing was proposed: it did not happen.';
   const well =
-    maxVotersReachableByLeader(computeConnectivity(picture)) >= majorityNodeCount(listVoters(picture).length) &&
-    picture.leader !== null;
-  const now = well ? [`Now ${picture.leader} leads term ${picture.term}: the request would succeed.`] : explainLeadership(story);
+    maxVotersReachableByLeader(computeConnectivity(status)) >= majorityNodeCount(listVoters(status).length) &&
+    status.leader !== null;
+  const now = well ? [`Now ${status.leader} leads term ${status.term}: the request would succeed.`] : explainLeadership(context);
   return [about, definite, ...now];
 }

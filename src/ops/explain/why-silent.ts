@@ -14,22 +14,22 @@ import {
 const SLOW_SYNC_MS = 100;
 
 /** Explains why a node's process does not run: `it is down since ... (kill n4, fault 1)`; null if it runs. */
-export function explainStoppedNode(story: ExplanationContext, node: ObservedNode): string | null {
+export function explainStoppedNode(context: ExplanationContext, node: ObservedNode): string | null {
   if (node.state === 'up') return null;
   if (node.silence !== undefined) return `it does not answer: ${node.silence}`;
   const kind = node.state === 'down' ? 'kill' : 'pause';
-  const fault = activeFaultsOnNode(story.picture, node.id).find((each) => each.kind === kind);
-  const end = story.events.findLast((event) => event.kind === 'process' && event.node === node.id);
+  const fault = activeFaultsOnNode(context.status, node.id).find((each) => each.kind === kind);
+  const end = context.events.findLast((event) => event.kind === 'process' && event.node === node.id);
   const what = node.state === 'down' ? 'it is down' : 'its process is paused';
   if (fault !== undefined) return `${what}: ${formatFaultList([fault])}`;
-  return end === undefined ? what : `${what}: ${end.text} ${formatEventTime(story, end.time)}`;
+  return end === undefined ? what : `${what}: ${end.text} ${formatEventTime(context, end.time)}`;
 }
 
 /** Explains why messages from `from` do not arrive at `to`; null if no fault, refusal or lost connection is known. */
-export function explainBlockedLink(story: ExplanationContext, from: NodeId, to: NodeId): string | null {
-  const cutting = faultsBlockingLink(story.picture, from, to);
+export function explainBlockedLink(context: ExplanationContext, from: NodeId, to: NodeId): string | null {
+  const cutting = faultsBlockingLink(context.status, from, to);
   if (cutting.length > 0) return `nothing from ${from} reaches ${to}: ${formatFaultList(cutting)}`;
-  const link = findObservedNode(story.picture, from)?.status?.links.find(({ peer }) => peer === to);
+  const link = findObservedNode(context.status, from)?.status?.links.find(({ peer }) => peer === to);
   if (link?.refusal !== undefined) return `${to} refuses ${from}: ${link.refusal}`;
   if (link !== undefined && !link.connected) return `${from} has no connection to ${to}`;
   return null;
@@ -39,9 +39,9 @@ export function explainBlockedLink(story: ExplanationContext, from: NodeId, to: 
  * Lists the nodes that refuse each other's connections, and why, with one line for each pair. `about` limits the list
  * to one node; null lists all.
  */
-export function explainRefusedConnections({ picture }: ExplanationContext, about: NodeId | null): readonly string[] {
+export function explainRefusedConnections({ status: cluster }: ExplanationContext, about: NodeId | null): readonly string[] {
   const lines = new Map<string, string>();
-  for (const { id, state, status } of picture.nodes) {
+  for (const { id, state, status } of cluster.nodes) {
     if (state !== 'up' || status === null) continue;
     for (const { peer, refusal } of status.links) {
       const concerns = about === null || about === id || about === peer;
@@ -53,12 +53,12 @@ export function explainRefusedConnections({ picture }: ExplanationContext, about
 }
 
 /** Explains why `node` does not have the newest entries of `leader`. Returns a clause that may call the node `it`. */
-export function explainReplicationLag(story: ExplanationContext, leader: ObservedNode, node: ObservedNode): string {
-  const stopped = explainStoppedNode(story, node);
+export function explainReplicationLag(context: ExplanationContext, leader: ObservedNode, node: ObservedNode): string {
+  const stopped = explainStoppedNode(context, node);
   if (stopped !== null) return stopped;
-  const blocked = explainBlockedLink(story, leader.id, node.id) ?? explainBlockedLink(story, node.id, leader.id);
+  const blocked = explainBlockedLink(context, leader.id, node.id) ?? explainBlockedLink(context, node.id, leader.id);
   if (blocked !== null) return blocked;
-  const slow = story.picture.faults.filter(
+  const slow = context.status.faults.filter(
     ({ kind, nodes }) => kind === 'link' && nodes.includes(node.id) && nodes.includes(leader.id),
   );
   if (slow.length > 0) return `its link to ${leader.id} is impaired: ${formatFaultList(slow)}`;

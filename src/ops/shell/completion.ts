@@ -259,8 +259,8 @@ const wordsOf = (words: ReadonlyMap<string, string>): readonly CompletionCandida
 /** Completes the last node name in a list like `n1,n2`, also after a `!`. */
 function nodesFor(typed: string, driver: ClusterDriver): readonly CompletionCandidate[] {
   const head = /^(?:.*,)?!?/.exec(typed)?.[0] ?? '';
-  const picture = driver.picture();
-  const nodes = picture.nodes.map((node) => ({ text: node.id, summary: node.id === picture.leader ? 'leads' : node.state }));
+  const status = driver.status();
+  const nodes = status.nodes.map((node) => ({ text: node.id, summary: node.id === status.leader ? 'leads' : node.state }));
   const names = [...nodes, ...wordsOf(NODE_SELECTOR_KEYWORDS)];
   return beginning(names, typed.slice(head.length)).map(({ text, summary }) => ({ text: head + text, summary }));
 }

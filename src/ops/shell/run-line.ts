@@ -91,7 +91,7 @@ export function prepareCommand(spec: CommandSpec, args: ParsedCommandArguments, 
   const action = spec.action?.(context, args) ?? null;
   if (context.readOnly !== undefined && (action !== null || spec.changesStore?.(args) === true))
     return refused(spec, context.readOnly);
-  const consequence = action === null ? null : predictActionConsequence(context.driver.picture(), action);
+  const consequence = action === null ? null : predictActionConsequence(context.driver.status(), action);
   const start = (): Promise<CommandResult> =>
     action === null ? spec.run(context, args) : executeAndDescribeClusterAction(context.driver, action);
   const run = async (): Promise<CommandResult> => {

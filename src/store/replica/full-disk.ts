@@ -21,7 +21,7 @@ export class FullDiskHandler {
   /** Nodes to which this leader has transferred the leadership since its disk became full, so that each is tried once. */
   readonly #tried = new Set<NodeId>();
   #cancelRetry: CancelFunction | null = null;
-  #cancelLook: CancelFunction | null = null;
+  #cancelPoll: CancelFunction | null = null;
 
   constructor(parts: FullDiskParts) {
     this.#parts = parts;
@@ -57,12 +57,12 @@ export class FullDiskHandler {
    * deletes.
    */
   lead(): void {
-    this.#cancelLook ??= this.#parts.clock.after(this.#pauseMs, () => this.#look());
+    this.#cancelPoll ??= this.#parts.clock.after(this.#pauseMs, () => this.#poll());
   }
 
   stop(): void {
     this.#cancelRetry?.();
-    this.#cancelLook?.();
+    this.#cancelPoll?.();
   }
 
   /**
@@ -73,9 +73,9 @@ export class FullDiskHandler {
     return asMillis(2 * this.#parts.electionMs);
   }
 
-  #look(): void {
+  #poll(): void {
     const { accept, electionMs, logStore, status } = this.#parts;
-    this.#cancelLook = null;
+    this.#cancelPoll = null;
     if (!logStore.isFull) this.#tried.clear();
     const { configuration, peers, role } = status();
     if (role !== 'leader') return;

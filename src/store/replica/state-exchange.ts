@@ -39,7 +39,7 @@ export class StateHashExchange {
   #askedAt = -1;
   /** True while the other members may still answer about a difference between states. */
   #isOpen = false;
-  #cancelLook: CancelFunction | null = null;
+  #cancelPoll: CancelFunction | null = null;
   #hasApplied = false;
   #hasEnded = false;
 
@@ -113,7 +113,7 @@ export class StateHashExchange {
 
   stop(): void {
     this.#hasEnded = true;
-    this.#cancelLook?.();
+    this.#cancelPoll?.();
   }
 
   /** Asks all members for their state hashes after a difference was found, since the state of a single one proves nothing. */
@@ -124,8 +124,8 @@ export class StateHashExchange {
     this.#askedAt = own.index;
     if (!this.#isOpen && this.#divergence === null) {
       this.#isOpen = true;
-      this.#cancelLook?.();
-      this.#cancelLook = null;
+      this.#cancelPoll?.();
+      this.#cancelPoll = null;
     }
     this.#judge(false);
     this.#lookLater(QUIET_MS);
@@ -148,13 +148,13 @@ export class StateHashExchange {
 
   #lookLater(delay: Millis): void {
     if (this.isStopped) return;
-    this.#cancelLook ??= this.#options.clock.after(delay, () => {
-      this.#cancelLook = null;
-      this.#look();
+    this.#cancelPoll ??= this.#options.clock.after(delay, () => {
+      this.#cancelPoll = null;
+      this.#poll();
     });
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#isOpen) this.#judge(true);
     const present = this.#present();
     if (this.isStopped || present.index === 0) return;

@@ -38,11 +38,11 @@ export class DiskFullRetry {
   }
 
   /** Calls `look` repeatedly to check for a full disk, after a pause each time, until the log is being closed. */
-  watch(look: () => void): void {
+  watch(observe: () => void): void {
     this.#watchPause?.(() => {
       if (this.#givesUp) return;
-      look();
-      this.watch(look);
+      observe();
+      this.watch(observe);
     });
   }
 

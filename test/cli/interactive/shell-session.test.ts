@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { InteractiveShell } from '../../../src/cli/interactive/shell-session.ts';
 import type { CliIo, GlobalCliOptions } from '../../../src/cli/io.ts';
-import { type FakeCluster, fakeCluster, pictureOf } from '../../ops/commands/fake-cluster.ts';
+import { clusterStatusOf, type FakeCluster, fakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { FakeInput, FakeOutput } from '../../support/screen.ts';
 
 const GLOBALS: GlobalCliOptions = {
@@ -32,7 +32,7 @@ let session: InteractiveShell;
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'raftkv-shell-'));
-  cluster = fakeCluster(pictureOf(5));
+  cluster = fakeCluster(clusterStatusOf(5));
   input = new FakeInput();
   output = new FakeOutput(90, 20);
   const io = { out: output, err: output, input, env: {}, open: async () => cluster } as unknown as CliIo;

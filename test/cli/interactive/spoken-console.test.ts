@@ -4,7 +4,7 @@ import { ScreenReaderAnnouncer } from '../../../src/cli/interactive/spoken-conso
 import { createFaultPredictionAnnouncer } from '../../../src/cli/interactive/spoken-predictions.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { FAKE_NOW, fakeFault, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 
 const zone = process.env['TZ'];
 beforeEach(() => {
@@ -26,15 +26,15 @@ function listening(driver: FakeDriver): { readonly said: string[]; readonly spea
 
 describe('the spoken console', () => {
   it('begins with how it is, and says it again only when that has changed for good', () => {
-    const healthy = fakePicture(3);
+    const healthy = fakeClusterStatus(3);
     const driver = new FakeDriver(healthy);
     const { said, speaker } = listening(driver);
     expect(said).toEqual(['All nodes follow n1. Writes survive 1 more failure.']);
-    driver.setPicture({ ...healthy, leader: null });
-    driver.setPicture({ ...healthy });
+    driver.setClusterStatus({ ...healthy, leader: null });
+    driver.setClusterStatus({ ...healthy });
     vi.advanceTimersByTime(1_000);
     expect(said).toHaveLength(1);
-    driver.setPicture(withNode(healthy, 'n2', { state: 'down' }));
+    driver.setClusterStatus(withNode(healthy, 'n2', { state: 'down' }));
     vi.advanceTimersByTime(1_000);
     expect(said.slice(1)).toEqual(['If n1 or n3 fails too, writes stop.']);
     speaker.stop();
@@ -48,11 +48,11 @@ describe('the spoken console', () => {
       (text) => said.push(text),
       () => wall,
     );
-    const before = fakePicture(3);
-    spoken.picture(before);
+    const before = fakeClusterStatus(3);
+    spoken.status(before);
     wall += 1_000;
     const fault = fakeFault(1, 'kill n1', { since: wall - 50 });
-    spoken.picture({ ...withNode(before, 'n1', { state: 'down' }), leader: null, faults: [fault] });
+    spoken.status({ ...withNode(before, 'n1', { state: 'down' }), leader: null, faults: [fault] });
     expect(said).toEqual([expect.stringMatching(/^Expected of kill n1: n1 drops out, election within 0.5 s/)]);
     wall += 4_000;
     vi.advanceTimersByTime(1_000);
@@ -64,7 +64,7 @@ describe('the spoken console', () => {
   });
 
   it('takes three sentences for a killed leader: expected, outcome, state', () => {
-    const start = fakePicture(3);
+    const start = fakeClusterStatus(3);
     const driver = new FakeDriver(start);
     const said: string[] = [];
     vi.setSystemTime(FAKE_NOW);
@@ -93,7 +93,7 @@ describe('the spoken console', () => {
       {},
       { role: 'leader', leader: asNodeId('n2') },
     );
-    driver.setPicture({ ...after, leader: asNodeId('n2'), term: asTerm(2), faults: [fault] });
+    driver.setClusterStatus({ ...after, leader: asNodeId('n2'), term: asTerm(2), faults: [fault] });
     vi.advanceTimersByTime(40_000);
     expect(said.slice(1)).toEqual([
       expect.stringMatching(/^Expected of kill n1: n1 drops out, election within 0.5 s/),
@@ -104,7 +104,7 @@ describe('the spoken console', () => {
   });
 
   it('announces problems that no fault explains, and no details of elections', () => {
-    const driver = new FakeDriver(fakePicture(3));
+    const driver = new FakeDriver(fakeClusterStatus(3));
     const { said, speaker } = listening(driver);
     const time = asWallClockTime(FAKE_NOW);
     const asks = { type: 'election', term: asTerm(2), preVote: true, reason: '' } as const;

@@ -43,7 +43,7 @@ describe('scenario', () => {
     });
   });
 
-  it('ends with 5 where a story goes another way, and tells machines where', async () => {
+  it('ends with 5 where a scenario goes another way, and tells machines where', async () => {
     const path = file('# T', 'cluster 3', 'put x 1', 'get x', '----', 'OK', '"2"');
     const { exit, out } = await cli(['scenario', path, '--json']);
     expect(exit).toBe(5);
@@ -68,7 +68,7 @@ describe('scenario', () => {
     expect(readFileSync(broken, 'utf8')).toBe(['# T', 'cluster 3', 'put x 1', 'expect x = 2 on all', ''].join('\n'));
   });
 
-  it('tells a story of more nodes where it is asked to', async () => {
+  it('tells a scenario of more nodes where it is asked to', async () => {
     const path = file('# T', 'cluster 3', 'show roles', '----', 'x');
     const { out } = await cli(['scenario', path, '--nodes', '5', '--update', '--json']);
     expect(JSON.parse(out).scenarios[0]).toMatchObject({ nodes: 5, ok: true });
@@ -109,8 +109,8 @@ describe('the narrator', () => {
     const end = narrator.eventsOf(fakeCluster())(({ seq, text }) => void seen.push(`${seq} ${text}`));
     const before = seen.length;
     const text = 'say The leader dies, and nobody knows it yet.';
-    await narrator.audience.onSentence?.({ line: 1, text, deed: { type: 'say', text: text.slice(4), asks: false } });
-    await narrator.audience.onSentence?.({ line: 2, text: 'wait 2s', deed: { type: 'pass', ms: 2_000 } });
+    await narrator.audience.onSentence?.({ line: 1, text, statement: { type: 'say', text: text.slice(4), asks: false } });
+    await narrator.audience.onSentence?.({ line: 2, text: 'wait 2s', statement: { type: 'pass', ms: 2_000 } });
     await narrator.audience.onOutput?.(['OK']);
     narrator.end(null);
     expect(shown).toEqual([

@@ -3,10 +3,10 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { buildFaultMenu } from '../../../src/console/input/fault-menu.ts';
 import type { ClusterDriverCapability } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, press } from '../../support/console-state.ts';
-import { fakePicture, withNode } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 const configuration = { voters: ['n1', 'n2', 'n4'].map(asNodeId), outgoing: [], learners: [asNodeId('n3')] };
-const local = consoleState(undefined, withNode(fakePicture(4), 'n1', {}, { configuration }));
+const local = consoleState(undefined, withNode(fakeClusterStatus(4), 'n1', {}, { configuration }));
 
 function menuAfter(keys: readonly string[], others: Iterable<ClusterDriverCapability> = local.capabilities) {
   return buildFaultMenu(press({ ...local, capabilities: new Set([...others, 'member-changes']) }, keys).state);

@@ -20,7 +20,7 @@ import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
 import { FAKE_NOW } from '../../support/fake-picture.ts';
-import { scenePicture } from '../../support/fake-scene.ts';
+import { sceneStatus } from '../../support/fake-scene.ts';
 
 /** Letters that no binding has, one for each action that can have another key. */
 const GREEK = 'αβγδεζηθικλμνξοπρστυφχψωΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩбгджзийлпцчшщъыьэюя';
@@ -29,7 +29,7 @@ const letterOf = new Map(REBINDABLE_CONSOLE_ACTIONS.map((action, i) => [action, 
 function withKeys(choices: ReadonlyMap<string, string>, columns = 200): ConsoleState {
   return createConsoleState({
     size: { columns, rows: 60 },
-    picture: scenePicture(),
+    status: sceneStatus(),
     capabilities: ALL_CAPABILITIES,
     ownsNodes: true,
     replay: false,

@@ -12,7 +12,7 @@ import { CONSOLE_VIEWS } from '../../../src/console/state/screen.ts';
 import { handleConsoleAction } from '../../../src/console/update/update-actions.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 describe('the key map', () => {
   it('gives each key one meaning in each view', () => {
@@ -59,7 +59,7 @@ describe('the key map', () => {
       keyBindingsForView(DEFAULT_KEY_BINDINGS, id, ALL_CAPABILITIES)
         .filter(({ hint }) => hint !== null)
         .filter(({ action }) => {
-          const state = { ...consoleState(undefined, fakePicture(0)), view: id };
+          const state = { ...consoleState(undefined, fakeClusterStatus(0)), view: id };
           const { state: next, effects } = handleConsoleAction(state, action);
           return next === state && effects.length === 0;
         })
@@ -70,7 +70,7 @@ describe('the key map', () => {
 
   it('has different letters for all lines of the fault menu', () => {
     for (const marks of [[], ['space', 'j', 'space'], ['a']]) {
-      const letters = buildFaultMenu(press(consoleState(undefined, fakePicture(5)), marks).state).map(({ key }) => key);
+      const letters = buildFaultMenu(press(consoleState(undefined, fakeClusterStatus(5)), marks).state).map(({ key }) => key);
       expect(new Set(letters).size).toBe(letters.length);
     }
   });

@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { fakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 async function consoleWithLeases() {
   const { kv } = fakeCluster();
-  const driver = Object.assign(new FakeDriver(fakePicture(3)), { kv: kv as unknown as FakeDriver['kv'] });
+  const driver = Object.assign(new FakeDriver(fakeClusterStatus(3)), { kv: kv as unknown as FakeDriver['kv'] });
   const bench = new ConsoleBench(driver, 100, 30);
   await bench.output.until(has('NODES 3/3'));
   return { kv, bench };
@@ -38,7 +38,7 @@ describe('leases in the console', () => {
   });
 
   it('says so where a cluster has none', async () => {
-    const driver = new FakeDriver(fakePicture(3));
+    const driver = new FakeDriver(fakeClusterStatus(3));
     const bench = new ConsoleBench(driver, 100, 30);
     await bench.output.until(has('NODES 3/3'));
     await bench.type('4', has('KEYS'));

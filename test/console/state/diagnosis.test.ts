@@ -3,54 +3,54 @@ import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
 import { summarizeClusterHealth } from '../../../src/console/state/diagnosis.ts';
 import { formatNodeStateOrRole } from '../../../src/console/views/parts.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { fakeFault, fakeIds, fakeLog, fakePeer, fakePicture, withNode } from '../../support/fake-picture.ts';
-import { scenePicture } from '../../support/fake-scene.ts';
+import { fakeClusterStatus, fakeFault, fakeIds, fakeLog, fakePeer, withNode } from '../../support/fake-picture.ts';
+import { sceneStatus } from '../../support/fake-scene.ts';
 
-const down = (picture: ClusterStatus, ...ids: string[]): ClusterStatus =>
+const down = (status: ClusterStatus, ...ids: string[]): ClusterStatus =>
   ids.reduce(
     (changed, id) => ({ ...withNode(changed, id, { state: 'down' }), leader: changed.leader === id ? null : changed.leader }),
-    picture,
+    status,
   );
 
 describe('the standing diagnosis', () => {
   it('says how much may fail while all is well', () => {
-    expect(summarizeClusterHealth(fakePicture(5))).toEqual({
+    expect(summarizeClusterHealth(fakeClusterStatus(5))).toEqual({
       severity: 'info',
       text: 'All nodes follow n1. Writes survive 2 more failures.',
     });
   });
 
   it('names the nodes without which writes stop', () => {
-    expect(summarizeClusterHealth(down(fakePicture(5), 'n4', 'n5'))).toEqual({
+    expect(summarizeClusterHealth(down(fakeClusterStatus(5), 'n4', 'n5'))).toEqual({
       severity: 'warn',
       text: 'If n1, n2 or n3 fails too, writes stop.',
     });
   });
 
   it('counts an isolated node as lost', () => {
-    expect(summarizeClusterHealth(scenePicture()).text).toBe('If n1, n2 or n3 fails too, writes stop.');
+    expect(summarizeClusterHealth(sceneStatus()).text).toBe('If n1, n2 or n3 fails too, writes stop.');
   });
 
   it('says that writes are stopped, and what brings them back', () => {
-    expect(summarizeClusterHealth(down(fakePicture(5), 'n3', 'n4', 'n5'))).toEqual({
+    expect(summarizeClusterHealth(down(fakeClusterStatus(5), 'n3', 'n4', 'n5'))).toEqual({
       severity: 'error',
       text: 'Writes are stopped: 2 of 5 nodes connected, 3 needed. Restart n3, n4 or n5.',
     });
   });
 
   it('points to the faults where faults are the reason', () => {
-    const picture = { ...fakePicture(3), faults: [fakeFault(1, 'isolate n1,n2,n3')] };
-    expect(summarizeClusterHealth(picture).text).toContain('H heals all faults.');
+    const status = { ...fakeClusterStatus(3), faults: [fakeFault(1, 'isolate n1,n2,n3')] };
+    expect(summarizeClusterHealth(status).text).toContain('H heals all faults.');
   });
 
   it('says who stands for election', () => {
-    const picture = { ...withNode(fakePicture(5), 'n2', {}, { role: 'candidate' }), leader: null };
-    expect(summarizeClusterHealth(picture)).toEqual({ severity: 'warn', text: 'No leader. Election in progress: n2 for T1.' });
+    const status = { ...withNode(fakeClusterStatus(5), 'n2', {}, { role: 'candidate' }), leader: null };
+    expect(summarizeClusterHealth(status)).toEqual({ severity: 'warn', text: 'No leader. Election in progress: n2 for T1.' });
   });
 
   it('sees a leader on the wrong side', () => {
-    const picture = { ...fakePicture(5), faults: [fakeFault(1, 'isolate n1')] };
-    expect(summarizeClusterHealth(picture)).toEqual({
+    const status = { ...fakeClusterStatus(5), faults: [fakeFault(1, 'isolate n1')] };
+    expect(summarizeClusterHealth(status)).toEqual({
       severity: 'warn',
       text: 'n1 leads but reaches only 1 of 5 nodes: a new leader will be elected.',
     });
@@ -58,16 +58,16 @@ describe('the standing diagnosis', () => {
 
   it('names a node with other data before all that still works, and the command that mends it', () => {
     const divergence = { index: asLogIndex(5), from: ['n1', 'n3'].map(asNodeId), stopped: true };
-    const picture = withNode(fakePicture(3), 'n2', {}, { divergence });
-    expect(summarizeClusterHealth(picture)).toEqual({
+    const status = withNode(fakeClusterStatus(3), 'n2', {}, { divergence });
+    expect(summarizeClusterHealth(status)).toEqual({
       severity: 'error',
       text: "n2 stopped serving: its data differ from the majority's. refill n2 shows the difference and copies the data again.",
       short: 'n2 has other data than the majority: refill n2',
     });
-    const [, row] = picture.nodes;
+    const [, row] = status.nodes;
     expect(row === undefined ? '' : formatNodeStateOrRole(row)).toBe('diverged');
     const undecided = withNode(
-      fakePicture(2),
+      fakeClusterStatus(2),
       'n2',
       {},
       { divergence: { ...divergence, from: [asNodeId('n1')], stopped: false } },
@@ -78,12 +78,12 @@ describe('the standing diagnosis', () => {
   });
 
   it('tells of entries that will be truncated', () => {
-    const picture = withNode(fakePicture(5, [1, 1, 3], 3), 'n2', {}, fakeLog([1, 1, 2, 2], 2));
-    expect(summarizeClusterHealth(picture).text).toBe('n2 holds 2 entries of T2 that will be deleted once n1 reaches it.');
+    const status = withNode(fakeClusterStatus(5, [1, 1, 3], 3), 'n2', {}, fakeLog([1, 1, 2, 2], 2));
+    expect(summarizeClusterHealth(status).text).toBe('n2 holds 2 entries of T2 that will be deleted once n1 reaches it.');
   });
 
   it('says who repairs a log, and that too many damaged ones stop the cluster', () => {
-    const one = withNode(fakePicture(5), 'n2', {}, { repairing: true });
+    const one = withNode(fakeClusterStatus(5), 'n2', {}, { repairing: true });
     expect(summarizeClusterHealth(one)).toEqual({
       severity: 'warn',
       text: 'n2 is repairing its log: no vote until n1 has restored the lost entries.',
@@ -100,7 +100,7 @@ describe('the standing diagnosis', () => {
   });
 
   it('knows the cluster of one', () => {
-    expect(summarizeClusterHealth(fakePicture(1)).text).toBe(
+    expect(summarizeClusterHealth(fakeClusterStatus(1)).text).toBe(
       'A single node: while it is down, there are no reads and no writes.',
     );
   });
@@ -109,16 +109,16 @@ describe('the standing diagnosis', () => {
     const terms = Array.from({ length: 400 }, () => 1);
     const peers = [fakePeer('n2', 400), fakePeer('n3', 100)];
     const configuration = { voters: fakeIds(5), outgoing: [], learners: [] };
-    const led = withNode(fakePicture(3, terms), 'n1', {}, { configuration, peers });
-    const picture = withNode(led, 'n3', {}, { durableIndex: asLogIndex(100) });
-    const nearby = { ...picture, nodes: [...picture.nodes, ...fakePicture(5, terms).nodes.slice(3)] };
+    const led = withNode(fakeClusterStatus(3, terms), 'n1', {}, { configuration, peers });
+    const status = withNode(led, 'n3', {}, { durableIndex: asLogIndex(100) });
+    const nearby = { ...status, nodes: [...status.nodes, ...fakeClusterStatus(5, terms).nodes.slice(3)] };
     expect(summarizeClusterHealth(nearby).text).toBe('n3 is 300 entries behind and is catching up.');
     const faults = [fakeFault(4, 'disk n3 --slow 300ms')];
     expect(summarizeClusterHealth({ ...nearby, faults }).text).toBe('n3 is 300 entries behind (fault 4: disk n3 --slow 300ms).');
   });
 
   it('names who does not hear the leader, and the fault that is why', () => {
-    const alone = withNode(fakePicture(5), 'n4', {}, { leader: null, role: 'pre-candidate' });
+    const alone = withNode(fakeClusterStatus(5), 'n4', {}, { leader: null, role: 'pre-candidate' });
     const cut = { ...alone, faults: [fakeFault(7, 'link n1 n4 --drop 1')] };
     expect(summarizeClusterHealth(cut)).toEqual({
       severity: 'warn',
@@ -131,7 +131,7 @@ describe('the standing diagnosis', () => {
   });
 
   it('names who does not run, and why', () => {
-    const lost = down(fakePicture(5), 'n2');
+    const lost = down(fakeClusterStatus(5), 'n2');
     expect(
       summarizeClusterHealth({ ...lost, faults: [fakeFault(24, 'kill n2', { kind: 'kill', nodes: [asNodeId('n2')] })] }),
     ).toEqual({
@@ -139,25 +139,25 @@ describe('the standing diagnosis', () => {
       text: 'n2 is down (fault 24: kill n2), all other nodes follow n1. Writes survive 1 more failure.',
       short: 'n2 is down (fault 24: kill n2), all other nodes follow n1. 1 more may fail.',
     });
-    expect(summarizeClusterHealth(withNode(fakePicture(5), 'n3', {}, null)).text).toContain(
+    expect(summarizeClusterHealth(withNode(fakeClusterStatus(5), 'n3', {}, null)).text).toContain(
       'n3 is starting, all other nodes follow n1.',
     );
   });
 
   it('has a sentence for a cluster that is not there', () => {
-    expect(summarizeClusterHealth({ ...fakePicture(3), nodes: [] }).text).toBe('No node is known yet.');
-    expect(summarizeClusterHealth(down(fakePicture(3), 'n1', 'n2', 'n3')).severity).toBe('error');
+    expect(summarizeClusterHealth({ ...fakeClusterStatus(3), nodes: [] }).text).toBe('No node is known yet.');
+    expect(summarizeClusterHealth(down(fakeClusterStatus(3), 'n1', 'n2', 'n3')).severity).toBe('error');
   });
 
   it('never throws, whoever is down, paused or leading', () => {
     for (const count of [1, 2, 3, 5, 9]) {
       for (let mask = 0; mask < 3 ** Math.min(count, 5); mask += 1) {
-        const nodes = fakePicture(count).nodes.map((node, i) => ({
+        const nodes = fakeClusterStatus(count).nodes.map((node, i) => ({
           ...node,
           state: (['up', 'down', 'paused'] as const)[Math.floor(mask / 3 ** i) % 3] ?? 'up',
         }));
         for (const leader of [null, asNodeId('n1')])
-          expect(summarizeClusterHealth({ ...fakePicture(count), nodes, leader }).text).not.toBe('');
+          expect(summarizeClusterHealth({ ...fakeClusterStatus(count), nodes, leader }).text).not.toBe('');
       }
     }
   });

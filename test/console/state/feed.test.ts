@@ -9,7 +9,7 @@ import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { ConsoleStateStore, type RenderedConsoleScreen } from '../../../src/console/state/store.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { FAKE_NOW, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 /** Time that a test turns by hand. */
 class FakeClockwork implements ConsoleClockAndTimers {
@@ -44,23 +44,23 @@ class FakeClockwork implements ConsoleClockAndTimers {
   }
 }
 
-function bench(picture = fakePicture(3)) {
-  const driver = new FakeDriver(picture);
+function bench(status = fakeClusterStatus(3)) {
+  const driver = new FakeDriver(status);
   const clockwork = new FakeClockwork();
   let drawn = 0;
-  let pictures = 0;
+  let statuses = 0;
   const draw = (state: ConsoleState): RenderedConsoleScreen => {
     drawn += 1;
-    if (state.picture !== picture) pictures += 1;
-    return { lines: [JSON.stringify([state.picture.term, state.events.items.length, state.flash])], cursor: null };
+    if (state.status !== status) statuses += 1;
+    return { lines: [JSON.stringify([state.status.term, state.events.items.length, state.flash])], cursor: null };
   };
-  const store = new ConsoleStateStore(consoleState(undefined, picture), draw, () => {});
+  const store = new ConsoleStateStore(consoleState(undefined, status), draw, () => {});
   let painted = 0;
   store.subscribe(() => {
     painted += 1;
   });
   const stop = startConsoleDataFeed(driver, store, clockwork);
-  return { driver, clockwork, store, stop, counts: () => ({ drawn, painted, pictures }) };
+  return { driver, clockwork, store, stop, counts: () => ({ drawn, painted, statuses }) };
 }
 
 describe('the feed', () => {
@@ -69,7 +69,7 @@ describe('the feed', () => {
     const before = counts().drawn;
     for (let i = 0; i < 500; i += 1) {
       driver.emit({ text: `event ${i}` });
-      driver.setPicture(fakePicture(3, [1, 2]));
+      driver.setClusterStatus(fakeClusterStatus(3, [1, 2]));
     }
     expect(counts().drawn).toBe(before);
     clockwork.pass(100);
@@ -96,7 +96,7 @@ describe('the feed', () => {
   it('paints nothing when the screen would be the same', () => {
     const { driver, clockwork, counts } = bench();
     const { painted } = counts();
-    driver.setPicture({ ...fakePicture(3) });
+    driver.setClusterStatus({ ...fakeClusterStatus(3) });
     clockwork.pass(500);
     expect(counts().painted).toBe(painted);
   });
@@ -105,18 +105,18 @@ describe('the feed', () => {
     const { driver, clockwork, store, counts } = bench();
     clockwork.pass(1_000);
     const before = counts().drawn;
-    let picture = driver.picture();
+    let status = driver.status();
     const waver = (ms: number): void => {
-      picture = withNode(picture, 'n2', { seenAt: clockwork.now() }, { uptimeMs: asMillis(ms), memoryBytes: 60_000_000 + ms });
-      driver.setPicture(picture);
+      status = withNode(status, 'n2', { seenAt: clockwork.now() }, { uptimeMs: asMillis(ms), memoryBytes: 60_000_000 + ms });
+      driver.setClusterStatus(status);
       clockwork.pass(100);
     };
     for (let ms = 0; ms < 3_000; ms += 100) waver(ms);
     expect(counts().drawn - before).toBeLessThanOrEqual(6);
     waver(4_000);
-    driver.setPicture(withNode(picture, 'n2', {}, { term: asTerm(2) }));
+    driver.setClusterStatus(withNode(status, 'n2', {}, { term: asTerm(2) }));
     clockwork.pass(100);
-    expect(store.state.picture.nodes[1]?.status?.term).toBe(2);
+    expect(store.state.status.nodes[1]?.status?.term).toBe(2);
   });
 
   it('takes what a quiet cluster tells each second, and draws it each fifth, but for views that run with the time', () => {
@@ -124,7 +124,7 @@ describe('the feed', () => {
     const repeat = (seconds: number): void => {
       for (let i = 0; i < seconds; i += 1) {
         const seen = { seenAt: clockwork.now() };
-        driver.setPicture(['n1', 'n2', 'n3'].reduce((picture, id) => withNode(picture, id, seen), driver.picture()));
+        driver.setClusterStatus(['n1', 'n2', 'n3'].reduce((status, id) => withNode(status, id, seen), driver.status()));
         clockwork.pass(1_000);
       }
     };
@@ -132,7 +132,7 @@ describe('the feed', () => {
     const before = counts().drawn;
     repeat(10);
     expect(counts().drawn - before).toBe(2);
-    expect(store.state.picture).toBe(driver.picture());
+    expect(store.state.status).toBe(driver.status());
     store.dispatch({ type: 'key', key: { type: 'text', text: '6' }, now: clockwork.now(), wall: clockwork.wall() });
     const shown = counts().drawn;
     repeat(5);
@@ -149,7 +149,7 @@ describe('the feed', () => {
 
   it('needs a quick clock while an election timer runs, and a slow one otherwise', () => {
     const waiting = withNode(
-      fakePicture(3),
+      fakeClusterStatus(3),
       'n2',
       {},
       { leader: null, election: { elapsedMs: asMillis(300), timeoutMs: asMillis(900) } },

@@ -15,7 +15,7 @@ import type { KeyValue } from '../../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../../src/store/kv/history.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { fakePicture, withNode } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 const kvOf = (value: string, at: number): KeyValue => ({
   key: 'k',
@@ -100,7 +100,7 @@ describe('what each node has', () => {
 
 describe('asking for a key', () => {
   it('asks each running node alone, and the cluster for the history', async () => {
-    const driver = new FakeDriver(withNode(fakePicture(3), 'n3', { state: 'down' }));
+    const driver = new FakeDriver(withNode(fakeClusterStatus(3), 'n3', { state: 'down' }));
     driver.kv.set('k', '1');
     driver.kv.versions.set('k', [put('1', 1)]);
     const asked: ReadOptions[] = [];
@@ -123,7 +123,7 @@ describe('asking for a key', () => {
   });
 
   it('asks for what was, at a moment of the past', async () => {
-    const driver = new FakeDriver(fakePicture(3));
+    const driver = new FakeDriver(fakeClusterStatus(3));
     driver.kv.set('k', '1');
     driver.kv.versions.set('k', [put('2', 2), put('1', 1)]);
     const asked: (ReadOptions & { readonly before?: number })[] = [];
@@ -174,7 +174,7 @@ describe('asking for a key', () => {
 
 /** The keys view with one key, which is opened. */
 function opened(size = { columns: 120, rows: 40 }): ConsoleState {
-  const state = consoleState(size, fakePicture(3));
+  const state = consoleState(size, fakeClusterStatus(3));
   const kv = kvOf('b', 2);
   const keys = { ...state.keys, rows: [kv], total: 1, loadedAt: state.now, revision: 2 };
   return press({ ...state, view: 'keys', keys }, ['enter']).state;

@@ -53,14 +53,14 @@ describe('/', () => {
 
   it('follows a role that changes', () => {
     const { state } = press(consoleState(), ['/', 'leader', 'enter']);
-    const nodes = state.picture.nodes.map((node) =>
+    const nodes = state.status.nodes.map((node) =>
       node.status === null
         ? node
         : { ...node, status: { ...node.status, role: node.id === 'n2' ? 'leader' : 'follower' } as const },
     );
     const data = {
       type: 'data',
-      picture: { ...state.picture, nodes },
+      status: { ...state.status, nodes },
       ownsNodes: true,
       events: [],
       dropped: 0,

@@ -14,17 +14,17 @@ import {
   newestVisibleLogIndex,
 } from '../../../src/ops/explain/log-cells.ts';
 import { consoleState } from '../../support/console-state.ts';
-import { fakeLog, fakePeer, fakePicture, fakeRows, withNode } from '../../support/fake-picture.ts';
-import { scenePicture } from '../../support/fake-scene.ts';
+import { fakeClusterStatus, fakeLog, fakePeer, fakeRows, withNode } from '../../support/fake-picture.ts';
+import { sceneStatus } from '../../support/fake-scene.ts';
 
-const scene = scenePicture();
-function node(id: string, picture = scene): ObservedNode {
-  const found = picture.nodes.find((each) => each.id === id);
+const scene = sceneStatus();
+function node(id: string, status = scene): ObservedNode {
+  const found = status.nodes.find((each) => each.id === id);
   assert(found !== undefined, 'the scene has the node');
   return found;
 }
-const cellOf = (id: string, index: number, picture = scene, loaded = new Map()): LogMatrixCell =>
-  logMatrixCellAt(node(id, picture), index, { picture, loaded });
+const cellOf = (id: string, index: number, status = scene, loaded = new Map()): LogMatrixCell =>
+  logMatrixCellAt(node(id, status), index, { status, loaded });
 const stateAt = (id: string, index: number): string => cellOf(id, index).state;
 
 describe('a cell of the log matrix', () => {
@@ -45,10 +45,10 @@ describe('a cell of the log matrix', () => {
   });
 
   it('names the terms of all that will go, and says on which nodes another entry stands', () => {
-    const picture = withNode(fakePicture(3, [1, 2, 2, 4], 4), 'n3', {}, fakeLog([1, 1, 3], 1));
-    expect(findLogDivergence(node('n3', picture), picture)).toEqual({ from: 2, count: 2, terms: [1, 3] });
+    const status = withNode(fakeClusterStatus(3, [1, 2, 2, 4], 4), 'n3', {}, fakeLog([1, 1, 3], 1));
+    expect(findLogDivergence(node('n3', status), status)).toEqual({ from: 2, count: 2, terms: [1, 3] });
     const log = (columns: number, rows: number): string =>
-      renderConsoleFrame({ ...consoleState({ columns, rows }, picture), view: 'log' }, UTF8_GLYPHS)
+      renderConsoleFrame({ ...consoleState({ columns, rows }, status), view: 'log' }, UTF8_GLYPHS)
         .rows.map(terminalRowToPlainText)
         .join('\n');
     expect(log(120, 40)).toContain('2 of T1 and T3 to be deleted');
@@ -57,8 +57,8 @@ describe('a cell of the log matrix', () => {
   });
 
   it('is not doomed when it is merely newer than the status of the leader', () => {
-    const picture = withNode(fakePicture(3, [1, 1], 2), 'n2', {}, fakeLog([1, 1, 1], 2));
-    expect(cellOf('n2', 3, picture).state).toBe('logged');
+    const status = withNode(fakeClusterStatus(3, [1, 1], 2), 'n2', {}, fakeLog([1, 1, 1], 2));
+    expect(cellOf('n2', 3, status).state).toBe('logged');
   });
 
   it('is unknown before the tail, until rows are loaded', () => {
@@ -71,25 +71,25 @@ describe('a cell of the log matrix', () => {
 describe('statuses of different moments', () => {
   const long = Array.from({ length: 400 }, () => 2);
   // The follower's status is 200 entries newer than the leader's; another one's is 50 older.
-  let picture = withNode(fakePicture(3, long.slice(0, 200), 190), 'n2', {}, fakeLog(long, 395));
-  picture = withNode(picture, 'n3', {}, fakeLog(long.slice(0, 150), 140));
+  let status = withNode(fakeClusterStatus(3, long.slice(0, 200), 190), 'n2', {}, fakeLog(long, 395));
+  status = withNode(status, 'n3', {}, fakeLog(long.slice(0, 150), 140));
 
   it('reckons with the log of the leader', () => {
-    expect(newestVisibleLogIndex(picture)).toBe(200);
+    expect(newestVisibleLogIndex(status)).toBe(200);
   });
 
   it('shows more than the leader has where a node does not follow it', () => {
-    expect(newestVisibleLogIndex(withNode(picture, 'n2', {}, { leader: null }))).toBe(400);
-    expect(newestVisibleLogIndex({ ...picture, leader: null })).toBe(400);
+    expect(newestVisibleLogIndex(withNode(status, 'n2', {}, { leader: null }))).toBe(400);
+    expect(newestVisibleLogIndex({ ...status, leader: null })).toBe(400);
   });
 
   it('takes from one node what is committed on another', () => {
-    expect(cellOf('n2', 190, picture)).toEqual({ state: 'committed', term: 2 });
+    expect(cellOf('n2', 190, status)).toEqual({ state: 'committed', term: 2 });
   });
 
   it('believes the leader about what is on the disk of a follower', () => {
-    expect(cellOf('n3', 160, picture)).toEqual({ state: 'logged', term: 2 });
-    expect(cellOf('n3', 160, withNode(picture, 'n3', { state: 'down' })).state).toBe('absent');
+    expect(cellOf('n3', 160, status)).toEqual({ state: 'logged', term: 2 });
+    expect(cellOf('n3', 160, withNode(status, 'n3', { state: 'down' })).state).toBe('absent');
   });
 });
 
@@ -99,7 +99,7 @@ describe('the window of entries', () => {
   });
 
   it('begins with the first entry in a short log', () => {
-    expect(logWindowAroundIndex(fakePicture(3, [1, 1]), null, 15)).toEqual({ first: 1, count: 15 });
+    expect(logWindowAroundIndex(fakeClusterStatus(3, [1, 1]), null, 15)).toEqual({ first: 1, count: 15 });
   });
 
   it('always has the chosen entry in sight', () => {
@@ -128,9 +128,9 @@ describe('an entry in words', () => {
   it('counts disks, and not what is on its way to them', () => {
     const terms = Array.from({ length: 10 }, () => 1);
     const peers = [fakePeer('n2', 10), fakePeer('n3', 5), fakePeer('n4', 9), fakePeer('n5', 9)];
-    let picture = withNode(fakePicture(5, terms, 9), 'n1', {}, { peers });
-    for (const id of ['n3', 'n4', 'n5']) picture = withNode(picture, id, {}, { durableIndex: asLogIndex(id === 'n3' ? 5 : 9) });
-    const state = consoleState(undefined, picture);
+    let status = withNode(fakeClusterStatus(5, terms, 9), 'n1', {}, { peers });
+    for (const id of ['n3', 'n4', 'n5']) status = withNode(status, id, {}, { durableIndex: asLogIndex(id === 'n3' ? 5 : 9) });
+    const state = consoleState(undefined, status);
     expect(describeLogEntryStatus(state, 10)).toEqual([
       'Not committed yet: on n1 and n2, 2 of 3 needed; n3, n4 and n5 are writing it. Waiting for n3, n4 or n5.',
     ]);
@@ -140,8 +140,8 @@ describe('an entry in words', () => {
   });
 
   it('knows that an entry of an earlier term waits for one of the present term', () => {
-    const picture = withNode(fakePicture(3, [1, 1], 1), 'n1', {}, { term: scene.term });
-    expect(describeLogEntryStatus(consoleState(undefined, picture), 2)[0]).toContain(
+    const status = withNode(fakeClusterStatus(3, [1, 1], 1), 'n1', {}, { term: scene.term });
+    expect(describeLogEntryStatus(consoleState(undefined, status), 2)[0]).toContain(
       'It is from an older term, T1: it commits together with the first entry of T8.',
     );
   });

@@ -8,15 +8,15 @@ import {
   extractMetricSeriesFromHistory,
 } from '../../../src/console/state/metrics.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { FAKE_NOW, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 /** n1 leads with this commit index and so many entries behind it. */
 const at = (commit: number, waiting: number): ClusterStatus =>
-  withNode(fakePicture(3), 'n1', {}, { commitIndex: asLogIndex(commit), lastIndex: asLogIndex(commit + waiting) });
+  withNode(fakeClusterStatus(3), 'n1', {}, { commitIndex: asLogIndex(commit), lastIndex: asLogIndex(commit + waiting) });
 
 const fold = (looks: readonly (readonly [number, ClusterStatus])[]): ClusterMetricsHistory =>
   looks.reduce(
-    (metrics, [ms, picture]) => addMetricsSample(metrics, picture, FAKE_NOW - (FAKE_NOW % 1_000) + ms),
+    (metrics, [ms, status]) => addMetricsSample(metrics, status, FAKE_NOW - (FAKE_NOW % 1_000) + ms),
     EMPTY_METRICS_HISTORY,
   );
 

@@ -3,17 +3,17 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { DISPLAYED_RTT_REFRESH_INTERVAL_MS, RTT_JITTER_TOLERANCE_MS } from '../../../src/console/state/round-trips.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { consoleState, send } from '../../support/console-state.ts';
-import { FAKE_NOW, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
 
 /** What n1 tells of its way to n2, so many milliseconds after the start. */
-const pictureAt = (rttMs: number) =>
-  withNode(fakePicture(3), n1, {}, { links: [{ peer: n2, connected: true, rttMs, queuedBytes: 0 }] });
+const statusAt = (rttMs: number) =>
+  withNode(fakeClusterStatus(3), n1, {}, { links: [{ peer: n2, connected: true, rttMs, queuedBytes: 0 }] });
 const told = (state: ConsoleState, rttMs: number, now: number): ConsoleState =>
   send(state, {
     type: 'data',
-    picture: pictureAt(rttMs),
+    status: statusAt(rttMs),
     ownsNodes: true,
     checks: null,
     events: [],
@@ -25,7 +25,7 @@ const shown = (state: ConsoleState): number | undefined => state.roundTrips.get(
 
 describe('round trips on the screen', () => {
   it('stand still while they only jitter, and are brought up to date now and then', () => {
-    const start = consoleState({ columns: 80, rows: 24 }, pictureAt(1));
+    const start = consoleState({ columns: 80, rows: 24 }, statusAt(1));
     const busy = told(start, RTT_JITTER_TOLERANCE_MS, 1_000);
     expect(shown(busy)).toBe(1);
     const settled = told(busy, RTT_JITTER_TOLERANCE_MS, DISPLAYED_RTT_REFRESH_INTERVAL_MS);
@@ -34,7 +34,7 @@ describe('round trips on the screen', () => {
   });
 
   it('follow a leap at once', () => {
-    const start = consoleState({ columns: 80, rows: 24 }, pictureAt(1));
+    const start = consoleState({ columns: 80, rows: 24 }, statusAt(1));
     const slow = told(start, 80, 100);
     expect(shown(slow)).toBe(80);
     expect(shown(told(slow, 2, 200))).toBe(2);

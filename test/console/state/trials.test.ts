@@ -13,7 +13,7 @@ import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/
 import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
 import { parseClusterRecording } from '../../../src/ops/cluster/recording/recording-file.ts';
 import { consoleState, send } from '../../support/console-state.ts';
-import { FAKE_NOW, fakeEvent, fakeFault, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, withNode } from '../../support/fake-picture.ts';
 
 /** Milliseconds since the fault, the picture of that moment, and what had happened since the one before. */
 type Frame = readonly [number, ClusterStatus, ...ClusterEvent[]];
@@ -29,8 +29,8 @@ function at(
   waiting = 0,
   count = 3,
 ): ClusterStatus {
-  let picture: ClusterStatus = { ...fakePicture(count), faults, leader: leader === null ? null : asNodeId(leader) };
-  for (const { id } of picture.nodes) {
+  let status: ClusterStatus = { ...fakeClusterStatus(count), faults, leader: leader === null ? null : asNodeId(leader) };
+  for (const { id } of status.nodes) {
     const leads = id === leader;
     const log = {
       revision: asRevision(commit),
@@ -38,9 +38,9 @@ function at(
       lastIndex: asLogIndex(commit + (leads ? waiting : 0)),
       peers: [],
     };
-    picture = withNode(picture, id, {}, { ...log, role: leads ? 'leader' : 'follower' });
+    status = withNode(status, id, {}, { ...log, role: leads ? 'leader' : 'follower' });
   }
-  return picture;
+  return status;
 }
 
 const won = (ms: number, node: string, inTerm = 2): ClusterEvent =>
@@ -56,7 +56,7 @@ const BUSY: readonly Frame[] = Array.from({ length: 15 }, (_, i) => [(i - 15) * 
 
 function play(frames: readonly Frame[]): { readonly trials: FaultExperimentHistory; readonly events: readonly ClusterEvent[] } {
   const trials = frames.reduce(
-    (sofar, [ms, picture]) => updateFaultExperiments(sofar, picture, FAKE_NOW + ms),
+    (sofar, [ms, status]) => updateFaultExperiments(sofar, status, FAKE_NOW + ms),
     EMPTY_FAULT_EXPERIMENT_HISTORY,
   );
   return { trials, events: frames.flatMap(([, , ...events]) => events) };
@@ -107,10 +107,10 @@ describe('a fault and what was predicted of it', () => {
 
   it('does not take the first entry of a new leader for a write', () => {
     const quiet = (commit: number, leader: string | null): ClusterStatus => {
-      const picture = at(commit, killed, leader);
+      const status = at(commit, killed, leader);
       return {
-        ...picture,
-        nodes: picture.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, revision: asRevision(5) } })),
+        ...status,
+        nodes: status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, revision: asRevision(5) } })),
       };
     };
     const before = { ...quiet(5, 'n1'), faults: [] };
@@ -211,11 +211,11 @@ describe('a fault and what was predicted of it', () => {
 
   it('comes out the same in a recording', () => {
     const made = new ClusterRecording();
-    for (const [ms, picture, ...events] of KILL) made.append(picture, events, ms, FAKE_NOW + ms);
+    for (const [ms, status, ...events] of KILL) made.append(status, events, ms, FAKE_NOW + ms);
     let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
     const text = `${JSON.stringify({ raftkvRecording: 1, cluster: 'demo', saved: 0 })}\n${made.lines().join('\n')}\n`;
-    const read = parseClusterRecording(text, (picture, time) => {
-      trials = updateFaultExperiments(trials, picture, time);
+    const read = parseClusterRecording(text, (status, time) => {
+      trials = updateFaultExperiments(trials, status, time);
     });
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
@@ -236,9 +236,9 @@ function transfer(ms: number): ClusterEvent {
 }
 
 describe('the console', () => {
-  const data = ([ms, picture, ...events]: Frame): ConsoleUpdateMessage => ({
+  const data = ([ms, status, ...events]: Frame): ConsoleUpdateMessage => ({
     type: 'data',
-    picture,
+    status,
     ownsNodes: true,
     events,
     dropped: 0,
@@ -262,7 +262,7 @@ describe('the console', () => {
 
   it('tells it while the past is shown, for when one returns', () => {
     const start = consoleState(undefined, at(90));
-    const moment = { wall: FAKE_NOW - 2_000, picture: start.picture, events: [], checks: null, place: { count: 0, of: 0 } };
+    const moment = { wall: FAKE_NOW - 2_000, status: start.status, events: [], checks: null, place: { count: 0, of: 0 } };
     const past = send(start, ...BUSY.map(data), { type: 'moment', move: 'here', moment }).state;
     const { state } = send(past, ...KILL.slice(15).map(data), { type: 'clock', now: 400, wall: FAKE_NOW + 400 });
     expect(state.events.items).toEqual([]);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parseTerminalBackgroundReply, terminalBackgroundFromEnvironment } from '../../../src/console/terminal/background.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 describe('the background of a terminal', () => {
   it.each([
@@ -24,7 +24,7 @@ describe('the background of a terminal', () => {
   });
 
   it('is asked for, and the answer changes the colours of the screen', async () => {
-    const bench = new ConsoleBench(new FakeDriver(fakePicture(3)), 80, 24, { theme: 'auto' });
+    const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3)), 80, 24, { theme: 'auto' });
     await bench.output.until(has('NODES 3/3'));
     expect(bench.output.written).toContain('\x1b]11;?\x1b\\');
     const before = bench.output.styled;

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { addCursorMovesForUncertainWidth } from '../../../src/console/terminal/console-output.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 import { NARROW, PlainTerminal, WIDE } from '../../support/plain-terminal.ts';
 
 const VALUES = ['नमस्ते दुनिया, क्षेत्र', 'สวัสดีชาวโลก ที่นี่', '👍🏽👩🏿‍🚀🏳️‍🌈 ok', '漢字 한국어', 'plain'];
@@ -18,7 +18,7 @@ describe.each([
   [120, 40],
 ] as const)('at %d x %d', (columns, rows) => {
   it('keeps every row and column, however wide a terminal draws Hindi, Thai and emoji', async () => {
-    const driver = new FakeDriver(fakePicture(3));
+    const driver = new FakeDriver(fakeClusterStatus(3));
     for (const [i, value] of VALUES.entries())
       driver.kv.set(`key${i} ${value.slice(0, 12)}`, `${value} ${value} ${value} ${value} ${value}`);
     const bench = new ConsoleBench(driver, columns, rows);
@@ -37,7 +37,7 @@ describe.each([
   });
 
   it('gives back the automatic wrap and the wheel', async () => {
-    const driver = new FakeDriver(fakePicture(3));
+    const driver = new FakeDriver(fakeClusterStatus(3));
     const bench = new ConsoleBench(driver, columns, rows);
     await bench.output.until(has('NODES 3/3'));
     expect(bench.output.written).toMatch(/\[\?1049h.*\[\?7l.*\[\?1000h/);

@@ -5,10 +5,10 @@ import { formatConsoleCrashReport } from '../../../src/console/terminal/crash-ca
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 it('gives the terminal back, leaves nobody listening, and ends with a report', async () => {
-  const driver = new FakeDriver(fakePicture(3));
+  const driver = new FakeDriver(fakeClusterStatus(3));
   let tell: (page: never) => void = () => {};
   const lessons = {
     show: (listener: (page: never) => void) => {

@@ -4,10 +4,10 @@ import { formatClipboardSequence } from '../../../src/console/terminal/clipboard
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 it('copies a value to the clipboard of the terminal, from the list and from an open key', async () => {
-  const driver = new FakeDriver(fakePicture(3));
+  const driver = new FakeDriver(fakeClusterStatus(3));
   driver.kv.set('greeting', 'grüezi \x1b]0;x\x07');
   const bench = new ConsoleBench(driver, 80, 24);
   await bench.output.until(has('NODES 3/3'));
@@ -23,7 +23,7 @@ it('copies a value to the clipboard of the terminal, from the list and from an o
 });
 
 it('copies bytes as base64, and offers no line to edit them', async () => {
-  const driver = new FakeDriver(fakePicture(3));
+  const driver = new FakeDriver(fakeClusterStatus(3));
   driver.kv.set('logo', bytesToText(Uint8Array.of(0x89, 0xff)));
   const bench = new ConsoleBench(driver, 80, 24);
   await bench.output.until(has('NODES 3/3'));
@@ -37,7 +37,7 @@ it('copies bytes as base64, and offers no line to edit them', async () => {
 it('copies the address of a node and the command of a fault, and says when there is nothing', () => {
   expect(press(consoleState(), ['j', 'y']).effects).toEqual([{ type: 'copy', text: 'ws://127.0.0.1:7002' }]);
   expect(press(consoleState(), ['7', 'y']).effects).toEqual([{ type: 'copy', text: 'kill n4' }]);
-  expect(press(consoleState(undefined, fakePicture(3)), ['7', 'y']).state.flash?.text).toBe('Nothing to copy here.');
+  expect(press(consoleState(undefined, fakeClusterStatus(3)), ['7', 'y']).state.flash?.text).toBe('Nothing to copy here.');
 });
 
 it('has no control character in its sequence, whatever the text has', () => {

@@ -5,10 +5,10 @@ import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 const TINY = { columns: 30, rows: 6 };
-const tiny = (): ConsoleState => consoleState(TINY, fakePicture(3));
+const tiny = (): ConsoleState => consoleState(TINY, fakeClusterStatus(3));
 const shown = (state: ConsoleState): string =>
   renderConsoleFrame(state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join(' ').trim();
 
@@ -41,7 +41,7 @@ describe('a terminal smaller than 40x10', () => {
   });
 
   it('shows a question that was asked before the terminal became small, and closes all else that is hidden', () => {
-    const before = consoleState({ columns: 80, rows: 24 }, fakePicture(3));
+    const before = consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3));
     const question = send(press(before, ['a', 'f', 'k']).state, { type: 'resize', size: TINY }).state;
     expect(shown(question)).toMatch(/^y\/N kill/);
     expect(press(question, ['n']).state.overlay).toBeNull();

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
-import { FAKE_NOW, fakeEvent, fakePicture } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent } from '../../support/fake-picture.ts';
 
 const healthy = (): ConsoleState => ({
-  ...consoleState({ columns: 80, rows: 24 }, fakePicture(5)),
+  ...consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(5)),
   history: ['put a 1', 'kill n1'],
 });
 
@@ -33,7 +33,7 @@ describe('the mouse wheel', () => {
     const events = Array.from({ length: 50 }, (_, i) => fakeEvent(i + 1, `event ${i}`));
     const filled = send(healthy(), {
       type: 'data',
-      picture: fakePicture(5),
+      status: fakeClusterStatus(5),
       ownsNodes: true,
       events,
       dropped: 0,

@@ -11,10 +11,10 @@ import type { CommandResult } from '../../../src/ops/commands/command.ts';
 import { THEME_NAMES } from '../../../src/ops/commands/command.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
-import { FAKE_NOW, fakeEvent, fakePicture, withNode } from '../../support/fake-picture.ts';
-import { scenePicture } from '../../support/fake-scene.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../../support/fake-picture.ts';
+import { sceneStatus } from '../../support/fake-scene.ts';
 
-const healthy = (): ConsoleState => consoleState({ columns: 80, rows: 24 }, fakePicture(5));
+const healthy = (): ConsoleState => consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(5));
 const types = (effects: readonly ConsoleEffect[]): string[] => effects.map(({ type }) => type);
 const done = (lines: readonly string[], exit: CommandResult['exit'] = 0): CommandResult => ({ lines, json: null, exit });
 
@@ -35,8 +35,8 @@ describe('moving', () => {
   it('keeps the cursor on its node when the picture changes, and finds another when the node is gone', () => {
     const at = press(healthy(), ['j', 'j']).state;
     const data = { type: 'data', ownsNodes: true, events: [], dropped: 0, now: 1, wall: FAKE_NOW } as const;
-    expect(send(at, { ...data, picture: scenePicture() }).state.nodeCursor).toBe('n3');
-    expect(send(at, { ...data, picture: fakePicture(2) }).state.nodeCursor).toBe('n1');
+    expect(send(at, { ...data, status: sceneStatus() }).state.nodeCursor).toBe('n3');
+    expect(send(at, { ...data, status: fakeClusterStatus(2) }).state.nodeCursor).toBe('n1');
   });
 
   it('walks through the log, stands still, and follows again at the end', () => {
@@ -91,10 +91,10 @@ describe('answers of commands', () => {
   });
 
   it('stay in the shell, also of what was asked for first', () => {
-    const picture = fakePicture(5);
+    const status = fakeClusterStatus(5);
     const action = { type: 'kill', nodes: [asNodeId('n2'), asNodeId('n3')], forMs: null } as const;
-    const consequence = predictActionConsequence(picture, action);
-    const asked = send(consoleState(undefined, picture), {
+    const consequence = predictActionConsequence(status, action);
+    const asked = send(consoleState(undefined, status), {
       type: 'ask',
       id: 1,
       line: 'kill n2,n3',
@@ -180,20 +180,20 @@ describe('faults from keys', () => {
   });
 
   it('asks again when the cluster got worse between question and answer', () => {
-    const picture = fakePicture(5);
+    const status = fakeClusterStatus(5);
     const action = { type: 'kill', nodes: [asNodeId('n2'), asNodeId('n3')], forMs: null } as const;
-    const asked = send(consoleState(undefined, picture), {
+    const asked = send(consoleState(undefined, status), {
       type: 'ask',
       id: 1,
       line: 'kill n2,n3',
       action,
-      consequence: predictActionConsequence(picture, action),
+      consequence: predictActionConsequence(status, action),
       where: 'command',
     }).state;
-    const worse = withNode(picture, 'n4', { state: 'down' });
+    const worse = withNode(status, 'n4', { state: 'down' });
     const changed = send(asked, {
       type: 'data',
-      picture: worse,
+      status: worse,
       ownsNodes: true,
       events: [],
       dropped: 0,
@@ -207,7 +207,7 @@ describe('faults from keys', () => {
 
   it('has the name of the cluster typed before all nodes stop', () => {
     const action = { type: 'stop' } as const;
-    const consequence = predictActionConsequence(fakePicture(5), action);
+    const consequence = predictActionConsequence(fakeClusterStatus(5), action);
     expect(consequence.level).toBe(2);
     const asked = send(healthy(), { type: 'ask', id: 1, line: 'stop', action, consequence, where: 'command' }).state;
     expect(asked.overlay).toMatchObject({ type: 'confirm', expected: 'demo' });
@@ -237,9 +237,9 @@ describe('faults from keys', () => {
 
   it('offers to fill a node with other data, and no other', () => {
     const divergence = { index: asLogIndex(5), from: [asNodeId('n1')], stopped: true };
-    const picture = withNode(fakePicture(3), 'n2', {}, { divergence });
+    const status = withNode(fakeClusterStatus(3), 'n2', {}, { divergence });
     const on = (node: string) =>
-      press({ ...consoleState(undefined, picture), nodeCursor: asNodeId(node) }, ['f', 'f']).state.overlay;
+      press({ ...consoleState(undefined, status), nodeCursor: asNodeId(node) }, ['f', 'f']).state.overlay;
     expect(on('n2')).toMatchObject({ type: 'command', prompt: { line: { text: 'refill n2' } } });
     expect(on('n3')).toMatchObject({ type: 'menu' });
   });
@@ -409,8 +409,7 @@ describe('events', () => {
     const events = Array.from({ length: count }, (_, i) =>
       fakeEvent(from + i, `event ${from + i}`, { time: asWallClockTime(FAKE_NOW) }),
     );
-    return send(state, { type: 'data', picture: state.picture, ownsNodes: true, events, dropped: 0, now: 1, wall: FAKE_NOW })
-      .state;
+    return send(state, { type: 'data', status: state.status, ownsNodes: true, events, dropped: 0, now: 1, wall: FAKE_NOW }).state;
   };
 
   it('stays on its event while new ones come in', () => {
@@ -430,7 +429,7 @@ describe('events', () => {
   it('keeps what a key did as the command that does it, and a fault only once', () => {
     const ledger = fakeEvent(5, 'link n1 n2 --drop 1', { node: null, kind: 'fault', severity: 'warn', fault: 3 });
     const cut = { lines: ['changed the link'], json: { done: '', fault: 3 }, exit: 0 } as const;
-    const data = { type: 'data', ownsNodes: true, dropped: 0, now: 1, wall: FAKE_NOW, picture: fakePicture(5) } as const;
+    const data = { type: 'data', ownsNodes: true, dropped: 0, now: 1, wall: FAKE_NOW, status: fakeClusterStatus(5) } as const;
     const before = send(finished(healthy(), 'cut n1 n2', cut), { ...data, events: [ledger] }).state;
     const after = finished(send(healthy(), { ...data, events: [ledger] }).state, 'cut n1 n2', cut);
     for (const { events } of [before, after])

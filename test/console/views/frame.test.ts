@@ -19,16 +19,16 @@ import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import {
   FAKE_NOW,
+  fakeClusterStatus,
   fakeEvent,
   fakeFault,
   fakeNode,
   fakePeer,
-  fakePicture,
   fakeRows,
   fakeStatus,
   withNode,
 } from '../../support/fake-picture.ts';
-import { HOSTILE, SCENE_TERMS, scenePicture } from '../../support/fake-scene.ts';
+import { HOSTILE, SCENE_TERMS, sceneStatus } from '../../support/fake-scene.ts';
 
 const sizes = fc.record({ columns: fc.integer({ min: 40, max: 220 }), rows: fc.integer({ min: 10, max: 70 }) });
 const anySize = fc.record({ columns: fc.integer({ min: 1, max: 220 }), rows: fc.integer({ min: 1, max: 70 }) });
@@ -53,7 +53,7 @@ function filled(state: ConsoleState, texts: readonly string[]): ConsoleState {
   const events = texts.map((text, i) =>
     fakeEvent(i + 1, text, { severity: (['info', 'warn', 'error'] as const)[i % 3] ?? 'info' }),
   );
-  const data = { type: 'data', picture: state.picture, ownsNodes: true, events, dropped: 0, now: 1, wall: FAKE_NOW } as const;
+  const data = { type: 'data', status: state.status, ownsNodes: true, events, dropped: 0, now: 1, wall: FAKE_NOW } as const;
   const transcript = texts.map((line, id) => ({
     id,
     prompt: `${line}> `,
@@ -70,8 +70,8 @@ function filled(state: ConsoleState, texts: readonly string[]): ConsoleState {
   };
 }
 
-function check(state: ConsoleState, look: TerminalGlyphs = UTF8_GLYPHS): readonly string[] {
-  const { rows, cursor } = renderConsoleFrame(state, look);
+function check(state: ConsoleState, glyphs: TerminalGlyphs = UTF8_GLYPHS): readonly string[] {
+  const { rows, cursor } = renderConsoleFrame(state, glyphs);
   expect(rows).toHaveLength(state.size.rows);
   expect(rows.filter((row) => measureRowWidth(row) > state.size.columns).map(terminalRowToPlainText)).toEqual([]);
   if (cursor !== null) {
@@ -81,8 +81,8 @@ function check(state: ConsoleState, look: TerminalGlyphs = UTF8_GLYPHS): readonl
   return rows.map(terminalRowToPlainText);
 }
 
-function hostilePicture(texts: readonly string[]): ClusterStatus {
-  const base = scenePicture();
+function hostileStatus(texts: readonly string[]): ClusterStatus {
+  const base = sceneStatus();
   const text = texts.join(' ');
   return {
     ...base,
@@ -113,8 +113,8 @@ describe('the frame', { timeout: 30_000 }, () => {
   it('fits clusters of one to nine nodes, with and without a leader', () => {
     fc.assert(
       fc.property(sizes, view, fc.integer({ min: 1, max: 9 }), fc.boolean(), (size, key, count, led) => {
-        const picture = { ...fakePicture(count, [1, 1, 2]), ...(led ? {} : { leader: null }) };
-        check(press(consoleState(size, picture), [key]).state, ASCII_GLYPHS);
+        const status = { ...fakeClusterStatus(count, [1, 1, 2]), ...(led ? {} : { leader: null }) };
+        check(press(consoleState(size, status), [key]).state, ASCII_GLYPHS);
       }),
       { numRuns: 200 },
     );
@@ -173,7 +173,7 @@ describe('the frame', { timeout: 30_000 }, () => {
         overlay,
         fc.array(fc.oneof(fc.constantFrom(...HOSTILE), fc.string({ unit: 'binary' })), { minLength: 1, maxLength: 8 }),
         (size, key, over, texts) => {
-          const state = filled(consoleState(size, hostilePicture(texts)), texts);
+          const state = filled(consoleState(size, hostileStatus(texts)), texts);
           for (const line of check(press(state, [key, ...over]).state))
             expect(unsafe.test(line), JSON.stringify(line)).toBe(false);
         },
@@ -204,8 +204,8 @@ describe('the frame', { timeout: 30_000 }, () => {
 
 it('cuts no digit of a place in a long log', () => {
   const peers = [fakePeer('n2', 1_234_567), fakePeer('n3', 1_234_566, { state: 'probe' })];
-  const picture = withNode(fakePicture(3), 'n1', {}, { peers });
-  const { rows } = renderConsoleFrame(consoleState({ columns: 80, rows: 24 }, picture), UTF8_GLYPHS);
+  const status = withNode(fakeClusterStatus(3), 'n1', {}, { peers });
+  const { rows } = renderConsoleFrame(consoleState({ columns: 80, rows: 24 }, status), UTF8_GLYPHS);
   const text = rows.map(terminalRowToPlainText).join('\n');
   expect(text).toContain('m 1234567 › 1234568');
   expect(text).toContain('› 1234567 probe');
@@ -225,8 +225,8 @@ it('offers in a console that only looks what works there, and the key that chang
 // The bug: healthy members of etcd, which are asked only now and then, were said not to answer.
 it('says that a running node does not answer, once its answer is later than the driver asks', () => {
   const shown = (polling: ClusterStatus['polling'], ageMs: number): string => {
-    const picture = { ...fakePicture(3), ...(polling === undefined ? {} : { polling }) };
-    const state = { ...consoleState({ columns: 120, rows: 40 }, picture), now: (picture.nodes[0]?.seenAt ?? 0) + ageMs };
+    const status = { ...fakeClusterStatus(3), ...(polling === undefined ? {} : { polling }) };
+    const state = { ...consoleState({ columns: 120, rows: 40 }, status), now: (status.nodes[0]?.seenAt ?? 0) + ageMs };
     return renderConsoleFrame(state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
   };
   const polled = { requestsPerSecond: 1, isSlowedDown: false };

@@ -38,7 +38,7 @@ const page: LessonPage = {
   kind: 'ask',
   text: 'A client reaches only n4, and asks it to write x = 2. What does n4 do?',
   scene: 'links',
-  deeds: [],
+  statements: [],
   waiting: null,
   choices: [
     { id: 'takes', text: 'Takes it, and merges when the link is back' },
@@ -84,8 +84,11 @@ describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
       expectGolden(text(state), golden(`lesson-${shown.kind}-${language}-${columns}x${rows}`));
     }
     for (const shown of pages) {
-      for (const look of [UTF8_GLYPHS, ASCII_GLYPHS]) {
-        const { rows: drawn } = renderConsoleFrame(send(consoleState({ columns, rows }), { type: 'lesson', shown }).state, look);
+      for (const glyphs of [UTF8_GLYPHS, ASCII_GLYPHS]) {
+        const { rows: drawn } = renderConsoleFrame(
+          send(consoleState({ columns, rows }), { type: 'lesson', shown }).state,
+          glyphs,
+        );
         expect(drawn).toHaveLength(rows);
         expect(drawn.filter((row) => measureRowWidth(row) > columns).map(terminalRowToPlainText)).toEqual([]);
       }
@@ -160,8 +163,11 @@ describe('the keys of a lesson', () => {
   });
 
   it('leave room for the logs of all nodes, whatever there is to say about an entry', () => {
-    const deeds = Array.from({ length: 16 }, () => ({ text: 'wait until n5 has 2 entries', state: 'to-do', lines: [] }) as const);
-    const shown = press(shownIn(consoleState(), { kind: 'ready', scene: 'log', deeds }), ['h']).state;
+    const statements = Array.from(
+      { length: 16 },
+      () => ({ text: 'wait until n5 has 2 entries', state: 'to-do', lines: [] }) as const,
+    );
+    const shown = press(shownIn(consoleState(), { kind: 'ready', scene: 'log', statements }), ['h']).state;
     const row = {
       index: asLogIndex(1_285),
       term: asTerm(8),

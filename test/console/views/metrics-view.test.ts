@@ -9,7 +9,7 @@ import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { consoleState } from '../../support/console-state.ts';
-import { FAKE_NOW, fakeEvent, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../../support/fake-picture.ts';
 import { expectGolden } from '../../support/golden.ts';
 import { FakeOutput } from '../../support/screen.ts';
 
@@ -29,8 +29,8 @@ function waves(): ClusterMetricsHistory {
   for (let second = -120; second <= 0; second += 1) {
     const silent = second > -40 && second < -30;
     commit += silent ? 0 : Math.round(300 + 250 * Math.sin(second / 9));
-    const picture: ClusterStatus = withNode(
-      fakePicture(3),
+    const status: ClusterStatus = withNode(
+      fakeClusterStatus(3),
       'n1',
       {},
       {
@@ -41,7 +41,7 @@ function waves(): ClusterMetricsHistory {
         memoryBytes: 61_000_000 + Math.abs(second) * 100_000,
       },
     );
-    metrics = addMetricsSample(metrics, picture, FAKE_NOW + second * 1_000);
+    metrics = addMetricsSample(metrics, status, FAKE_NOW + second * 1_000);
   }
   return metrics;
 }
@@ -57,7 +57,7 @@ function state(columns: number, rows: number): ConsoleState {
       raft: { type: 'role', role: 'leader', term: asTerm(2), leader: asNodeId('n1'), reason: '' },
     }),
   ];
-  const start = consoleState({ columns, rows }, fakePicture(3));
+  const start = consoleState({ columns, rows }, fakeClusterStatus(3));
   return { ...start, view: 'metrics', metrics: waves(), events: { ...start.events, items } };
 }
 
@@ -70,7 +70,7 @@ it.each([
   for (const line of drawn) expect(measureRowWidth(line)).toBeLessThanOrEqual(columns);
   const golden = (name: string): string => join(import.meta.dirname, '../goldens', `${name}.golden.txt`);
   expectGolden(drawn.map(terminalRowToPlainText).join('\n'), golden(`metrics-${columns}x${rows}`));
-  for (const [look, noColor] of [
+  for (const [glyphs, noColor] of [
     ['colour', false],
     ['mono', true],
   ] as const) {
@@ -78,7 +78,7 @@ it.each([
     await new Promise<void>((done) => {
       screen.write(drawn.map((row) => renderRowAsAnsi(row, selectTerminalTheme('dark', noColor))).join('\n'), () => done());
     });
-    expectGolden(screen.styled, golden(`${look}/metrics-${columns}x${rows}`));
+    expectGolden(screen.styled, golden(`${glyphs}/metrics-${columns}x${rows}`));
   }
 });
 

@@ -15,7 +15,7 @@ import type { BenchmarkResult } from '../../../src/lab/bench/result.ts';
 import { BenchmarkRecorder } from '../../../src/lab/bench/tally.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
-import { fakePicture } from '../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../support/fake-picture.ts';
 import { fakeStatus } from '../../support/fake-status.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bench-report-'));
@@ -101,15 +101,15 @@ describe('UsageMeter', () => {
   it('divides the time of each process by the operations of the same span', async () => {
     const at = (uptimeMs: number, userMs: number, changes: Partial<MemberStatus> = {}): ClusterStatus => {
       const status = { uptimeMs: asMillis(uptimeMs), processor: { userMs, systemMs: 10 }, ...changes };
-      return { ...fakePicture(), nodes: [viewOf(fakeStatus(asNodeId('n1'), status))] };
+      return { ...fakeClusterStatus(), nodes: [viewOf(fakeStatus(asNodeId('n1'), status))] };
     };
-    let picture = at(1_000, 100);
-    const driver = { picture: () => picture, refresh: () => Promise.resolve() };
+    let cluster = at(1_000, 100);
+    const driver = { status: () => cluster, refresh: () => Promise.resolve() };
     const meter = new BenchmarkResourceUsageMeter(driver);
     expect(meter.report()).toBeNull();
-    await meter.look(0);
-    picture = at(3_000, 1_100);
-    await meter.look(500);
+    await meter.poll(0);
+    cluster = at(3_000, 1_100);
+    await meter.poll(500);
     const report = meter.report();
     expect(report?.rows[0]).toMatchObject({ node: 'n1', role: 'follower', coreShare: 0.5, memoryBytes: 50_000_000 });
     expect(report?.rows[1]).toMatchObject({ node: null, role: 'this client' });
@@ -118,11 +118,11 @@ describe('UsageMeter', () => {
 
   it('tells no share of a node that was started anew or does not say, and that the roles changed', async () => {
     const views = [fakeStatus(asNodeId('n1'), { uptimeMs: asMillis(9_000), processor: { userMs: 500, systemMs: 0 } })];
-    const driver = { picture: () => ({ ...fakePicture(), nodes: views.map(viewOf) }), refresh: () => Promise.resolve() };
+    const driver = { status: () => ({ ...fakeClusterStatus(), nodes: views.map(viewOf) }), refresh: () => Promise.resolve() };
     const meter = new BenchmarkResourceUsageMeter(driver);
-    await meter.look(0);
+    await meter.poll(0);
     views[0] = fakeStatus(asNodeId('n1'), { role: 'leader', uptimeMs: asMillis(100), processor: { userMs: 90, systemMs: 0 } });
-    await meter.look(10);
+    await meter.poll(10);
     expect(meter.report()).toMatchObject({ rolesChanged: true, rows: [{ coreShare: null, microsPerOperation: null }, {}] });
   });
 });

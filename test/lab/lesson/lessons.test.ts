@@ -87,9 +87,9 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
   it('is written in the language of scenarios', () => {
     for (const step of stepsOf(lesson)) {
       if (step.type === 'do')
-        for (const deed of step.deeds) expect(['say', 'cluster']).not.toContain(parseScenarioStatement(deed).type);
+        for (const statement of step.statements) expect(['say', 'cluster']).not.toContain(parseScenarioStatement(statement).type);
       if (step.type !== 'observe') continue;
-      for (const deed of step.deeds ?? []) parseScenarioStatement(deed);
+      for (const statement of step.statements ?? []) parseScenarioStatement(statement);
       if (typeof step.until !== 'function') for (const condition of step.until) parseScenarioCondition(condition);
     }
   });

@@ -114,12 +114,14 @@ it('leafs back through the pages without undoing anything', async () => {
 });
 
 it('begins a part as its pages say, whoever came to lead while they were read', async () => {
-  const lesson = lessonOf([{ type: 'do', text, deeds: ['expect n1 is leader', 'expect n2 has no entries', 'put lesson:x 1'] }]);
+  const lesson = lessonOf([
+    { type: 'do', text, statements: ['expect n1 is leader', 'expect n2 has no entries', 'put lesson:x 1'] },
+  ]);
   const world = await open();
   const seen: LessonPage['kind'][] = [];
   const meddle = async (): Promise<void> => {
     await world.run(world.driver.act({ type: 'transfer', to: asNodeId('n2') }));
-    await world.until(() => Promise.resolve(world.driver.picture().leader === 'n2'), 5_000);
+    await world.until(() => Promise.resolve(world.driver.status().leader === 'n2'), 5_000);
     run.input({ type: 'next' });
   };
   const run = new LessonRun({
@@ -144,14 +146,14 @@ it('begins a part as its pages say, whoever came to lead while they were read', 
 it('does a part again from its beginning when it is wished, on a cluster that is whole again', async () => {
   let rounds = 0;
   const lesson = lessonOf([
-    { type: 'do', text, deeds: ['isolate n2'] },
+    { type: 'do', text, statements: ['isolate n2'] },
     { type: 'compare', of: 'what', text, outcome: () => ({ choice: 'one', text }) },
   ]);
   const world = await open();
   const { pages } = await learn(lesson, world, {
     react: (page) => {
       if (page.kind !== 'outcome') return choosing(0)(page);
-      expect(world.driver.picture().faults).toHaveLength(1);
+      expect(world.driver.status().faults).toHaveLength(1);
       rounds += 1;
       return { type: rounds === 1 ? 'repeat' : 'next' };
     },
@@ -162,13 +164,13 @@ it('does a part again from its beginning when it is wished, on a cluster that is
 it('removes the nodes that a lesson has added, before a part is done again and in the end', async () => {
   let rounds = 0;
   const lesson = lessonOf([
-    { type: 'do', text, deeds: ['member add'] },
+    { type: 'do', text, statements: ['member add'] },
     { type: 'compare', of: 'what', text, outcome: () => ({ choice: 'one', text }) },
   ]);
   const world = await open();
   const names = (): string =>
     world.driver
-      .picture()
+      .status()
       .nodes.map(({ id }) => id)
       .join();
   const seen: string[] = [];
@@ -190,7 +192,7 @@ it('goes on where it was left: what had been done is done again, what had been a
     [{ type: 'explain', text }],
     [
       ASK,
-      { type: 'do', text, deeds: ['put lesson:x 1', 'isolate n2'] },
+      { type: 'do', text, statements: ['put lesson:x 1', 'isolate n2'] },
       { type: 'explain', text: bilingual('here', '这里') },
       {
         type: 'compare',
@@ -226,13 +228,13 @@ it('goes on where it was left: what had been done is done again, what had been a
   });
   expect(again.pages.map(({ kind, step }) => `${kind} ${step}`)).toEqual(['busy 4', 'explain 4', 'outcome 5', 'end 5']);
   expect(again.pages[2]).toMatchObject({ verdict: 'right', predicted: 'one' });
-  expect(world.driver.picture().faults.map(({ command }) => command)).toEqual(['isolate n2']);
+  expect(world.driver.status().faults.map(({ command }) => command)).toEqual(['isolate n2']);
 });
 
 it('offers to repeat where something does not come about, and names what the cluster would not do', async () => {
   const never = lessonOf([{ type: 'observe', text, until: () => false }]);
   await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow('did not come about');
-  const refused = lessonOf([{ type: 'do', text, deeds: ['heal 99'] }]);
+  const refused = lessonOf([{ type: 'do', text, statements: ['heal 99'] }]);
   await expect(learn(refused, await open(), { react: choosing(0) })).rejects.toThrow('heal 99');
 });
 
@@ -246,12 +248,12 @@ it('leaves the cluster as it was: nothing broken, no key of a lesson', async () 
   const world = await open();
   await world.run(world.driver.kv.put('mine', '1'));
   const steps: readonly LessonStep[] = [
-    { type: 'do', text, deeds: ['put lesson:a 1', 'put lesson:b 2', 'kill n3', 'cut n1 n2'] },
+    { type: 'do', text, statements: ['put lesson:a 1', 'put lesson:b 2', 'kill n3', 'cut n1 n2'] },
   ];
   await learn(lessonOf(steps), world, { react: choosing(0) });
-  expect(world.driver.picture().faults).toHaveLength(2);
+  expect(world.driver.status().faults).toHaveLength(2);
   await restoreClusterAfterLesson(world, lessonOf());
-  expect(world.driver.picture().faults).toEqual([]);
+  expect(world.driver.status().faults).toEqual([]);
   const { kvs } = await world.run(world.driver.kv.range({}));
   expect(kvs.map(({ key }) => key)).toEqual(['mine']);
   expect(LESSON_KEY_PREFIX).toBe('lesson:');

@@ -6,11 +6,11 @@ import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-
 const tell = (lines: readonly string[], seed = 1): Promise<ScenarioResult> =>
   runScenarioScript(parseScenarioScript('a.txt', lines.join('\n')), (shape) => SimulatedScenarioEnvironment.open(shape, seed));
 
-describe('a story', () => {
+describe('a scenario', () => {
   it('fails where the output is another one, with both', async () => {
     const { failure } = await tell(['cluster 3', 'put x 1', 'get x', '----', 'OK', '"2"']);
     expect(failure?.message.split('\n')).toEqual([
-      'a.txt:4: the story goes another way than it is written',
+      'a.txt:4: the scenario goes another way than it is written',
       '  expected  OK',
       '  expected  "2"',
       '  came      OK',

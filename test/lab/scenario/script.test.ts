@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { parseScenarioScript, replaceExpectedScenarioOutputs } from '../../../src/lab/scenario/script.ts';
 
 const script = (...lines: readonly string[]) => parseScenarioScript('a.txt', lines.join('\n'));
-const STORY = ['# Title: a story.', 'cluster 3', 'put x 1', '----', 'OK', '', 'say The end.', 'get x', ''];
+const STORY = ['# Title: a scenario.', 'cluster 3', 'put x 1', '----', 'OK', '', 'say The end.', 'get x', ''];
 
 describe('a script', () => {
   it('has a title, a cluster, and paragraphs with what they print', () => {
     const { title, shape, blocks } = script(...STORY);
-    expect({ title, shape }).toEqual({ title: 'Title: a story.', shape: { nodes: 3, snapshotEntries: null } });
+    expect({ title, shape }).toEqual({ title: 'Title: a scenario.', shape: { nodes: 3, snapshotEntries: null } });
     expect(script('cluster 5 led by n1 with snapshots every 50').shape).toEqual({ nodes: 5, snapshotEntries: 50 });
     expect(blocks.map(({ line, expected }) => ({ line, expected }))).toEqual([
       { line: 4, expected: ['OK'] },
@@ -30,8 +30,8 @@ describe('a script', () => {
   });
 
   it.each([
-    ['put x 1', 'a.txt:1: a story begins with its cluster; write cluster 5'],
-    ['cluster 3\ncluster 3', 'a.txt:2: a story has one cluster'],
+    ['put x 1', 'a.txt:1: a scenario begins with its cluster; write cluster 5'],
+    ['cluster 3\ncluster 3', 'a.txt:2: a scenario has one cluster'],
     ['cluster 12', 'a.txt:1: the number of nodes cannot be "12"; write a whole number from 1 to 9'],
     ['cluster 3\nkil n1', 'a.txt:2: there is no verb "kil"; did you mean kill?'],
     ['cluster 3\nwiat 2s', 'a.txt:2: there is no verb "wiat"; did you mean wait?'],
@@ -40,7 +40,7 @@ describe('a script', () => {
       'a.txt:2: put needs VALUE: the new value, up to 1 MiB; usage: put KEY VALUE [--ttl DURATION] [--lease NUMBER] [--deadline DURATION] [--secret]',
     ],
     ['cluster 3\nat n1 kill n2', 'a.txt:2: kill is not asked of one node; write kill n2'],
-    ['cluster 3\nkill random', 'a.txt:2: a story is the same every time: random has no place in it; name a node'],
+    ['cluster 3\nkill random', 'a.txt:2: a scenario is the same every time: random has no place in it; name a node'],
     ['cluster 3\nlet leader = n1', 'a.txt:2: "leader" means nodes already; choose another name'],
     ['cluster 3\nexpect n1 is folower', 'a.txt:2: a node cannot be "folower"; did you mean follower?'],
     [

@@ -10,7 +10,7 @@ const FOLDER = resolve(import.meta.dirname, '../../../scenarios');
 const OTHER_SEED = 2;
 const update = process.env['UPDATE_GOLDENS'] === '1';
 
-/** With other delays and other winners: what a story prints may not depend on them, or it would fail on real nodes. */
+/** With other delays and other winners: what a scenario prints may not depend on them, or it would fail on real nodes. */
 async function expectTheSame(script: ScenarioScript): Promise<void> {
   const { failure } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape, OTHER_SEED));
   expect(failure?.message, `seed ${OTHER_SEED}`).toBeUndefined();

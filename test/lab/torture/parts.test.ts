@@ -8,7 +8,7 @@ import type { TortureEpochReport } from '../../../src/lab/torture/progress.ts';
 import { createTortureReport, tortureReportRows } from '../../../src/lab/torture/report.ts';
 import type { TortureResult } from '../../../src/lab/torture/result.ts';
 import { fakeChecks } from '../../support/fake-checks.ts';
-import { fakePicture, withNode } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 const put = (key: string, value: string, outcome: RecordedOperation['outcome']): RecordedOperation => ({
   op: 'put',
@@ -72,7 +72,7 @@ describe('the last look', () => {
 });
 
 describe('a healed cluster', () => {
-  const level = fakePicture(3, [1, 1, 1], 3);
+  const level = fakeClusterStatus(3, [1, 1, 1], 3);
 
   it('is whole once all nodes are up, follow one leader and have applied enough', () => {
     expect(findConvergenceObstacle(level, 3)).toBeNull();
@@ -83,8 +83,8 @@ describe('a healed cluster', () => {
   });
 
   it('is compared at one index, by the hash of the state there', () => {
-    const at = (id: string, hash: number, picture = level) =>
-      withNode(picture, id, {}, { checkpoints: [{ index: asLogIndex(3), hash }] });
+    const at = (id: string, hash: number, status = level) =>
+      withNode(status, id, {}, { checkpoints: [{ index: asLogIndex(3), hash }] });
     expect(findStateHashMismatches(level)).toBeNull();
     expect(findStateHashMismatches(at('n3', 9, at('n2', 9, at('n1', 9))))).toEqual([]);
     expect(findStateHashMismatches(at('n3', 8, at('n2', 9, at('n1', 9))))).toEqual(['at index 3 n3 has state 8, n1 has 9']);

@@ -8,7 +8,7 @@ import {
   type TortureFaultKind,
 } from '../../../src/lab/torture/kinds.ts';
 import { generateTortureEpochs, type TortureEpochFaultPlan } from '../../../src/lab/torture/schedule.ts';
-import { pictureOf } from '../../ops/commands/fake-cluster.ts';
+import { clusterStatusOf } from '../../ops/commands/fake-cluster.ts';
 
 function epochs(seed: number, count: number, kinds: readonly TortureFaultKind[] = TORTURE_FAULT_KINDS): TortureEpochFaultPlan[] {
   const drawn = generateTortureEpochs(seed, kinds);
@@ -49,7 +49,7 @@ describe('the kinds', () => {
 describe('a planned fault', () => {
   const actions = (kind: TortureFaultKind, nodes: number, rotten: readonly string[] = []) =>
     Array.from({ length: 40 }, (_, seed) =>
-      resolvePlannedTortureFault({ kind, seed }, pictureOf(nodes), new Set(rotten.map(asNodeId))),
+      resolvePlannedTortureFault({ kind, seed }, clusterStatusOf(nodes), new Set(rotten.map(asNodeId))),
     );
 
   it.each(TORTURE_FAULT_KINDS)('%s can be carried out on five nodes, each time the same way', (kind) => {
@@ -59,7 +59,7 @@ describe('a planned fault', () => {
 
   it.each(TORTURE_FAULT_KINDS)('%s names only nodes that there are, in any size of cluster', (kind) => {
     for (let nodes = 1; nodes <= 9; nodes += 1) {
-      const known = new Set(pictureOf(nodes).nodes.map(({ id }) => String(id)));
+      const known = new Set(clusterStatusOf(nodes).nodes.map(({ id }) => String(id)));
       const named = JSON.stringify(actions(kind, nodes)).match(/n\d\b/g) ?? [];
       expect(named.filter((id) => !known.has(id))).toEqual([]);
     }

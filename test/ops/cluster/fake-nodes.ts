@@ -90,7 +90,7 @@ export class FakeNode {
     for (const connection of this.#connections) connection.request_.onNotification('node.event', params);
   }
 
-  deedFor(call: SeenCall): Deed {
+  statementFor(call: SeenCall): Deed {
     if (call.method.startsWith('node.') && this.silent) return { type: 'hang', applied: false };
     if (call.method.startsWith('node.')) return { type: 'serve' };
     if (this.script !== null) return this.script(call);
@@ -132,26 +132,26 @@ class FakeConnection implements NodeConnection {
     if (method === 'cluster.members') return this.#node.tellMembers();
     const call = { node: this.#node.id, method, params: { ...params } };
     this.#node.store.calls.push(call);
-    return this.#do(this.#node.deedFor(call), call, timeoutMs);
+    return this.#do(this.#node.statementFor(call), call, timeoutMs);
   }
 
-  #do(deed: Deed, call: SeenCall, timeoutMs: number): Promise<unknown> {
-    switch (deed.type) {
+  #do(statement: Deed, call: SeenCall, timeoutMs: number): Promise<unknown> {
+    switch (statement.type) {
       case 'serve':
         return Promise.resolve(this.#node.answer(call));
       case 'error':
-        return Promise.reject(new RpcError(deed.kind, deed.data));
+        return Promise.reject(new RpcError(statement.kind, statement.data));
       case 'die': {
-        if (deed.applied) this.#node.answer(call);
+        if (statement.applied) this.#node.answer(call);
         const pending = this.#unanswered(timeoutMs);
         this.close();
         return pending;
       }
       case 'hang':
-        if (deed.applied) this.#node.answer(call);
+        if (statement.applied) this.#node.answer(call);
         return this.#unanswered(timeoutMs);
       case 'wait':
-        return deed.until.then(() => this.#do(deed.next, call, timeoutMs));
+        return statement.until.then(() => this.#do(statement.next, call, timeoutMs));
     }
   }
 

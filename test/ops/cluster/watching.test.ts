@@ -29,13 +29,13 @@ describe('the picture', () => {
     keeper.updateNode(n2, { state: 'up', pid: 2 });
     await turn();
     expect(told).toBe(1);
-    const before = keeper.picture;
+    const before = keeper.status;
     keeper.updateNode(n1, { state: 'up', pid: 1 });
     keeper.updateFaults([]);
     await turn();
-    expect([told, keeper.picture === before]).toEqual([1, true]);
+    expect([told, keeper.status === before]).toEqual([1, true]);
     keeper.updateNode(n2, { state: 'paused' });
-    expect(keeper.picture.nodes[0]).toBe(before.nodes[0]);
+    expect(keeper.status.nodes[0]).toBe(before.nodes[0]);
     stop();
     await turn();
     expect(told).toBe(1);
@@ -45,12 +45,12 @@ describe('the picture', () => {
     const keeper = keeperOf();
     const up: Partial<ObservedNode> = { state: 'up' };
     keeper.updateNode(n1, { ...up, status: status('leader', 3) });
-    expect(keeper.picture).toMatchObject({ leader: 'n1', term: 3 });
+    expect(keeper.status).toMatchObject({ leader: 'n1', term: 3 });
     keeper.updateNode(n2, { ...up, status: status('leader', 4) });
-    expect(keeper.picture).toMatchObject({ leader: 'n2', term: 4 });
+    expect(keeper.status).toMatchObject({ leader: 'n2', term: 4 });
     keeper.updateNode(n2, { state: 'paused' });
     keeper.updateNode(n1, { state: 'down', pid: null });
-    expect(keeper.picture).toMatchObject({ leader: null, term: 4 });
+    expect(keeper.status).toMatchObject({ leader: null, term: 4 });
   });
 
   it('does not take what a process said for what the next one is', () => {
@@ -60,7 +60,7 @@ describe('the picture', () => {
     expect(keeper.node(n1)).toMatchObject({ state: 'down', status: { role: 'leader' }, seenAt: 5 });
     keeper.updateProcess(n1, { state: 'up', pid: 2 }, false);
     expect(keeper.node(n1)).toMatchObject({ state: 'up', pid: 2, status: null, seenAt: null });
-    expect(keeper.picture.leader).toBeNull();
+    expect(keeper.status.leader).toBeNull();
     keeper.updateNode(n1, { status: status('follower', 3), seenAt: 9 });
     keeper.updateProcess(n1, { state: 'up', pid: 3 }, true);
     expect(keeper.node(n1)).toMatchObject({ pid: 3, status: { role: 'follower' }, seenAt: 9 });
@@ -79,7 +79,7 @@ describe('the picture', () => {
     };
     keeper.updateFaults([fault]);
     keeper.updateFaults([{ ...fault, nodes: [n2], command: 'kill n2' }]);
-    expect(keeper.picture.faults[0]?.command).toBe('kill n2');
+    expect(keeper.status.faults[0]?.command).toBe('kill n2');
   });
 });
 

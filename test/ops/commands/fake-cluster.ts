@@ -34,7 +34,7 @@ const ALL: readonly ClusterDriverCapability[] = [
   'detach',
 ];
 
-export function pictureOf(
+export function clusterStatusOf(
   count: number,
   options: { leader?: string | null; states?: Readonly<Record<string, NodeProcessState>>; faults?: readonly ActiveFault[] } = {},
 ): ClusterStatus {
@@ -61,7 +61,7 @@ export function faultOf(id: number, kind: ActiveFault['kind'], command: string, 
 }
 
 export function fakeCluster(
-  picture: ClusterStatus = pictureOf(5),
+  status: ClusterStatus = clusterStatusOf(5),
   capabilities: readonly ClusterDriverCapability[] = ALL,
 ): FakeCluster {
   const store = new Map<string, KeyValue>();
@@ -78,9 +78,9 @@ export function fakeCluster(
       cluster.failWith = null;
       if (error !== null) throw error;
     }),
-    picture: () => picture,
+    status: () => status,
     refresh: async () => {},
-    onPicture: () => () => {},
+    onStatus: () => () => {},
     onEvent: () => () => {},
     logRows: async () => [],
     checks: () => null,

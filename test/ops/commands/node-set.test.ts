@@ -7,9 +7,9 @@ import {
   parsePartitionGroups,
   parseSingleNodeId,
 } from '../../../src/ops/commands/node-set.ts';
-import { pictureOf } from './fake-cluster.ts';
+import { clusterStatusOf } from './fake-cluster.ts';
 
-const scope: NodeSelectionContext = { picture: pictureOf(5, { leader: 'n2' }), marked: [], cursor: null, random: () => 0 };
+const scope: NodeSelectionContext = { status: clusterStatusOf(5, { leader: 'n2' }), marked: [], cursor: null, random: () => 0 };
 
 describe('parseNodeSet', () => {
   it.each([
@@ -30,13 +30,13 @@ describe('parseNodeSet', () => {
   });
 
   it('never puts the leader into the minority', () => {
-    expect(parseNodeSet('minority', { ...scope, picture: pictureOf(5, { leader: 'n5' }) })).toEqual(['n3', 'n4']);
+    expect(parseNodeSet('minority', { ...scope, status: clusterStatusOf(5, { leader: 'n5' }) })).toEqual(['n3', 'n4']);
   });
 
   it('draws only nodes that are up, also at the end of the range', () => {
-    const picture = pictureOf(3, { states: { n1: 'down' } });
-    expect(parseNodeSet('random', { ...scope, picture, random: () => 0 })).toEqual(['n2']);
-    expect(parseNodeSet('random', { ...scope, picture, random: () => 0.999999 })).toEqual(['n3']);
+    const status = clusterStatusOf(3, { states: { n1: 'down' } });
+    expect(parseNodeSet('random', { ...scope, status, random: () => 0 })).toEqual(['n2']);
+    expect(parseNodeSet('random', { ...scope, status, random: () => 0.999999 })).toEqual(['n3']);
   });
 
   it('means the marked nodes, else the one under the cursor', () => {
@@ -49,7 +49,9 @@ describe('parseNodeSet', () => {
   });
 
   it('says so when nobody leads', () => {
-    expect(() => parseNodeSet('leader', { ...scope, picture: pictureOf(3, { leader: null }) })).toThrow('there is no leader now');
+    expect(() => parseNodeSet('leader', { ...scope, status: clusterStatusOf(3, { leader: null }) })).toThrow(
+      'there is no leader now',
+    );
   });
 
   it('wants one node where one is meant', () => {

@@ -3,11 +3,11 @@ import type { PartialCommandResult } from '../../../src/ops/commands/command.ts'
 import { createOutputFormatSetting } from '../../../src/ops/commands/output.ts';
 import { formatResultTable } from '../../../src/ops/commands/table.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
-import { contextOf, fakeCluster, faultOf, pictureOf } from './fake-cluster.ts';
+import { clusterStatusOf, contextOf, fakeCluster, faultOf } from './fake-cluster.ts';
 
 async function contextWithKeys() {
   const parts: PartialCommandResult[] = [];
-  const cluster = fakeCluster(pictureOf(3, { faults: [faultOf(1, 'isolate', 'isolate n2', ['n2'])] }));
+  const cluster = fakeCluster(clusterStatusOf(3, { faults: [faultOf(1, 'isolate', 'isolate n2', ['n2'])] }));
   await cluster.kv.put('city:1', 'Ulm');
   await cluster.kv.put('city:20', '東京\x1b[2J');
   const emit = (part: PartialCommandResult): void => void parts.push(part);

@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus, ObservedNode } from '../../../src/ops/cluster/driver.ts';
 import { clusterStatusExitCode, clusterStatusJson, formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
-import { fakePicture, withNode, withoutStatus } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, withNode, withoutStatus } from '../../support/fake-picture.ts';
 
-const dead = (picture: ClusterStatus, ...ids: readonly string[]): ClusterStatus =>
-  ids.reduce((sofar, id) => withNode(sofar, id, { state: 'down' }), picture);
-const led: ClusterStatus = { ...fakePicture(3), leader: asNodeId('n1') };
+const dead = (status: ClusterStatus, ...ids: readonly string[]): ClusterStatus =>
+  ids.reduce((sofar, id) => withNode(sofar, id, { state: 'down' }), status);
+const led: ClusterStatus = { ...fakeClusterStatus(3), leader: asNodeId('n1') };
 
 describe('the exit code of status', () => {
   it('is 0 while a majority serves', () => {
@@ -40,8 +40,8 @@ describe('the versions in status', () => {
   });
 
   it('are listed with their nodes during an upgrade', () => {
-    const picture = upgraded('n1', 'n3');
-    expect(formatClusterStatus(picture).at(-1)).toBe('versions: 0.2.0 on n1, n3; an older release on n2');
-    expect(clusterStatusJson(picture)['nodes']).toMatchObject([{ version: '0.2.0' }, { version: null }, { version: '0.2.0' }]);
+    const status = upgraded('n1', 'n3');
+    expect(formatClusterStatus(status).at(-1)).toBe('versions: 0.2.0 on n1, n3; an older release on n2');
+    expect(clusterStatusJson(status)['nodes']).toMatchObject([{ version: '0.2.0' }, { version: null }, { version: '0.2.0' }]);
   });
 });

@@ -8,7 +8,7 @@ import { fakeStatus } from '../../support/fake-status.ts';
 const IDS = ['n1', 'n2', 'n3'].map(asNodeId);
 
 /** All follow `leader`; `changes` are what one node has instead. */
-function pictureOf(
+function clusterStatusOf(
   leader: string,
   term: number,
   seenAt: number,
@@ -27,14 +27,14 @@ function pictureOf(
   return { name: 'etcd', dir: null, nodes, leader: asNodeId(leader), term: asTerm(term), faults: [] };
 }
 
-function eventsBetween(...pictures: readonly (readonly [ClusterStatus, number])[]): readonly string[] {
+function eventsBetween(...statuses: readonly (readonly [ClusterStatus, number])[]): readonly string[] {
   const detector = new EtcdClusterEventDetector();
-  const first = pictures[0]?.[0] ?? pictureOf('n1', 2, 0);
+  const first = statuses[0]?.[0] ?? clusterStatusOf('n1', 2, 0);
   let before: ClusterStatus = { ...first, nodes: first.nodes.map((node) => ({ ...node, status: null })) };
   const told: string[] = [];
-  for (const [picture, now] of pictures) {
-    for (const { node, text } of detector.compare(before, picture, now)) told.push(`${node} ${text}`);
-    before = picture;
+  for (const [status, now] of statuses) {
+    for (const { node, text } of detector.compare(before, status, now)) told.push(`${node} ${text}`);
+    before = status;
   }
   return told;
 }
@@ -46,9 +46,9 @@ const gone = (id: NodeId | string): Readonly<Record<string, Partial<ObservedNode
 describe('the cause of an election', () => {
   it('is a leader that does not answer, though its silence is noticed after the election', () => {
     const told = eventsBetween(
-      [pictureOf('n1', 2, 0), 0],
-      [pictureOf('n2', 3, 0, { n2: { seenAt: 1_000 } }), 1_000],
-      [pictureOf('n2', 3, 1_500, gone('n1')), 2_000],
+      [clusterStatusOf('n1', 2, 0), 0],
+      [clusterStatusOf('n2', 3, 0, { n2: { seenAt: 1_000 } }), 1_000],
+      [clusterStatusOf('n2', 3, 1_500, gone('n1')), 2_000],
     );
     expect(told).toContain('n2 leads in term 3 (n1 does not answer)');
     expect(told).toContain('n1 does not answer: nothing listens there');
@@ -57,12 +57,16 @@ describe('the cause of an election', () => {
 
   it('is the slow disk of a leader that still answers', () => {
     const slow = { n1: { sync: 900 } };
-    const told = eventsBetween([pictureOf('n1', 2, 0, slow), 0], [pictureOf('n2', 3, 1_500, slow), 1_000]);
+    const told = eventsBetween([clusterStatusOf('n1', 2, 0, slow), 0], [clusterStatusOf('n2', 3, 1_500, slow), 1_000]);
     expect(told).toContain('n2 leads in term 3 (n1 led, and its disk takes 900 ms for a sync)');
   });
 
   it('is told after a while where the former leader stays silent without failing', () => {
-    const told = eventsBetween([pictureOf('n1', 2, 0), 0], [pictureOf('n2', 3, 0), 1_000], [pictureOf('n2', 3, 0), 4_100]);
+    const told = eventsBetween(
+      [clusterStatusOf('n1', 2, 0), 0],
+      [clusterStatusOf('n2', 3, 0), 1_000],
+      [clusterStatusOf('n2', 3, 0), 4_100],
+    );
     expect(told.some((text) => text.startsWith('n2 leads in term 3'))).toBe(true);
   });
 });
@@ -70,10 +74,10 @@ describe('the cause of an election', () => {
 it('alarms and a database that comes near its quota are told once', () => {
   const database = (allocatedBytes: number): ObservedNode['database'] => ({ usedBytes: 10, allocatedBytes, quotaBytes: 100 });
   const told = eventsBetween(
-    [pictureOf('n1', 2, 0, { n3: { database: database(50), alarms: [] } }), 0],
-    [pictureOf('n1', 2, 1, { n3: { database: database(85), alarms: [] } }), 1],
-    [pictureOf('n1', 2, 2, { n3: { database: database(100), alarms: ['no-space'] } }), 2],
-    [pictureOf('n1', 2, 3, { n3: { database: database(20), alarms: [] } }), 3],
+    [clusterStatusOf('n1', 2, 0, { n3: { database: database(50), alarms: [] } }), 0],
+    [clusterStatusOf('n1', 2, 1, { n3: { database: database(85), alarms: [] } }), 1],
+    [clusterStatusOf('n1', 2, 2, { n3: { database: database(100), alarms: ['no-space'] } }), 2],
+    [clusterStatusOf('n1', 2, 3, { n3: { database: database(20), alarms: [] } }), 3],
   );
   expect(told.slice(-3)).toEqual([
     'n3 its database has reached 80 % of its quota',

@@ -35,19 +35,19 @@ it('takes the state of its own processes from the system, and of a member that w
     ...{ id: asNodeId(name), memberId: ID, url: clientURLs[0] ?? '', peerUrls: [], isLearner: false, hasStarted: true },
   }));
   const local: LocalEtcdMemberController = {
-    ...{ capabilities: [], ownsNodes: false, act: () => null, look: async () => [], detach: () => {}, close: async () => {} },
+    ...{ capabilities: [], ownsNodes: false, act: () => null, poll: async () => [], detach: () => {}, close: async () => {} },
   };
   const driver = new EtcdDriver({
     ...{ name: 'lab', dir: '/lab', caller: new EtcdGatewayCaller(transport, members), known: new Map(), local, watch: false },
     findProcess: async (id) => (id === 'n1' ? { state: 'paused', pid: 4_211 } : null),
   });
   await driver.refresh(500);
-  await driver.look();
-  expect(driver.picture().nodes.map(({ id, pid, state }) => [id, state, pid])).toEqual([
+  await driver.poll();
+  expect(driver.status().nodes.map(({ id, pid, state }) => [id, state, pid])).toEqual([
     ['n1', 'paused', 4_211],
     ['n4', 'up', null],
   ]);
   // Without /debug/vars and /metrics, as behind a proxy, the status is enough to know the leader.
-  expect(driver.picture()).toMatchObject({ leader: 'n4', term: 2 });
+  expect(driver.status()).toMatchObject({ leader: 'n4', term: 2 });
   await driver.close();
 });

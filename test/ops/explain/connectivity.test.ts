@@ -6,17 +6,17 @@ import {
   maxVotersReachableByLeader,
 } from '../../../src/ops/explain/connectivity.ts';
 import type { PeerReplicationStatus } from '../../../src/store/raft/messages.ts';
-import { fakeFault, fakePicture, withNode, withoutStatus } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
 
 it('is the same answer until the state of a node or the faults change', () => {
-  const picture = fakePicture(3);
-  const [first] = [computeConnectivity(picture)];
-  expect(computeConnectivity({ ...picture, nodes: picture.nodes.map((node) => ({ ...node, seenAt: 7 })) })).toBe(first);
+  const status = fakeClusterStatus(3);
+  const [first] = [computeConnectivity(status)];
+  expect(computeConnectivity({ ...status, nodes: status.nodes.map((node) => ({ ...node, seenAt: 7 })) })).toBe(first);
   expect(maxVotersReachableByLeader(first)).toBe(3);
-  const down = withNode(picture, 'n2', { state: 'down' });
+  const down = withNode(status, 'n2', { state: 'down' });
   expect(maxVotersReachableByLeader(computeConnectivity(down))).toBe(2);
   expect(maxVotersReachableByLeader(computeConnectivity({ ...down, faults: [fakeFault(1, 'isolate n3')] }))).toBe(1);
-  expect(maxVotersReachableByLeader(computeConnectivity(picture))).toBe(3);
+  expect(maxVotersReachableByLeader(computeConnectivity(status))).toBe(3);
 });
 
 it('leaves out nodes that run and could not replace another yet', () => {
@@ -26,9 +26,9 @@ it('leaves out nodes that run and could not replace another yet', () => {
     ...changes,
   });
   const led = (...peers: readonly PeerReplicationStatus[]) =>
-    withNode(fakePicture(3), 'n1', {}, { role: 'leader', lastIndex: asLogIndex(100_000), peers });
-  const ready = (picture: ReturnType<typeof fakePicture>): number =>
-    maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(picture), picture));
+    withNode(fakeClusterStatus(3), 'n1', {}, { role: 'leader', lastIndex: asLogIndex(100_000), peers });
+  const ready = (status: ReturnType<typeof fakeClusterStatus>): number =>
+    maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(status), status));
   const whole = led(peer('n2'), peer('n3'));
   expect(ready(whole)).toBe(3);
   expect(ready(withoutStatus(whole, 'n3'))).toBe(2);

@@ -4,18 +4,18 @@ import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { findClusterProblems } from '../../../src/ops/explain/doctor.ts';
 import { explainNodeState } from '../../../src/ops/explain/why-node.ts';
-import { databaseOfMiB, pictureOfFullDatabase, picturesOfDatabases } from '../../support/fake-databases.ts';
+import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
 import { FAKE_NOW, withNode } from '../../support/fake-picture.ts';
 
-const examine = (picture: ClusterStatus) => findClusterProblems({ picture, events: [], wall: FAKE_NOW, now: 0, failure: null });
+const examine = (status: ClusterStatus) => findClusterProblems({ status, events: [], wall: FAKE_NOW, now: 0, failure: null });
 
 describe('the doctor on databases', () => {
   it('finds nothing wrong with half-full files', () => {
-    expect(examine(picturesOfDatabases())).toEqual([]);
+    expect(examine(statusesOfDatabases())).toEqual([]);
   });
 
   it('names the full database first, with all that gives it room, then the silent node with what it lacks', () => {
-    expect(examine(pictureOfFullDatabase()).map(({ fix, id, text }) => [id, text, fix])).toEqual([
+    expect(examine(statusOfFullDatabase()).map(({ fix, id, text }) => [id, text, fix])).toEqual([
       ['alarm', expect.stringContaining('the database of n2 has reached its quota'), 'compact; defragment all; disarm'],
       ['node-down', expect.stringContaining('it lacks 32,427 entries'), expect.stringContaining('n3')],
     ]);
@@ -25,42 +25,44 @@ describe('the doctor on databases', () => {
     ['free room in the file', databaseOfMiB(40, 90, 100), 'defragment n3'],
     ['old revisions', databaseOfMiB(88, 90, 100), 'compact; defragment n3; or raise --quota-backend-bytes'],
   ])('near the quota it says what helps: %s', (_, database, fix) => {
-    expect(examine(withNode(picturesOfDatabases(), 'n3', { database }, {}))).toMatchObject([{ id: 'quota-near', fix }]);
+    expect(examine(withNode(statusesOfDatabases(), 'n3', { database }, {}))).toMatchObject([{ id: 'quota-near', fix }]);
   });
 
   it('finds files of which little is in use, unless they are small', () => {
     const [large, small] = [databaseOfMiB(100, 900, 4_096), databaseOfMiB(1, 9, 4_096)];
-    expect(examine(withNode(picturesOfDatabases(), 'n3', { database: large }, {}))).toMatchObject([{ id: 'fragmented' }]);
-    expect(examine(withNode(picturesOfDatabases(), 'n3', { database: small }, {}))).toEqual([]);
+    expect(examine(withNode(statusesOfDatabases(), 'n3', { database: large }, {}))).toMatchObject([{ id: 'fragmented' }]);
+    expect(examine(withNode(statusesOfDatabases(), 'n3', { database: small }, {}))).toEqual([]);
   });
 });
 
 it('why tells of a silent node what its leader knows', () => {
-  const story = { picture: pictureOfFullDatabase(), events: [], wall: FAKE_NOW, failure: null };
-  expect(explainNodeState(story, asNodeId('n3')).join(' ')).toMatch(/paused, or its disk hangs.*n1 sends it the 32,427 entries/);
+  const context = { status: statusOfFullDatabase(), events: [], wall: FAKE_NOW, failure: null };
+  expect(explainNodeState(context, asNodeId('n3')).join(' ')).toMatch(
+    /paused, or its disk hangs.*n1 sends it the 32,427 entries/,
+  );
 });
 
 describe('the preview', () => {
   const all = ['n1', 'n2', 'n3'].map(asNodeId);
 
   it('of a defragmentation has the order, leaves silent nodes out, and says when writes stop', () => {
-    const well = predictActionConsequence(picturesOfDatabases(), { type: 'defragment', nodes: all });
+    const well = predictActionConsequence(statusesOfDatabases(), { type: 'defragment', nodes: all });
     expect(well.text).toMatch(/^n2, then n3, then n1: .*gives 18 MiB back$/);
-    const ill = predictActionConsequence(pictureOfFullDatabase(), { type: 'defragment', nodes: all });
+    const ill = predictActionConsequence(statusOfFullDatabase(), { type: 'defragment', nodes: all });
     expect(ill).toMatchObject({ level: 1, text: expect.stringMatching(/^n2, then n1: .*writes stop/) });
   });
 
   it('of a compaction and of a disarmed alarm that would come back asks first', () => {
-    const picture = pictureOfFullDatabase();
-    expect(predictActionConsequence(picture, { type: 'compact', revision: null })).toMatchObject({
+    const status = statusOfFullDatabase();
+    expect(predictActionConsequence(status, { type: 'compact', revision: null })).toMatchObject({
       level: 1,
       text: expect.stringMatching(/24700 \(the newest\)/),
     });
-    expect(predictActionConsequence(picture, { type: 'disarm' })).toMatchObject({
+    expect(predictActionConsequence(status, { type: 'disarm' })).toMatchObject({
       level: 1,
       text: expect.stringMatching(/n2 is still full/),
     });
-    const emptied = withNode(picture, 'n2', { database: databaseOfMiB(1, 1, 95) }, {});
+    const emptied = withNode(status, 'n2', { database: databaseOfMiB(1, 1, 95) }, {});
     expect(predictActionConsequence(emptied, { type: 'disarm' }).level).toBe(0);
   });
 });

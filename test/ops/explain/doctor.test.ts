@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { findClusterProblems } from '../../../src/ops/explain/doctor.ts';
-import { FAKE_NOW, fakeFault, fakeIds, fakePeer, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
 
-const examine = (picture: ClusterStatus, events: readonly ClusterEvent[] = []) =>
-  findClusterProblems({ picture, events, wall: FAKE_NOW, now: 0, failure: null });
+const examine = (status: ClusterStatus, events: readonly ClusterEvent[] = []) =>
+  findClusterProblems({ status, events, wall: FAKE_NOW, now: 0, failure: null });
 
 const won = (ageMs: number, node: string): ClusterEvent => ({
   ...{ seq: ageMs, time: FAKE_NOW - ageMs, node: asNodeId(node), kind: 'role', severity: 'info', text: '', fault: null },
@@ -17,44 +17,54 @@ const down = { state: 'down', status: null } as const;
 
 describe('the doctor', () => {
   it('finds nothing wrong with a healthy cluster', () => {
-    expect(examine(fakePicture(5))).toEqual([]);
+    expect(examine(fakeClusterStatus(5))).toEqual([]);
   });
 
   it.each([
-    ['quorum', withNode(withNode(fakePicture(3), 'n2', down, null), 'n3', down, null), /1 of 3 nodes work together/, /restart/],
-    ['node-down', withNode(fakePicture(5), 'n4', down, null), /n4 does not run/, /^restart n4$/],
+    [
+      'quorum',
+      withNode(withNode(fakeClusterStatus(3), 'n2', down, null), 'n3', down, null),
+      /1 of 3 nodes work together/,
+      /restart/,
+    ],
+    ['node-down', withNode(fakeClusterStatus(5), 'n4', down, null), /n4 does not run/, /^restart n4$/],
     [
       'diverged',
-      withNode(fakePicture(5), 'n2', {}, { divergence: { index: asLogIndex(2), from: fakeIds(1), stopped: true } }),
+      withNode(fakeClusterStatus(5), 'n2', {}, { divergence: { index: asLogIndex(2), from: fakeIds(1), stopped: true } }),
       /n2/,
       /^refill n2$/,
     ],
-    ['disk-full', withNode(fakePicture(5), 'n3', {}, { fullDisk: { dir: '/data' } }), /disk of n3 is full \(\/data\)/, /room/],
+    [
+      'disk-full',
+      withNode(fakeClusterStatus(5), 'n3', {}, { fullDisk: { dir: '/data' } }),
+      /disk of n3 is full \(\/data\)/,
+      /room/,
+    ],
     [
       'slow-disk',
-      withNode(fakePicture(5), 'n3', {}, { sync: { p50Ms: 40, p99Ms: 96, maxMs: 200, count: 90 } }),
+      withNode(fakeClusterStatus(5), 'n3', {}, { sync: { p50Ms: 40, p99Ms: 96, maxMs: 200, count: 90 } }),
       /96.0 ms on n3 \(p99\), 40 times/,
       /disk/,
     ],
     [
       'busy-node',
-      withNode(fakePicture(5), 'n3', {}, { loopDelay: { p99Ms: 900, maxMs: 1_000 } }),
+      withNode(fakeClusterStatus(5), 'n3', {}, { loopDelay: { p99Ms: 900, maxMs: 1_000 } }),
       /n3 lacks processor time/,
       /work/,
     ],
     [
       'certificate',
-      withNode(fakePicture(5), 'n2', {}, { certificateEndsAt: FAKE_NOW + 9.5 * day }),
+      withNode(fakeClusterStatus(5), 'n2', {}, { certificateEndsAt: FAKE_NOW + 9.5 * day }),
       /n2 serves ends in 9 days/,
       /SIGHUP/,
     ],
-    ['clock', withNode(fakePicture(5), 'n2', {}, { wallTime: FAKE_NOW - 4_000 }), /clock of n2 is 4.0 s behind/, /NTP/],
-    ['even-voters', fakePicture(4), /4 voters survive no more failures than 3/, /member/],
-    ['versions', withNode(fakePicture(3), 'n2', {}, { version: '9.9.9' }), /n2 9\.9\.9/, /update/],
+    ['clock', withNode(fakeClusterStatus(5), 'n2', {}, { wallTime: FAKE_NOW - 4_000 }), /clock of n2 is 4.0 s behind/, /NTP/],
+    ['even-voters', fakeClusterStatus(4), /4 voters survive no more failures than 3/, /member/],
+    ['versions', withNode(fakeClusterStatus(3), 'n2', {}, { version: '9.9.9' }), /n2 9\.9\.9/, /update/],
     [
       'refused',
       withNode(
-        fakePicture(3),
+        fakeClusterStatus(3),
         'n2',
         {},
         { links: [{ peer: asNodeId('n3'), connected: false, rttMs: null, queuedBytes: 0, refusal: 'another cluster' }] },
@@ -64,39 +74,44 @@ describe('the doctor', () => {
     ],
     [
       'lag',
-      withNode(fakePicture(3), 'n1', {}, { lastIndex: asLogIndex(50_000), peers: [fakePeer('n2', 100), fakePeer('n3', 50_000)] }),
+      withNode(
+        fakeClusterStatus(3),
+        'n1',
+        {},
+        { lastIndex: asLogIndex(50_000), peers: [fakePeer('n2', 100), fakePeer('n3', 50_000)] },
+      ),
       /n2 lacks 49,900 log entries/,
       /caught up/,
     ],
     [
       'faults',
-      { ...fakePicture(3), faults: [fakeFault(1, 'isolate n2', { nodes: [asNodeId('n2')] })] },
+      { ...fakeClusterStatus(3), faults: [fakeFault(1, 'isolate n2', { nodes: [asNodeId('n2')] })] },
       /isolate n2 \(fault 1\)/,
       /^heal$/,
     ],
-  ])('names the trouble "%s" and what mends it', (id, picture, text, fix) => {
-    expect(examine(picture)).toContainEqual(
+  ])('names the trouble "%s" and what mends it', (id, status, text, fix) => {
+    expect(examine(status)).toContainEqual(
       expect.objectContaining({ id, text: expect.stringMatching(text), fix: expect.stringMatching(fix) }),
     );
   });
 
   it('says why a leader changed again and again', () => {
     const events = [won(400_000, 'n1'), won(200_000, 'n2'), won(1_000, 'n1')];
-    expect(examine(fakePicture(3), events)).toMatchObject([
+    expect(examine(fakeClusterStatus(3), events)).toMatchObject([
       { id: 'leader-flaps', text: expect.stringMatching(/3 times.*n1 was silent/) },
     ]);
-    expect(examine(fakePicture(3), events.slice(1))).toEqual([]);
+    expect(examine(fakeClusterStatus(3), events.slice(1))).toEqual([]);
   });
 
   it('calls a disk dangerous whose syncs come near the election timeout', () => {
-    const slow = withNode(fakePicture(3), 'n2', {}, { sync: { p50Ms: 300, p99Ms: 420, maxMs: 900, count: 90 } });
+    const slow = withNode(fakeClusterStatus(3), 'n2', {}, { sync: { p50Ms: 300, p99Ms: 420, maxMs: 900, count: 90 } });
     expect(examine(slow)).toMatchObject([
       { id: 'slow-disk', severity: 'error', text: expect.stringContaining('election timeout is 700 ms') },
     ]);
   });
 
   it('puts the worst first', () => {
-    const picture = withNode(withNode(fakePicture(5), 'n4', down, null), 'n3', {}, { fullDisk: { dir: '/data' } });
-    expect(examine(picture).map(({ id }) => id)).toEqual(['disk-full', 'node-down']);
+    const status = withNode(withNode(fakeClusterStatus(5), 'n4', down, null), 'n3', {}, { fullDisk: { dir: '/data' } });
+    expect(examine(status).map(({ id }) => id)).toEqual(['disk-full', 'node-down']);
   });
 });

@@ -7,13 +7,13 @@ import { predictActionConsequence } from '../../../src/ops/explain/consequence.t
 import { forecastConnectivityChangeImpact } from '../../../src/ops/explain/forecast.ts';
 import { explainLogEntry } from '../../../src/ops/explain/why-entry.ts';
 import { explainLeadership } from '../../../src/ops/explain/why-leader.ts';
-import { FAKE_NOW, fakeLog, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeLog, withNode } from '../../support/fake-picture.ts';
 
 const [n1, n2, n3, n4] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3'), asNodeId('n4')];
 const configuration = { voters: [n1, n2, n3], outgoing: [], learners: [n4] };
-const picture = withNode(withNode(fakePicture(4), 'n1', {}, { configuration }), 'n4', {}, { role: 'learner' });
-const context = { picture, events: [], wall: FAKE_NOW, failure: null };
-const preview = (action: ClusterAction) => predictActionConsequence(picture, action).text;
+const status = withNode(withNode(fakeClusterStatus(4), 'n1', {}, { configuration }), 'n4', {}, { role: 'learner' });
+const context = { status, events: [], wall: FAKE_NOW, failure: null };
+const preview = (action: ClusterAction) => predictActionConsequence(status, action).text;
 
 describe('a learner', () => {
   it('gives the side of a partition no quorum', () => {
@@ -30,12 +30,12 @@ describe('a learner', () => {
   });
 
   it('is not expected to win an election', () => {
-    const after = predictConnectivityAfterAction(computeConnectivity(picture), picture, {
+    const after = predictConnectivityAfterAction(computeConnectivity(status), status, {
       type: 'kill',
       nodes: [n1],
       forMs: null,
     });
-    expect(forecastConnectivityChangeImpact(picture, after, 'closed').winners).toEqual([n2, n3]);
+    expect(forecastConnectivityChangeImpact(status, after, 'closed').winners).toEqual([n2, n3]);
     expect(preview({ type: 'transfer', to: n4 })).toBe('n4 is a learner: it cannot become leader');
     expect(preview({ type: 'campaign', node: n4 })).toBe('n4 is a learner: it cannot start an election');
   });
@@ -45,11 +45,11 @@ describe('a learner', () => {
   });
 
   it('does not help to commit an entry', () => {
-    const ahead = [n1, n4].reduce((sofar, id) => withNode(sofar, id, {}, fakeLog([1, 1, 1, 1], 3)), picture);
-    expect(explainLogEntry({ ...context, picture: ahead }, 4)[0]).toContain('on n1 and n4, 1 of the 2 that are needed');
+    const ahead = [n1, n4].reduce((sofar, id) => withNode(sofar, id, {}, fakeLog([1, 1, 1, 1], 3)), status);
+    expect(explainLogEntry({ ...context, status: ahead }, 4)[0]).toContain('on n1 and n4, 1 of the 2 that are needed');
   });
 
   it('is no voter while there is no leader', () => {
-    expect(listVoters({ ...picture, leader: null })).toEqual([n1, n2, n3]);
+    expect(listVoters({ ...status, leader: null })).toEqual([n1, n2, n3]);
   });
 });

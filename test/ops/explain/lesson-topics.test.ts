@@ -5,7 +5,7 @@ import { findLessonFaqEntries, LESSON_FAQ_ENTRIES } from '../../../src/ops/expla
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
-import { FAKE_NOW, fakePicture } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus } from '../../support/fake-picture.ts';
 import { contextOf } from '../commands/fake-cluster.ts';
 
 it('has a question for each lesson, and no other lessons', () => {
@@ -21,8 +21,8 @@ describe.each([
 ])('the question "%s"', (question, lesson) => {
   it(`leads to the lesson ${lesson}`, () => {
     expect(findLessonFaqEntries(question)[0]?.lesson).toBe(lesson);
-    const story = { picture: fakePicture(3), events: [], wall: FAKE_NOW, failure: null };
-    const lines = answerWhyQuestion(story, question, { marked: [], cursor: null });
+    const context = { status: fakeClusterStatus(3), events: [], wall: FAKE_NOW, failure: null };
+    const lines = answerWhyQuestion(context, question, { marked: [], cursor: null });
     expect(lines[0]).toContain(`The lesson ${lesson} answers: `);
     expect(lines[1]).toContain(`:lesson ${lesson}`);
   });
@@ -34,7 +34,7 @@ it('is found in the help, where Enter starts the lesson', () => {
 });
 
 it('never takes the place of a node, and keeps errors for what is neither', async () => {
-  const context = contextOf(new FakeDriver(fakePicture(3)));
+  const context = contextOf(new FakeDriver(fakeClusterStatus(3)));
   expect((await runShellLine('why leader', context)).lines[0]).toBe('n1 leads term 1.');
   expect((await runShellLine('why old leader', context)).lines[0]).toContain('stale-read');
   expect((await runShellLine('why xyzzy', context)).lines[0]).toContain('there is no node "xyzzy"');

@@ -6,11 +6,11 @@ import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { clampLogPositionsToLeader } from '../../../src/ops/explain/log-cells.ts';
 import { consoleState } from '../../support/console-state.ts';
-import { fakeLog, fakePicture, withNode } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeLog, withNode } from '../../support/fake-picture.ts';
 
 /** The status of n2 came a moment later than that of its leader n1, when 900 more entries had been committed. */
 const later = withNode(
-  fakePicture(3, [1, 1, 1], 3),
+  fakeClusterStatus(3, [1, 1, 1], 3),
   'n2',
   {},
   fakeLog(

@@ -7,8 +7,8 @@ import { clusterStatusJson, formatClusterStatus } from '../../../src/ops/command
 import type { ExplanationContext } from '../../../src/ops/explain/explanation-context.ts';
 import { explainClusterEventCause } from '../../../src/ops/explain/why-event.ts';
 import type { RaftEvent } from '../../../src/store/raft/messages.ts';
-import { FAKE_NOW, fakeEvent, fakeFault, fakeLog, fakePeer, fakePicture, withNode } from '../../support/fake-picture.ts';
-import { scenePicture } from '../../support/fake-scene.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeLog, fakePeer, withNode } from '../../support/fake-picture.ts';
+import { sceneStatus } from '../../support/fake-scene.ts';
 
 let seq = 0;
 /** `ago` milliseconds before now. */
@@ -36,11 +36,11 @@ const happened = (ago: number, node: string | null, text: string, changes: Parti
 
 function ask(
   about: string | null,
-  picture: ClusterStatus,
+  status: ClusterStatus,
   events: readonly ClusterEvent[] = [],
   more: Partial<ExplanationContext> = {},
 ): string {
-  return answerWhyQuestion({ picture, events, wall: FAKE_NOW, failure: null, ...more }, about, {
+  return answerWhyQuestion({ status, events, wall: FAKE_NOW, failure: null, ...more }, about, {
     marked: [],
     cursor: null,
   }).join('\n');
@@ -59,19 +59,19 @@ const succession: readonly ClusterEvent[] = [
 
 describe('a full disk', () => {
   const fullDisk = { dir: '/mnt/small/n2/data' };
-  const picture = withNode(fakePicture(3, [1, 5], 0), 'n2', {}, { fullDisk });
+  const status = withNode(fakeClusterStatus(3, [1, 5], 0), 'n2', {}, { fullDisk });
 
   it('is named, with its directory, whatever is asked of the cluster or of its node', () => {
     for (const about of [null, 'leader', 'refused', 'n2']) {
-      expect(ask(about, picture)).toContain('n2: the disk is full, new writes are refused. Free space for /mnt/small/n2/data');
+      expect(ask(about, status)).toContain('n2: the disk is full, new writes are refused. Free space for /mnt/small/n2/data');
     }
-    expect(ask('n1', picture)).not.toContain('full');
-    expect(ask(null, withNode(picture, 'n2', { state: 'down' }, { fullDisk }))).not.toContain('disk is full');
+    expect(ask('n1', status)).not.toContain('full');
+    expect(ask(null, withNode(status, 'n2', { state: 'down' }, { fullDisk }))).not.toContain('disk is full');
   });
 
   it('stands in the status, for people and for programs', () => {
-    expect(formatClusterStatus(picture).join('\n')).toContain('Free space for /mnt/small/n2/data');
-    expect(clusterStatusJson(picture)).toMatchObject({
+    expect(formatClusterStatus(status).join('\n')).toContain('Free space for /mnt/small/n2/data');
+    expect(clusterStatusJson(status)).toMatchObject({
       nodes: [{ fullDisk: null }, { fullDisk: fullDisk.dir }, { fullDisk: null }],
     });
   });
@@ -79,7 +79,7 @@ describe('a full disk', () => {
 
 describe('why leader', () => {
   it('tells the end of the leader before, who stood and why, and who voted', () => {
-    const text = ask('leader', fakePicture(5, [5, 8], 2), succession);
+    const text = ask('leader', fakeClusterStatus(5, [5, 8], 2), succession);
     expect(text).toContain('n1 leads term 8.');
     expect(text).toContain('n2 led term 7 before. Then, 96 ms before the election: n2 killed (pid 28477).');
     expect(text).toMatch(/n1 started an election at [\d:.]+: n2 is gone\./);
@@ -88,30 +88,30 @@ describe('why leader', () => {
   });
 
   it('says when that is older than what is recorded', () => {
-    expect(ask('leader', fakePicture(3))).toContain('not among the recorded events');
+    expect(ask('leader', fakeClusterStatus(3))).toContain('not among the recorded events');
   });
 
   it('names what is missing when there can be none', () => {
-    let picture: ClusterStatus = {
-      ...fakePicture(3),
+    let status: ClusterStatus = {
+      ...fakeClusterStatus(3),
       leader: null,
       faults: [fakeFault(1, 'kill n2'), fakeFault(2, 'isolate n3')],
     };
-    picture = withNode(picture, 'n2', { state: 'down' });
-    const text = ask('leader', picture, succession);
+    status = withNode(status, 'n2', { state: 'down' });
+    const text = ask('leader', status, succession);
     expect(text).toContain('There is no leader: 1 of 3 nodes are connected, and an election needs 2.');
     expect(text).toContain('n2 cannot take part: it is down: kill n2 (fault 1).');
     expect(text).toContain('n3 reaches no other node: isolate n3 (fault 2).');
   });
 
   it('says who is deposed without knowing it', () => {
-    const picture = withNode(fakePicture(3, [1, 2]), 'n3', {}, { role: 'leader', term: asTerm(1) });
-    expect(ask('leader', picture)).toContain('n3 still acts as leader of term 1');
+    const status = withNode(fakeClusterStatus(3, [1, 2]), 'n3', {}, { role: 'leader', term: asTerm(1) });
+    expect(ask('leader', status)).toContain('n3 still acts as leader of term 1');
   });
 });
 
 describe('why a node', () => {
-  const scene = scenePicture();
+  const scene = sceneStatus();
   const asks = [
     stood(3_000, 'n5', 9, true, 'no word from n1 for 700 ms'),
     vote(2_990, 'n5', 'n2', 9, false, true),
@@ -149,7 +149,7 @@ describe('why a node', () => {
 
   it('that is behind, with the reason', () => {
     const long = Array.from({ length: 40 }, () => 1);
-    const led = withNode(fakePicture(3, long), 'n1', {}, { peers: [fakePeer('n2', 20), fakePeer('n3', 40)] });
+    const led = withNode(fakeClusterStatus(3, long), 'n1', {}, { peers: [fakePeer('n2', 20), fakePeer('n3', 40)] });
     const behind = withNode(led, 'n2', {}, fakeLog(long.slice(0, 20), 20));
     const slow = withNode(behind, 'n2', {}, { sync: { p50Ms: 90, p99Ms: 240, maxMs: 300, count: 9 } });
     const peers = [fakePeer('n2', 20, { state: 'probe' }), fakePeer('n3', 40)];
@@ -160,11 +160,11 @@ describe('why a node', () => {
       [{ ...behind, faults: [fakeFault(4, 'link n1 n2 --delay 80ms..120ms --both')] }, 'its link to n1 is impaired: link n1 n2'],
       [{ ...behind, faults: [fakeFault(5, 'link n2 n1 --drop 1')] }, 'nothing from n2 reaches n1: link n2 n1 --drop 1 (fault 5)'],
     ];
-    for (const [picture, part] of cases) expect(ask('n2', picture)).toContain(part);
+    for (const [status, part] of cases) expect(ask('n2', status)).toContain(part);
   });
 
   it('that repairs its log, before anything else', () => {
-    expect(ask('n2', withNode(fakePicture(5), 'n2', {}, { repairing: true }))).toMatch(/^n2 is repairing its log/);
+    expect(ask('n2', withNode(fakeClusterStatus(5), 'n2', {}, { repairing: true }))).toMatch(/^n2 is repairing its log/);
   });
 
   it('refuses what is no node', () => {
@@ -173,22 +173,20 @@ describe('why a node', () => {
 });
 
 it('does not claim replies that the leader has not received', () => {
-  const picture = fakePicture(3);
-  const [leader] = picture.nodes;
+  const status = fakeClusterStatus(3);
+  const [leader] = status.nodes;
   const peers = (leader?.status?.peers ?? []).map((peer) => (peer.id === 'n2' ? { ...peer, matchIndex: asLogIndex(0) } : peer));
   const asked = (shown: ClusterStatus): string =>
-    answerWhyQuestion({ picture: shown, events: [], wall: FAKE_NOW, failure: null }, 'n2', { marked: [], cursor: null }).join(
-      ' ',
-    );
-  expect(asked(picture)).toContain('n1 receives its replies');
-  expect(asked(withNode(picture, 'n1', {}, { peers }))).toContain('n1 has not received a reply yet');
+    answerWhyQuestion({ status: shown, events: [], wall: FAKE_NOW, failure: null }, 'n2', { marked: [], cursor: null }).join(' ');
+  expect(asked(status)).toContain('n1 receives its replies');
+  expect(asked(withNode(status, 'n1', {}, { peers }))).toContain('n1 has not received a reply yet');
 });
 
 it('does not count what a node missed that has never spoken', () => {
-  const asked = (picture: ClusterStatus): string =>
-    answerWhyQuestion({ picture, events: [], wall: FAKE_NOW, failure: null }, 'n4', { marked: [], cursor: null }).join(' ');
-  expect(asked(scenePicture())).toMatch(/n1 sends it the \d+ entries it missed/);
-  const silent = withNode(scenePicture(), 'n4', {}, null);
+  const asked = (status: ClusterStatus): string =>
+    answerWhyQuestion({ status, events: [], wall: FAKE_NOW, failure: null }, 'n4', { marked: [], cursor: null }).join(' ');
+  expect(asked(sceneStatus())).toMatch(/n1 sends it the \d+ entries it missed/);
+  const silent = withNode(sceneStatus(), 'n4', {}, null);
   // What the leader knows of it counts.
   expect(asked(silent)).toMatch(/n1 sends it the \d+ entries it missed/);
   const peers = (silent.nodes[0]?.status?.peers ?? []).map((peer) => ({ ...peer, matchIndex: asLogIndex(0) }));
@@ -199,18 +197,18 @@ describe('why an entry', () => {
   it('counts disks, and not what is on its way to them', () => {
     const terms = Array.from({ length: 10 }, () => 1);
     const peers = [fakePeer('n2', 10), fakePeer('n3', 5), fakePeer('n4', 9), fakePeer('n5', 9)];
-    let picture = withNode(fakePicture(5, terms, 9), 'n1', {}, { peers });
+    let status = withNode(fakeClusterStatus(5, terms, 9), 'n1', {}, { peers });
     for (const [id, durable] of [
       ['n3', 5],
       ['n4', 9],
       ['n5', 9],
     ] as const) {
-      picture = withNode(picture, id, {}, { durableIndex: asLogIndex(durable) });
+      status = withNode(status, id, {}, { durableIndex: asLogIndex(durable) });
     }
-    const told = ask('10', picture);
+    const told = ask('10', status);
     expect(told).toContain('Entry 10 of term 1 is not committed: it is on n1 and n2, 2 of the 3 that are needed.');
     expect(told).toContain('n3, n4 and n5 are still writing it to disk.');
-    expect(ask('n3', picture)).toContain('It lacks 4 committed entries');
+    expect(ask('n3', status)).toContain('It lacks 4 committed entries');
   });
 
   it.each([
@@ -229,56 +227,58 @@ describe('why an entry', () => {
     ['old', '12', ['Entry 12 is committed, as n1, n2, n3, n4 and n5 report.']],
     ['missing', '5000', ['There is no entry 5000 yet: the newest in any log is 1286.']],
   ])('that is %s', (_, about, parts) => {
-    const text = ask(about, scenePicture());
+    const text = ask(about, sceneStatus());
     for (const part of parts) expect(text).toContain(part);
   });
 
   it('of an earlier term, which waits for one of the own (Raft 5.4.2)', () => {
     const terms = [1, 1, 1];
-    const picture = withNode(
-      fakePicture(3, terms, 1),
+    const status = withNode(
+      fakeClusterStatus(3, terms, 1),
       'n1',
       {},
       { term: asTerm(2), peers: [fakePeer('n2', 3), fakePeer('n3', 3)] },
     );
-    expect(ask('3', picture)).toContain('It is from an older term, T1: it commits together with the first entry of T2.');
+    expect(ask('3', status)).toContain('It is from an older term, T1: it commits together with the first entry of T2.');
   });
 
   it('never counts from nought', () => {
-    expect(() => ask('0', scenePicture())).toThrow('entries count from 1');
+    expect(() => ask('0', sceneStatus())).toThrow('entries count from 1');
   });
 });
 
 describe('why a request was refused', () => {
   const failure = { line: 'put a 1', time: FAKE_NOW - 2_000, kind: 'NO_QUORUM', message: 'No leader.' } as const;
   it('explains the quorum, and that nothing happened', () => {
-    const picture = withNode(
-      { ...fakePicture(3), leader: null, faults: [fakeFault(1, 'kill n2'), fakeFault(2, 'kill n1')] },
+    const status = withNode(
+      { ...fakeClusterStatus(3), leader: null, faults: [fakeFault(1, 'kill n2'), fakeFault(2, 'kill n1')] },
       'n2',
       { state: 'down' },
     );
-    const text = ask('refused', withNode(picture, 'n1', { state: 'down' }), [], { failure });
+    const text = ask('refused', withNode(status, 'n1', { state: 'down' }), [], { failure });
     expect(text).toContain('put a 1: No leader. (at');
     expect(text).toContain('it did not happen');
     expect(text).toContain('There is no leader: 1 of 3 nodes are connected');
   });
 
   it('says what an unknown outcome may mean, and that it would go through now', () => {
-    const text = ask('refused', fakePicture(3), [], { failure: { ...failure, kind: 'UNKNOWN_OUTCOME' } });
+    const text = ask('refused', fakeClusterStatus(3), [], { failure: { ...failure, kind: 'UNKNOWN_OUTCOME' } });
     expect(text).toContain('the write may still be committed later, or be deleted from the log');
     expect(text).toContain('Now n1 leads term 1: the request would succeed.');
   });
 
   it('is the answer to a bare why for a minute', () => {
-    expect(ask(null, fakePicture(3), [], { failure })).toContain('put a 1');
-    expect(ask(null, fakePicture(3), [], { failure: { ...failure, time: FAKE_NOW - 120_000 } })).toContain('n1 leads term 1.');
-    expect(ask('refused', fakePicture(3))).toContain('No request was refused here');
+    expect(ask(null, fakeClusterStatus(3), [], { failure })).toContain('put a 1');
+    expect(ask(null, fakeClusterStatus(3), [], { failure: { ...failure, time: FAKE_NOW - 120_000 } })).toContain(
+      'n1 leads term 1.',
+    );
+    expect(ask('refused', fakeClusterStatus(3))).toContain('No request was refused here');
   });
 });
 
 describe('why an event', () => {
-  const storyOf = (events: readonly ClusterEvent[]): ExplanationContext => ({
-    picture: fakePicture(5, [5, 8], 2),
+  const contextOf = (events: readonly ClusterEvent[]): ExplanationContext => ({
+    status: fakeClusterStatus(5, [5, 8], 2),
     events,
     wall: FAKE_NOW,
     failure: null,
@@ -286,13 +286,13 @@ describe('why an event', () => {
   it('tells an election from its victory, and nothing that came after it', () => {
     const victory = succession.at(-1);
     const later = [...succession, vote(100, 'n1', 'n5', 8, true)];
-    expect(victory === undefined ? [] : explainClusterEventCause(storyOf(later), victory).join(' ')).toMatch(
+    expect(victory === undefined ? [] : explainClusterEventCause(contextOf(later), victory).join(' ')).toMatch(
       /n3 and n4 voted for it/,
     );
   });
 
   it('explains a refused vote by its reason', () => {
-    expect(explainClusterEventCause(storyOf([]), vote(1, 'n5', 'n2', 9, false, true))).toEqual([
+    expect(explainClusterEventCause(contextOf([]), vote(1, 'n5', 'n2', 9, false, true))).toEqual([
       expect.stringContaining('one bad link does not replace a working leader'),
     ]);
   });
@@ -300,22 +300,22 @@ describe('why an event', () => {
   it('finds the fault that came just before a process ended', () => {
     const end = happened(10, 'n2', 'killed (pid 1)', { kind: 'process', severity: 'warn' });
     const fault = happened(60, null, 'kill n2', { kind: 'fault', severity: 'warn', fault: 7 });
-    expect(explainClusterEventCause(storyOf([fault, end]), end)).toEqual(['50 ms before: kill n2.']);
+    expect(explainClusterEventCause(contextOf([fault, end]), end)).toEqual(['50 ms before: kill n2.']);
     const cut = told(5, 'n2', { type: 'truncated', from: asLogIndex(4), to: asLogIndex(6), leader: asNodeId('n1') });
-    expect(explainClusterEventCause(storyOf([cut]), cut)).toEqual([expect.stringContaining('never reached a majority')]);
+    expect(explainClusterEventCause(contextOf([cut]), cut)).toEqual([expect.stringContaining('never reached a majority')]);
   });
 });
 
 describe('a node that others refuse', () => {
   const refusal = 'n3 counts n1, n2, n3, n4 as voters, n1 counts n1, n2, n3';
-  const refused = (picture: ClusterStatus, id: string, peer: string): ClusterStatus =>
-    withNode(picture, id, {}, { links: [{ peer: asNodeId(peer), connected: false, rttMs: null, queuedBytes: 0, refusal }] });
-  const picture = refused(refused(fakePicture(3, [], 0), 'n3', 'n1'), 'n1', 'n3');
+  const refused = (status: ClusterStatus, id: string, peer: string): ClusterStatus =>
+    withNode(status, id, {}, { links: [{ peer: asNodeId(peer), connected: false, rttMs: null, queuedBytes: 0, refusal }] });
+  const status = refused(refused(fakeClusterStatus(3, [], 0), 'n3', 'n1'), 'n1', 'n3');
 
   it('is told why, once for each pair', () => {
-    expect(ask('n3', picture)).toContain(`n3 refuses n1: ${refusal}.`);
-    expect(ask('n2', picture)).not.toContain('refuses');
-    const text = ask('leader', { ...picture, leader: null });
+    expect(ask('n3', status)).toContain(`n3 refuses n1: ${refusal}.`);
+    expect(ask('n2', status)).not.toContain('refuses');
+    const text = ask('leader', { ...status, leader: null });
     expect(text.match(/refuses/g)).toHaveLength(1);
   });
 });

@@ -6,7 +6,7 @@ import {
   remainingArgumentsHint,
   suggestLineFromCommandHistory,
 } from '../../../src/ops/shell/completion.ts';
-import { fakeCluster, pictureOf } from '../commands/fake-cluster.ts';
+import { clusterStatusOf, fakeCluster } from '../commands/fake-cluster.ts';
 
 const cluster = fakeCluster();
 for (const key of ['user:1', 'user:2', 'user 3', 'zebra']) await cluster.kv.put(key, 'x');
@@ -65,7 +65,7 @@ describe('complete', () => {
   });
 
   it('knows only what this cluster can do', async () => {
-    const plain = fakeCluster(pictureOf(3), []);
+    const plain = fakeCluster(clusterStatusOf(3), []);
     const completion = await completeCommandLine('ki', 2, plain);
     expect(completion.candidates).toEqual([]);
   });

@@ -7,7 +7,7 @@ import {
   stringifyTerminalSafeJson,
 } from '../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../src/ops/shell/run-line.ts';
-import { contextOf, fakeCluster, faultOf, pictureOf } from '../commands/fake-cluster.ts';
+import { clusterStatusOf, contextOf, fakeCluster, faultOf } from '../commands/fake-cluster.ts';
 
 describe('runLine', () => {
   it('puts, gets, lists and deletes', async () => {
@@ -88,7 +88,7 @@ describe('runLine', () => {
   });
 
   it('turns fault commands into actions', async () => {
-    const cluster = fakeCluster(pictureOf(5, { leader: 'n2', faults: [faultOf(3, 'kill', 'kill n4', ['n4'])] }));
+    const cluster = fakeCluster(clusterStatusOf(5, { leader: 'n2', faults: [faultOf(3, 'kill', 'kill n4', ['n4'])] }));
     const context = contextOf(cluster, { marked: [asNodeId('n5')] });
     const lines = [
       'kill leader',
@@ -173,7 +173,7 @@ describe('runLine', () => {
   });
 
   it('refuses what the cluster cannot do', async () => {
-    const result = await runShellLine('kill n1', contextOf(fakeCluster(pictureOf(3), [])));
+    const result = await runShellLine('kill n1', contextOf(fakeCluster(clusterStatusOf(3), [])));
     expect(result.exit).toBe(2);
     expect(result.lines[0]).toContain('process-faults');
   });

@@ -176,22 +176,22 @@ describe('the machine', () => {
   it('has another hash after every change of keys, values, versions or sessions', () => {
     const { store, put, del, open, run } = machine();
     const seen = [store.hash()];
-    const look = (): void => {
+    const observe = (): void => {
       seen.push(store.hash());
       expect(new Set(seen).size).toBe(seen.length);
     };
     put('a', 'bc');
-    look();
+    observe();
     put('a', 'bc');
-    look();
+    observe();
     put('ab', 'c');
-    look();
+    observe();
     del('ab');
-    look();
+    observe();
     const session = open();
-    look();
+    observe();
     run({ type: 'delete', key: 'none', request: { session, sequence: 1, acknowledged: 0 } });
-    look();
+    observe();
   });
 
   it('counts revisions and versions as etcd does', () => {

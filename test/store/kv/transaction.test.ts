@@ -319,20 +319,20 @@ describe('the hash of the state', () => {
   it('covers leases, the keys that end with them, and what was compacted', () => {
     const { machine, run, transact } = store();
     const seen = new Set([machine.hash()]);
-    const look = (): void => {
+    const observe = (): void => {
       expect(seen).not.toContain(machine.hash());
       seen.add(machine.hash());
     };
     run({ type: 'grant-lease', ttlMs: 1_000, request: null });
-    look();
+    observe();
     run({ type: 'grant-lease', ttlMs: 1_000, request: null });
-    look();
+    observe();
     transact(put('k', 'v', 1));
-    look();
+    observe();
     run({ type: 'compact', revision: asRevision(1), request: null });
-    look();
+    observe();
     run({ type: 'revoke-lease', lease: 2, request: null });
-    look();
+    observe();
     const [one, other] = [store(), store()];
     for (const each of [one, other]) each.run({ type: 'grant-lease', ttlMs: 1_000, request: null });
     one.transact(put('k', 'v', 1));

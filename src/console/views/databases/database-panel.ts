@@ -12,9 +12,13 @@ const BAR_CELLS = 20;
 const NEAR = 0.8;
 const FULL = 0.95;
 
-export function renderEtcdDatabasesPanel({ picture }: ConsoleState, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
-  const { nodes } = picture;
-  const title = renderPanelTitle('DATABASES', width, look, requestsRemark(picture.polling));
+export function renderEtcdDatabasesPanel(
+  { status: cluster }: ConsoleState,
+  width: number,
+  glyphs: TerminalGlyphs,
+): readonly TerminalRow[] {
+  const { nodes } = cluster;
+  const title = renderPanelTitle('DATABASES', width, glyphs, requestsRemark(cluster.polling));
   const column = (cellOf: (node: ObservedNode) => TerminalRow): readonly TerminalRow[] => nodes.map(cellOf);
   const size = (read: (database: EtcdDatabaseSize) => number | null): readonly TerminalRow[] =>
     column(({ database, state }) => {
@@ -24,7 +28,7 @@ export function renderEtcdDatabasesPanel({ picture }: ConsoleState, width: numbe
   const { header, rows } = renderTable(
     [
       { title: '  NODE', align: 'left', keep: 100, shrinkTo: 8, cells: column(({ id }) => [createTextSpan(`  ${id}`, 'bold')]) },
-      { title: 'OF QUOTA', align: 'left', keep: 90, cells: column((node) => quotaCell(node, look)) },
+      { title: 'OF QUOTA', align: 'left', keep: 90, cells: column((node) => quotaCell(node, glyphs)) },
       { title: 'IN USE', align: 'right', keep: 80, cells: size(({ usedBytes }) => usedBytes) },
       { title: 'FILE', align: 'right', keep: 85, cells: size(({ allocatedBytes }) => allocatedBytes) },
       { title: 'QUOTA', align: 'right', keep: 70, cells: size(({ quotaBytes }) => quotaBytes) },
@@ -37,7 +41,7 @@ export function renderEtcdDatabasesPanel({ picture }: ConsoleState, width: numbe
       },
     ],
     width,
-    look,
+    glyphs,
   );
   return [title, header, ...rows];
 }
@@ -49,7 +53,7 @@ function requestsRemark(polling: StatusPollingLoad | undefined): TerminalRow {
   return [createTextSpan(`this console: ${polling.requestsPerSecond.toFixed(1)} requests/s to a node${slowed}`, 'dim')];
 }
 
-function quotaCell({ database }: ObservedNode, look: TerminalGlyphs): TerminalRow {
+function quotaCell({ database }: ObservedNode, glyphs: TerminalGlyphs): TerminalRow {
   if (database?.quotaBytes == null) return createTableCell('-', 'dim');
   const { allocatedBytes, quotaBytes, usedBytes } = database;
   const cells = (bytes: number): number => Math.min(BAR_CELLS, Math.round((BAR_CELLS * bytes) / quotaBytes));
@@ -58,9 +62,9 @@ function quotaCell({ database }: ObservedNode, look: TerminalGlyphs): TerminalRo
   const used = Math.max(cells(usedBytes), usedBytes > 0 ? 1 : 0);
   const free = Math.max(0, cells(allocatedBytes) - used);
   const bar: readonly StyledTextSpan[] = [
-    createTextSpan(look.full.repeat(used), style),
-    createTextSpan(look.empty.repeat(free), style),
-    createTextSpan(look.dot.repeat(BAR_CELLS - used - free), 'dim'),
+    createTextSpan(glyphs.full.repeat(used), style),
+    createTextSpan(glyphs.empty.repeat(free), style),
+    createTextSpan(glyphs.dot.repeat(BAR_CELLS - used - free), 'dim'),
   ];
   return [...bar, createTextSpan(` ${String(Math.floor(100 * share)).padStart(3)} %`, style)];
 }

@@ -15,13 +15,13 @@ import { createTableCell, renderPanelTitle, renderTable } from '../parts.ts';
 export function renderReplicationView(
   state: ConsoleState,
   { height, width }: ConsoleViewArea,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const { picture } = state;
-  const leader = findLeaderNode(picture);
+  const { status } = state;
+  const leader = findLeaderNode(status);
   if (leader?.status == null)
     return [
-      renderPanelTitle('REPLICATION', width, look),
+      renderPanelTitle('REPLICATION', width, glyphs),
       createTableCell(' There is no leader, so nothing is replicated.', 'warn'),
     ];
   const { commitIndex, lastIndex, peers, term } = leader.status;
@@ -33,7 +33,7 @@ export function renderReplicationView(
         align: 'left',
         keep: 100,
         shrinkTo: 12,
-        cells: cells(({ id }) => [createTextSpan(`${id === state.nodeCursor ? look.cursor : ' '} ${id}`, 'bold')]),
+        cells: cells(({ id }) => [createTextSpan(`${id === state.nodeCursor ? glyphs.cursor : ' '} ${id}`, 'bold')]),
       },
       {
         title: 'STATE',
@@ -53,15 +53,15 @@ export function renderReplicationView(
       { title: 'ROUND TRIP', align: 'right', keep: 70, cells: cells(({ id }) => roundTripCell(leader, id)) },
     ],
     width,
-    look,
+    glyphs,
   );
   const lines = rows.map((line, i) =>
-    peers[i]?.id === state.nodeCursor ? highlightSelectedRow(line, width, look.ellipsis) : line,
+    peers[i]?.id === state.nodeCursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line,
   );
-  const title = renderPanelTitle(`REPLICATION from ${leader.id}, term ${term}`, width, look, [
+  const title = renderPanelTitle(`REPLICATION from ${leader.id}, term ${term}`, width, glyphs, [
     createTextSpan(`commit ${commitIndex}  last ${lastIndex}`, 'dim'),
   ]);
-  return [title, header, ...lines, [], ...explanation(state, width, look)].slice(0, height);
+  return [title, header, ...lines, [], ...explanation(state, width, glyphs)].slice(0, height);
 }
 
 const lagCell = (lag: number): TerminalRow => createTableCell(formatWithCommas(Math.max(0, lag)), lag > 0 ? 'warn' : 'plain');
@@ -72,12 +72,12 @@ function roundTripCell({ status }: ObservedNode, id: string): TerminalRow {
 }
 
 function explanation(
-  { events, nodeCursor, picture, wall }: ConsoleState,
+  { events, nodeCursor, status, wall }: ConsoleState,
   width: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   if (nodeCursor === null) return [];
-  const lines = explainNodeState({ picture, events: events.items, wall, failure: null }, nodeCursor);
-  const wrapped = lines.flatMap((line) => wrapTextByWord(sanitizeUntrustedText(line, 6 * width), width - 2, look.ellipsis));
-  return [renderPanelTitle(`WHY ${nodeCursor}`, width, look), ...wrapped.map((line) => createTableCell(` ${line}`))];
+  const lines = explainNodeState({ status, events: events.items, wall, failure: null }, nodeCursor);
+  const wrapped = lines.flatMap((line) => wrapTextByWord(sanitizeUntrustedText(line, 6 * width), width - 2, glyphs.ellipsis));
+  return [renderPanelTitle(`WHY ${nodeCursor}`, width, glyphs), ...wrapped.map((line) => createTableCell(` ${line}`))];
 }

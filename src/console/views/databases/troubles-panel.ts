@@ -16,31 +16,34 @@ export function renderEtcdDatabaseProblemsPanel(
   state: ConsoleState,
   width: number,
   height: number,
-  look: TerminalGlyphs,
+  glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const { events, now, picture, wall } = state;
-  const troubles = findClusterProblems({ picture, events: events.items, wall, now, failure: null });
+  const { events, now, status, wall } = state;
+  const troubles = findClusterProblems({ status, events: events.items, wall, now, failure: null });
   if (height < 2) return [];
-  if (troubles.length === 0) return [renderPanelTitle('PROBLEMS', width, look), createTableCell(' None.', 'good')];
+  if (troubles.length === 0) return [renderPanelTitle('PROBLEMS', width, glyphs), createTableCell(' None.', 'good')];
   const rows: TerminalRow[] = [];
   let shown = 0;
   for (const trouble of troubles) {
-    const next = troubleRows(trouble, width, look);
+    const next = troubleRows(trouble, width, glyphs);
     if (shown > 0 && rows.length + next.length > height - 1) break;
     rows.push(...next);
     shown += 1;
   }
   const hidden = troubles.length - shown;
   const remark: TerminalRow = hidden === 0 ? [] : [createTextSpan(`${hidden} more: `, 'dim'), createTextSpan(':doctor', 'key')];
-  return [renderPanelTitle(`PROBLEMS ${troubles.length}`, width, look, remark), ...rows].slice(0, height);
+  return [renderPanelTitle(`PROBLEMS ${troubles.length}`, width, glyphs, remark), ...rows].slice(0, height);
 }
 
-function troubleRows({ fix, severity, text }: ClusterProblem, width: number, look: TerminalGlyphs): readonly TerminalRow[] {
+function troubleRows({ fix, severity, text }: ClusterProblem, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const style = severity === 'error' ? 'bad' : 'warn';
   const mark = severity === 'error' ? ' !! ' : '  ! ';
-  const lines = wrapTextByWord(sanitizeUntrustedText(text, 4 * width), width - INDENT.length, look.ellipsis).slice(0, TEXT_LINES);
+  const lines = wrapTextByWord(sanitizeUntrustedText(text, 4 * width), width - INDENT.length, glyphs.ellipsis).slice(
+    0,
+    TEXT_LINES,
+  );
   return [
     ...lines.map((line, i): TerminalRow => [createTextSpan(i === 0 ? mark : INDENT, style), createTextSpan(line, style)]),
-    [createTextSpan(`${INDENT}${look.arrow} `, 'dim'), createTextSpan(sanitizeUntrustedText(fix, width), 'key')],
+    [createTextSpan(`${INDENT}${glyphs.arrow} `, 'dim'), createTextSpan(sanitizeUntrustedText(fix, width), 'key')],
   ];
 }

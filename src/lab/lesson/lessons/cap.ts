@@ -25,7 +25,7 @@ const TWO_SIDES: LessonPart = {
         'A value to work with; then n4 and n5 are cut off from the other three.',
         '先写入一个值，再把 n4、n5 与另外三个节点隔开。',
       ),
-      deeds: ['put lesson:x 1', 'wait until all agree', 'partition n4,n5 / n1,n2,n3'],
+      statements: ['put lesson:x 1', 'wait until all agree', 'partition n4,n5 / n1,n2,n3'],
     },
     {
       type: 'ask',
@@ -121,7 +121,7 @@ const TWO_SIDES: LessonPart = {
       scene: 'overview',
       text: bilingual('First we wait until n4 and n5 know that they hear no leader.', '先等到 n4、n5 发现自己听不到领导者。'),
       until: ['n4,n5 are leaderless'],
-      deeds: ['at n4 put lesson:x 2', 'at n4 get lesson:x', 'put lesson:x 3', 'at n4 get lesson:x --consistency stale'],
+      statements: ['at n4 put lesson:x 2', 'at n4 get lesson:x', 'put lesson:x 3', 'at n4 get lesson:x --consistency stale'],
     },
     {
       type: 'compare',
@@ -227,7 +227,7 @@ const NO_MAJORITY: LessonPart = {
         'The cut, and a write that may go to any of them; it has five seconds.',
         '设置分区，再尝试写入任何一个节点，限时五秒。',
       ),
-      deeds: ['partition n1,n2 / n3,n4 / n5', 'wait until all are leaderless', 'put lesson:x 4'],
+      statements: ['partition n1,n2 / n3,n4 / n5', 'wait until all are leaderless', 'put lesson:x 4'],
     },
     {
       type: 'compare',
@@ -262,7 +262,7 @@ const NO_MAJORITY: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('All heals, and a write is tried at once.', '恢复全部链路，并立刻尝试写入。'),
-      deeds: ['heal', 'put lesson:x 5'],
+      statements: ['heal', 'put lesson:x 5'],
     },
     {
       type: 'compare',
@@ -270,8 +270,8 @@ const NO_MAJORITY: LessonPart = {
       scene: 'events',
       text: bilingual('How long it took', '用了多久'),
       outcome: (facts) => {
-        const healed = facts.deed('heal');
-        const written = facts.deed('put lesson:x 5');
+        const healed = facts.statement('heal');
+        const written = facts.statement('put lesson:x 5');
         const led = facts.leaderAfter('heal');
         if (healed === null || written === null || led === null) return null;
         const ms = Math.max(1, Math.round(written.to - healed.to));

@@ -20,7 +20,7 @@ const LOCK_ALONE: LessonPart = {
       type: 'do',
       scene: 'keys',
       text: bilingual('ann takes the lock, with a lease of one second.', 'ann 取得锁，租约一秒。'),
-      deeds: ['put lesson:file draft', 'put lesson:lock ann --ttl 1s'],
+      statements: ['put lesson:file draft', 'put lesson:lock ann --ttl 1s'],
     },
     {
       type: 'ask',
@@ -56,7 +56,7 @@ const LOCK_ALONE: LessonPart = {
         'The lease of ann ends, bob writes, and ann writes late.',
         'ann 的租约到期，bob 写入，ann 迟到的写入随后到达。',
       ),
-      deeds: [
+      statements: [
         'wait until lesson:lock is absent on all',
         'put lesson:lock bob --ttl 1m',
         'put lesson:file bob',
@@ -102,7 +102,7 @@ const WITH_TOKEN: LessonPart = {
       type: 'do',
       scene: 'keys',
       text: bilingual('ann takes the lock and gets token 1. Then she is paused again.', 'ann 取得锁，得到令牌 1，然后又暂停了。'),
-      deeds: [
+      statements: [
         'del lesson:lock',
         'del lesson:token',
         'put lesson:file draft',
@@ -149,7 +149,7 @@ const WITH_TOKEN: LessonPart = {
       type: 'do',
       scene: 'keys',
       text: bilingual('bob writes with token 2, then ann with token 1.', 'bob 带令牌 2 写入，然后 ann 带令牌 1 写入。'),
-      deeds: [
+      statements: [
         'wait until lesson:lock is absent on all',
         'put lesson:lock bob --ttl 1m',
         'put lesson:token bob',

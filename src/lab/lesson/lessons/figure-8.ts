@@ -25,7 +25,7 @@ const B: readonly string[] = [
  * command has not run.
  */
 function holders(facts: LessonObservations, show: string, value: string): readonly string[] | null {
-  const lines = facts.deed(show)?.lines;
+  const lines = facts.statement(show)?.lines;
   if (lines === undefined) return null;
   return lines.filter((line) => line.includes(`lesson:x=${value}@`)).map((line) => line.split(':', 1)[0] ?? '');
 }
@@ -49,7 +49,7 @@ const LOST: LessonPart = {
         '(a) n1 leads and can reach only n2. Its entry x = a comes to two disks of five.',
         '(a) n1 是领导者，但只能联系到 n2。它的条目 x = a 到了五块磁盘中的两块。',
       ),
-      deeds: A,
+      statements: A,
     },
     {
       type: 'explain',
@@ -66,7 +66,7 @@ const LOST: LessonPart = {
         '(b) n1 dies, n5 leads a new term, writes b, and dies.',
         '(b) n1 崩溃，n5 在新任期当选，写入 b，然后崩溃。',
       ),
-      deeds: B,
+      statements: B,
     },
     {
       type: 'do',
@@ -75,7 +75,7 @@ const LOST: LessonPart = {
         '(c) n1 comes back, is elected by n3 and n4, and brings its log to n3. Before n4 has it too, n1 dies.',
         '(c) n1 回来，由 n3、n4 选为领导者，把自己的日志带到 n3。还没等 n4 收到，n1 就崩溃了。',
       ),
-      deeds: [
+      statements: [
         'link n1 n4 --delay 420ms',
         'restart n1',
         'wait until n1 is leader',
@@ -126,7 +126,7 @@ const LOST: LessonPart = {
         '(d) n3 is cut off, n5 comes back. Its last entry is of a newer term than those of n2 and n4, so they vote for it.',
         '(d) 隔离 n3，n5 回来。它最后一个条目的任期比 n2 和 n4 的更新，所以它们投票给它。',
       ),
-      deeds: [
+      statements: [
         'isolate n3',
         'end isolate n2',
         'end link n5 n3',
@@ -189,7 +189,7 @@ const LOST: LessonPart = {
       type: 'do',
       scene: 'log',
       text: bilingual('All heals, and the answers to both clients are looked at.', '恢复全部故障，看看两个客户端得到的答复。'),
-      deeds: ['heal', 'wait until all agree', 'finish a', 'finish b', 'get lesson:x'],
+      statements: ['heal', 'wait until all agree', 'finish a', 'finish b', 'get lesson:x'],
     },
     {
       type: 'compare',
@@ -224,7 +224,7 @@ const SAFE: LessonPart = {
         'The same once more, up to (b): a is on n1 and n2, b on n5 alone, n1 and n5 are dead.',
         '再来一遍，直到 (b)：a 在 n1、n2 上，b 只在 n5 上，n1 和 n5 都已崩溃。',
       ),
-      deeds: [...A, ...B],
+      statements: [...A, ...B],
     },
     {
       type: 'do',
@@ -233,7 +233,7 @@ const SAFE: LessonPart = {
         '(e) n1 comes back and leads. This time it lives long enough to bring the first entry of its own term to a majority. Then it dies.',
         '(e) n1 回来并当选。这一次它活得够久，把自己任期的第一个条目带到了多数派，然后崩溃。',
       ),
-      deeds: ['restart n1', 'wait until n1 is leader', 'wait until n1,n3,n4 agree', 'kill n1'],
+      statements: ['restart n1', 'wait until n1 is leader', 'wait until n1,n3,n4 agree', 'kill n1'],
     },
     {
       type: 'ask',
@@ -266,7 +266,7 @@ const SAFE: LessonPart = {
       type: 'do',
       scene: 'events',
       text: bilingual('n5 is started, and the cuts end.', '启动 n5，并解除断链。'),
-      deeds: [
+      statements: [
         'restart n5',
         'end isolate n2',
         'end cut n3 n4',

@@ -59,7 +59,7 @@ const WAKING: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('All five are killed with SIGKILL and started again.', '用 SIGKILL 杀掉全部五个节点，然后重新启动。'),
-      deeds: ['let old = leader', 'kill all', 'restart all'],
+      statements: ['let old = leader', 'kill all', 'restart all'],
     },
     {
       type: 'observe',
@@ -69,7 +69,7 @@ const WAKING: LessonPart = {
         '注意 HEARS 一列中的选举计时，再看 ROLE：总会有一个节点最先行动。',
       ),
       until: ['a leader'],
-      deeds: ['let first = leader'],
+      statements: ['let first = leader'],
     },
     {
       type: 'compare',
@@ -184,14 +184,14 @@ const DEATH: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('The leader is killed with SIGKILL.', '用 SIGKILL 杀掉领导者。'),
-      deeds: ['let first = leader', 'kill $first'],
+      statements: ['let first = leader', 'kill $first'],
     },
     {
       type: 'observe',
       scene: 'overview',
       text: bilingual('Four are left, and three of them are a majority.', '还剩四个节点，其中三个就是多数派。'),
       until: ['a leader in !$first'],
-      deeds: ['let second = leader'],
+      statements: ['let second = leader'],
     },
     {
       type: 'compare',
@@ -246,7 +246,7 @@ const DEATH: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('It is started again, with its data.', '连同它的数据一起重新启动。'),
-      deeds: ['restart $first'],
+      statements: ['restart $first'],
     },
     {
       type: 'observe',
@@ -261,7 +261,7 @@ const DEATH: LessonPart = {
       text: bilingual('What became of it', '它变成了什么'),
       outcome: (facts) => {
         const back = facts.node('first');
-        const status = facts.picture.nodes.find(({ id }) => id === back)?.status ?? null;
+        const status = facts.status.nodes.find(({ id }) => id === back)?.status ?? null;
         if (status === null || (status.role !== 'leader' && status.leader === null)) return null;
         const { role, term, leader } = status;
         return {

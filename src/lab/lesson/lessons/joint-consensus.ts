@@ -7,7 +7,7 @@ import { type BilingualText, bilingual, formatBilingualNameList } from '../text.
  * recorded.
  */
 function noteJointConfiguration(facts: LessonObservations): boolean {
-  const { leader, nodes } = facts.picture;
+  const { leader, nodes } = facts.status;
   const configuration = nodes.find(({ id }) => id === leader)?.status?.configuration;
   if (configuration !== undefined && configuration.outgoing.length > 0) {
     facts.keep('old', configuration.outgoing);
@@ -78,7 +78,12 @@ const JOINING: LessonPart = {
         'The links of n1 get slow, so that the change lasts long enough to be seen. Then a node is added.',
         '放慢 n1 的链路，让更换过程长到可以看见，然后添加一个节点。',
       ),
-      deeds: ['let old = all', 'link n1 n2 --delay 200ms --both', 'link n1 n3 --delay 200ms --both', 'begin joining: member add'],
+      statements: [
+        'let old = all',
+        'link n1 n2 --delay 200ms --both',
+        'link n1 n3 --delay 200ms --both',
+        'begin joining: member add',
+      ],
     },
     {
       type: 'observe',
@@ -97,7 +102,7 @@ const JOINING: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('The links are quick again, and the new node takes the lead.', '恢复链路速度，并让新节点成为领导者。'),
-      deeds: ['end link n1 n2', 'end link n1 n3', 'finish joining', 'let new = !$old', 'let $new lead'],
+      statements: ['end link n1 n2', 'end link n1 n3', 'finish joining', 'let new = !$old', 'let $new lead'],
     },
     {
       type: 'ask',
@@ -130,7 +135,7 @@ const JOINING: LessonPart = {
       type: 'do',
       scene: 'events',
       text: bilingual('The leader is removed.', '移除领导者。'),
-      deeds: ['member remove $new'],
+      statements: ['member remove $new'],
     },
     {
       type: 'observe',

@@ -17,7 +17,7 @@ const WRONG_SIDE: LessonPart = {
       type: 'do',
       scene: 'log',
       text: bilingual('A first write, with all links whole.', '先在链路全部正常时写入一次。'),
-      deeds: ['put lesson:x first', 'wait until all agree'],
+      statements: ['put lesson:x first', 'wait until all agree'],
     },
     {
       type: 'ask',
@@ -61,7 +61,7 @@ const WRONG_SIDE: LessonPart = {
         'The partition, and the write at n1. We wait until n2 has the entry too; the answer to the client is still open.',
         '设置分区，并在 n1 上写入。等到 n2 也拿到这个条目为止；此时客户端还没有得到答复。',
       ),
-      deeds: ['partition n1,n2 / n3,n4,n5', 'begin lost: at n1 put lesson:x lost', 'wait until n2 has 2 entries'],
+      statements: ['partition n1,n2 / n3,n4,n5', 'begin lost: at n1 put lesson:x lost', 'wait until n2 has 2 entries'],
     },
     {
       type: 'ask',
@@ -103,7 +103,7 @@ const WRONG_SIDE: LessonPart = {
         '三个节点选出领导者，另一个客户端通过集群写入 x = kept。',
       ),
       until: ['a leader in n3,n4,n5'],
-      deeds: ['let new = leader', 'put lesson:x kept'],
+      statements: ['let new = leader', 'put lesson:x kept'],
     },
     {
       type: 'compare',
@@ -132,7 +132,7 @@ const WRONG_SIDE: LessonPart = {
         'n1 的客户端还在等答复。它最多等五秒，或者等到 n1 发现自己已不再领导任何人。',
       ),
       until: [],
-      deeds: ['finish lost'],
+      statements: ['finish lost'],
     },
     {
       type: 'compare',
@@ -190,7 +190,7 @@ const WRONG_SIDE: LessonPart = {
       type: 'do',
       scene: 'log',
       text: bilingual('The links are whole again. Watch the logs of n1 and n2.', '恢复链路。注意 n1 和 n2 的日志。'),
-      deeds: ['heal', 'wait until all agree', 'get lesson:x'],
+      statements: ['heal', 'wait until all agree', 'get lesson:x'],
     },
     {
       type: 'compare',

@@ -29,7 +29,7 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
       type: 'do',
       scene: 'links',
       text: bilingual('The leader is cut off from all the others.', '切断领导者与其他所有节点的链路。'),
-      deeds: ['let lone = leader', 'isolate $lone'],
+      statements: ['let lone = leader', 'isolate $lone'],
     },
     {
       type: 'observe',
@@ -103,9 +103,9 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
       text: bilingual('What it believes', '它认为自己是什么'),
       outcome: (facts) => {
         const lone = facts.node('lone');
-        const status = facts.picture.nodes.find(({ id }) => id === lone)?.status ?? null;
+        const status = facts.status.nodes.find(({ id }) => id === lone)?.status ?? null;
         if (status === null) return null;
-        const { term } = facts.picture;
+        const { term } = facts.status;
         return {
           choice: status.role === 'leader' ? 'leads' : status.term > term ? 'new-term' : 'steps-down',
           text: bilingual(
@@ -119,7 +119,7 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('All faults end, and the lone node is a follower again.', '解除所有故障，孤立的节点重新成为跟随者。'),
-      deeds: ['heal', 'wait until all agree'],
+      statements: ['heal', 'wait until all agree'],
     },
   ],
 };

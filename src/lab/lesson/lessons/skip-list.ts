@@ -108,7 +108,7 @@ const SEARCH: LessonPart = {
         'Twelve keys are written to the store. If it has twelve of yours already, yours are drawn.',
         '向存储写入十二个键。如果里面已经有你的十二个键，就画你的。',
       ),
-      deeds: WORDS.map((word, i) => `put ${LESSON_KEY_PREFIX}${word} ${i + 1}`),
+      statements: WORDS.map((word, i) => `put ${LESSON_KEY_PREFIX}${word} ${i + 1}`),
     },
     {
       type: 'watch',

@@ -81,7 +81,7 @@ const SPLIT: LessonPart = {
       type: 'do',
       scene: 'events',
       text: bilingual('The slow links, the silence of n1, and three candidacies.', '设置慢链路，隔离 n1，然后让三个节点参选。'),
-      deeds: [
+      statements: [
         'link n2 n3 --delay 200ms --both',
         'link n2 n4 --delay 200ms --both',
         'link n3 n4 --delay 200ms --both',
@@ -176,7 +176,7 @@ const SPLIT: LessonPart = {
       type: 'do',
       scene: 'events',
       text: bilingual('The links are quick again; n1 stays silent.', '恢复三者之间的链路速度；n1 继续失联。'),
-      deeds: ['end link n2 n3', 'end link n2 n4', 'end link n3 n4'],
+      statements: ['end link n2 n3', 'end link n2 n4', 'end link n3 n4'],
     },
     {
       type: 'observe',
@@ -263,7 +263,7 @@ const ODD: LessonPart = {
         'First n4 dies, and a write is tried; then n3 dies, and another one is tried, which has five seconds.',
         '先杀掉 n4 并尝试写入；再杀掉 n3 并再次尝试写入，限时五秒。',
       ),
-      deeds: ['kill n4', 'put lesson:x 1', 'kill n3', 'put lesson:x 2'],
+      statements: ['kill n4', 'put lesson:x 1', 'kill n3', 'put lesson:x 2'],
     },
     {
       type: 'compare',

@@ -17,7 +17,7 @@ const CUT_OFF: LessonPart = {
       type: 'do',
       scene: 'keys',
       text: bilingual('Something to read.', '先写入要读的内容。'),
-      deeds: ['put lesson:x old', 'wait until all agree'],
+      statements: ['put lesson:x old', 'wait until all agree'],
     },
     {
       type: 'ask',
@@ -61,7 +61,7 @@ const CUT_OFF: LessonPart = {
         'n1 is isolated, the read is sent to n1, the others elect a leader, and x = new is written there.',
         '隔离 n1，把读请求发给 n1；其余节点选出领导者，并在那里写入 x = new。',
       ),
-      deeds: [
+      statements: [
         'isolate n1',
         'begin read: at n1 get lesson:x',
         'wait until a leader in !n1',
@@ -74,7 +74,7 @@ const CUT_OFF: LessonPart = {
       scene: 'overview',
       text: bilingual('The read at n1 comes to its end.', '等待 n1 上的读取结束。'),
       until: [],
-      deeds: ['finish read'],
+      statements: ['finish read'],
     },
     {
       type: 'compare',
@@ -139,7 +139,7 @@ const CUT_OFF: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('The stale read at n1.', '在 n1 上进行陈旧读。'),
-      deeds: ['at n1 get lesson:x --consistency stale'],
+      statements: ['at n1 get lesson:x --consistency stale'],
     },
     {
       type: 'compare',
@@ -173,7 +173,7 @@ const CUT_OFF: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual('The isolation ends.', '解除隔离。'),
-      deeds: ['heal', 'wait until lesson:x = new on n1'],
+      statements: ['heal', 'wait until lesson:x = new on n1'],
     },
     {
       type: 'compare',
@@ -181,8 +181,8 @@ const CUT_OFF: LessonPart = {
       scene: 'overview',
       text: bilingual('How long it took', '用了多久'),
       outcome: (facts) => {
-        const healed = facts.deed('heal');
-        const there = facts.deed('wait until lesson:x = new on n1');
+        const healed = facts.statement('heal');
+        const there = facts.statement('wait until lesson:x = new on n1');
         if (healed === null || there === null) return null;
         const ms = Math.max(1, Math.round(there.to - healed.to));
         return {

@@ -70,7 +70,7 @@ export class ClusterRecordingDeltaEncoder {
    * `wall` are the monotonic and the wall-clock time of the same moment. With `key`, all fields are written.
    */
   write(
-    picture: ClusterStatus,
+    status: ClusterStatus,
     events: readonly ClusterEvent[],
     now: number,
     wall: number,
@@ -78,10 +78,10 @@ export class ClusterRecordingDeltaEncoder {
   ): ClusterRecordingFrame | null {
     const last = key ? null : this.#last;
     if (key) this.#fields.clear();
-    this.#last = picture;
-    const nodes = picture.nodes.flatMap((node) => this.#change(node, last, wall - now));
-    const cluster = last !== null && isSameCluster(last, picture) ? undefined : clusterOf(picture);
-    const faults = last?.faults === picture.faults ? undefined : picture.faults;
+    this.#last = status;
+    const nodes = status.nodes.flatMap((node) => this.#change(node, last, wall - now));
+    const cluster = last !== null && isSameCluster(last, status) ? undefined : clusterOf(status);
+    const faults = last?.faults === status.faults ? undefined : status.faults;
     if (cluster === undefined && nodes.length === 0 && faults === undefined && events.length === 0) return null;
     return {
       time: wall,

@@ -15,15 +15,15 @@ export class RecordedClusterDriver implements ClusterDriver {
   readonly capabilities: ReadonlySet<ClusterDriverCapability> = new Set();
   readonly ownsNodes = false;
   readonly kv: KvClient;
-  readonly #picture: ClusterStatus;
+  readonly #status: ClusterStatus;
   readonly #events: readonly ClusterEvent[];
 
   /**
    * `reads` serves reads of keys as they were at the recorded moment. By default such reads are rejected, since a recording holds
    * no keys.
    */
-  constructor(picture: ClusterStatus, events: readonly ClusterEvent[], reads: KvReadClient = createRejectingReadClient(NO_KEYS)) {
-    this.#picture = picture;
+  constructor(status: ClusterStatus, events: readonly ClusterEvent[], reads: KvReadClient = createRejectingReadClient(NO_KEYS)) {
+    this.#status = status;
     this.#events = events;
     this.kv = {
       put: refuse(NO_CHANGE),
@@ -37,8 +37,8 @@ export class RecordedClusterDriver implements ClusterDriver {
     };
   }
 
-  picture(): ClusterStatus {
-    return this.#picture;
+  status(): ClusterStatus {
+    return this.#status;
   }
 
   onEvent(listener: (event: ClusterEvent) => void): () => void {
@@ -46,7 +46,7 @@ export class RecordedClusterDriver implements ClusterDriver {
     return () => {};
   }
 
-  onPicture(): () => void {
+  onStatus(): () => void {
     return () => {};
   }
 

@@ -43,16 +43,16 @@ export async function saveClusterRecording(
  * Receives each cluster status of a recording with its time, oldest first, while the file is loaded. Callers thus need
  * not decode all frames again.
  */
-type OnPicture = (picture: ClusterStatus, time: number) => void;
+type OnStatus = (status: ClusterStatus, time: number) => void;
 
 /** Loads a recording. Rejects with an InvalidRecordingError, or with the system's error if the file cannot be read. */
-export async function loadClusterRecording(file: string, onPicture: OnPicture = () => {}): Promise<ClusterRecording> {
+export async function loadClusterRecording(file: string, onStatus: OnStatus = () => {}): Promise<ClusterRecording> {
   const handle = await open(file, 'r');
   try {
     const { size } = await handle.stat();
     if (size > LIMITS.recordingFileBytes)
       throw new InvalidRecordingError(`the file has ${size} bytes; at most ${LIMITS.recordingFileBytes} are read`);
-    return parseClusterRecording((await handle.readFile()).toString('utf8'), onPicture);
+    return parseClusterRecording((await handle.readFile()).toString('utf8'), onStatus);
   } finally {
     await handle.close();
   }
@@ -62,23 +62,23 @@ export async function loadClusterRecording(file: string, onPicture: OnPicture = 
  * Parses the text of a recording. Throws an InvalidRecordingError that names the line. An incomplete last line, as
  * after a full disk, is ignored.
  */
-export function parseClusterRecording(text: string, onPicture: OnPicture = () => {}): ClusterRecording {
+export function parseClusterRecording(text: string, onStatus: OnStatus = () => {}): ClusterRecording {
   const [first = '', ...lines] = text.split('\n');
   if (!header().safeParse(parsedJson(first)).success) throw new InvalidRecordingError('line 1 is not the header of a recording');
   const torn = lines.pop() ?? '';
   const recording = new ClusterRecording(LIMITS.recordingFileBytes);
-  for (const [i, line] of lines.entries()) readLine(recording, line, i + 2, onPicture);
-  if (torn !== '' && lines.length === 0) readLine(recording, torn, 2, onPicture);
+  for (const [i, line] of lines.entries()) readLine(recording, line, i + 2, onStatus);
+  if (torn !== '' && lines.length === 0) readLine(recording, torn, 2, onStatus);
   if (recording.span === null) throw new InvalidRecordingError('the recording holds no frame');
   return recording;
 }
 
-function readLine(recording: ClusterRecording, line: string, number: number, onPicture: OnPicture): void {
+function readLine(recording: ClusterRecording, line: string, number: number, onStatus: OnStatus): void {
   if (line.length > LIMITS.recordingLineBytes)
     throw new InvalidRecordingError(`line ${number} is over ${LIMITS.recordingLineBytes} bytes`);
   try {
-    const picture = recording.read(line);
-    onPicture(picture, recording.span?.to ?? 0);
+    const status = recording.read(line);
+    onStatus(status, recording.span?.to ?? 0);
   } catch (error) {
     throw new InvalidRecordingError(`line ${number} is not a frame: ${whatIsWrong(error)}`);
   }

@@ -36,7 +36,7 @@ export class ClusterRecording {
   #bytes = 0;
   #sinceKey = KEY_EVERY;
   #events: readonly RecordedClusterEvent[] | null = null;
-  #decoded: { readonly frame: number; readonly picture: ClusterStatus } | null = null;
+  #decoded: { readonly frame: number; readonly status: ClusterStatus } | null = null;
 
   constructor(limitBytes: number = LIMITS.recordingBytes) {
     this.#limitBytes = limitBytes;
@@ -58,14 +58,14 @@ export class ClusterRecording {
    * frames are discarded.
    */
   append(
-    picture: ClusterStatus,
+    status: ClusterStatus,
     events: readonly ClusterEvent[],
     now: number,
     wall: number,
     checked: ClusterSafetyCheckResults | null = null,
   ): void {
     const key = this.#sinceKey >= KEY_EVERY;
-    const changes = this.#writer.write(picture, events, now, wall, key);
+    const changes = this.#writer.write(status, events, now, wall, key);
     const checks = this.#checks.write(checked, wall, { key, rides: changes !== null });
     if (changes === null && checks === null) return;
     this.#sinceKey = key ? 1 : this.#sinceKey + 1;
@@ -81,12 +81,12 @@ export class ClusterRecording {
     const frame = parseClusterRecordingFrame(line);
     const last = this.#kept.at(-1);
     if (last === undefined && frame.key !== true) throw new SyntaxError('a recording begins with a key frame');
-    const before = frame.key === true || last === undefined ? null : this.pictureAt(this.#first + this.#kept.length - 1);
-    const picture = applyClusterRecordingFrame(before, frame);
+    const before = frame.key === true || last === undefined ? null : this.statusAt(this.#first + this.#kept.length - 1);
+    const status = applyClusterRecordingFrame(before, frame);
     const { time, key = false, events = [], checks } = frame;
     this.#keep({ time, line, key, events, checks: checks !== undefined });
-    this.#decoded = { frame: this.#first + this.#kept.length - 1, picture };
-    return picture;
+    this.#decoded = { frame: this.#first + this.#kept.length - 1, status };
+    return status;
   }
 
   #keep(kept: Kept): void {
@@ -123,17 +123,17 @@ export class ClusterRecording {
    * Returns the recorded cluster status at a frame, with times in milliseconds since 1970. For a discarded frame, returns the
    * status at the oldest remaining one.
    */
-  pictureAt(frame: number): ClusterStatus {
+  statusAt(frame: number): ClusterStatus {
     const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
     const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
     const known = this.#decoded !== null ? this.#decoded.frame - this.#first : -1;
     const reuse = this.#decoded !== null && known >= key && known <= at;
-    let picture = reuse ? (this.#decoded?.picture ?? null) : null;
+    let status = reuse ? (this.#decoded?.status ?? null) : null;
     for (const { line } of this.#kept.slice(reuse ? known + 1 : key, at + 1))
-      picture = applyClusterRecordingFrame(picture, parseClusterRecordingFrame(line));
-    if (picture === null) throw new RangeError('the recording is empty');
-    this.#decoded = { frame: this.#first + at, picture };
-    return picture;
+      status = applyClusterRecordingFrame(status, parseClusterRecordingFrame(line));
+    if (status === null) throw new RangeError('the recording is empty');
+    this.#decoded = { frame: this.#first + at, status };
+    return status;
   }
 
   /** Results of the cluster's checks at a frame of the recording; null if none were recorded. */

@@ -19,7 +19,7 @@ import { type ClusterStatusStore, isReachableByPeer } from './status-store.ts';
  * Interval in milliseconds at which node processes and faults are read, if the system has no file notifications or a fault
  * expires by itself.
  */
-const LOOK_EVERY_MS = 500;
+const POLL_MS = 500;
 /**
  * Number of lines read from the end of the log of a node that has ended: enough to find an exception's message above its stack.
  */
@@ -40,13 +40,13 @@ const REMEMBERED_EVENTS = 512;
 export interface ClusterMonitorDependencies {
   readonly client: ClusterClient;
   readonly keeper: ClusterStatusStore;
-  readonly members: Pick<ClusterMemberListTracker, 'look' | 'hear'>;
+  readonly members: Pick<ClusterMemberListTracker, 'poll' | 'hear'>;
   /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
   readonly dir: string | null;
   /** Receives the statuses and events of the nodes, to check Raft's invariants. */
-  readonly checks: Pick<LiveClusterChecks, 'status' | 'event' | 'lost'>;
+  readonly checks: Pick<LiveClusterChecks, 'observe' | 'event' | 'lost'>;
   /** Called after each check of the node processes, for periodic work such as healing expired faults. */
-  readonly onLook: () => void;
+  readonly onPoll: () => void;
 }
 
 export class ClusterMonitor {
@@ -56,7 +56,7 @@ export class ClusterMonitor {
   readonly #nodes = new Map<NodeId, ClientNodeEventSubscription>();
   #folder: ClusterFolderWatcher | null = null;
   #timer: NodeJS.Timeout | null = null;
-  #looking: Promise<void> | null = null;
+  #polling: Promise<void> | null = null;
   #lookedAt = Number.NEGATIVE_INFINITY;
   #started = false;
   #stopped = false;
@@ -78,7 +78,7 @@ export class ClusterMonitor {
   #followNodes(): void {
     if (!this.#started || this.#stopped) return;
     const { client, keeper, dir } = this.#options;
-    const ids = keeper.picture.nodes.map(({ id }) => id);
+    const ids = keeper.status.nodes.map(({ id }) => id);
     for (const [id, node] of this.#nodes) {
       if (ids.includes(id)) continue;
       node.stop();
@@ -120,30 +120,30 @@ export class ClusterMonitor {
   /**
    * Reads the state of all node processes and the active faults. Never rejects: after an error, the next call reads them again.
    */
-  look(): Promise<void> {
-    this.#looking ??= this.#lookAtAll()
+  poll(): Promise<void> {
+    this.#polling ??= this.#lookAtAll()
       .catch((error: unknown) => this.#emit(null, 'note', 'warn', `cannot look at the cluster: ${String(error)}`))
       .finally(() => {
-        this.#looking = null;
+        this.#polling = null;
       });
-    return this.#looking;
+    return this.#polling;
   }
 
   /** Reads the node processes and active faults again, after a read that is still running has ended. */
   async #lookAnew(): Promise<void> {
-    await this.#looking;
-    await this.look();
+    await this.#polling;
+    await this.poll();
   }
 
   #wind(): void {
     if (this.#stopped) return;
-    const isTold = this.#folder?.works === true && this.#options.keeper.picture.faults.every(({ until }) => until === null);
+    const isTold = this.#folder?.works === true && this.#options.keeper.status.faults.every(({ until }) => until === null);
     const due = async (): Promise<void> => {
-      await this.look();
-      this.#options.onLook();
+      await this.poll();
+      this.#options.onPoll();
       this.#wind();
     };
-    this.#timer = setTimeout(() => void due(), isTold ? LOOK_SELDOM_MS : LOOK_EVERY_MS);
+    this.#timer = setTimeout(() => void due(), isTold ? LOOK_SELDOM_MS : POLL_MS);
   }
 
   /**
@@ -152,10 +152,10 @@ export class ClusterMonitor {
    */
   #notice(id: NodeId): void {
     const now = performance.now();
-    if (now - this.#lookedAt < LOOK_EVERY_MS) return;
+    if (now - this.#lookedAt < POLL_MS) return;
     const isStrange = ({ id: other, state, seenAt }: ObservedNode): boolean =>
       other === id ? state !== 'up' : state === 'up' && seenAt !== null && now - seenAt > SILENT_MS;
-    if (this.#options.keeper.picture.nodes.some(isStrange)) void this.look();
+    if (this.#options.keeper.status.nodes.some(isStrange)) void this.poll();
   }
 
   /** Reports an event for a fault that ends immediately, and so is not in the fault ledger. */
@@ -167,14 +167,14 @@ export class ClusterMonitor {
     const { dir, keeper } = this.#options;
     if (dir === null) return;
     this.#lookedAt = performance.now();
-    if (await this.#options.members.look()) this.#followNodes();
+    if (await this.#options.members.poll()) this.#followNodes();
     const first = !this.#lookedOnce;
     const [{ faults }, ...found] = await Promise.all([
       readActiveFaultLedger(dir),
-      ...keeper.picture.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
+      ...keeper.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
     this.#lookedOnce = true;
-    if (!first) this.#tellFaults(keeper.picture.faults, faults);
+    if (!first) this.#tellFaults(keeper.status.faults, faults);
     // The cluster status is updated with faults before processes: faults tell why a process has ended.
     keeper.updateFaults(faults.map(convertLedgerEntryToActiveFault));
     for (const { id, state, pid, isStopped = false } of found) {
@@ -213,7 +213,7 @@ export class ClusterMonitor {
 
   async #tellEnd(id: NodeId, pid: number | null): Promise<void> {
     const { dir, keeper } = this.#options;
-    const killed = keeper.picture.faults.findLast(
+    const killed = keeper.status.faults.findLast(
       ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
     );
     if (killed !== undefined || dir === null) {
@@ -226,7 +226,7 @@ export class ClusterMonitor {
   #connection(id: NodeId, connected: boolean): void {
     if (!connected) this.#options.checks.lost(id);
     if (this.#options.dir !== null) {
-      if (!connected) void this.look();
+      if (!connected) void this.poll();
       return;
     }
     this.#options.keeper.updateNode(id, { state: connected ? 'up' : 'down' });
@@ -242,9 +242,9 @@ export class ClusterMonitor {
     void members.hear(status).then((isOther) => {
       if (isOther) this.#followNodes();
     });
-    for (const { id } of keeper.picture.nodes) {
+    for (const { id } of keeper.status.nodes) {
       if (id === speaker || this.#nodes.get(id)?.connected === true) continue;
-      keeper.updateNode(id, { state: isReachableByPeer(id, keeper.picture.nodes) ? 'up' : 'down', status: null });
+      keeper.updateNode(id, { state: isReachableByPeer(id, keeper.status.nodes) ? 'up' : 'down', status: null });
     }
   }
 
@@ -256,11 +256,11 @@ export class ClusterMonitor {
         keeper.updateNode(event.node, { status: event.status, seenAt: performance.now() });
         if (dir !== null) this.#notice(event.node);
         else this.#hear(event.node, event.status);
-        this.#options.checks.status(event.status);
+        this.#options.checks.observe(event.status);
         return;
       case 'raft': {
         this.#options.checks.event(event.node, event.event);
-        const voters = keeper.node(event.node)?.status?.configuration.voters.length ?? keeper.picture.nodes.length;
+        const voters = keeper.node(event.node)?.status?.configuration.voters.length ?? keeper.status.nodes.length;
         const words = this.#words.describe(event.node, event.time, event.event, voters);
         if (words !== null) this.#emit(event.node, words.kind, words.severity, words.text, null, event.time, event.event);
         return;

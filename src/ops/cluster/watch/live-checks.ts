@@ -51,9 +51,9 @@ export class LiveClusterChecks {
     this.#invariants.acknowledged(at);
   }
 
-  picture(): ClusterSafetyCheckResults {
+  status(): ClusterSafetyCheckResults {
     const { promises, coverage } = { promises: this.#invariants.promises(), coverage: this.#invariants.coverage() };
-    return { promises, coverage, traffic: this.#traffic.picture() };
+    return { promises, coverage, traffic: this.#traffic.status() };
   }
 
   onChange(listener: () => void): () => void {
@@ -61,7 +61,7 @@ export class LiveClusterChecks {
     return () => this.#listeners.delete(listener);
   }
 
-  status(status: MemberStatus): void {
+  observe(status: MemberStatus): void {
     this.#invariants.status(status);
   }
 
@@ -81,7 +81,7 @@ export class LiveClusterChecks {
   }
 
   #verdict(): void {
-    const { verdict, detail } = this.#traffic.picture();
+    const { verdict, detail } = this.#traffic.status();
     if (verdict === 'not-linearizable' && !this.#toldTraffic) {
       this.#toldTraffic = true;
       this.#onBreach(`what this console saw is not linearizable: ${detail}`);

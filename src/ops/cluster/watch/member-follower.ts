@@ -35,7 +35,7 @@ export class ClusterMemberListTracker {
   }
 
   /** Reads the local cluster's configuration file again. Returns true if its list of nodes has changed. */
-  async look(): Promise<boolean> {
+  async poll(): Promise<boolean> {
     const { local } = this.#options;
     if (local === null) return false;
     const file = await readClusterConfig(local.dir, this.#file);
@@ -52,7 +52,7 @@ export class ClusterMemberListTracker {
     const { clients, keeper, local } = this.#options;
     if (local !== null || role !== 'leader' || this.#asking) return false;
     const members = listMemberIds(configuration);
-    const known = keeper.picture.nodes;
+    const known = keeper.status.nodes;
     if (members.length === known.length && known.every((node) => members.includes(node.id))) return false;
     this.#asking = true;
     try {

@@ -10,20 +10,20 @@ export interface ClusterNameAndNodes {
 
 export class ClusterStatusStore {
   readonly #listeners = new Set<() => void>();
-  #picture: ClusterStatus;
+  #status: ClusterStatus;
   #announced = false;
 
   constructor({ name, dir, nodes }: ClusterNameAndNodes) {
     const views = nodes.map(({ id, url }) => unseenNode(id, url));
-    this.#picture = { name, dir, nodes: views, leader: null, term: asTerm(0), faults: [] };
+    this.#status = { name, dir, nodes: views, leader: null, term: asTerm(0), faults: [] };
   }
 
-  get picture(): ClusterStatus {
-    return this.#picture;
+  get status(): ClusterStatus {
+    return this.#status;
   }
 
   node(id: NodeId): ObservedNode | null {
-    return this.#picture.nodes.find((node) => node.id === id) ?? null;
+    return this.#status.nodes.find((node) => node.id === id) ?? null;
   }
 
   onChange(listener: () => void): () => void {
@@ -33,11 +33,11 @@ export class ClusterStatusStore {
 
   /** Replaces the list of the cluster's nodes and keeps the status of those that remain. Returns false if nothing has changed. */
   replaceNodes(nodes: ClusterNameAndNodes['nodes']): boolean {
-    const old = this.#picture.nodes;
+    const old = this.#status.nodes;
     if (nodes.length === old.length && nodes.every(({ id, url }, place) => old[place]?.id === id && old[place]?.url === url))
       return false;
     const views = nodes.map(({ id, url }): ObservedNode => ({ ...(this.node(id) ?? unseenNode(id, url)), url }));
-    this.#picture = { ...this.#picture, nodes: views, leader: leaderOf(views) };
+    this.#status = { ...this.#status, nodes: views, leader: leaderOf(views) };
     this.#announce();
     return true;
   }
@@ -45,8 +45,8 @@ export class ClusterStatusStore {
   updateNode(id: NodeId, change: Partial<ObservedNode>): void {
     const old = this.node(id);
     if (old === null || isSame(old, change)) return;
-    const nodes = this.#picture.nodes.map((node) => (node === old ? { ...node, ...change } : node));
-    this.#picture = { ...this.#picture, nodes, leader: leaderOf(nodes), term: termOf(nodes) };
+    const nodes = this.#status.nodes.map((node) => (node === old ? { ...node, ...change } : node));
+    this.#status = { ...this.#status, nodes, leader: leaderOf(nodes), term: termOf(nodes) };
     this.#announce();
   }
 
@@ -61,19 +61,19 @@ export class ClusterStatusStore {
   }
 
   updateFaults(faults: readonly ActiveFault[]): void {
-    const old = this.#picture.faults;
+    const old = this.#status.faults;
     const unchanged = faults.length === old.length && faults.every(({ id }, place) => id === old[place]?.id);
     // The list of active faults is unchanged if ids and commands are equal: only the nodes of an active fault can change, and
     // `command` contains them.
     if (unchanged && faults.every(({ command }, place) => command === old[place]?.command)) return;
-    this.#picture = { ...this.#picture, faults };
+    this.#status = { ...this.#status, faults };
     this.#announce();
   }
 
   updatePolling(polling: StatusPollingLoad): void {
-    const old = this.#picture.polling;
+    const old = this.#status.polling;
     if (old?.requestsPerSecond === polling.requestsPerSecond && old.isSlowedDown === polling.isSlowedDown) return;
-    this.#picture = { ...this.#picture, polling };
+    this.#status = { ...this.#status, polling };
     this.#announce();
   }
 

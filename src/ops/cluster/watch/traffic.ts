@@ -48,7 +48,7 @@ export class LiveLinearizabilityMonitor {
   #timer: NodeJS.Timeout | null = null;
   #floor = 0;
   #newest: RecordedOperation | null = null;
-  #picture: LiveLinearizabilityCheckResult = {
+  #status: LiveLinearizabilityCheckResult = {
     verdict: 'none',
     checked: 0,
     waiting: 0,
@@ -63,8 +63,8 @@ export class LiveLinearizabilityMonitor {
     this.#options = options;
   }
 
-  picture(): LiveLinearizabilityCheckResult {
-    return { ...this.#picture, waiting: this.#waiting.length };
+  status(): LiveLinearizabilityCheckResult {
+    return { ...this.#status, waiting: this.#waiting.length };
   }
 
   called(request: RecordedOperationRequest): InFlightKvOperation {
@@ -90,7 +90,7 @@ export class LiveLinearizabilityMonitor {
   unknown(call: InFlightKvOperation): void {
     this.#recorder.unknown(call.id);
     this.#freeSlots.push(call.slot);
-    this.#picture = { ...this.#picture, unknown: this.#picture.unknown + 1 };
+    this.#status = { ...this.#status, unknown: this.#status.unknown + 1 };
   }
 
   stop(): void {
@@ -133,11 +133,11 @@ export class LiveLinearizabilityMonitor {
 
   #judged({ linearizable, gaveUp, culprit }: WindowedLinearizabilityVerdict): void {
     this.#leaveOut(gaveUp);
-    const checked = this.#picture.checked + linearizable;
-    this.#picture = { ...this.#picture, checked, lastAt: Date.now() };
+    const checked = this.#status.checked + linearizable;
+    this.#status = { ...this.#status, checked, lastAt: Date.now() };
     if (culprit !== null) this.#breach(culprit.violations[0]?.text ?? 'no order explains the answers', culprit);
-    else if (this.#picture.verdict !== 'not-linearizable') {
-      this.#picture = { ...this.#picture, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
+    else if (this.#status.verdict !== 'not-linearizable') {
+      this.#status = { ...this.#status, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
     }
     this.#options.onVerdict();
   }
@@ -150,12 +150,12 @@ export class LiveLinearizabilityMonitor {
 
   /** Records a linearizability violation. Only the first one is kept. */
   #breach(detail: string, culprit: LiveLinearizabilityCheckResult['culprit']): void {
-    if (this.#picture.verdict === 'not-linearizable') return;
-    this.#picture = { ...this.#picture, verdict: 'not-linearizable', lastAt: Date.now(), detail, culprit };
+    if (this.#status.verdict === 'not-linearizable') return;
+    this.#status = { ...this.#status, verdict: 'not-linearizable', lastAt: Date.now(), detail, culprit };
   }
 
   #leaveOut(operations: number): void {
-    this.#picture = { ...this.#picture, leftOut: this.#picture.leftOut + operations };
+    this.#status = { ...this.#status, leftOut: this.#status.leftOut + operations };
   }
 }
 

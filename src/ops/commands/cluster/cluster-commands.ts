@@ -22,8 +22,8 @@ const status: CommandSpec = {
   needs: null,
   run: async ({ driver }) => {
     await driver.refresh(REFRESH_MS);
-    const picture = driver.picture();
-    return { lines: formatClusterStatus(picture), json: clusterStatusJson(picture), exit: clusterStatusExitCode(picture) };
+    const status = driver.status();
+    return { lines: formatClusterStatus(status), json: clusterStatusJson(status), exit: clusterStatusExitCode(status) };
   },
 };
 
@@ -38,7 +38,7 @@ const nodes: CommandSpec = {
   surfaces: ['argv', 'shell'],
   needs: null,
   run: async ({ driver }) => {
-    const list = driver.picture().nodes;
+    const list = driver.status().nodes;
     const rows = list.map((node) => [node.id, node.state, node.pid === null ? '-' : String(node.pid), node.url]);
     return {
       lines: alignTextColumns([['NODE', 'STATE', 'PID', 'URL'], ...rows], [2]),

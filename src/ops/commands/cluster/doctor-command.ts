@@ -21,7 +21,7 @@ export const DOCTOR_COMMAND: CommandSpec = {
   run: async ({ driver, wall }) => {
     await driver.refresh(REFRESH_MS);
     const troubles = findClusterProblems({
-      picture: driver.picture(),
+      status: driver.status(),
       events: readRecordedEvents(driver),
       wall: wall ?? Date.now(),
       now: performance.now(),

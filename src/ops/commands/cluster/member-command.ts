@@ -76,11 +76,11 @@ function parseNode(text: string | null, change: Change): readonly [string | null
 
 async function listMembers(driver: CommandContext['driver']): Promise<CommandResult> {
   await driver.refresh(REFRESH_MS);
-  const picture = driver.picture();
-  const voters = listVoters(picture);
-  const nodes = picture.nodes.map((node) => ({
+  const status = driver.status();
+  const voters = listVoters(status);
+  const nodes = status.nodes.map((node) => ({
     id: node.id,
-    role: roleOf(picture, node),
+    role: roleOf(status, node),
     state: node.state,
     pid: node.pid,
     version: node.status?.version ?? null,

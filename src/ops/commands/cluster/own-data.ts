@@ -32,7 +32,7 @@ export interface NodeDataDifference {
  */
 export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId): Promise<NodeDataDifference> {
   const { kv } = driver;
-  const isStopped = driver.picture().nodes.some(({ id, status }) => id === node && status?.divergence?.stopped === true);
+  const isStopped = driver.status().nodes.some(({ id, status }) => id === node && status?.divergence?.stopped === true);
   const there: ReadOptions = { node, consistency: 'stale', ...(isStopped ? { diverged: true } : {}) };
   const { revision } = await kv.range({ countOnly: true }, there);
   const onLeader = await leaderAt(kv, revision);

@@ -31,7 +31,7 @@ export const REFILL_NODE_COMMAND: CommandSpec = {
     const { driver } = context;
     await driver.refresh(REFRESH_MS);
     const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeSelectionContextFromCommand(context));
-    const { leader, nodes } = driver.picture();
+    const { leader, nodes } = driver.status();
     if (leader === null) throw new UsageError('there is no leader to copy the data from', { next: 'see status' });
     if (leader === node)
       throw new UsageError(`${node} is the leader: its data are the ones to copy`, {
@@ -56,7 +56,7 @@ async function fill(
 ): Promise<CommandResult> {
   const { confirm, driver } = context;
   if (!isAgreed) {
-    const question = predictActionConsequence(driver.picture(), { type: 'refill', node });
+    const question = predictActionConsequence(driver.status(), { type: 'refill', node });
     const isConfirmed = (await confirm?.(report, question)) ?? false;
     if (!isConfirmed) {
       const next = `Nothing was changed. refill ${node} --yes copies the data: ${question.text}.`;

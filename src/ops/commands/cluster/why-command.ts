@@ -30,8 +30,13 @@ export const WHY_COMMAND: CommandSpec = {
   run: async (context, args) => {
     const { driver, marked, cursor, lastFailure = null } = context;
     await driver.refresh(REFRESH_MS);
-    const story = { picture: driver.picture(), events: pastOf(driver), wall: context.wall ?? Date.now(), failure: lastFailure };
-    const lines = answerWhyQuestion(story, args.values.get('about') ?? null, { marked, cursor });
+    const explanation = {
+      status: driver.status(),
+      events: pastOf(driver),
+      wall: context.wall ?? Date.now(),
+      failure: lastFailure,
+    };
+    const lines = answerWhyQuestion(explanation, args.values.get('about') ?? null, { marked, cursor });
     return { lines, json: { why: lines.map(toLegacyJsonWording) }, exit: 0, prose: true };
   },
 };

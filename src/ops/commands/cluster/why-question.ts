@@ -19,30 +19,30 @@ const RECENT_MS = 60_000;
  * explains the most serious current problem.
  */
 export function answerWhyQuestion(
-  story: ExplanationContext,
+  context: ExplanationContext,
   about: string | null,
   scope: Pick<CommandContext, 'marked' | 'cursor'>,
 ): readonly string[] {
-  const fullDisks = formatNodeResourceWarnings(story.picture.nodes);
-  if (about === null) return [...whyNow(story), ...fullDisks];
-  if (about === 'leader' || about === 'election') return [...explainLeadership(story), ...fullDisks];
-  if (about === 'refused' || about === 'request') return [...explainRefusedRequest(story), ...fullDisks];
+  const fullDisks = formatNodeResourceWarnings(context.status.nodes);
+  if (about === null) return [...whyNow(context), ...fullDisks];
+  if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...fullDisks];
+  if (about === 'refused' || about === 'request') return [...explainRefusedRequest(context), ...fullDisks];
   if (/^\d+$/.test(about)) {
     const index = Number(about);
     if (index < 1 || !Number.isSafeInteger(index)) throw new UsageError('entries count from 1', { next: 'write why 1286' });
-    return explainLogEntry(story, index);
+    return explainLogEntry(context, index);
   }
-  const lessons = isNodeName(about, story) ? [] : findLessonFaqEntries(about);
+  const lessons = isNodeName(about, context) ? [] : findLessonFaqEntries(about);
   if (lessons.length > 0) return lessons.slice(0, MAX_LESSONS).flatMap(lessonLines);
-  const id = parseSingleNodeId(about, { picture: story.picture, ...scope, random: () => 0 });
-  return [...explainNodeState(story, id), ...formatNodeResourceWarnings(story.picture.nodes.filter((node) => node.id === id))];
+  const id = parseSingleNodeId(about, { status: context.status, ...scope, random: () => 0 });
+  return [...explainNodeState(context, id), ...formatNodeResourceWarnings(context.status.nodes.filter((node) => node.id === id))];
 }
 
 /** Whether the question of `why` selects nodes, by id or keyword. All other texts are matched with the questions of lessons. */
-function isNodeName(about: string, { picture }: ExplanationContext): boolean {
+function isNodeName(about: string, { status }: ExplanationContext): boolean {
   const name = about.toLowerCase();
   return (
-    NODE_SELECTOR_KEYWORDS.has(name) || name === 'marked' || picture.nodes.some(({ id }) => id === about || id === `n${about}`)
+    NODE_SELECTOR_KEYWORDS.has(name) || name === 'marked' || status.nodes.some(({ id }) => id === about || id === `n${about}`)
   );
 }
 
@@ -51,14 +51,14 @@ const lessonLines = ({ lesson, question }: LessonFaqEntry): readonly string[] =>
   `To start it: :lesson ${lesson} in the console, or raftkv-tui learn ${lesson}`,
 ];
 
-function whyNow(story: ExplanationContext): readonly string[] {
-  const { failure, wall, picture } = story;
-  if (failure !== null && wall - failure.time < RECENT_MS) return explainRefusedRequest(story);
-  const troubled = picture.nodes.filter(
+function whyNow(context: ExplanationContext): readonly string[] {
+  const { failure, wall, status: cluster } = context;
+  if (failure !== null && wall - failure.time < RECENT_MS) return explainRefusedRequest(context);
+  const troubled = cluster.nodes.filter(
     ({ state, status }) => state !== 'up' || status?.role === 'candidate' || status?.role === 'pre-candidate',
   );
   return [
-    ...explainLeadership(story),
-    ...(picture.leader === null ? [] : troubled.flatMap(({ id }) => explainNodeState(story, id))),
+    ...explainLeadership(context),
+    ...(cluster.leader === null ? [] : troubled.flatMap(({ id }) => explainNodeState(context, id))),
   ];
 }

@@ -126,7 +126,7 @@ const heal = createFaultCommandSpec(
     examples: ['heal', 'heal 3'],
     needs: null,
   },
-  (context, args) => ({ type: 'heal', fault: faultId(context.driver.picture(), args.values.get('id')) }),
+  (context, args) => ({ type: 'heal', fault: faultId(context.driver.status(), args.values.get('id')) }),
 );
 
 const undo = createFaultCommandSpec(
@@ -152,7 +152,7 @@ const faults: CommandSpec = {
   surfaces: ['argv', 'shell'],
   needs: null,
   run: async ({ driver }) => {
-    const active = driver.picture().faults;
+    const active = driver.status().faults;
     const now = Date.now();
     const lines = active.map((each) => {
       const ends = each.until === null ? '' : `  ends in ${formatElapsedTime(Math.max(0, each.until - now))}`;
@@ -201,10 +201,10 @@ function linkAction(
   return { type: 'link', from, to, bothWays, drop, delayMs, duplicate, forMs: getDurationFlagMs(args, 'for'), ...instead };
 }
 
-function faultId(picture: ClusterStatus, text: string | undefined): number | null {
+function faultId(status: ClusterStatus, text: string | undefined): number | null {
   if (text === undefined || text === 'all') return null;
   const id = parseIntegerInRange(text.replace(/^#/, ''), 'the fault number', 0, Number.MAX_SAFE_INTEGER);
-  if (picture.faults.some((active) => active.id === id)) return id;
-  const known = picture.faults.map((active) => active.id).join(', ');
+  if (status.faults.some((active) => active.id === id)) return id;
+  const known = status.faults.map((active) => active.id).join(', ');
   throw new UsageError(`there is no fault ${id}`, { next: known === '' ? 'no faults are active' : `active faults: ${known}` });
 }

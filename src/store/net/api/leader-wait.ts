@@ -1,5 +1,5 @@
 /** Holds client requests until this node knows a leader. One timer checks for all of them, at this interval in milliseconds. */
-const LOOK_EVERY_MS = 10;
+const POLL_MS = 10;
 
 interface Waiter {
   readonly until: number;
@@ -22,11 +22,11 @@ export class LeaderWaitQueue {
   wait(until: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#waiters.push({ until, done: resolve });
-      this.#timer ??= setInterval(() => this.#look(), LOOK_EVERY_MS);
+      this.#timer ??= setInterval(() => this.#poll(), POLL_MS);
     });
   }
 
-  #look(): void {
+  #poll(): void {
     const now = performance.now();
     const known = this.#isKnown();
     const waiters = this.#waiters;

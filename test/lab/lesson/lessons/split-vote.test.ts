@@ -4,14 +4,14 @@ import { asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts
 import { LessonObservations } from '../../../../src/lab/lesson/facts.ts';
 import { SPLIT_VOTE_LESSON } from '../../../../src/lab/lesson/lessons/split-vote.ts';
 import type { RaftEvent } from '../../../../src/store/raft/messages.ts';
-import { fakeEvent, fakePicture } from '../../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeEvent } from '../../../support/fake-picture.ts';
 
 it('nobody had won where a later term was led, though not all refusals were counted', () => {
   const facts = new LessonObservations(
-    () => fakePicture(4),
+    () => fakeClusterStatus(4),
     (text) => text,
   );
-  facts.addDone({ deed: 'isolate n1', lines: [], from: 0, to: 1 });
+  facts.addDone({ statement: 'isolate n1', lines: [], from: 0, to: 1 });
   let seq = 0;
   const tell = (node: string, raft: RaftEvent): void => {
     seq += 1;

@@ -5,14 +5,14 @@ import {
   type MembershipRequestDependencies,
   requestMembershipChange,
 } from '../../../../src/ops/cluster/members/request-change.ts';
-import { fakePicture } from '../../../support/fake-picture.ts';
+import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 
 const N3 = asNodeId('n3');
 const refused = (reason: string): RpcError => new RpcError('MEMBERSHIP_REFUSED', { reason });
 
 /** Three nodes, of which n1 leads; each answer in turn, null for a change that is done. */
 function cluster(...answers: (RpcError | null)[]) {
-  const { nodes } = fakePicture(3, [1, 1, 1], 3);
+  const { nodes } = fakeClusterStatus(3, [1, 1, 1], 3);
   const asked: string[] = [];
   const admin = {
     status: async (id: string) => {

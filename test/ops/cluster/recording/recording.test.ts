@@ -13,22 +13,22 @@ import {
   saveClusterRecording,
 } from '../../../../src/ops/cluster/recording/recording-file.ts';
 import { fakeChecks } from '../../../support/fake-checks.ts';
-import { FAKE_NOW, fakeEvent, fakeFault, fakeLog, fakePicture, withNode } from '../../../support/fake-picture.ts';
-import { scenePicture } from '../../../support/fake-scene.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeLog, withNode } from '../../../support/fake-picture.ts';
+import { sceneStatus } from '../../../support/fake-scene.ts';
 
 /** The monotonic clock of these tests runs 1,000,000 ms behind the wall. */
 const OFFSET = FAKE_NOW - 1_000_000;
-const wallOf = (picture: ClusterStatus): ClusterStatus => ({
-  ...picture,
-  nodes: picture.nodes.map((node) => ({ ...node, seenAt: node.seenAt === null ? null : node.seenAt + OFFSET })),
+const wallOf = (status: ClusterStatus): ClusterStatus => ({
+  ...status,
+  nodes: status.nodes.map((node) => ({ ...node, seenAt: node.seenAt === null ? null : node.seenAt + OFFSET })),
 });
 
 /** `count` pictures of a growing log, each with one event. */
-function story(count: number): readonly { readonly picture: ClusterStatus; readonly event: ClusterEvent }[] {
-  let picture = scenePicture();
+function story(count: number): readonly { readonly status: ClusterStatus; readonly event: ClusterEvent }[] {
+  let status = sceneStatus();
   return Array.from({ length: count }, (_, i) => {
-    picture = withNode(
-      picture,
+    status = withNode(
+      status,
       `n${(i % 5) + 1}`,
       { seenAt: 1_000 + i },
       fakeLog(
@@ -36,8 +36,8 @@ function story(count: number): readonly { readonly picture: ClusterStatus; reado
         i,
       ),
     );
-    if (i % 7 === 0) picture = { ...picture, faults: [...picture.faults, fakeFault(100 + i, `kill n${(i % 5) + 1}`)] };
-    return { picture, event: fakeEvent(i + 1, `event ${i + 1}`, { time: asWallClockTime(FAKE_NOW + i * 100) }) };
+    if (i % 7 === 0) status = { ...status, faults: [...status.faults, fakeFault(100 + i, `kill n${(i % 5) + 1}`)] };
+    return { status, event: fakeEvent(i + 1, `event ${i + 1}`, { time: asWallClockTime(FAKE_NOW + i * 100) }) };
   });
 }
 
@@ -47,8 +47,8 @@ function recorded(
 ): { readonly recording: ClusterRecording; readonly told: ReturnType<typeof story> } {
   const recording = new ClusterRecording(limit);
   const told = story(count);
-  for (const [i, { picture, event }] of told.entries())
-    recording.append(picture, [event], FAKE_NOW + i * 100 - OFFSET, FAKE_NOW + i * 100);
+  for (const [i, { status, event }] of told.entries())
+    recording.append(status, [event], FAKE_NOW + i * 100 - OFFSET, FAKE_NOW + i * 100);
   return { recording, told };
 }
 
@@ -56,7 +56,7 @@ describe('a recording', () => {
   it('gives back every picture as it was, in any order', () => {
     const { recording, told } = recorded(150);
     const check = (frame: number): void =>
-      expect(recording.pictureAt(frame)).toEqual(wallOf(told[frame]?.picture ?? fakePicture()));
+      expect(recording.statusAt(frame)).toEqual(wallOf(told[frame]?.status ?? fakeClusterStatus()));
     for (let frame = 0; frame < 150; frame += 1) check(frame);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 149 }), { maxLength: 12 }), (frames) => frames.forEach(check)),
@@ -68,9 +68,9 @@ describe('a recording', () => {
 
   // The bug: a saved recording could not be read when a node had left and come back.
   it('begins anew with a node that was gone, or of which nothing was known', () => {
-    const whole = fakePicture(3);
+    const whole = fakeClusterStatus(3);
     const [first, second, third] = whole.nodes;
-    const pictures: readonly ClusterStatus[] = [
+    const statuses: readonly ClusterStatus[] = [
       whole,
       { ...whole, nodes: [first, third].filter((node) => node !== undefined) },
       { ...whole, nodes: [first, second, third].filter((node) => node !== undefined) },
@@ -78,8 +78,8 @@ describe('a recording', () => {
       withNode(whole, 'n2', { state: 'paused' }),
     ];
     const recording = new ClusterRecording();
-    for (const [i, picture] of pictures.entries()) recording.append(picture, [], i, OFFSET + i);
-    for (const [i, picture] of pictures.entries()) expect(recording.pictureAt(i)).toEqual(wallOf(picture));
+    for (const [i, status] of statuses.entries()) recording.append(status, [], i, OFFSET + i);
+    for (const [i, status] of statuses.entries()) expect(recording.statusAt(i)).toEqual(wallOf(status));
   });
 
   it('writes only what changed', () => {
@@ -88,10 +88,10 @@ describe('a recording', () => {
     expect(first.length).toBeGreaterThan(4_000);
     for (const line of others) expect(line.length).toBeLessThan(1_500);
     const before = recording.lines().length;
-    const { picture } = story(40).at(-1) ?? { picture: fakePicture() };
+    const { status } = story(40).at(-1) ?? { status: fakeClusterStatus() };
     const again = new ClusterRecording();
-    again.append(picture, [], 0, OFFSET);
-    again.append(picture, [], 100, OFFSET + 100);
+    again.append(status, [], 0, OFFSET);
+    again.append(status, [], 100, OFFSET + 100);
     expect(again.lines()).toHaveLength(1);
     expect(recording.lines()).toHaveLength(before);
   });
@@ -104,18 +104,18 @@ describe('a recording', () => {
     expect(to).toBe(FAKE_NOW + 59_900);
     expect(from).toBeGreaterThan(FAKE_NOW);
     const first = Math.round((from - FAKE_NOW) / 100);
-    expect(recording.pictureAt(first)).toEqual(wallOf(told[first]?.picture ?? fakePicture()));
+    expect(recording.statusAt(first)).toEqual(wallOf(told[first]?.status ?? fakeClusterStatus()));
     // A forgotten frame is answered with the oldest that is left.
-    expect(recording.pictureAt(0)).toEqual(recording.pictureAt(first));
+    expect(recording.statusAt(0)).toEqual(recording.statusAt(first));
     expect(recording.events()[0]?.event.seq).toBe(first + 1);
   });
 
   it('knows what had been checked at each frame, and takes a place of its own for a verdict only', () => {
     const recording = new ClusterRecording();
-    let picture = scenePicture();
+    let status = sceneStatus();
     const append = (ms: number, checks: ClusterSafetyCheckResults | null, moved = true): void => {
-      if (moved) picture = withNode(picture, 'n1', { seenAt: 1_000 + ms });
-      recording.append(picture, [], FAKE_NOW + ms - OFFSET, FAKE_NOW + ms, checks);
+      if (moved) status = withNode(status, 'n1', { seenAt: 1_000 + ms });
+      recording.append(status, [], FAKE_NOW + ms - OFFSET, FAKE_NOW + ms, checks);
     };
     const more = (by: number): ClusterSafetyCheckResults => ({
       ...fakeChecks(),
@@ -143,15 +143,15 @@ describe('a recording', () => {
   it('keeps the picture of a contradiction, drawn', () => {
     const recording = new ClusterRecording();
     const traffic = { verdict: 'not-linearizable', detail: 'no order', drawn: ['c1 |--|'] } as const;
-    recording.append(scenePicture(), [], 0, FAKE_NOW, fakeChecks({}, traffic));
+    recording.append(sceneStatus(), [], 0, FAKE_NOW, fakeChecks({}, traffic));
     expect(recording.checksAt(0)?.traffic).toMatchObject({ ...traffic, culprit: null });
   });
 
   it('puts events in the order of time, whichever frame brought them', () => {
     const recording = new ClusterRecording();
     const at = (seq: number, ms: number): ClusterEvent => fakeEvent(seq, '', { time: asWallClockTime(FAKE_NOW + ms) });
-    recording.append(fakePicture(3), [at(1, 50), at(2, 10)], 0, FAKE_NOW + 100);
-    recording.append(fakePicture(3), [at(3, 30)], 0, FAKE_NOW + 200);
+    recording.append(fakeClusterStatus(3), [at(1, 50), at(2, 10)], 0, FAKE_NOW + 100);
+    recording.append(fakeClusterStatus(3), [at(3, 30)], 0, FAKE_NOW + 200);
     expect(recording.events().map(({ event }) => event.seq)).toEqual([2, 3, 1]);
   });
 });
@@ -166,7 +166,7 @@ describe('a recording in a file', () => {
   it('comes back the same, and only its owner may read it', async () => {
     const { recording } = recorded(150);
     recording.append(
-      withNode(scenePicture(), 'n2', { state: 'paused' }, null),
+      withNode(sceneStatus(), 'n2', { state: 'paused' }, null),
       [fakeEvent(900, 'x', { raft: { type: 'truncated', from: asLogIndex(1), to: asLogIndex(2), leader: asNodeId('n1') } })],
       0,
       FAKE_NOW + 20_000,
@@ -174,11 +174,11 @@ describe('a recording in a file', () => {
     const file = join(dir, 'a.ndjson');
     await saveClusterRecording(recording, file, 'demo', FAKE_NOW);
     expect((await stat(file)).mode & 0o777).toBe(0o600);
-    const pictures: ClusterStatus[] = [];
-    const read = await loadClusterRecording(file, (picture) => pictures.push(picture));
+    const statuses: ClusterStatus[] = [];
+    const read = await loadClusterRecording(file, (status) => statuses.push(status));
     expect(read.lines()).toEqual(recording.lines());
     expect(read.events()).toEqual(recording.events());
-    expect(pictures).toEqual(recording.lines().map((_, frame) => recording.pictureAt(frame)));
+    expect(statuses).toEqual(recording.lines().map((_, frame) => recording.statusAt(frame)));
     await expect(saveClusterRecording(recording, file, 'demo', FAKE_NOW)).rejects.toThrow('EEXIST');
   });
 

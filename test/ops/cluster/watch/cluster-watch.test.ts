@@ -19,9 +19,9 @@ function watchTwo() {
   };
   const nodes = [n1, n2].map((id) => ({ id, url: `ws://127.0.0.1/${id}` }));
   const keeper = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
-  const checks = { status: () => {}, event: () => {}, lost: () => {} };
-  const members = { look: async () => false, hear: async () => false };
-  const watch = new ClusterMonitor({ client: client as ClusterClient, keeper, members, dir: null, onLook: () => {}, checks });
+  const checks = { observe: () => {}, event: () => {}, lost: () => {} };
+  const members = { poll: async () => false, hear: async () => false };
+  const watch = new ClusterMonitor({ client: client as ClusterClient, keeper, members, dir: null, onPoll: () => {}, checks });
   watch.start();
   const election = (node: typeof n1, time: number, seq: number): void =>
     speak.get(node)?.({

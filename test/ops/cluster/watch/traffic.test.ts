@@ -38,7 +38,7 @@ describe('the traffic of this program', () => {
   it('has no verdict while there is none', async () => {
     const { traffic, pause } = watched();
     await pause();
-    expect(traffic.picture()).toMatchObject({ verdict: 'none', checked: 0, lastAt: null });
+    expect(traffic.status()).toMatchObject({ verdict: 'none', checked: 0, lastAt: null });
   });
 
   it('is judged in the next pause, and writes are told by their place in the log', async () => {
@@ -48,10 +48,10 @@ describe('the traffic of this program', () => {
     await store.cas('k', '1', '2');
     await store.delete('k');
     await store.range({ prefix: 'k' });
-    expect(traffic.picture()).toMatchObject({ verdict: 'none', waiting: 5 });
+    expect(traffic.status()).toMatchObject({ verdict: 'none', waiting: 5 });
     await pause();
-    expect(traffic.picture()).toMatchObject({ verdict: 'linearizable', waiting: 0, leftOut: 0, culprit: null });
-    expect(traffic.picture().checked).toBe(5);
+    expect(traffic.status()).toMatchObject({ verdict: 'linearizable', waiting: 0, leftOut: 0, culprit: null });
+    expect(traffic.status().checked).toBe(5);
     expect(acknowledged).toHaveLength(1);
   });
 
@@ -66,7 +66,7 @@ describe('the traffic of this program', () => {
     expect(await store.retryUnknown()).toEqual(kv.retried);
     await store.get('k');
     await pause();
-    expect(traffic.picture()).toMatchObject({ verdict: 'linearizable', unknown: 1 });
+    expect(traffic.status()).toMatchObject({ verdict: 'linearizable', unknown: 1 });
   });
 
   it('is not linearizable when a read misses a write, and stays so', async () => {
@@ -76,11 +76,11 @@ describe('the traffic of this program', () => {
     kv.get = async () => ({ kv: null, revision: 1 });
     await store.get('k');
     await pause();
-    expect(traffic.picture()).toMatchObject({ verdict: 'not-linearizable', detail: expect.stringContaining('get "k"') });
-    expect(traffic.picture().culprit?.violations.length).toBeGreaterThan(0);
+    expect(traffic.status()).toMatchObject({ verdict: 'not-linearizable', detail: expect.stringContaining('get "k"') });
+    expect(traffic.status().culprit?.violations.length).toBeGreaterThan(0);
     await store.put('k', 'again');
     await pause();
-    expect(traffic.picture().verdict).toBe('not-linearizable');
+    expect(traffic.status().verdict).toBe('not-linearizable');
   });
 
   it('is not linearizable when an answer is older than one that came before its call, at once', async () => {
@@ -90,7 +90,7 @@ describe('the traffic of this program', () => {
     await store.put('a', '2');
     kv.get = async () => ({ kv: null, revision: 1 });
     await store.get('other');
-    expect(traffic.picture()).toMatchObject({
+    expect(traffic.status()).toMatchObject({
       verdict: 'not-linearizable',
       detail: expect.stringContaining('had told revision 2'),
     });
@@ -113,7 +113,7 @@ describe('the traffic of this program', () => {
     answer();
     expect((await read).kv?.value).toBe('1');
     await pause();
-    expect(traffic.picture()).toMatchObject({ verdict: 'linearizable' });
+    expect(traffic.status()).toMatchObject({ verdict: 'linearizable' });
   });
 
   it('passes errors on; what may have happened is not held against the store', async () => {
@@ -127,7 +127,7 @@ describe('the traffic of this program', () => {
     kv.set('k', '1');
     await store.get('k');
     await pause();
-    expect(traffic.picture()).toMatchObject({ verdict: 'linearizable', unknown: 1 });
+    expect(traffic.status()).toMatchObject({ verdict: 'linearizable', unknown: 1 });
   });
 
   it('leaves reads alone that may be old', async () => {
@@ -141,12 +141,12 @@ describe('the traffic of this program', () => {
     const { traffic, store, hold, release, pause } = watched();
     hold();
     for (let i = 0; i < 7_000; i += 1) await store.put('k', `${i} ${'long '.repeat(100)}`);
-    expect(traffic.picture().waiting).toBeLessThanOrEqual(4_096);
+    expect(traffic.status().waiting).toBeLessThanOrEqual(4_096);
     release();
     await pause();
     release();
     await pause();
-    const { checked, leftOut, waiting } = traffic.picture();
+    const { checked, leftOut, waiting } = traffic.status();
     expect(leftOut).toBeGreaterThan(1_000);
     expect(checked + leftOut + waiting).toBe(7_000);
   });

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
-import { contextOf, fakeCluster, pictureOf } from '../fake-cluster.ts';
+import { clusterStatusOf, contextOf, fakeCluster } from '../fake-cluster.ts';
 
 function clusterOfThree() {
-  const picture = pictureOf(3);
-  const voters = picture.nodes.slice(0, 2).map(({ id }) => id);
-  const learners = picture.nodes.slice(2).map(({ id }) => id);
+  const status = clusterStatusOf(3);
+  const voters = status.nodes.slice(0, 2).map(({ id }) => id);
+  const learners = status.nodes.slice(2).map(({ id }) => id);
   const configuration = { voters, outgoing: [], learners };
-  const nodes = picture.nodes.map((node) => ({ ...node, status: fakeStatus(node.id, { configuration, version: '0.2.0' }) }));
-  return fakeCluster({ ...picture, nodes }, ['member-changes']);
+  const nodes = status.nodes.map((node) => ({ ...node, status: fakeStatus(node.id, { configuration, version: '0.2.0' }) }));
+  return fakeCluster({ ...status, nodes }, ['member-changes']);
 }
 
 describe('member', () => {

@@ -8,7 +8,7 @@ import { revisionHistoryLimitsForChanges } from '../../../../src/store/kv/histor
 import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
 import type { StateDivergence } from '../../../../src/store/replica/divergence.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
-import { contextOf, fakeCluster, pictureOf } from '../fake-cluster.ts';
+import { clusterStatusOf, contextOf, fakeCluster } from '../fake-cluster.ts';
 
 /** Writes `key=value`, or deletes `key`, one after the other. */
 function store(writes: readonly string[], remembered = 1_000): KvStateMachine {
@@ -24,8 +24,8 @@ function store(writes: readonly string[], remembered = 1_000): KvStateMachine {
 
 /** (error) n1 is the leader: its data are the ones to copy; n3 has other data. Both answer as nodes do. */
 function clusterOf(leader: KvStateMachine, odd: KvStateMachine, divergence: StateDivergence | null = null, url = false) {
-  const picture = pictureOf(3);
-  const nodes = picture.nodes.map((node) => ({
+  const status = clusterStatusOf(3);
+  const nodes = status.nodes.map((node) => ({
     ...node,
     status: fakeStatus(node.id, node.id === 'n3' && divergence !== null ? { divergence } : {}),
   }));
@@ -38,7 +38,7 @@ function clusterOf(leader: KvStateMachine, odd: KvStateMachine, divergence: Stat
     if (options.revision === undefined) return machine.range(whole, limits);
     return machine.rangeAt(whole, asRevision(options.revision), limits);
   };
-  const driver = fakeCluster({ ...picture, nodes }, url ? [] : undefined);
+  const driver = fakeCluster({ ...status, nodes }, url ? [] : undefined);
   return { asked, driver: Object.assign(driver, { kv: { ...driver.kv, range } }) };
 }
 
