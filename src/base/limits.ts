@@ -139,7 +139,7 @@ export const LIMITS = {
   frameBytes: 4_190_208,
   /**
    * Frame size in bytes that a client assumes a node accepts if the node does not report its limit in the handshake (release
-   * c33900a).
+   * 0.1.0).
    */
   untoldFrameBytes: 1_572_864,
   /**

@@ -168,7 +168,7 @@ export class RetryingCallExecutor {
   }
 }
 
-/** Whether the leader's error means that it runs release c33900a, which has neither leases, transactions nor values of any bytes. */
+/** Whether the leader's error means that it runs release 0.1.0, which has neither leases, transactions nor values of any bytes. */
 function isUnknownToNode({ method, params, to }: ClientCall, kind: ErrorKind): boolean {
   if (to !== 'leader') return false;
   return (

@@ -36,7 +36,7 @@ it('sets up three machines, changes members and upgrades', async () => {
   await machines.stop('n2');
   machines.start('n2');
   await machines.untilVoters('n2', 'n3', 'n4');
-  expect(await machines.run(list)).toContain(machines.addressed('n2      voter  up     0.1.0    wss://host5:7000/'));
+  expect(await machines.run(list)).toContain(machines.addressed('n2      voter  up     0.3.0    wss://host5:7000/'));
 
   const [versions = '', ...more] = await commandsUnder('Upgrade');
   expect(more).toEqual([]);

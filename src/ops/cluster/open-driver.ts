@@ -139,7 +139,7 @@ interface Identified {
   readonly id: NodeId;
   readonly url: string;
   readonly cluster: string;
-  /** The cluster's members as this node reports them. A node of release c33900a reports only itself. */
+  /** The cluster's members as this node reports them. A node of release 0.1.0 reports only itself. */
   readonly members: readonly MemberAddress[];
 }
 

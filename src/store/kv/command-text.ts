@@ -11,7 +11,7 @@
  *     r <request> <lease>                                            revoke-lease
  *     k <request> <revision>                                         compact
  *
- * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session. Release c33900a cannot
+ * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session. Release 0.1.0 cannot
  * read the last four commands; each of their numbers ends with a space.
  */
 import { asRevision } from '../../base/brand.ts';

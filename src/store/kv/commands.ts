@@ -48,7 +48,7 @@ export type TransactionOperation =
 
 /**
  * A command of the key-value store in a log entry. `request` is null for a client without a session. A put with a lease, or with
- * a value that is not UTF-8, is encoded as a transaction of one operation: the format of `put` stays as release c33900a reads it.
+ * a value that is not UTF-8, is encoded as a transaction of one operation: the format of `put` stays as release 0.1.0 reads it.
  */
 export type KvCommand =
   | { readonly type: 'put'; readonly key: string; readonly value: string; readonly request: SessionRequestId | null }
@@ -93,7 +93,7 @@ export type TransactionLeaseOrCompactCommand = Extract<
 >;
 
 /**
- * Whether the command is of a kind that release c33900a cannot read. It may be proposed only when all members support
+ * Whether the command is of a kind that release 0.1.0 cannot read. It may be proposed only when all members support
  * transactions.
  */
 export function isTransactionLeaseOrCompactCommand(command: KvCommand): command is TransactionLeaseOrCompactCommand {

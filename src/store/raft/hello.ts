@@ -38,7 +38,7 @@ export class MemberHelloExchange {
   readonly #answered = new Map<NodeId, MemberHello>();
   /** Round, disk state and features from the latest hello of each node, members and others. */
   readonly #questions = new Map<NodeId, RaftHelloRoundId & Pick<MemberHello, 'disk' | 'features'>>();
-  /** Members that run release c33900a: they have opened a connection without the facts that newer releases send. */
+  /** Members that run release 0.1.0: they have opened a connection without the facts that newer releases send. */
   readonly #silent = new Set<NodeId>();
   /** Time at which the hello is repeated to the members that have not answered; Infinity once all have. */
   #nextAt: Millis;
@@ -58,12 +58,12 @@ export class MemberHelloExchange {
     return this.#nextAt;
   }
 
-  /** The latest hello with which `member` answered this process; null if it has not answered or runs release c33900a. */
+  /** The latest hello with which `member` answered this process; null if it has not answered or runs release 0.1.0. */
   of(member: NodeId): MemberHello | null {
     return this.#answered.get(member) ?? null;
   }
 
-  /** Features that `member` supports beyond release c33900a; null if it has not reported any. */
+  /** Features that `member` supports beyond release 0.1.0; null if it has not reported any. */
   featuresOf(member: NodeId): readonly string[] | null {
     return this.#questions.get(member)?.features ?? null;
   }
@@ -73,12 +73,12 @@ export class MemberHelloExchange {
     return (this.#questions.get(member)?.disk ?? 'whole') !== 'whole';
   }
 
-  /** Whether `member` runs release c33900a, which sends no hello with facts about itself. */
+  /** Whether `member` runs release 0.1.0, which sends no hello with facts about itself. */
   isSilent(member: NodeId): boolean {
     return this.#silent.has(member);
   }
 
-  /** Notes that `member` runs release c33900a, which sends no hello. */
+  /** Notes that `member` runs release 0.1.0, which sends no hello. */
   onSilentMember(member: NodeId): void {
     this.#silent.add(member);
     this.#questions.delete(member);

@@ -80,7 +80,7 @@ export interface AppendReply extends Routed {
 /**
  * Promise of a voter that has heard the leader of `term` in read round `readRound`. It withholds its vote for `boundMs` from then
  * on, so that the leader's lease may rely on it. Sent after the append reply of that round, if leases are enabled and the leader
- * has sent a hello: release c33900a knows neither.
+ * has sent a hello: release 0.1.0 knows neither.
  */
 export interface LeaderLeaseAck extends Routed {
   readonly type: 'lease-promise';
@@ -148,7 +148,7 @@ export interface RaftHelloRoundId {
   readonly round: number;
 }
 /**
- * Facts about a member that no other message contains, sent to each member once per process. Release c33900a ignores this message
+ * Facts about a member that no other message contains, sent to each member once per process. Release 0.1.0 ignores this message
  * and sends none. `term` is the sender's own and is never adopted.
  */
 export interface MemberHello extends Routed, RaftHelloRoundId {
@@ -166,7 +166,7 @@ export interface MemberHello extends Routed, RaftHelloRoundId {
   readonly lastTerm: Term;
   /** Whether the sender is the leader of `term`. */
   readonly leads: boolean;
-  /** Features that the sender supports beyond release c33900a (store/raft/members/features.ts). */
+  /** Features that the sender supports beyond release 0.1.0 (store/raft/members/features.ts). */
   readonly features: readonly string[];
   /** Release of the program that the sender runs. */
   readonly version: string;

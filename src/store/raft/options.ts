@@ -51,7 +51,7 @@ export interface RaftCoreOptions {
   readonly limits?: Partial<RaftCoreLimits>;
   /**
    * A number that no other process of this member has had. Absent: the member exchanges no hellos (store/raft/hello.ts), like release
-   * c33900a.
+   * 0.1.0.
    */
   readonly incarnation?: number;
   /** Release of this program, which hellos tell the other members. */

@@ -85,6 +85,6 @@ export interface ProposalAdmissionTraits {
    * has any room. Default: true.
    */
   readonly growsStore?: boolean;
-  /** Whether release c33900a does not support the command (`isTransactionLeaseOrCompactCommand`). Default: false. */
+  /** Whether release 0.1.0 does not support the command (`isTransactionLeaseOrCompactCommand`). Default: false. */
   readonly needsTransactionFeature?: boolean;
 }

@@ -55,7 +55,7 @@ export interface MemberStatus extends RaftStatus {
   readonly processor?: { readonly userMs: number; readonly systemMs: number } | undefined;
   /** Set while the node's disk, which contains `dir`, has no space for new writes. Absent from older nodes. */
   readonly fullDisk?: { readonly dir: string } | undefined;
-  /** Release of raftkv-tui that the node runs; absent for release c33900a. */
+  /** Release of raftkv-tui that the node runs; absent for release 0.1.0. */
   readonly version?: string | undefined;
   /** When the node's TLS certificate expires, in milliseconds since 1970; absent without TLS. */
   readonly certificateEndsAt?: number | undefined;

@@ -6,7 +6,7 @@
  * A copy has 512 bytes (one sector), with these fields after their byte offsets: 0 magic u32, 4 checksum over the rest, 8 version
  * u32, 16 sequence, 24 term, 32 durable batch, 40 owner (88 bytes), 128 length of the vote u8 (0xff: none), 129 vote as UTF-8,
  * 200 term in which the repair of the log began (0: no repair), 208 longest time in milliseconds for which this member may have
- * promised to withhold its vote (zeros: none, as release c33900a always writes).
+ * promised to withhold its vote (zeros: none, as release 0.1.0 always writes).
  */
 import { asNodeId, asTerm } from '../../base/brand.ts';
 import type { HardState } from '../raft/stored-state.ts';

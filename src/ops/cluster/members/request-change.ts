@@ -69,7 +69,7 @@ export async function requestMembershipChange(
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (error.kind === 'METHOD_NOT_FOUND')
-        throw new ClusterError(`${leader.id} leads and runs release c33900a, which cannot change members: update it first.`);
+        throw new ClusterError(`${leader.id} leads and runs release 0.1.0, which cannot change members: update it first.`);
       if (!wasDone && error.data.reason !== undefined && error.data.reason === REFUSAL_WHEN_DONE[method]) return;
       if (!mayPass(error)) throw error;
       mayBeDone ||= isUncertain(error);

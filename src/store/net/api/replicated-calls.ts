@@ -46,7 +46,7 @@ export class ReplicatedCallRunner {
   }
 
   /**
-   * Runs a client's read that a leader of release c33900a does not support. `local` rejects with NOT_LEADER on a node that does
+   * Runs a client's read that a leader of release 0.1.0 does not support. `local` rejects with NOT_LEADER on a node that does
    * not lead.
    */
   read<M extends ForwardedMethodName>(
@@ -58,7 +58,7 @@ export class ReplicatedCallRunner {
   }
 
   /**
-   * Turns the error of a leader of release c33900a into UPGRADE_NEEDED. Such a leader knows neither the new methods nor
+   * Turns the error of a leader of release 0.1.0 into UPGRADE_NEEDED. Such a leader knows neither the new methods nor
    * the new parameters of `kv.put`, which this node has already validated.
    */
   async #blameOlderLeader(method: ForwardedMethodName, answered: Promise<unknown>): Promise<unknown> {

@@ -24,7 +24,7 @@ interface Watch {
   readonly key: string | null;
   readonly bounds: KeyRangeBounds;
   readonly prevKv: boolean;
-  /** Whether the watching client is of release c33900a, which drops all but the first event of a revision. */
+  /** Whether the watching client is of release 0.1.0, which drops all but the first event of a revision. */
   readonly takesOneEvent: boolean;
   /** The first revision whose changes were not all examined for this watch yet. */
   next: number;
@@ -233,7 +233,7 @@ export class KeyWatchRegistry {
 }
 
 /**
- * Whether the watching client is of release c33900a. Such a client always sends `watch` and `fromRevision`, and reports no
+ * Whether the watching client is of release 0.1.0. Such a client always sends `watch` and `fromRevision`, and reports no
  * features in the handshake.
  */
 function isOlderClient({ toldFeatures }: Watcher, { watch, fromRevision }: RpcMethodParams<'kv.watch'>): boolean {

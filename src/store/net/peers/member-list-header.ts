@@ -18,7 +18,7 @@ export function encodeMemberListHttpHeader({ since, voters }: VoterList): string
   return `${since} ${voters.map(encodeURIComponent).join(',')}`;
 }
 
-/** Decodes the handshake header with a peer's voter list. Returns null if it is missing, as from release c33900a, or invalid. */
+/** Decodes the handshake header with a peer's voter list. Returns null if it is missing, as from release 0.1.0, or invalid. */
 export function decodeMemberListHttpHeader(header: unknown): VoterList | null {
   const [, since, names] = TEXT.exec(typeof header === 'string' ? header : '') ?? [];
   if (since === undefined || names === undefined) return null;

@@ -20,7 +20,7 @@ export const SERVER_FEATURE_HEADER_LINES: readonly string[] = [
 ];
 
 export interface ConnectionFeatures {
-  /** Whether the other end has reported any feature in the handshake, as all releases after c33900a do. */
+  /** Whether the other end has reported any feature in the handshake, as all releases after 0.1.0 do. */
   readonly isTold: boolean;
   /** Maximum size in bytes of a frame that the other end accepts; null if it did not report one. */
   readonly frameBytes: number | null;

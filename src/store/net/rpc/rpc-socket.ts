@@ -83,7 +83,7 @@ export class RpcSocket {
   }
 
   /**
-   * Whether the other end has reported features in the handshake, such as its maximum frame size. Clients of release c33900a and
+   * Whether the other end has reported features in the handshake, such as its maximum frame size. Clients of release 0.1.0 and
    * other programs do not.
    */
   get toldFeatures(): boolean {

@@ -182,7 +182,7 @@ export function validateMembershipConfiguration(value: unknown): MembershipConfi
 }
 
 /**
- * Formats a member configuration as the data of a log entry. Release c33900a reads the first three fields and ignores the others.
+ * Formats a member configuration as the data of a log entry. Release 0.1.0 reads the first three fields and ignores the others.
  */
 export function serializeMembershipConfiguration({
   voters,

@@ -1,5 +1,5 @@
 /**
- * Raft features beyond release c33900a, which members report in hellos. New kinds of log entries, peer messages and snapshot
+ * Raft features beyond release 0.1.0, which members report in hellos. New kinds of log entries, peer messages and snapshot
  * fields are used only once every member supports them.
  */
 

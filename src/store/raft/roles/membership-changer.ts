@@ -198,7 +198,7 @@ export class MembershipChanger {
 
   /**
    * Whether a member supports changes of the members. One that does not respond does so if it was a voter when the members were
-   * changed before. One that responds but reports no features runs release c33900a, which does not.
+   * changed before. One that responds but reports no features runs release 0.1.0, which does not.
    */
   #understands(id: NodeId): boolean {
     const { hellos, membership, requiredFeatures } = this.#state;
@@ -222,7 +222,7 @@ export class MembershipChanger {
     if (first === undefined) return null;
     const release =
       this.#state.hellos.featuresOf(first) === null
-        ? 'release c33900a, which does not understand changes of the members'
+        ? 'release 0.1.0, which does not understand changes of the members'
         : 'an older release, which does not understand all that this cluster uses';
     const detail = this.#answers(first)
       ? `${first} runs ${release}: update it first.`

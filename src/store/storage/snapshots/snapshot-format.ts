@@ -41,7 +41,7 @@ const footerShape = lazyValue(() =>
     time: position,
     configuration: z.strictObject({
       ...{ voters: names, outgoing: names, learners: names },
-      // Learners that become voters as soon as they have caught up; present only after a member change. Release c33900a rejects a
+      // Learners that become voters as soon as they have caught up; present only after a member change. Release 0.1.0 rejects a
       // snapshot with this field, but clusters with a member of that release never change members.
       joining: names.optional(),
       addresses: z.record(z.string(), z.string()).optional(),
