@@ -2,7 +2,7 @@
 
 import { type CommandSpec, THEME_NAMES } from '../ops/commands/command.ts';
 import type { CliOnlyCommandSpec, CliOptionSpec } from './argv-command.ts';
-import { BACKUP_AND_RECOVERY_CLI_COMMANDS } from './recovery/recovery-commands.ts';
+import { BACKUP_AND_RECOVERY_CLI_COMMANDS } from './recovery-commands.ts';
 
 /** Returns the words that call a command on the command line: `put`, `fault kill`. */
 export function formatFullCliCommandName(command: CommandSpec | CliOnlyCommandSpec): string {

@@ -11,8 +11,8 @@ import { readRangePages } from '../client/range-pages.ts';
 import { findCluster, findMemberProcesses } from '../ops/cluster/files/find-cluster.ts';
 import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
 import { loadLocalClusterClientOptions } from '../ops/cluster/local-client.ts';
+import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
-import { readUserSettings } from './settings-file.ts';
 
 export type { ErrorData, ErrorKind, Outcome } from '../base/errors.ts';
 export type { ClientOptions, NodeCallOptions } from '../client/client.ts';

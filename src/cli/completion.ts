@@ -1,8 +1,8 @@
 /** Prints the completion scripts for bash, zsh and fish, built from the same tables as the commands themselves. */
 import { UsageError } from '../base/usage-error.ts';
 import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
 import { CLI_ONLY_COMMANDS, formatFullCliCommandName } from './argv-commands.ts';
-import { type CliCommandInvocation, writeWithBackpressure } from './io.ts';
 
 interface Entry {
   /** The words that call the command, such as `put` or `fault kill`, for the shell's completion. */

@@ -11,8 +11,8 @@ import {
   REBINDABLE_CONSOLE_ACTIONS,
   rebindConsoleAction,
 } from '../console/input/key-preferences.ts';
-import type { CliCommandInvocation } from './io.ts';
-import { printLinesOrJson } from './print.ts';
+import type { CliCommandInvocation } from '../ops/terminal/io.ts';
+import { printLinesOrJson } from '../ops/terminal/print.ts';
 import {
   CLI_CONFIG_FILE_BASENAME,
   findJsonFileProblem,
@@ -21,7 +21,7 @@ import {
   USER_SETTING_SCHEMAS,
   userConfigDir,
   userSettingsPath,
-} from './settings-file.ts';
+} from '../ops/terminal/settings-file.ts';
 
 type Name = keyof typeof USER_SETTING_SCHEMAS;
 type Values = Record<string, unknown>;

@@ -1,25 +1,25 @@
 /** Loads the implementation of a command when it runs, so that no command waits for the modules of others. */
-import type { CliCommandInvocation } from './io.ts';
+import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
 export type CliCommandHandler = (invocation: CliCommandInvocation) => Promise<number>;
 
 export const CLI_COMMAND_LOADERS: Readonly<Record<string, () => Promise<CliCommandHandler>>> = {
   start: async () => (await import('./clusters/start.ts')).runStartClusterCommand,
-  init: async () => (await import('./clusters/init.ts')).runInitCommand,
+  init: async () => (await import('../ops/manage/init.ts')).runInitCommand,
   attach: async () => (await import('./clusters/attach.ts')).runAttachCommand,
   node: async () => (await import('./node.ts')).runNodeServerCommand,
   guard: async () => (await import('./node.ts')).runFaultCleanupGuardCommand,
-  ls: async () => (await import('./clusters/ls.ts')).runListClustersCommand,
-  stop: async () => (await import('./clusters/stop.ts')).runStopClusterCommand,
-  rm: async () => (await import('./clusters/stop.ts')).runRemoveClusterCommand,
-  separate: async () => (await import('./clusters/separate.ts')).runSeparateCopiedClusterCommand,
+  ls: async () => (await import('../ops/manage/ls.ts')).runListClustersCommand,
+  stop: async () => (await import('../ops/manage/stop.ts')).runStopClusterCommand,
+  rm: async () => (await import('../ops/manage/stop.ts')).runRemoveClusterCommand,
+  separate: async () => (await import('../ops/manage/separate.ts')).runSeparateCopiedClusterCommand,
   sh: async () => (await import('./interactive/sh.ts')).runClusterShellCommand,
-  import: async () => (await import('./transfer/import.ts')).runImportCommand,
-  export: async () => (await import('./transfer/export.ts')).runExportCommand,
-  backup: async () => (await import('./recovery/backup.ts')).runBackupCommand,
-  inspect: async () => (await import('./recovery/inspect.ts')).runInspectCommand,
-  recover: async () => (await import('./recovery/recover.ts')).runRecoverCommand,
-  restore: async () => (await import('./recovery/restore.ts')).runRestoreCommand,
+  import: async () => (await import('../ops/transfer/import.ts')).runImportCommand,
+  export: async () => (await import('../ops/transfer/export.ts')).runExportCommand,
+  backup: async () => (await import('../ops/backup/backup.ts')).runBackupCommand,
+  inspect: async () => (await import('../ops/backup/inspect.ts')).runInspectCommand,
+  recover: async () => (await import('../ops/backup/recover.ts')).runRecoverCommand,
+  restore: async () => (await import('../ops/backup/restore.ts')).runRestoreCommand,
   bench: async () => (await import('./proofs/bench.ts')).runBenchmarkCommand,
   simulate: async () => (await import('./proofs/simulate.ts')).runSimulationCommand,
   scenario: async () => (await import('./proofs/scenario.ts')).runScenarioCommand,

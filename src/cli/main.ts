@@ -23,12 +23,12 @@ async function run(argv: readonly string[]): Promise<number> {
     process.stderr.write(`raftkv-tui: cannot write standard output: ${error.message}\n`);
     process.exit(1);
   });
-  const { createProcessIo } = await import('./io.ts');
+  const { createProcessIo } = await import('../ops/terminal/io.ts');
   const { runCli } = await import('./program.ts');
   if (argv.some((text) => text.includes('\ufffd'))) {
     const refusal = (await import('./argument-bytes.ts')).invalidUtf8ArgumentError();
     if (refusal !== null)
-      return (await import('./print.ts')).printCommandError(
+      return (await import('../ops/terminal/print.ts')).printCommandError(
         createProcessIo(),
         { json: argv.includes('--json'), color: false },
         refusal,

@@ -1,6 +1,6 @@
 import { UsageError } from '../base/usage-error.ts';
 import { parseIntegerInRange } from '../ops/commands/flags.ts';
-import type { CliCommandInvocation } from './io.ts';
+import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
 export async function runNodeServerCommand({ options }: CliCommandInvocation): Promise<number> {
   const file = options['config'];

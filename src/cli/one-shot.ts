@@ -10,12 +10,12 @@ import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import type { ActionConsequence } from '../ops/explain/consequence.ts';
 import { prepareCommand } from '../ops/shell/run-line.ts';
 import { appendNoticeToCommandResult, redisEtcdctlDifferenceNotice } from '../ops/shell/spellings.ts';
-import { askCliUserToConfirmAction, canPromptUser } from './ask.ts';
-import { installInterruptHandler } from './interrupt.ts';
-import type { CliCommandInvocation, CliIo } from './io.ts';
-import { printCommandResult, printPartialResult } from './print.ts';
+import { askCliUserToConfirmAction, canPromptUser } from '../ops/terminal/ask.ts';
+import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
+import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
+import { readTransactionFromStandardInput, readValueFromStandardInput } from '../ops/terminal/standard-input.ts';
 import { runExternalProgram } from './run-program.ts';
-import { readTransactionFromStandardInput, readValueFromStandardInput } from './standard-input.ts';
 
 const REFRESH_MS = 1_000;
 

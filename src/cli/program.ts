@@ -6,12 +6,12 @@ import { UsageError } from '../base/usage-error.ts';
 import { type CommandSpec, OUTPUT_FORMATS } from '../ops/commands/command.ts';
 import { flagValuePlaceholder } from '../ops/commands/parse-arguments.ts';
 import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { parseUrlList } from '../ops/terminal/etcd-target.ts';
+import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
+import { printCommandError } from '../ops/terminal/print.ts';
 import type { CliOnlyCommandSpec } from './argv-command.ts';
 import { CLI_ONLY_COMMANDS } from './argv-commands.ts';
-import { parseUrlList } from './clusters/etcd-target.ts';
-import type { CliCommandInvocation, CliIo, GlobalCliOptions } from './io.ts';
 import { CLI_COMMAND_LOADERS, type CliCommandHandler } from './loaders.ts';
-import { printCommandError } from './print.ts';
 import { assertCliCommandSupportsCluster } from './target-rules.ts';
 
 const EXAMPLES = ['start 5', 'put user:42 ann', 'get user:42', 'fault kill leader', 'status --json'];
@@ -219,7 +219,7 @@ async function invocationOf(io: CliIo, command: Command): Promise<CliCommandInvo
 }
 
 async function globalsOf(options: Readonly<Record<string, unknown>>, color: boolean, io: CliIo): Promise<GlobalCliOptions> {
-  const { readUserSettings } = await import('./settings-file.ts');
+  const { readUserSettings } = await import('../ops/terminal/settings-file.ts');
   const settings = readUserSettings(io.env);
   const text = (name: string): string | null => (typeof options[name] === 'string' ? options[name] : null);
   const isNamed = text('cluster') !== null && (text('home') ?? io.env['RAFTKV_HOME'] ?? null) !== null;

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import type { CliCommandInvocation } from './io.ts';
+import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
 /**
  * Escape sequences that reset a terminal: leave the alternate screen, show the cursor, end colours, mouse reports and bracketed

@@ -3,10 +3,10 @@ import { UsageError } from '../base/usage-error.ts';
 import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
 import type { CommandSpec } from '../ops/commands/command.ts';
 import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { isClusterUrl } from '../ops/terminal/etcd-target.ts';
+import type { GlobalCliOptions } from '../ops/terminal/io.ts';
 import type { CliOnlyCommandSpec } from './argv-command.ts';
 import { CLI_ONLY_COMMANDS, formatFullCliCommandName } from './argv-commands.ts';
-import { isClusterUrl } from './clusters/etcd-target.ts';
-import type { GlobalCliOptions } from './io.ts';
 
 /** Whether a command works on a remote cluster. Commands that control processes need the cluster's folder. */
 export function canRunOnRemoteCluster(command: CommandSpec | CliOnlyCommandSpec): boolean {

@@ -1,8 +1,8 @@
 /** A command line without a process: what it writes is kept, what it reads is given, its cluster is a fake. */
 import { PassThrough } from 'node:stream';
 import { bytesToText } from '../../src/base/byte-text.ts';
-import type { CliDriverOptions, CliIo, ClusterTarget, TextSink } from '../../src/cli/io.ts';
 import { runCli } from '../../src/cli/program.ts';
+import type { CliDriverOptions, CliIo, ClusterTarget, TextSink } from '../../src/ops/terminal/io.ts';
 import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
 
 export interface Run {

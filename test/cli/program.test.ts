@@ -5,10 +5,10 @@ import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { CLI_ONLY_COMMANDS, formatFullCliCommandName } from '../../src/cli/argv-commands.ts';
 import { unixShellCompletionEntries } from '../../src/cli/completion.ts';
-import type { CliDriverOptions, ClusterTarget } from '../../src/cli/io.ts';
 import { CLI_COMMAND_LOADERS } from '../../src/cli/loaders.ts';
 import { namesOfCliCommand } from '../../src/cli/program.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
 import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 

@@ -1,7 +1,7 @@
 /** Runs command lines in this process: the commands are those of the program, on real clusters, without the start of a process for each. */
 import { PassThrough } from 'node:stream';
-import { createProcessIo, type TextSink } from '../../src/cli/io.ts';
 import { runCli } from '../../src/cli/program.ts';
+import { createProcessIo, type TextSink } from '../../src/ops/terminal/io.ts';
 
 export interface CommandRun {
   readonly exit: number;

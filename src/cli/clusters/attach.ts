@@ -1,12 +1,13 @@
 import { UsageError } from '../../base/usage-error.ts';
+import { isClusterUrl, parseUrlList, readEtcdEndpoints } from '../../ops/terminal/etcd-target.ts';
+import type { CliCommandInvocation, GlobalCliOptions } from '../../ops/terminal/io.ts';
 import { preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from '../interactive/open-console.ts';
-import type { CliCommandInvocation, GlobalCliOptions } from '../io.ts';
-import { isClusterUrl, parseUrlList, readEtcdEndpoints } from './etcd-target.ts';
 
 export async function runAttachCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, args, options } = invocation;
   const target = targetOf(invocation, args);
-  if (options['diagnose'] === true) return (await import('./diagnose.ts')).runConnectionDiagnosis(invocation, target);
+  if (options['diagnose'] === true)
+    return (await import('../../ops/manage/diagnose.ts')).runConnectionDiagnosis(invocation, target);
   // Loads the console's modules while the cluster answers: both take about the same time.
   preloadConsole(invocation);
   const driver = await io.open(target, { watch: true, isReadOnly: options['write'] !== true });

@@ -15,13 +15,13 @@ import {
 } from '../../ops/cluster/launch/lifecycle.ts';
 import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
-import { installInterruptHandler } from '../interrupt.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { printLinesOrJson } from '../print.ts';
-import { formatClusterSelectionFlags } from '../same-cluster.ts';
-import { StderrStatusLine } from '../status-line.ts';
-import { clusterSelectionFromOptions } from './stop.ts';
-import { createWriteProtectedCliDriver } from './write-access.ts';
+import { clusterSelectionFromOptions } from '../../ops/manage/stop.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
+import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
+import { createWriteProtectedCliDriver } from '../../ops/terminal/write-access.ts';
 
 const INTERRUPTED = 130;
 const ANSWER_PATIENCE_MS = 3_000;
@@ -62,7 +62,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation): 
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */
-const looking = () => Promise.all([import('./open-local.ts'), import('../interactive/open-console.ts')]);
+const looking = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('../interactive/open-console.ts')]);
 
 /** Loads the modules that `start` needs once the nodes run. A failed load is reported when the modules are used. */
 async function preload(invocation: CliCommandInvocation, detach: boolean): Promise<void> {

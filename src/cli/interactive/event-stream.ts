@@ -4,8 +4,8 @@ import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { clusterStatusJson, formatClusterStatus } from '../../ops/commands/status-report.ts';
-import { installInterruptHandler } from '../interrupt.ts';
-import type { CliIo } from '../io.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliIo } from '../../ops/terminal/io.ts';
 
 const EXIT_ON: Partial<Record<NodeJS.Signals, number>> = { SIGTERM: 143, SIGHUP: 129 };
 

@@ -6,9 +6,9 @@ import type { ConsoleOptions } from '../../console/terminal/options.ts';
 import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { isThemeName, THEME_NAMES, type ThemeName } from '../../ops/commands/command.ts';
-import type { CliCommandInvocation } from '../io.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { readUserSettings, shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { ConsoleLessonController } from '../learn/lesson-controller.ts';
-import { readUserSettings, shellCommandHistoryPath } from '../settings-file.ts';
 import { printClusterEventsUntilSignal } from './event-stream.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
 

@@ -7,7 +7,7 @@ import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
-import { type CliCommandInvocation, writeWithBackpressure } from '../io.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
 import { formatStreamedClusterEvent } from './event-stream.ts';
 import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
 

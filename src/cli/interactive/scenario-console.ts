@@ -3,7 +3,7 @@ import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
-import type { CliCommandInvocation } from '../io.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ScenarioNarrator } from './narrator.ts';
 import { runFullScreenConsole } from './open-console.ts';
 

@@ -7,11 +7,11 @@ import { extractLastFailedConsoleCommand } from '../../ops/commands/failure.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
 import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
-import { installInterruptHandler } from '../interrupt.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { printCommandResult, printPartialResult } from '../print.ts';
-import { formatClusterSelectionFlags } from '../same-cluster.ts';
-import { shellCommandHistoryPath } from '../settings-file.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printCommandResult, printPartialResult } from '../../ops/terminal/print.ts';
+import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
+import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
 
 export async function runClusterShellCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals, options } = invocation;

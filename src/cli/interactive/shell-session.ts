@@ -28,8 +28,8 @@ import {
 import { ShellCommandHistory } from '../../ops/shell/line-history.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import { listenForTerminalKeys } from '../../ops/shell/terminal-keys.ts';
-import type { CliIo, GlobalCliOptions } from '../io.ts';
-import { styleDimText } from '../print.ts';
+import type { CliIo, GlobalCliOptions } from '../../ops/terminal/io.ts';
+import { styleDimText } from '../../ops/terminal/print.ts';
 import {
   arrangeWordsInColumns,
   fitLineAroundCursor,

@@ -3,8 +3,8 @@
 import { formatClockTime } from '../../base/text/wording.ts';
 import { summarizeClusterHealth } from '../../console/state/diagnosis.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { shellCommandHistoryPath } from '../settings-file.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { InteractiveShell } from './shell-session.ts';
 import { createFaultPredictionAnnouncer, type ScreenReaderFaultPredictionAnnouncer } from './spoken-predictions.ts';
 

@@ -4,7 +4,7 @@ import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.
 import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../lab/torture/progress.ts';
 import { TORTURE_VERDICT_TEXTS, type TortureReport } from '../../lab/torture/report.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import type { CliCommandInvocation } from '../io.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { runFullScreenConsole } from './open-console.ts';
 
 export interface CompletedTortureRun {

@@ -3,8 +3,8 @@ import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
 import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
 import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { runFullScreenConsole } from '../interactive/open-console.ts';
-import type { CliCommandInvocation } from '../io.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 
 /** Runs a lesson in the console. Resolves with the exit code when the user leaves the console. */

@@ -10,8 +10,8 @@ import { LessonRun } from '../../lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../lab/lesson/text.ts';
 import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { printLinesOrJson } from '../print.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { LessonPagePrinter, lessonTranscriptJson } from './lesson-print.ts';
 import type { LessonProgressStore } from './lesson-progress.ts';
 

@@ -8,9 +8,9 @@ import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
 import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { readUserSettings } from '../../ops/terminal/settings-file.ts';
 import type { ConsoleScenarioPlayer } from '../interactive/scenario-player.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { readUserSettings } from '../settings-file.ts';
 
 type Show = (shown: LessonPage | null) => void;
 

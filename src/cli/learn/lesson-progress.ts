@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import Conf from 'conf';
 import type { Lesson, LessonName } from '../../lab/lesson/lesson.ts';
 import { type LessonProgressState, parseLessonProgress } from '../../lab/lesson/progress.ts';
-import { findJsonFileProblem, userConfigDir } from '../settings-file.ts';
+import { findJsonFileProblem, userConfigDir } from '../../ops/terminal/settings-file.ts';
 
 export class LessonProgressStore {
   /** The file with the user's lesson progress. Null when it is damaged: the file is left unchanged, and no progress is saved. */

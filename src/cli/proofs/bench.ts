@@ -28,10 +28,10 @@ import type { BenchmarkMeasurements } from '../../lab/bench/tally.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
-import { installInterruptHandler } from '../interrupt.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { printLinesOrJson } from '../print.ts';
-import { ProgressBar } from '../progress.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { ProgressBar } from '../../ops/terminal/progress.ts';
 
 export async function runBenchmarkCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals, options } = invocation;

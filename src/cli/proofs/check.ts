@@ -12,9 +12,9 @@ import { renderOperationTimelineText } from '../../check/timeline.ts';
 import { renderOperationTimelineHtml } from '../../check/timeline-html.ts';
 import { keysTouchedByOperation } from '../../check/transactions.ts';
 import { parseIntegerInRange } from '../../ops/commands/flags.ts';
-import type { CliCommandInvocation, CliIo } from '../io.ts';
-import { printLinesOrJson } from '../print.ts';
-import { ProgressBar } from '../progress.ts';
+import type { CliCommandInvocation, CliIo } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { ProgressBar } from '../../ops/terminal/progress.ts';
 
 const MAX_BUDGET = 1_000_000_000_000;
 const PLAIN_WIDTH = 100;

@@ -9,11 +9,11 @@ import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
 import { SimulatedScenarioEnvironment } from '../../lab/scenario/virtual-world.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
 import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { hasInteractiveTerminal } from '../interactive/open-console.ts';
 import { runScenarioInConsole } from '../interactive/scenario-console.ts';
-import { installInterruptHandler } from '../interrupt.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { printLinesOrJson } from '../print.ts';
 import { loadBundledScenarios, readScenarioScript, resolveScenarioPath, scenarioNameFromPath } from './scenario-files.ts';
 import {
   createEnterKeyNarrationPacer,

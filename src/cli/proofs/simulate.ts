@@ -7,10 +7,10 @@ import { type SimResult, type SimRunOptions, simulateCluster } from '../../lab/s
 import { shrinkFaultSchedule } from '../../lab/sim/shrink.ts';
 import type { SimTraceLine } from '../../lab/sim/trace.ts';
 import { parseIntegerInRange } from '../../ops/commands/flags.ts';
-import { installInterruptHandler } from '../interrupt.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { printLinesOrJson } from '../print.ts';
-import { ProgressBar } from '../progress.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { ProgressBar } from '../../ops/terminal/progress.ts';
 import {
   formatSimulationFailure,
   formatSimulationOptions,

@@ -16,12 +16,12 @@ import type { TortureOptions, TortureResult } from '../../lab/torture/result.ts'
 import { TortureRunner } from '../../lab/torture/run.ts';
 import type { TortureRunContext } from '../../lab/torture/run-context.ts';
 import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
 import { hasInteractiveTerminal } from '../interactive/open-console.ts';
 import { type CompletedTortureRun, type RunTortureTestFunction, runTortureInConsole } from '../interactive/torture-console.ts';
-import { installInterruptHandler } from '../interrupt.ts';
-import type { CliCommandInvocation } from '../io.ts';
-import { printLinesOrJson } from '../print.ts';
-import { StderrStatusLine } from '../status-line.ts';
 
 interface Wanted extends TortureOptions {
   readonly nodes: number;

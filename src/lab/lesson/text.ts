@@ -1,5 +1,6 @@
 /** Texts in English and Chinese for lessons. The type of such a text requires both languages. */
-export const LESSON_LANGUAGES = ['en', 'zh'] as const;
+import { LESSON_LANGUAGES } from '../../ops/commands/command.ts';
+
 export type LessonLanguage = (typeof LESSON_LANGUAGES)[number];
 export type BilingualText = Readonly<Record<LessonLanguage, string>>;
 

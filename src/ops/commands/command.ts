@@ -191,3 +191,5 @@ export interface CommandSpec {
   readonly action?: (context: CommandContext, args: ParsedCommandArguments) => ClusterAction | null;
   readonly run: (context: CommandContext, args: ParsedCommandArguments) => Promise<CommandResult>;
 }
+
+export const LESSON_LANGUAGES = ['en', 'zh'] as const;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { InteractiveShell } from '../../../src/cli/interactive/shell-session.ts';
-import type { CliIo, GlobalCliOptions } from '../../../src/cli/io.ts';
+import type { CliIo, GlobalCliOptions } from '../../../src/ops/terminal/io.ts';
 import { clusterStatusOf, type FakeCluster, fakeCluster } from '../../ops/commands/fake-cluster.ts';
 import { FakeInput, FakeOutput } from '../../support/screen.ts';
 

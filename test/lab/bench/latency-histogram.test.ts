@@ -3,8 +3,8 @@ import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { renderProgressBar } from '../../../src/base/text/progress-bar.ts';
 import { arrangeWordsInColumns, fitLineAroundCursor } from '../../../src/cli/interactive/shell-view.ts';
-import { ProgressBar } from '../../../src/cli/progress.ts';
 import { LatencyHistogram } from '../../../src/lab/bench/latency-histogram.ts';
+import { ProgressBar } from '../../../src/ops/terminal/progress.ts';
 
 describe('the latencies of a load', () => {
   it('agrees with a sorted array, to the width of a bucket', () => {

@@ -1,0 +1,179 @@
+/**
+ * `backup FILE`: writes all keys at one revision, page by page. `backup --verify FILE`: checks that a backup is
+ * complete and undamaged.
+ */
+import { asRevision, asWallClockTime } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
+import { clientSupportsTransactions } from '../../client/transactional-client.ts';
+import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
+import { commandResultFromError } from '../commands/failure.ts';
+import { installInterruptHandler } from '../terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
+import { ProgressBar } from '../terminal/progress.ts';
+import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
+import { verifyBackupFile } from './backup-file.ts';
+
+const PAGE_DEADLINE_MS = 30_000;
+
+export async function runBackupCommand(invocation: CliCommandInvocation): Promise<number> {
+  const { io, globals, args, options } = invocation;
+  const path = args[0] ?? '-';
+  if (options['verify'] === true) return verify(invocation, path);
+  const revision = revisionFrom(options['rev']);
+  const toOutput = isStandardOutputPath(path);
+  if (toOutput && (globals.json || io.out.isTTY === true)) {
+    const what = globals.json ? '--json and the backup cannot share standard output' : 'a backup is no text for a terminal';
+    throw new UsageError(what, { next: 'name a file' });
+  }
+  const driver = await io.open(globals, { watch: false });
+  const interrupt = installInterruptHandler();
+  const startedAt = performance.now();
+  try {
+    const target = await openExportTarget(path, io.out, interrupt.signal);
+    const made = await writeBackup(invocation, { kv: driver.kv, target, revision, signal: interrupt.signal });
+    const seconds = (performance.now() - startedAt) / 1_000;
+    const summary = `saved ${describeBackup(made)} in ${formatElapsedTime(seconds * 1_000)}`;
+    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}`], { file: path, ...jsonOf(made), seconds });
+    else if (!globals.quiet) io.err.write(`${summary}\n`);
+    return 0;
+  } finally {
+    interrupt.done();
+    await driver.close();
+  }
+}
+
+function revisionFrom(text: unknown): number | null {
+  if (text === undefined) return null;
+  if (typeof text === 'string' && /^\d{1,15}$/.test(text)) return Number(text);
+  throw new UsageError(`--rev cannot be "${String(text)}"`, { next: 'a revision, such as 1200' });
+}
+
+interface BackupSummary {
+  readonly keys: number;
+  readonly revision: number;
+  /** Wall-clock time of the backup, in milliseconds since 1970. */
+  readonly time: number;
+  readonly keysHash: string;
+}
+
+export function describeBackup({ keys, revision, time, keysHash }: BackupSummary): string {
+  return `${formatCountWithNoun(keys, 'key')} at revision ${revision} of ${new Date(time).toISOString()}, hash ${keysHash}`;
+}
+
+const jsonOf = ({ keys, revision, time, keysHash }: BackupSummary): object => ({
+  keys,
+  revision,
+  time: new Date(time).toISOString(),
+  hash: keysHash,
+});
+
+async function verify({ io, globals }: CliCommandInvocation, path: string): Promise<number> {
+  try {
+    const found = await verifyBackupFile(path, io.input);
+    await printLinesOrJson(io, globals, [`${path === '-' ? 'standard input' : path} is valid: ${describeBackup(found)}`], {
+      file: path,
+      valid: true,
+      ...jsonOf(found),
+    });
+    return 0;
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    return printCommandResult(io, globals, { ...commandResultFromError(error, false), exit: 5 });
+  }
+}
+
+interface BackupWork {
+  readonly kv: KvClient;
+  readonly target: ExportTarget;
+  /** The store revision to back up; null for the newest. */
+  readonly revision: number | null;
+  readonly signal: AbortSignal;
+}
+
+async function writeBackup({ io, globals, args }: CliCommandInvocation, work: BackupWork): Promise<BackupSummary> {
+  const { target } = work;
+  const progress = new ProgressBar(io.err, globals.quiet);
+  try {
+    const made = await retryReadWhenCompacted(async (attempt) => {
+      if (attempt > 1) await target.beginAnew?.();
+      try {
+        return await writePages(work, progress);
+      } catch (error) {
+        const isForgotten = error instanceof RpcError && error.kind === 'COMPACTED';
+        if (isForgotten && target.beginAnew === null && work.revision === null) throw incomplete(error);
+        throw error;
+      }
+    });
+    await target.finish();
+    return made;
+  } catch (error) {
+    await target.discard();
+    if (error instanceof RpcError && error.kind === 'COMPACTED' && work.revision === null) throw tooManyWrites(error);
+    const isOfSystem = error instanceof Error && 'syscall' in error;
+    throw isOfSystem ? new Error(`cannot write ${args[0] ?? '-'}: ${error.message}`) : error;
+  } finally {
+    progress.end();
+  }
+}
+
+function tooManyWrites(error: RpcError): Error {
+  const why = `more was written during the backup than the nodes keep (${error.data.detail ?? error.message})`;
+  return new Error(
+    `no backup was made: ${why}; raise "historyChanges" in each node.json, or repeat the backup with fewer writes`,
+  );
+}
+
+/**
+ * Converts the RpcError of an interrupted backup to a plain Error: on COMPACTED a caller would restart the backup,
+ * although part of it was already written.
+ */
+function incomplete(error: RpcError): Error {
+  const why = `more was written during the backup than the nodes keep (${error.data.detail ?? error.message})`;
+  return new Error(`the backup is incomplete: ${why}; save it to a file, which restarts by itself`);
+}
+
+async function writePages({ kv, target, revision, signal }: BackupWork, progress: ProgressBar): Promise<BackupSummary> {
+  const reading = { deadlineMs: PAGE_DEADLINE_MS, signal, ...(revision === null ? {} : { revision }) };
+  const time = asWallClockTime(Date.now());
+  let encoder: BackupEncoder | null = null;
+  let at = 0;
+  let keys = 0;
+  let hasLeases = false;
+  for await (const page of readRangePages(kv, {}, reading)) {
+    if (encoder === null) {
+      at = page.revision;
+      encoder = new BackupEncoder(asRevision(at), time);
+      await target.write(encoder.begin());
+    }
+    const bytes = encoder.add(page.kvs);
+    if (bytes.length > 0) await target.write(bytes);
+    keys += page.kvs.length;
+    hasLeases ||= page.kvs.some(({ lease }) => lease !== undefined);
+    progress.update({ done: keys, total: page.count, count: keys, noun: 'keys' });
+  }
+  if (encoder === null) throw new Error('the nodes answered without a page');
+  const { bytes, keysHash } = encoder.end(hasLeases ? await readLeaseTtls(kv, signal) : new Map());
+  await target.write(bytes);
+  return { keys, revision: at, time, keysHash };
+}
+
+/** Reads the leases of the store, to save them in the backup: the time to live in milliseconds of each one, by id. */
+async function readLeaseTtls(kv: KvClient, signal: AbortSignal): Promise<ReadonlyMap<number, number>> {
+  const ttlsMs = new Map<number, number>();
+  if (!clientSupportsTransactions(kv)) return ttlsMs;
+  for (let after = 0, more = true; more; ) {
+    const page = await kv.listLeases({ after, signal, deadlineMs: PAGE_DEADLINE_MS });
+    for (const { id, ttlMs } of page.leases) {
+      ttlsMs.set(id, ttlMs);
+      after = id;
+    }
+    more = page.more && page.leases.length > 0;
+  }
+  return ttlsMs;
+}

@@ -1,0 +1,99 @@
+/** `inspect DIR`: prints what a stopped node has on its disk. */
+
+import { alignTextColumns } from '../../base/text/columns.ts';
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-state.ts';
+import { formatRaftLogRow } from '../../store/replica/log-row.ts';
+import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
+import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
+import { parseIntegerInRange } from '../commands/flags.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+
+const DEFAULT_ENTRIES = 5;
+const MAX_ENTRIES = 1_000_000;
+
+/** Inspects a stopped node's disk and prints what is on it. Resolves with exit code 5 if anything is damaged, else 0. */
+export async function runInspectCommand({ io, globals, args, options }: CliCommandInvocation): Promise<number> {
+  const wanted = options['entries'];
+  const count = typeof wanted === 'string' ? parseIntegerInRange(wanted, '--entries', 0, MAX_ENTRIES) : DEFAULT_ENTRIES;
+  const found = await readStoppedNodeData(args[0] ?? '.');
+  const newest = newestEntries(found, count);
+  await printLinesOrJson(io, globals, linesOf(found, newest), jsonOf(found, newest));
+  return found.damage.length === 0 ? 0 : 5;
+}
+
+function newestEntries({ entries, last }: DataDirectoryInspection, count: number): readonly LogEntry[] {
+  const newest: LogEntry[] = [];
+  for (const entry of entries) if (entry.index > last.index - count) newest.push(entry);
+  return newest;
+}
+
+function linesOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): readonly string[] {
+  const { owner, hardState, snapshot, snapshots, segments, entries, offset, last, commitIndex } = found;
+  const bytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const vote = hardState === null ? 'lost' : `${hardState.term}, voted for ${hardState.votedFor ?? 'nobody'}`;
+  const range = entries.length === 0 ? `no entry after ${offset.index}` : `entries ${offset.index + 1} to ${last.index}`;
+  const state =
+    snapshot === null ? [] : [`${formatCountWithNoun(snapshot.machine.size, 'key')} at revision ${snapshot.machine.revision}`];
+  const rows = [
+    ['node', `${owner.nodeId} of cluster ${owner.clusterId}`],
+    ['data', found.dir],
+    ['term', hardState?.repairFrom == null ? vote : `${vote}; it repairs its log and has no vote`],
+    ['log', `${range}, last of term ${last.term}, committed up to ${commitIndex} or more`],
+    ['', `${formatCountWithNoun(segments.length, 'segment')}, ${formatByteSize(bytes)}`],
+    ['members', describeMembers(found.configuration)],
+    ...snapshots.map(({ last: end, sizeBytes }, i) => [
+      i === 0 ? 'snapshots' : '',
+      [
+        `up to entry ${end.index} of term ${end.term}, ${formatByteSize(sizeBytes)}`,
+        ...(i === snapshots.length - 1 ? state : []),
+      ].join(', '),
+    ]),
+    ...(found.tornBytes === 0
+      ? []
+      : [['unfinished', `${formatByteSize(found.tornBytes)} of an unfinished write that was never acknowledged`]]),
+    ...found.damage.map((damage, i) => [i === 0 ? 'DAMAGE' : '', describeStorageDamage(damage)]),
+  ];
+  const log = newest.map(formatRaftLogRow).map(({ index, term, text }) => [String(index), `term ${term}`, text]);
+  return [...alignTextColumns(rows), ...(log.length === 0 ? [] : ['', 'newest entries', ...alignTextColumns(log, [0])])];
+}
+
+export const describeStorageDamage = ({ file, offset, detail }: StorageDamage): string =>
+  `${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}`;
+
+function describeMembers(configuration: MembershipConfiguration | null): string {
+  if (configuration === null) return 'as its node.json says';
+  const { voters, outgoing, learners } = configuration;
+  const others = [
+    ...(outgoing.length === 0 ? [] : [`leaving: ${outgoing.join(', ')}`]),
+    ...(learners.length === 0 ? [] : [`learners: ${learners.join(', ')}`]),
+  ];
+  return [voters.join(', '), ...others].join('; ');
+}
+
+function jsonOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): object {
+  const { owner, hardState, snapshot, entries, offset, last } = found;
+  return {
+    node: owner.nodeId,
+    clusterId: owner.clusterId,
+    dir: found.dir,
+    term: hardState?.term ?? null,
+    votedFor: hardState?.votedFor ?? null,
+    repairing: hardState?.repairFrom != null,
+    log: {
+      first: entries.length === 0 ? null : offset.index + 1,
+      last: last.index,
+      lastTerm: last.term,
+      committed: found.commitIndex,
+    },
+    segments: found.segments,
+    snapshots: found.snapshots.map(({ file, last: end, sizeBytes }) => ({ file, index: end.index, term: end.term, sizeBytes })),
+    state: snapshot === null ? null : { keys: snapshot.machine.size, revision: snapshot.machine.revision },
+    members: found.configuration,
+    tornBytes: found.tornBytes,
+    damage: found.damage,
+    entries: newest.map(formatRaftLogRow),
+  };
+}

@@ -1,0 +1,85 @@
+/** `recover`: restores a cluster that has lost a majority of its disks from the remaining ones. */
+
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { findCluster } from '../cluster/files/find-cluster.ts';
+import {
+  type ClusterRecoveryResult,
+  planLocalClusterRecovery,
+  planSingleNodeClusterRecovery,
+  readNodeConfigFromFolder,
+  recoverAsSingleNodeCluster,
+  recoverClusterFromSurvivor,
+} from '../cluster/recovery/recover-cluster.ts';
+import { type ClusterRecoveryPlan, majorityVoterCount } from '../cluster/recovery/survivors.ts';
+import { clusterSelectionFromOptions } from '../manage/stop.ts';
+import { canPromptUser, promptForLine } from '../terminal/ask.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
+import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
+
+export async function runRecoverCommand(invocation: CliCommandInvocation): Promise<number> {
+  const folder = invocation.args[0];
+  if (folder !== undefined) return recoverNode(invocation, folder);
+  assertClusterNotReadOnly(invocation.io.env, invocation.globals.cluster);
+  const { dir, file } = await findCluster(clusterSelectionFromOptions(invocation.globals));
+  const plan = await planLocalClusterRecovery(dir, file);
+  if (!(await isConfirmed(invocation, plan, file.name))) return 1;
+  const result = await recoverClusterFromSurvivor(dir, file, plan);
+  return report(invocation, plan, result, `start it: raftkv-tui start${formatClusterSelectionFlags(invocation)}`);
+}
+
+async function recoverNode(invocation: CliCommandInvocation, path: string): Promise<number> {
+  const folder = await readNodeConfigFromFolder(path);
+  const plan = await planSingleNodeClusterRecovery(folder);
+  if (!(await isConfirmed(invocation, plan, folder.config.id))) return 1;
+  const result = await recoverAsSingleNodeCluster(folder, plan);
+  return report(invocation, plan, result, `start it: raftkv-tui node --config ${quoteWordIfNeeded(folder.path)}`);
+}
+
+async function isConfirmed({ io, globals }: CliCommandInvocation, plan: ClusterRecoveryPlan, name: string): Promise<boolean> {
+  const lines = describePlan(plan);
+  if (!globals.json) for (const line of lines) io.err.write(`${line}\n`);
+  if (globals.yes) return true;
+  if (!canPromptUser(io)) {
+    const message = globals.json ? lines.join(' ') : 'recover drops the data that was only on the lost disks';
+    throw new UsageError(message, { next: 'add --yes to confirm' });
+  }
+  const answer = await promptForLine(io, `Give up the lost disks for good? Type ${name}: `);
+  if (answer?.trim() === name) return true;
+  io.err.write('nothing was changed\n');
+  return false;
+}
+
+function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRecoveryPlan): readonly string[] {
+  const { index, term } = best.last;
+  const rows = nodes.map(({ id, last, state, problem }) => {
+    const has = last === null || state === 'empty' ? '' : `, has everything up to entry ${last.index} of term ${last.term}`;
+    return `${id}  ${state}${has}${problem === null ? '' : `: ${problem}`}`;
+  });
+  const others = voters.filter((voter) => nodes.every(({ id, state }) => id !== voter || state !== 'whole'));
+  const loss = losesNothing
+    ? `No acknowledged write is lost: each was on ${majorityVoterCount(voters)} of ${voters.length} disks.`
+    : `Later entries that only ${joinWithConjunction(others)} had are lost. Their number is unknown.`;
+  const choice = `${best.owner.nodeId} has the most: up to entry ${index} of term ${term}, made ${new Date(lastTime).toISOString()}.`;
+  return [...rows, choice, loss];
+}
+
+async function report(
+  { io, globals }: CliCommandInvocation,
+  { best, losesNothing, nodes }: ClusterRecoveryPlan,
+  result: ClusterRecoveryResult,
+  next: string,
+): Promise<number> {
+  const { keys, revision, kept, clusterId } = result;
+  const lines = [
+    `recovered ${formatCountWithNoun(keys, 'key')} from ${best.owner.nodeId}; the revision is ${revision}`,
+    ...kept.map((path) => `  the old data: ${path}`),
+    `  ${next}`,
+  ];
+  const from = { from: best.owner.nodeId, lastIndex: best.last.index, lastTerm: best.last.term };
+  await printLinesOrJson(io, globals, lines, { ...from, losesNothing, nodes, keys, revision, clusterId, kept });
+  return 0;
+}

@@ -1,0 +1,91 @@
+/** `restore FILE`: creates a new cluster with the keys of a backup. */
+import { LIMITS } from '../../base/limits.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
+import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
+import { createNodeDeploymentFolders } from '../cluster/files/machine-folders.ts';
+import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
+import {
+  createRestoredClusterInitialData,
+  type RestoredClusterInitialData,
+  raiseRestoredStoreRevision,
+  writeInitialNodeData,
+} from '../cluster/recovery/seed-data.ts';
+import { parseIntegerInRange } from '../commands/flags.ts';
+import { describeNodeDeploymentFolders } from '../manage/init.ts';
+import { clusterSelectionFromOptions } from '../manage/stop.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
+import { loadBackupFile } from './backup-file.ts';
+
+const DEFAULT_NODES = 5;
+
+export async function runRestoreCommand(invocation: CliCommandInvocation): Promise<number> {
+  const { node, out } = invocation.options;
+  if (node === undefined && out === undefined) return restoreHere(invocation);
+  if (!Array.isArray(node) || typeof out !== 'string') {
+    throw new UsageError('--node and --out belong together', { next: 'leave both out for a cluster on this machine' });
+  }
+  return restoreForMachines(invocation, node.map(String), out);
+}
+
+async function restoreHere(invocation: CliCommandInvocation): Promise<number> {
+  const { io, globals, args } = invocation;
+  const count = args[1] === undefined ? DEFAULT_NODES : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
+  const which = clusterSelectionFromOptions(globals);
+  if (!globals.yes) await assertClusterNameFree(which);
+  const restored = await load(invocation);
+  const { dir, file } = await createClusterFromBackup({ ...which, count, replaces: globals.yes }, restored.seed);
+  const lines = [...describe(restored, file.name), `  start:     raftkv-tui start${formatClusterSelectionFlags(invocation)}`];
+  const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
+  await printLinesOrJson(io, globals, lines, { ...cluster, ...jsonOf(restored) });
+  return 0;
+}
+
+async function restoreForMachines(invocation: CliCommandInvocation, nodes: readonly string[], out: string): Promise<number> {
+  const { io, globals, args } = invocation;
+  if (args[1] !== undefined) throw new UsageError('the number of nodes is that of --node', { next: `leave out "${args[1]}"` });
+  const machines = parseMachineAddresses(nodes);
+  if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
+  const voters = machines.map(({ id }) => id);
+  const restored = await load(invocation);
+  const created = await createNodeDeploymentFolders({
+    out,
+    machines,
+    fillDataDir: (dataDir, { id, clusterId }) => writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
+  });
+  const lines = [...describe(restored, created.clusterName), ...describeNodeDeploymentFolders(created, machines)];
+  await printLinesOrJson(io, globals, lines, { ...created, ...jsonOf(restored) });
+  return 0;
+}
+
+interface LoadedBackup {
+  readonly description: BackupDescription;
+  readonly seed: RestoredClusterInitialData;
+}
+
+async function load({ io, args }: CliCommandInvocation): Promise<LoadedBackup> {
+  const { machine, description } = await loadBackupFile(args[0] ?? '-', io.input);
+  const now = Date.now();
+  const raised = raiseRestoredStoreRevision(machine, description.time, now);
+  return { description, seed: createRestoredClusterInitialData(raised, description.last, description.last.term, now) };
+}
+
+function describe({ description, seed }: LoadedBackup, cluster: string): readonly string[] {
+  const { keys, keysHash, revision, time } = description;
+  const what = `${formatCountWithNoun(keys, 'key')} of ${new Date(time).toISOString()}`;
+  return [
+    `restored ${what} to ${cluster}, hash ${keysHash}`,
+    `  revision:  ${seed.machine.revision} (was ${revision}), so that watches do not mix the two clusters`,
+  ];
+}
+
+const jsonOf = ({ description, seed }: LoadedBackup): object => ({
+  keys: description.keys,
+  time: new Date(description.time).toISOString(),
+  revision: seed.machine.revision,
+  backupRevision: description.revision,
+  hash: description.keysHash,
+});

@@ -1,0 +1,19 @@
+import { assignNewClusterIdentity } from '../cluster/launch/separate.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
+import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
+import { clusterSelectionFromOptions } from './stop.ts';
+
+export async function runSeparateCopiedClusterCommand(invocation: CliCommandInvocation): Promise<number> {
+  const { io, globals } = invocation;
+  assertClusterNotReadOnly(io.env, globals.cluster);
+  const { dir, file } = await assignNewClusterIdentity(clusterSelectionFromOptions(globals));
+  const lines = [
+    `${file.name} is a cluster of its own: new id, new ports, new tokens; the data is as it was`,
+    ...file.nodes.map(({ id, url }) => `  ${id}  ${url}`),
+    `  start:  raftkv-tui start${formatClusterSelectionFlags(invocation)}`,
+  ];
+  await printLinesOrJson(io, globals, lines, { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes });
+  return 0;
+}

@@ -1,0 +1,83 @@
+/** Selects an etcd cluster and its login: from the options, else from the environment variables of etcdctl. */
+import { readFile } from 'node:fs/promises';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { EtcdCredentials } from '../etcd/http-transport.ts';
+
+/** Login options that only etcd clusters take; null for each that was not given. */
+export interface EtcdLoginOptions {
+  readonly certFile: string | null;
+  readonly keyFile: string | null;
+  /** User of the etcd cluster: `NAME`, or `NAME:PASSWORD` as etcdctl has it. */
+  readonly user: string | null;
+  readonly passwordFile: string | null;
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Whether a URL belongs to an etcd cluster: `http://` and `https://` are URLs of etcd, `ws://` and `wss://` those of this store.
+ */
+export const isEtcdUrl = (url: string): boolean => /^https?:\/\//.test(url);
+
+export const isClusterUrl = (word: string): boolean => /^(?:wss?|https?):\/\//.test(word);
+
+/** Splits words into the URLs of nodes. One word may hold several, separated by commas, as in `$ETCDCTL_ENDPOINTS`. */
+export function parseUrlList(words: readonly string[]): readonly string[] {
+  return words.flatMap((word) => word.split(',')).filter((url) => url !== '');
+}
+
+/**
+ * Reads the URLs of an etcd cluster from the environment as etcdctl does: default address without the variable, plain HTTP
+ * without a scheme.
+ */
+export function readEtcdEndpoints(env: Environment): readonly string[] {
+  const listed = parseUrlList([env['ETCDCTL_ENDPOINTS'] || 'http://127.0.0.1:2379']);
+  return listed.map((url) => (isEtcdUrl(url) ? url : `http://${url}`));
+}
+
+export async function readEtcdCredentials(
+  options: EtcdLoginOptions | undefined,
+  caFile: string | null,
+  env: Environment,
+): Promise<EtcdCredentials> {
+  const [user = null, password = null] = splitUser(options?.user ?? env['ETCDCTL_USER'] ?? null);
+  const [ca, cert, key] = await Promise.all([
+    readPem(caFile ?? env['ETCDCTL_CACERT'] ?? null, '--ca'),
+    readPem(options?.certFile ?? env['ETCDCTL_CERT'] ?? null, '--cert'),
+    readPem(options?.keyFile ?? env['ETCDCTL_KEY'] ?? null, '--key'),
+  ]);
+  if ((cert === null) !== (key === null))
+    throw new UsageError(`${cert === null ? '--key' : '--cert'} needs ${cert === null ? '--cert' : '--key'}`, {
+      next: 'a client certificate has both files: --cert FILE --key FILE',
+    });
+  const secret = password ?? (await readPassword(options?.passwordFile ?? null)) ?? env['ETCDCTL_PASSWORD'] ?? null;
+  if (user !== null && secret === null)
+    throw new UsageError(`the password of ${user} is missing`, { next: 'give --password-file FILE, or set ETCDCTL_PASSWORD' });
+  return { ca, cert, key, user, password: secret };
+}
+
+function splitUser(text: string | null): readonly [string | null, string | null] {
+  if (text === null || text === '') return [null, null];
+  const colon = text.indexOf(':');
+  return colon < 0 ? [text, null] : [text.slice(0, colon), text.slice(colon + 1)];
+}
+
+async function readPem(path: string | null, option: string): Promise<string | null> {
+  if (path === null || path === '') return null;
+  const text = await readText(path, option);
+  if (text.includes('-----BEGIN ')) return text;
+  throw new UsageError(`${path} is no PEM file`, { next: `${option} takes a file with -----BEGIN …-----` });
+}
+
+async function readPassword(path: string | null): Promise<string | null> {
+  return path === null ? null : (await readText(path, '--password-file')).replace(/\r?\n$/, '');
+}
+
+async function readText(path: string, option: string): Promise<string> {
+  try {
+    return await readFile(path, 'utf8');
+  } catch (error) {
+    throw new UsageError(`${option}: ${errorMessageOf(error)}`, { next: `${option} FILE` });
+  }
+}

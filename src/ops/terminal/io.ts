@@ -1,0 +1,112 @@
+/** The streams, the environment and the clusters that a command uses. Tests pass their own. */
+import type { ClusterDriver } from '../cluster/driver.ts';
+import { isPathRatherThanClusterName } from '../cluster/files/home.ts';
+import { type EtcdLoginOptions, isEtcdUrl, readEtcdCredentials } from './etcd-target.ts';
+
+export interface TextSink {
+  write(text: string | Uint8Array): boolean;
+  once(event: 'drain', listener: () => void): unknown;
+  readonly isTTY?: boolean;
+  readonly columns?: number;
+}
+
+/**
+ * Selects a cluster: one on this machine by name, one that spans several machines by its `init` folder, or any by the
+ * URLs of its nodes.
+ */
+export interface ClusterTarget {
+  readonly home: string | null;
+  readonly cluster: string;
+  readonly urls: readonly string[];
+  readonly tokenFile: string | null;
+  readonly caFile: string | null;
+  /** Login options, used only if the URLs belong to an etcd cluster. */
+  readonly etcd?: EtcdLoginOptions;
+}
+
+export interface CliDriverOptions {
+  /** Whether the cluster driver keeps the cluster status up to date by itself. */
+  readonly watch: boolean;
+  /** Whether the cluster driver stops the nodes when it closes. */
+  readonly ownsNodes?: boolean;
+  /** Whether the cluster driver refuses changes until the user allows them. Default false. */
+  readonly isReadOnly?: boolean;
+}
+
+export interface CliIo {
+  readonly out: TextSink;
+  readonly err: TextSink;
+  readonly input: NodeJS.ReadStream;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly open: (target: ClusterTarget, options: CliDriverOptions) => Promise<ClusterDriver>;
+}
+
+/** Global options of the command line, valid before and after the command. */
+export interface GlobalCliOptions extends ClusterTarget {
+  readonly json: boolean;
+  /** Whether command results that have columns are printed as tables. */
+  readonly table?: boolean;
+  readonly color: boolean;
+  readonly quiet: boolean;
+  readonly yes: boolean;
+  /** The error of a preferences file that may select a cluster but cannot be read; null if there is none. */
+  readonly unclear?: string | null;
+}
+
+/** One call of a command from the command line, with its arguments and options. */
+export interface CliCommandInvocation {
+  readonly io: CliIo;
+  readonly globals: GlobalCliOptions;
+  readonly args: readonly string[];
+  /** The command's name as the user typed it: its own name or an alias. */
+  readonly word: string;
+  /** Values of the command's options by camel-cased option name; `true` for a switch. */
+  readonly options: Readonly<Record<string, unknown>>;
+}
+
+export function createProcessIo(): CliIo {
+  return { out: process.stdout, err: process.stderr, input: process.stdin, env: process.env, open: openTarget };
+}
+
+/** Opens the cluster that a command acts on, behind a write gate, which refuses changes to read-only clusters. */
+async function openTarget(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
+  const driver = await openUnprotected(target, options);
+  const { createWriteProtectedCliDriver } = await import('./write-access.ts');
+  return createWriteProtectedCliDriver(driver, { env: process.env, isOpen: options.isReadOnly !== true });
+}
+
+async function openUnprotected(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
+  if (target.urls.some(isEtcdUrl)) return openEtcdUrls(target, options);
+  const { connectRemoteClusterByFolder, connectClusterByUrls } = await import('../cluster/open-driver.ts');
+  if (target.urls.length > 0) {
+    const { UsageError } = await import('../../base/usage-error.ts');
+    if (target.tokenFile === null)
+      throw new UsageError('a cluster given by urls needs its token', { next: 'add --token-file FILE' });
+    const caFile = target.caFile === null ? {} : { caFile: target.caFile };
+    return connectClusterByUrls(target.urls, target.tokenFile, { watch: options.watch, ...caFile });
+  }
+  if (isPathRatherThanClusterName(target.cluster)) return connectRemoteClusterByFolder(target.cluster, { watch: options.watch });
+  const home = target.home === null ? {} : { home: target.home };
+  const { openLocalClusterOfAnyEngine } = await import('./open-local.ts');
+  return openLocalClusterOfAnyEngine(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });
+}
+
+async function openEtcdUrls({ caFile, etcd, urls }: ClusterTarget, { watch }: CliDriverOptions): Promise<ClusterDriver> {
+  const other = urls.find((url) => !isEtcdUrl(url));
+  if (other !== undefined) {
+    const { UsageError } = await import('../../base/usage-error.ts');
+    throw new UsageError(`${other} is no url of etcd`, {
+      next: 'name the members of one cluster: http:// and https:// are etcd',
+    });
+  }
+  const { openEtcdCluster } = await import('../etcd/open-etcd.ts');
+  return openEtcdCluster(urls, { watch, credentials: await readEtcdCredentials(etcd, caFile, process.env) });
+}
+
+/** Writes text to an output stream. While the stream's buffer is full, waits until its reader has caught up. */
+export function writeWithBackpressure(sink: TextSink, text: string | Uint8Array): Promise<void> {
+  return new Promise((resolve) => {
+    if (sink.write(text)) resolve();
+    else sink.once('drain', () => resolve());
+  });
+}

@@ -1,0 +1,80 @@
+/** Prints the results and errors of commands. With --json, standard output has one JSON document and nothing else. */
+import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
+import type { CommandResult, PartialCommandResult } from '../commands/command.ts';
+import { commandResultFromError, isFailedCommandResult } from '../commands/failure.ts';
+import {
+  formatCommandResultAsJson,
+  formatCommandResultForPipe,
+  formatCommandResultForTerminal,
+  stringifyTerminalSafeJson,
+} from '../commands/render-result.ts';
+import { type CliIo, type GlobalCliOptions, writeWithBackpressure } from './io.ts';
+
+type Style = Pick<GlobalCliOptions, 'json' | 'color'>;
+
+export async function printCommandResult(io: CliIo, style: Style, result: CommandResult): Promise<number> {
+  // An empty result means that the command printed its lines while it ran.
+  if (result.json === null && result.lines.length === 0 && result.exit === 0) return result.programExit ?? 0;
+  if (style.json) await writeWithBackpressure(io.out, formatCommandResultAsJson(result));
+  else if (isFailedCommandResult(result)) printFailure(io, result);
+  else if (io.out.isTTY === true) await writeWithBackpressure(io.out, terminalText(result, style.color));
+  else {
+    await writeWithBackpressure(io.out, toOutputBytes(formatCommandResultForPipe(result)));
+    if (result.raw === '' && result.exit !== 0) io.err.write(`${formatCommandResultForTerminal(result).join('\n')}\n`);
+    if (result.notice !== undefined) io.err.write(`raftkv-tui: ${escapeForTerminal(result.notice)}\n`);
+  }
+  return result.exit;
+}
+
+/** Prints a part of a command's result before the command has ended. */
+export async function printPartialResult(
+  io: CliIo,
+  style: Style & Partial<Pick<GlobalCliOptions, 'quiet'>>,
+  { lines, json, notice, raw }: PartialCommandResult,
+): Promise<void> {
+  const isForPeople = io.out.isTTY === true && !style.json;
+  if (notice !== undefined && !isForPeople && style.quiet !== true) io.err.write(`raftkv-tui: ${escapeForTerminal(notice)}\n`);
+  if (style.json) return json === null ? undefined : writeWithBackpressure(io.out, `${stringifyTerminalSafeJson(json)}\n`);
+  await writeWithBackpressure(
+    io.out,
+    isForPeople ? lines.map((line) => `${escapeForTerminal(line)}\n`).join('') : toOutputBytes(raw),
+  );
+}
+
+/** Converts a stored value that is not UTF-8 from its text form back to its bytes. Other text stays text. */
+function toOutputBytes(text: string): string | Uint8Array {
+  return isNonUtf8ByteText(text) ? textToBytes(text) : text;
+}
+
+/** Prints the result of a command that exists only on the command line: lines of text, or with --json a JSON object. */
+export async function printLinesOrJson(io: CliIo, style: Style, lines: readonly string[], json: unknown): Promise<void> {
+  await writeWithBackpressure(
+    io.out,
+    style.json ? `${stringifyTerminalSafeJson(json)}\n` : lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
+  );
+}
+
+export async function printCommandError(io: CliIo, style: Style, error: unknown, changes = false): Promise<number> {
+  if (io.env['RAFTKV_DEBUG'] === '1' && error instanceof Error) io.err.write(`${error.stack ?? error.message}\n`);
+  return printCommandResult(io, style, commandResultFromError(error, changes));
+}
+
+/** Prints the error of a failed command in one line, and the next step for the user below it. */
+function printFailure(io: CliIo, result: CommandResult): void {
+  const [first = '', ...others] = formatCommandResultForTerminal(result);
+  io.err.write(`raftkv-tui: ${first.replace(/^\(error\) /, '')}\n${others.map((line) => `${line}\n`).join('')}`);
+}
+
+function terminalText(result: CommandResult, color: boolean): string {
+  const trailer = result.trailer === undefined ? '' : styleDimText(`${escapeForTerminal(result.trailer)}\n`, color);
+  return (
+    formatCommandResultForTerminal(result)
+      .map((line) => `${line}\n`)
+      .join('') + trailer
+  );
+}
+
+export function styleDimText(text: string, color: boolean): string {
+  return color && text !== '' ? `\x1b[2m${text}\x1b[22m` : text;
+}

@@ -1,0 +1,130 @@
+/** Writes an export: to a file that appears only when it is complete, or directly to a pipe, a device or standard output. */
+import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
+import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { Socket } from 'node:net';
+import { dirname, resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { UsageError } from '../../base/usage-error.ts';
+import { type TextSink, writeWithBackpressure } from '../terminal/io.ts';
+
+export interface ExportTarget {
+  write(data: string | Uint8Array): Promise<unknown>;
+  /** Discards the output of the export so far, so that it can start again; null when the output cannot be taken back. */
+  readonly beginAnew: (() => Promise<void>) | null;
+  /** Completes the export. Resolves when all output is written; only then does an exported file appear. */
+  finish(): Promise<void>;
+  /** Discards an incomplete export: an existing file with that name stays unchanged. */
+  discard(): Promise<void>;
+}
+
+const STANDARD_OUTPUT: readonly string[] = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
+/** Interval in milliseconds at which an export to a named pipe checks whether a program reads the pipe. */
+const READER_POLL_MS = 50;
+
+export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.includes(path);
+
+/** Opens a file, pipe, device or standard output for an export. Throws a UsageError if the path cannot be written. */
+export async function openExportTarget(path: string, out: TextSink, signal: AbortSignal): Promise<ExportTarget> {
+  if (isStandardOutputPath(path))
+    return { write: (data) => writeWithBackpressure(out, data), beginAnew: null, finish: done, discard: done };
+  try {
+    const stats = statSync(path, { throwIfNoEntry: false }) ?? null;
+    if (stats === null || stats.isFile()) return await fileTarget(behindLinks(path), stats);
+    if (stats.isFIFO()) return pipeTarget(await openPipe(path, signal), signal);
+    const device = await open(path, 'w');
+    const close = (): Promise<void> => device.close();
+    return { write: (data) => device.appendFile(data), beginAnew: null, finish: close, discard: close };
+  } catch (error) {
+    if (signal.aborted) throw error;
+    throw new UsageError(`cannot write ${path}`, { next: error instanceof Error ? error.message : null });
+  }
+}
+
+async function done(): Promise<void> {}
+
+/** Resolves the symbolic links in an export's path to their target, even if the target does not exist yet. */
+function behindLinks(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch (error) {
+    if (!isCode(error, 'ENOENT')) throw error;
+  }
+  try {
+    return behindLinks(resolve(dirname(path), readlinkSync(path)));
+  } catch (error) {
+    // EINVAL: the export's path is not a symbolic link; another process created it after the ENOENT above.
+    if (isCode(error, 'ENOENT') || isCode(error, 'EINVAL')) return path;
+    throw error;
+  }
+}
+
+async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget> {
+  const draft = `${path}.${process.pid}.tmp`;
+  // The export file is opened in append mode: after it is truncated, writing continues at its new end.
+  const file = await open(draft, 'ax', 0o600);
+  const discard = async (): Promise<void> => {
+    await file.close().catch(() => {});
+    await rm(draft, { force: true });
+  };
+  return {
+    write: (data) => file.appendFile(data),
+    beginAnew: () => file.truncate(0),
+    finish: async () => {
+      if (old !== null) await keepAccess(file, old);
+      await file.sync();
+      await file.close();
+      await rename(draft, path);
+    },
+    discard,
+  };
+}
+
+/** Copies mode and owner of the file that an export replaces to the new file. */
+async function keepAccess(file: FileHandle, { uid, gid, mode }: Stats): Promise<void> {
+  // Errors are ignored, since only root can change a file's owner: for other users, the exported file keeps their own.
+  await file.chown(uid, gid).catch(() => {});
+  await file.chmod(mode & 0o777);
+}
+
+/**
+ * Opens a named pipe for an export once another program reads it. An open() that blocks a thread would prevent this process from
+ * exiting.
+ */
+async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
+  for (;;) {
+    try {
+      return new Socket({ fd: openSync(path, constants.O_WRONLY | constants.O_NONBLOCK), readable: false, writable: true });
+    } catch (error) {
+      if (!isCode(error, 'ENXIO')) throw error;
+    }
+    if (signal.aborted) throw new Error('interrupted: nothing has read the pipe');
+    await pause(READER_POLL_MS, undefined, { signal }).catch(() => {});
+  }
+}
+
+function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
+  // On abort, the export's pipe is destroyed: a stalled reader would delay the end of this process.
+  signal.addEventListener('abort', () => pipe.destroy(), { once: true });
+  // Error events of the export's pipe are ignored: each write reports its own error.
+  pipe.on('error', () => {});
+  const settled = (send: (done: (error?: Error | null) => void) => void): Promise<void> =>
+    new Promise((resolve, reject) => {
+      send((error) =>
+        error
+          ? reject(new Error(signal.aborted ? 'interrupted' : `the reader of the pipe went away (${error.message})`))
+          : resolve(),
+      );
+    });
+  return {
+    write: (data) => settled((done) => pipe.write(data, done)),
+    beginAnew: null,
+    finish: () => settled((done) => pipe.end(done)),
+    discard: async () => {
+      pipe.destroy();
+    },
+  };
+}
+
+function isCode(error: unknown, code: string): boolean {
+  return error instanceof Error && 'code' in error && error.code === code;
+}

@@ -1,0 +1,165 @@
+/** `export FILE`: writes all keys in the order of their bytes, as they were at one revision. */
+import { RpcError } from '../../base/errors.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCount } from '../../base/text/progress-bar.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
+import type { RangeResult } from '../../store/kv/commands.ts';
+import { installInterruptHandler } from '../terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { ProgressBar } from '../terminal/progress.ts';
+import {
+  EXPORT_FORMATS,
+  type ExportFormat,
+  needsAllKeysBeforeExport,
+  needsEscapingInExportFormat,
+  selectExportLayout,
+} from './export-formats.ts';
+import { type ExportTarget, isStandardOutputPath, openExportTarget } from './export-target.ts';
+import { byteOrderMarkIfNeeded } from './import-text.ts';
+
+const PAGE_DEADLINE_MS = 30_000;
+
+export async function runExportCommand(invocation: CliCommandInvocation): Promise<number> {
+  const { io, globals, args, options } = invocation;
+  const path = args[0] ?? '-';
+  const format = formatFor(path, options['format']);
+  const toOutput = isStandardOutputPath(path);
+  if (toOutput && globals.json) {
+    throw new UsageError('--json and the data cannot share standard output', { next: 'name a file' });
+  }
+  const driver = await io.open(globals, { watch: false });
+  const interrupt = installInterruptHandler();
+  const startedAt = performance.now();
+  try {
+    const target = await openExportTarget(path, io.out, interrupt.signal);
+    const { keys, leased, revision } = await copy(invocation, { kv: driver.kv, format, target, signal: interrupt.signal });
+    const elapsedMs = performance.now() - startedAt;
+    const rate = Math.round((keys / elapsedMs) * 1_000);
+    const moment = revision === null ? ', each page at a revision of its own' : ` at revision ${revision}`;
+    const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatCount(rate)}/s)`;
+    const notes =
+      leased === 0
+        ? []
+        : [
+            `${formatCountWithNoun(leased, 'key')} will end with a lease; the export has no leases, and after an import such keys stay`,
+          ];
+    const json = {
+      exported: keys,
+      file: path,
+      format,
+      revision,
+      seconds: elapsedMs / 1_000,
+      rate,
+      ...(leased === 0 ? {} : { leased }),
+    };
+    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}`, ...notes], json);
+    else if (!globals.quiet) io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));
+    return 0;
+  } finally {
+    interrupt.done();
+    await driver.close();
+  }
+}
+
+function formatFor(path: string, wanted: unknown): ExportFormat {
+  const format = EXPORT_FORMATS.find((known) => known === wanted);
+  if (format !== undefined) return format;
+  if (wanted !== undefined) throw new UsageError(`--format cannot be "${String(wanted)}"`, { next: EXPORT_FORMATS.join(', ') });
+  const ending = /\.([a-z]+)$/i.exec(path)?.[1]?.toLowerCase();
+  return ending === 'tab' ? 'tsv' : (EXPORT_FORMATS.find((known) => known === ending) ?? 'ndjson');
+}
+
+interface Export {
+  readonly kv: KvClient;
+  readonly format: ExportFormat;
+  readonly target: ExportTarget;
+  readonly signal: AbortSignal;
+}
+
+interface Exported {
+  readonly keys: number;
+  /** Number of exported keys that are attached to a lease. */
+  readonly leased: number;
+  /** The store revision of all exported keys; null with --any-revision, where each page is read at its own revision. */
+  readonly revision: number | null;
+}
+
+async function copy(invocation: CliCommandInvocation, work: Export): Promise<Exported> {
+  const { target } = work;
+  const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
+  try {
+    const exported = await retryReadWhenCompacted(async (attempt) => {
+      if (attempt > 1) await target.beginAnew?.();
+      try {
+        return await writePages(invocation, work, progress);
+      } catch (error) {
+        if (target.beginAnew === null && error instanceof RpcError && error.kind === 'COMPACTED') throw incomplete(error);
+        throw error;
+      }
+    });
+    await target.finish();
+    return exported;
+  } catch (error) {
+    await target.discard();
+    const isOfSystem = error instanceof Error && 'syscall' in error;
+    throw isOfSystem ? new Error(`cannot write ${invocation.args[0] ?? '-'}: ${error.message}`) : error;
+  } finally {
+    progress.end();
+  }
+}
+
+/**
+ * Converts the RpcError of an interrupted export to a plain Error: on COMPACTED a caller would restart the export,
+ * although part of it was already written.
+ */
+function incomplete(error: RpcError): Error {
+  const why = `more was written meanwhile than the nodes remember (${error.data.detail ?? error.message})`;
+  return new Error(`the output is incomplete: ${why}; export to a file, which begins anew, or add --any-revision`);
+}
+
+async function writePages(
+  { options }: CliCommandInvocation,
+  { kv, format, target, signal }: Export,
+  progress: ProgressBar,
+): Promise<Exported> {
+  const prefix = typeof options['prefix'] === 'string' ? options['prefix'] : null;
+  const isPinned = options['anyRevision'] !== true;
+  const pages = (revision: number | null): AsyncGenerator<RangeResult> => {
+    const reading = { deadlineMs: PAGE_DEADLINE_MS, signal, ...(revision === null ? {} : { revision }) };
+    return readRangePages(kv, { prefix }, reading, undefined, isPinned);
+  };
+  const special = needsAllKeysBeforeExport(format) ? await findSpecialKey(format, pages(null)) : { revision: null, found: false };
+  const shape = selectExportLayout(format, special.found || (format === 'csv' && !isPinned));
+  let keys = 0;
+  let leased = 0;
+  let total: number | null = null;
+  let revision: number | null = null;
+  for await (const page of pages(isPinned ? special.revision : null)) {
+    revision ??= page.revision;
+    total ??= page.count;
+    const rows = page.kvs.map((each, i) => (keys + i === 0 ? '' : shape.between) + shape.row(each)).join('');
+    const text = keys === 0 ? shape.head + rows : rows;
+    if (text !== '') await target.write(keys === 0 ? byteOrderMarkIfNeeded(text) + text : text);
+    keys += page.kvs.length;
+    for (const { lease } of page.kvs) if (lease !== undefined) leased += 1;
+    progress.update({ done: keys, total, count: keys, noun: 'keys' });
+  }
+  await target.write(shape.tail);
+  return { keys, leased, revision: isPinned ? revision : null };
+}
+
+async function findSpecialKey(
+  format: ExportFormat,
+  pages: AsyncIterable<RangeResult>,
+): Promise<{ readonly revision: number | null; readonly found: boolean }> {
+  let revision: number | null = null;
+  for await (const page of pages) {
+    revision ??= page.revision;
+    if (page.kvs.some((kv) => needsEscapingInExportFormat(format, kv))) return { revision, found: true };
+  }
+  return { revision, found: false };
+}

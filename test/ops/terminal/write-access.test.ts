@@ -1,0 +1,41 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it } from 'vitest';
+import { assertClusterNotReadOnly, createWriteProtectedCliDriver } from '../../../src/ops/terminal/write-access.ts';
+import { cli } from '../../cli/fake-io.ts';
+import { FakeDriver } from '../../support/fake-driver.ts';
+
+const homes: string[] = [];
+afterEach(() => {
+  for (const home of homes.splice(0)) rmSync(home, { recursive: true, force: true });
+});
+
+function environmentWith(settings: string): { readonly XDG_CONFIG_HOME: string } {
+  const home = mkdtempSync(join(tmpdir(), 'raftkv-settings-'));
+  homes.push(home);
+  mkdirSync(join(home, 'raftkv-tui'));
+  writeFileSync(join(home, 'raftkv-tui', 'config.json'), settings);
+  return { XDG_CONFIG_HOME: home };
+}
+
+describe('config read-only', () => {
+  it('closes the clusters that it names, for all commands, and no others', async () => {
+    const env = environmentWith('{ "read-only": "prod,demo" }');
+    const driver = createWriteProtectedCliDriver(new FakeDriver(), { env, isOpen: true });
+    await expect(driver.kv.put('k', 'v')).rejects.toThrow(/demo is read-only by configuration/);
+    expect(() => assertClusterNotReadOnly(env, 'prod')).toThrow(/prod is read-only/);
+    expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
+  });
+
+  it.each(['stop', 'separate --yes', 'recover --yes'])('is obeyed by %s, which needs no running node', async (line) => {
+    const env = { ...environmentWith('{ "read-only": "prod" }'), RAFTKV_HOME: '/nowhere' };
+    const run = await cli([...line.split(' '), '--cluster', 'prod'], { env });
+    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('prod is read-only by configuration') });
+  });
+
+  it('closes every cluster when its file cannot be read', () => {
+    const env = environmentWith('{ "read-only": "prod", }}');
+    expect(() => assertClusterNotReadOnly(env, 'staging')).toThrow(/read-only/);
+  });
+});

@@ -1,0 +1,146 @@
+/** What is exported and imported again is the same store, byte for byte, in every format, from a file and through a pipe. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { bytesToText } from '../../../src/base/byte-text.ts';
+import { EXPORT_FORMATS } from '../../../src/ops/transfer/export-formats.ts';
+import { cli } from '../../cli/fake-io.ts';
+import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
+
+/** What formats give a meaning to, what encodings trip over, and a little of everything else. */
+const UNITS = [
+  ...'\0\t\n\r\\"\',;|{}[]:=+-@ 01antkey\ufeff\u2028\u0085\x1bé中上一😀',
+  'key',
+  'value',
+  'sep=',
+  '\\t',
+  '\r\n',
+  '"}',
+];
+const text = fc.string({ unit: fc.constantFrom(...UNITS), maxLength: 12 });
+const stores = fc.dictionary(
+  text.filter((key) => key !== ''),
+  text,
+  { maxKeys: 8, noNullPrototype: true },
+);
+
+/** A row that looks empty, a byte-order mark as text, a key that begins like JSON. */
+const examples: [Record<string, string>][] = [[{ ' ': '' }], [{ '\ufeffa': '\ufeff' }], [{ '{user1}.n': '5' }]];
+
+let dir = '';
+beforeAll(() => {
+  dir = mkdtempSync(join(tmpdir(), 'raftkv-round-trip-'));
+});
+afterAll(() => rmSync(dir, { recursive: true }));
+
+async function clusterOf(content: Readonly<Record<string, string>>): Promise<FakeCluster> {
+  const cluster = fakeCluster();
+  for (const [key, value] of Object.entries(content)) await cluster.kv.put(key, value);
+  return cluster;
+}
+
+function contentOf({ store }: FakeCluster): string[][] {
+  return [...store.values()].map(({ key, value }) => [key, value]).sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
+}
+
+describe.each(EXPORT_FORMATS)('%s', (format) => {
+  it('gives back any store from a file', async () => {
+    const path = join(dir, `a.${format}`);
+    await fc.assert(
+      fc.asyncProperty(stores, async (content) => {
+        const source = await clusterOf(content);
+        expect(await cli(['export', path, '--quiet'], { cluster: source })).toMatchObject({ exit: 0, err: '' });
+        const copy = fakeCluster();
+        const run = await cli(['import', path, '--restart'], { cluster: copy, env: { XDG_STATE_HOME: dir } });
+        expect(run).toMatchObject({ exit: 0, err: '' });
+        expect(contentOf(copy)).toEqual(contentOf(source));
+      }),
+      { seed: 21, numRuns: 60, examples },
+    );
+  });
+
+  it('gives back any store through a pipe, or asks for the format', async () => {
+    let refused = 0;
+    await fc.assert(
+      fc.asyncProperty(stores, async (content) => {
+        const source = await clusterOf(content);
+        const { out } = await cli(['export', '-', '--format', format, '--quiet'], { cluster: source });
+        const copy = fakeCluster();
+        const run = await cli(['import', '-'], { cluster: copy, input: out });
+        if (run.exit === 2) {
+          refused += 1;
+          expect(run.err).toContain('can be read as JSON and as TSV');
+          expect(await cli(['import', '-', '--format', format], { cluster: copy, input: out })).toMatchObject({ exit: 0 });
+        } else expect(run).toMatchObject({ exit: 0, err: '' });
+        expect(contentOf(copy)).toEqual(contentOf(source));
+      }),
+      { seed: 22, numRuns: 60, examples },
+    );
+    expect(refused).toBeLessThan(10);
+  });
+});
+
+describe('values that are not UTF-8', () => {
+  const content = { '=a': 'text', photo: bytesToText(Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0xff, 0x0a, 0)), z: '' };
+
+  it.each(['ndjson', 'json'])('come back from %s', async (format) => {
+    const source = await clusterOf(content);
+    const path = join(dir, `bytes.${format}`);
+    expect(await cli(['export', path], { cluster: source })).toMatchObject({ exit: 0 });
+    const copy = fakeCluster();
+    expect(await cli(['import', path], { cluster: copy, env: { XDG_STATE_HOME: dir } })).toMatchObject({ exit: 0, err: '' });
+    expect(contentOf(copy)).toEqual(contentOf(source));
+  });
+
+  it.each(['csv', 'tsv'])('are refused by %s, which leaves the old file as it was', async (format) => {
+    const path = join(dir, `refused.${format}`);
+    writeFileSync(path, 'old');
+    const run = await cli(['export', path], { cluster: await clusterOf(content) });
+    expect(run).toMatchObject({ exit: 2, out: '' });
+    expect(run.err).toMatch(/the value of "photo" is not text \(.*7 B.*\n.*--format ndjson/);
+    expect(readFileSync(path, 'utf8')).toBe('old');
+  });
+
+  it('is imported from what get --json and range --json show', async () => {
+    const source = await clusterOf(content);
+    const { out } = await cli(['get', 'photo', '--json'], { cluster: source });
+    const copy = fakeCluster();
+    expect(await cli(['import', '-'], { cluster: copy, input: out })).toMatchObject({ exit: 0 });
+    expect(copy.store.get('photo')?.value).toBe(content.photo);
+  });
+});
+
+it('leaves leases out of an export, and says so', async () => {
+  const cluster = await clusterOf({ a: '1' });
+  const lease = await cluster.kv.grantLease(60_000);
+  await cluster.kv.put('b', '2', { lease });
+  const run = await cli(['export', '-'], { cluster });
+  expect(run.out).toBe('{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n');
+  expect(run.err).toContain('1 key will end with a lease');
+  const json = await cli(['export', join(dir, 'leased.ndjson'), '--json'], { cluster });
+  expect(JSON.parse(json.out)).toMatchObject({ exported: 2, leased: 1 });
+});
+
+describe('CSV for spreadsheets', () => {
+  it('writes no cell that would be run as a formula, and takes the apostrophes off again', async () => {
+    const content = { '=key': '=1+1', a: '-5', b: '@x', c: "'=kept", d: '\t=1', e: '+1-1', f: 'plain' };
+    const source = await clusterOf(content);
+    const path = join(dir, 'formulas.csv');
+    await cli(['export', path], { cluster: source });
+    expect(readFileSync(path, 'utf8')).toBe(
+      'key,value,apostrophe\n' +
+        "'=key,'=1+1,key value\na,-5,\nb,'@x,value\nc,'=kept,\nd,\"'\t=1\",value\ne,'+1-1,value\nf,plain,\n",
+    );
+    const copy = fakeCluster();
+    await cli(['import', path], { cluster: copy, env: { XDG_STATE_HOME: dir } });
+    expect(contentOf(copy)).toEqual(contentOf(source));
+  });
+
+  it('has two columns where no cell needs one more', async () => {
+    const path = join(dir, 'plain.csv');
+    await cli(['export', path], { cluster: await clusterOf({ a: '1,5', b: '-1.5' }) });
+    expect(readFileSync(path, 'utf8')).toBe('key,value\na,"1,5"\nb,-1.5\n');
+  });
+});
