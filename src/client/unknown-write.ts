@@ -1,6 +1,6 @@
 /** Holds a client's newest write of unknown outcome, so that it can be retried with its original sequence number. */
 import type { SessionRequestId } from '../store/kv/commands.ts';
-import type { ReservedWriteRequestId } from './write-session.ts';
+import type { WriteTicket } from '../store/wire/session-numbers.ts';
 
 export type RetryableWriteMethod = 'kv.put' | 'kv.delete' | 'kv.cas';
 export type KvWriteMethod = RetryableWriteMethod | 'kv.txn' | 'kv.compact' | 'lease.grant' | 'lease.revoke';
@@ -13,7 +13,7 @@ export interface RetryableUnknownWrite {
   readonly method: RetryableWriteMethod;
   /** Original request parameters of the write of unknown outcome, with its session and sequence number. */
   readonly params: { readonly key: string } & SessionRequestId;
-  readonly ticket: ReservedWriteRequestId;
+  readonly ticket: WriteTicket;
 }
 
 /**

@@ -5,14 +5,14 @@ import type { KvCommand, KvCommandReply, RangeResult, SessionRequestId } from '.
 import type { LinearizableReadMode } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { KvReplica } from '../../../store/replica/replica.ts';
+import type { WriteTicket } from '../../../store/wire/session-numbers.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } from './history.ts';
-import type { SimSessionWrite } from './write-session.ts';
 
 /** An operation of a simulated client in progress; `action` is null while the client opens a session. */
 export interface SimClientOperationInProgress {
   readonly action: SimClientRequest | null;
   /** Session and sequence number of a simulated client's write; null for a read and for the opening of a session. */
-  readonly ticket: SimSessionWrite | null;
+  readonly ticket: WriteTicket | null;
   readonly callMs: number;
   /** Which simulated node may answer a read: the leader, or any node. */
   readonly path: LinearizableReadMode;

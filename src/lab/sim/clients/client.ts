@@ -28,8 +28,8 @@ import {
   simOperationCommand,
 } from './client-attempt.ts';
 import type { SimClientRequest, SimHistoryOperation, SimOperationResult } from './history.ts';
+import type { SharedSession } from './shared-sessions.ts';
 import type { SimClientObservations } from './store-use.ts';
-import type { SimWriteSession } from './write-session.ts';
 
 /** How a simulated client pauses, retries and gives up its operations. */
 type Manner = Pick<SimOptions, 'attemptMs' | 'patienceMs' | 'meekness' | 'strayShare' | 'thinkMs' | 'readsAnywhere' | 'leases'>;
@@ -43,7 +43,7 @@ export interface SimClientDependencies {
   readonly latency: () => number;
   readonly referee: SimInvariantMonitor;
   /** The simulated client's session, possibly shared with other clients. */
-  readonly session: SimWriteSession;
+  readonly session: SharedSession;
   readonly options: Manner;
   /**
    * Draws the simulated client's next operation. `place` is the number of the operation, `known` what the client has observed so
@@ -123,7 +123,7 @@ export class SimClient {
     const { queue, random, referee, draw, session } = this.#parts;
     // The simulated client waits while another client opens their shared session, or while the session's oldest unfinished write
     // is too many writes behind.
-    if (session.isOpen ? !session.hasRoom : session.isOpening) {
+    if (session.isOpen ? session.room === 0 : session.isOpening) {
       this.#next();
       return;
     }

@@ -4,6 +4,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { SimOptions } from '../options.ts';
 import { SimClient, type SimClientDependencies } from './client.ts';
 import type { SimClientRequest, SimHistoryOperation } from './history.ts';
+import { SharedSession } from './shared-sessions.ts';
 import {
   createTransactionAction,
   createValueEqualsComparison,
@@ -11,7 +12,6 @@ import {
   generateSimTransactionalOperation,
   type SimClientObservations,
 } from './store-use.ts';
-import { SimWriteSession } from './write-session.ts';
 
 export interface SimOperationOutcomeCounts {
   readonly ok: number;
@@ -39,9 +39,9 @@ export class SimClientWorkload {
       if (isSuccessfulPut(operation)) this.#wroteFrom = Math.max(this.#wroteFrom, operation.callMs);
       parts.onOperation(operation);
     };
-    let session = new SimWriteSession();
+    let session = new SharedSession();
     this.#clients = Array.from({ length: options.clients }, (_, i) => {
-      if (i % options.clientsPerSession === 0) session = new SimWriteSession();
+      if (i % options.clientsPerSession === 0) session = new SharedSession();
       const name = `c${i + 1}`;
       const useRandom = random.fork(`${name} transactions`);
       const draw: SimClientDependencies['draw'] = (from, place, known) => {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { SimWriteSession } from '../../../../src/lab/sim/clients/write-session.ts';
+import { SessionNumbers } from '../../../src/store/wire/session-numbers.ts';
 
-describe('a session that clients share', () => {
+describe('the numbers of a session', () => {
   it('acknowledges what has ended up to the oldest open write', () => {
-    const session = new SimWriteSession();
+    const session = new SessionNumbers();
     expect(session.next()).toBeNull();
     session.opened(7);
     const [first, second, third] = [session.next(), session.next(), session.next()];
@@ -16,20 +16,20 @@ describe('a session that clients share', () => {
   });
 
   it('has 256 writes open at most, however many of them have ended behind the oldest', () => {
-    const session = new SimWriteSession();
+    const session = new SessionNumbers();
     session.opened(1);
     const oldest = session.next();
     for (let open = 1; open < 256; open += 1) {
-      expect(session.hasRoom).toBe(true);
+      expect(session.room).toBeGreaterThan(0);
       session.next()?.settle();
     }
-    expect(session.hasRoom).toBe(false);
+    expect(session.next()).toBeNull();
     oldest?.settle();
-    expect(session.hasRoom).toBe(true);
+    expect(session.room).toBeGreaterThan(0);
   });
 
   it('begins anew when it is forgotten, and not for a late word about the one before', () => {
-    const session = new SimWriteSession();
+    const session = new SessionNumbers();
     session.opened(1);
     session.expired(1);
     expect(session.isOpen).toBe(false);
