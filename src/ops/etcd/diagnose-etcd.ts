@@ -42,7 +42,7 @@ export async function diagnoseEtcdConnection({
         await call('cluster/member/list');
         // Reading a key shows whether etcd requires a login. The list of members does not, since some releases return it without
         // a login.
-        await transport.call(url, 'store/kv/range', { key: 'AA==', serializable: true }, { timeoutMs });
+        await transport.call(url, 'kv/range', { key: 'AA==', serializable: true }, { timeoutMs });
         return credentials.user === null ? 'no user is needed' : `${credentials.user} may log in`;
       },
     ],

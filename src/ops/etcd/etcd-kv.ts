@@ -142,7 +142,7 @@ export class EtcdKvClient implements KvClient {
       ...(consistency === 'stale' ? { serializable: true } : {}),
       ...(revision === undefined ? {} : { revision: String(revision) }),
     };
-    return this.#caller.call({ path: 'store/kv/range', body: asked, reply: 'range', changes: false, node, deadlineMs, signal });
+    return this.#caller.call({ path: 'kv/range', body: asked, reply: 'range', changes: false, node, deadlineMs, signal });
   }
 }
 

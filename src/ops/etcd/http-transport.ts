@@ -66,7 +66,7 @@ export class EtcdTransport {
     return this.#certificateEnds.get(url) ?? null;
   }
 
-  /** Calls etcd's JSON gateway, for example `store/kv/range`, after a login if there is a user. Throws EtcdCallError. */
+  /** Calls etcd's JSON gateway, for example `kv/range`, after a login if there is a user. Throws EtcdCallError. */
   async call(url: string, path: string, body: object, options: EtcdRequestOptions): Promise<unknown> {
     const text = JSON.stringify(body);
     const attempt = async (): Promise<unknown> => {

@@ -95,7 +95,7 @@ async function findLeader({ observer }: EtcdMaintenanceDependencies): Promise<No
 async function compact(context: EtcdMaintenanceDependencies, revision: number | null): Promise<string> {
   const newest = async (): Promise<number> => {
     const body = { key: 'AA==', count_only: true };
-    return (await context.caller.call({ path: 'store/kv/range', body, reply: 'range', changes: false })).header.revision;
+    return (await context.caller.call({ path: 'kv/range', body, reply: 'range', changes: false })).header.revision;
   };
   const below = revision ?? (await newest());
   await change(context, 'kv/compaction', { revision: String(below), physical: true }, 'header', { deadlineMs: DEFRAGMENT_MS });
@@ -140,7 +140,7 @@ function databaseBytes({ observer }: EtcdMaintenanceDependencies, id: NodeId): n
 
 async function waitUntilServing({ caller }: EtcdMaintenanceDependencies, node: NodeId): Promise<void> {
   const body = { key: 'AA==', count_only: true };
-  await caller.call({ path: 'store/kv/range', body, reply: 'range', changes: false, node, deadlineMs: CHANGE_MS });
+  await caller.call({ path: 'kv/range', body, reply: 'range', changes: false, node, deadlineMs: CHANGE_MS });
   await sleep(100);
 }
 

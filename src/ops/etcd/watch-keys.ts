@@ -98,7 +98,7 @@ async function newestRevision(
   options: { readonly deadlineMs: number | undefined; readonly signal: AbortSignal },
 ): Promise<number> {
   const body = { key: encodeBase64Text('\0'), count_only: true };
-  return (await caller.call({ path: 'store/kv/range', body, reply: 'range', changes: false, ...options })).header.revision;
+  return (await caller.call({ path: 'kv/range', body, reply: 'range', changes: false, ...options })).header.revision;
 }
 
 function requestFor(query: WatchQuery, next: number): EtcdWatchRequest {

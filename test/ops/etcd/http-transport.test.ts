@@ -44,7 +44,7 @@ describe('a call of the gateway', () => {
       return isValid ? { status: 200, body: {} } : { status: 401, body: { code: 16, message: 'etcdserver: invalid auth token' } };
     });
     const transport = transportFor({ user: 'root', password: 'secret' });
-    expect(await transport.call(url, 'store/kv/range', {}, { timeoutMs: 1_000 })).toEqual({});
+    expect(await transport.call(url, 'kv/range', {}, { timeoutMs: 1_000 })).toEqual({});
     expect(logins).toBe(2);
   });
 
@@ -52,7 +52,7 @@ describe('a call of the gateway', () => {
     const silent = await listen(() => null);
     const url = await listen((path) => ({ status: 200, body: path.endsWith('authenticate') ? { token: 't' } : {} }));
     const transport = transportFor({ user: 'root', password: 'secret' });
-    const [first, second] = [silent, url].map((each) => transport.call(each, 'store/kv/range', {}, { timeoutMs: 300 }));
+    const [first, second] = [silent, url].map((each) => transport.call(each, 'kv/range', {}, { timeoutMs: 300 }));
     await expect(second).resolves.toEqual({});
     await expect(first).rejects.toMatchObject({ isTimeout: true });
   });
