@@ -28,7 +28,17 @@ const ROWS: readonly (readonly string[])[] = [
   ['console'],
   ['cli'],
 ];
-const PURE = ['base', 'store/raft', 'store/kv', 'store/replica', 'store/wire', 'store/fault', 'check', 'lab/sim'];
+const PURE = [
+  'store/storage',
+  'base',
+  'store/raft',
+  'store/kv',
+  'store/replica',
+  'store/wire',
+  'store/fault',
+  'check',
+  'lab/sim',
+];
 /** The only pure files that may use a Node module, and which: a checksum is arithmetic. */
 const ALLOWED_NODE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'store/storage/wal/record.ts': ['node:zlib'],
@@ -36,7 +46,8 @@ const ALLOWED_NODE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'store/storage/snapshots/snapshot-file.ts': ['node:crypto'],
   'store/storage/snapshots/snapshot-format.ts': ['node:crypto'],
 };
-const STORAGE_WITH_IO = [
+const WITH_IO = [
+  'base/wait.ts',
   'store/storage/node-disk.ts',
   'store/storage/lock.ts',
   'store/storage/folder-lock.ts',
@@ -128,18 +139,16 @@ describe('the source', () => {
     const banned =
       /\bDate\b|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\bprocess\.|\bPromise\b|\basync\b|\bawait\b|\bconsole\.|\bqueueMicrotask\b/g;
     const found = offences(({ path, folder, code }) =>
-      PURE.includes(folder) || (folder === 'store/storage' && !STORAGE_WITH_IO.includes(path))
-        ? [...code.matchAll(banned)].map(([word]) => word)
-        : [],
+      PURE.includes(folder) && !WITH_IO.includes(path) ? [...code.matchAll(banned)].map(([word]) => word) : [],
     );
     expect(found).toEqual([]);
   });
 
   it('imports Node only where the world is touched', () => {
     const found = offences(({ path, folder, imports }) => {
-      if (!PURE.includes(folder) && (folder !== 'store/storage' || STORAGE_WITH_IO.includes(path))) return [];
+      if (!PURE.includes(folder) || WITH_IO.includes(path)) return [];
       const allowed = ALLOWED_NODE_IMPORTS[path] ?? [];
-      return imports.filter((target) => target.startsWith('node:') && !allowed.includes(target));
+      return imports.filter((target) => /^node:|\/wait\.ts$/.test(target) && !allowed.includes(target));
     });
     expect(found).toEqual([]);
   });

@@ -12,3 +12,7 @@ export function systemErrorCodeOf(error: unknown): string | null {
 export function errorMessageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+export function toError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}

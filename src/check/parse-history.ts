@@ -2,6 +2,8 @@
  * Parses a history file of client operations line by line. Files are untrusted: every field is validated and every size is
  * limited.
  */
+
+import { errorMessageOf } from '../base/cluster-error.ts';
 import type {
   OperationOutcome,
   RecordedOperation,
@@ -75,7 +77,7 @@ export class OperationHistoryParser {
     try {
       this.operations.push(operationOf(line));
     } catch (error) {
-      throw new OperationHistoryParseError(this.#line, error instanceof Error ? error.message : String(error));
+      throw new OperationHistoryParseError(this.#line, errorMessageOf(error));
     }
   }
 }

@@ -1,4 +1,6 @@
 /** Plays a scenario in the console. Each sentence is shown above the keys and among the events, then executed. */
+
+import { toError } from '../../base/cluster-error.ts';
 import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
@@ -35,7 +37,7 @@ export async function runScenarioInConsole(
     const told = runScenarioScript(script, () => Promise.resolve(world), { audience: narrator.audience, keepsWorld: true });
     told.then(
       ({ failure }) => narrator.end(failure),
-      (error: unknown) => narrator.end(error instanceof Error ? error : new Error(String(error))),
+      (error: unknown) => narrator.end(toError(error)),
     );
     await runFullScreenConsole(invocation, driver, { narration: narrator.narration });
     leaving.abort();

@@ -1,4 +1,6 @@
 /** `:scenario` in the console: plays a scenario on the console's cluster. Its modules are loaded on first use. */
+
+import { toError } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -89,7 +91,7 @@ export class ConsoleScenarioPlayer {
     const over = run
       .then(
         ({ failure }) => failure,
-        (error: unknown) => (error instanceof Error ? error : new Error(String(error))),
+        (error: unknown) => toError(error),
       )
       .then(async (failure) => {
         if (leaving.signal.aborted) this.narrator.clear();

@@ -1,5 +1,6 @@
 /** Shows a torture run in the console: in the checks view, and in one line above the keys of the other views. */
 
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
 import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../lab/torture/progress.ts';
 import { TORTURE_VERDICT_TEXTS, type TortureReport } from '../../lab/torture/report.ts';
@@ -65,7 +66,7 @@ function endOf({ report, folder }: CompletedTortureRun): TortureRunOutcome {
 }
 
 function failureOf(error: unknown): TortureRunOutcome {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = errorMessageOf(error);
   return { verdict: 'failed', text: 'the run was aborted', problems: [text], folder: null };
 }
 

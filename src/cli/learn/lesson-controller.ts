@@ -1,5 +1,6 @@
 /** Runs lessons in the console, one at a time, on the console's cluster. Their modules are loaded with the first one. */
 
+import { toError } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LessonController } from '../../console/terminal/options.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
@@ -111,7 +112,7 @@ export class ConsoleLessonController implements LessonController {
   async #teach(lesson: Lesson, run: LessonRun, world: ScenarioEnvironment, signal: AbortSignal): Promise<void> {
     const error = await run.run().then(
       () => null,
-      (reason: unknown) => (reason instanceof Error ? reason : new Error(String(reason))),
+      (reason: unknown) => toError(reason),
     );
     this.#tell(null);
     const { restoreClusterAfterLesson } = await import('../../lab/lesson/part-runner.ts');

@@ -2,8 +2,9 @@
 import { createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { formatCount } from '../../base/text/progress-bar.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { LinearizabilityChecker, type LinearizabilityReport, MAX_LINEARIZABILITY_SEARCH_STATES } from '../../check/check.ts';
 import type { RecordedOperation } from '../../check/history.ts';
@@ -53,7 +54,7 @@ async function openPage(path: string): Promise<FileHandle> {
   try {
     return await open(path, 'w', 0o600);
   } catch (error) {
-    throw new UsageError(`cannot write ${path}`, { next: error instanceof Error ? error.message : null });
+    throw new UsageError(`cannot write ${path}`, { next: errorMessageOf(error) });
   }
 }
 
@@ -75,7 +76,7 @@ async function read(path: string, io: CliIo, progress: ProgressBar): Promise<rea
     reader.push(decoder.decode());
     if (reader.end().length === 0) throw new Error('it holds no operation');
   } catch (error) {
-    throw new Error(`cannot read ${path} as a history: ${error instanceof Error ? error.message : String(error)}`);
+    throw new Error(`cannot read ${path} as a history: ${errorMessageOf(error)}`);
   }
   return reader.operations;
 }
@@ -124,9 +125,9 @@ function factsOf(
 
 function summaryLines(report: LinearizabilityReport, facts: Facts, budget: number): readonly string[] {
   const asides = [
-    facts.unknown > 0 ? `${formatCount(facts.unknown)} with unknown outcome` : null,
-    facts.failed > 0 ? `${formatCount(facts.failed)} failed` : null,
-    facts.stale > 0 ? `${formatCount(facts.stale)} that allowed an old answer` : null,
+    facts.unknown > 0 ? `${formatWithCommas(facts.unknown)} with unknown outcome` : null,
+    facts.failed > 0 ? `${formatWithCommas(facts.failed)} failed` : null,
+    facts.stale > 0 ? `${formatWithCommas(facts.stale)} that allowed an old answer` : null,
   ].filter((aside) => aside !== null);
   return [
     verdictLine(report, budget),
@@ -139,15 +140,15 @@ function summaryLines(report: LinearizabilityReport, facts: Facts, budget: numbe
 }
 
 function counted(count: number, one: string, many = `${one}s`): string {
-  return `${formatCount(count)} ${count === 1 ? one : many}`;
+  return `${formatWithCommas(count)} ${count === 1 ? one : many}`;
 }
 
 function verdictLine({ verdict, givenUp, groups }: LinearizabilityReport, budget: number): string {
   if (verdict === 'linearizable') return 'linearizable';
   if (verdict === 'not-linearizable') return 'NOT linearizable';
   const names = givenUp.slice(0, MAX_NAMED).map((keys) => keys.join('+'));
-  const more = givenUp.length > MAX_NAMED ? ` and ${formatCount(givenUp.length - MAX_NAMED)} more` : '';
-  return `GAVE UP after ${formatCount(budget)} states, which is no pass: still open: ${formatCount(givenUp.length)} of ${counted(groups, 'group')} (${names.join(', ')}${more}); raise --budget`;
+  const more = givenUp.length > MAX_NAMED ? ` and ${formatWithCommas(givenUp.length - MAX_NAMED)} more` : '';
+  return `GAVE UP after ${formatWithCommas(budget)} states, which is no pass: still open: ${formatWithCommas(givenUp.length)} of ${counted(groups, 'group')} (${names.join(', ')}${more}); raise --budget`;
 }
 
 function reportJson({ verdict, violations, culprit, states, revisions, givenUp }: LinearizabilityReport): object {

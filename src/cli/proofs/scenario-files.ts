@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { packageFileUrl } from '../../base/package-files.ts';
 import { suggestSimilarWords } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -57,7 +58,7 @@ function readText(file: string): string {
   try {
     text = readFileSync(file, 'utf8');
   } catch (error) {
-    throw new UsageError(`cannot read ${file}`, { next: error instanceof Error ? error.message : null });
+    throw new UsageError(`cannot read ${file}`, { next: errorMessageOf(error) });
   }
   if (text.length > LONGEST) throw new UsageError(`${file} is too long for a scenario`);
   return text;

@@ -2,7 +2,7 @@
 
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { formatCount } from '../../base/text/progress-bar.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import { describeSimFault, SIM_FAULT_KINDS, type SimFaultKind } from '../../lab/sim/faults/faults.ts';
 import { formatSimOptions, type SimOptions } from '../../lab/sim/options.ts';
 import { computeSimRecoveryP99Ms, MIN_SEEDS_FOR_RECOVERY_P99, SIM_RECOVERY_P99_LIMIT_MS } from '../../lab/sim/recovery.ts';
@@ -120,15 +120,15 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
     ['virtual time', `${formatElapsedTime(totals.virtualMs)} in ${formatElapsedTime(totals.elapsedMs)}${jobsWords(totals)}`],
     [
       'operations',
-      `${formatCount(totals.ok)} ok, ${formatCount(totals.failed)} refused, ${formatCount(totals.unknown)} unknown; ${formatCount(totals.committed)} entries committed`,
+      `${formatWithCommas(totals.ok)} ok, ${formatWithCommas(totals.failed)} refused, ${formatWithCommas(totals.unknown)} unknown; ${formatWithCommas(totals.committed)} entries committed`,
     ],
     [
       'elections',
-      `${formatCount(totals.elections)}; ${formatCount(totals.restarts)} processes ended, ${formatCount(totals.repairsBegun)} logs damaged, ${formatCount(totals.repairsDone)} repaired`,
+      `${formatWithCommas(totals.elections)}; ${formatWithCommas(totals.restarts)} processes ended, ${formatWithCommas(totals.repairsBegun)} logs damaged, ${formatWithCommas(totals.repairsDone)} repaired`,
     ],
     [
       'snapshots',
-      `${formatCount(totals.snapshotsTaken)} taken, ${formatCount(totals.snapshotsInstalled)} installed from a leader`,
+      `${formatWithCommas(totals.snapshotsTaken)} taken, ${formatWithCommas(totals.snapshotsInstalled)} installed from a leader`,
     ],
     ['faults', faultsWords(totals)],
     ['recovery', recoveryWords(totals)],
@@ -144,7 +144,7 @@ function recoveryWords({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals): st
   if (recoveryP99Ms === null) return 'none';
   const limit =
     recoveryLimitMs === null
-      ? `a limit applies from ${formatCount(MIN_SEEDS_FOR_RECOVERY_P99)} seeds on`
+      ? `a limit applies from ${formatWithCommas(MIN_SEEDS_FOR_RECOVERY_P99)} seeds on`
       : `at most ${recoveryLimitMs} ms`;
   return `99 % of the seeds served every client within ${recoveryP99Ms} ms after all faults were healed (${limit})`;
 }
@@ -152,20 +152,20 @@ function recoveryWords({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals): st
 const jobsWords = ({ jobs }: SimulationTotals): string => (jobs === 1 ? '' : `, ${jobs} seeds at a time`);
 
 function historiesWords({ seeds, historiesGivenUp, givenUpSeeds }: SimulationTotals): string {
-  const judged = `${formatCount(seeds - historiesGivenUp)} linearizable`;
+  const judged = `${formatWithCommas(seeds - historiesGivenUp)} linearizable`;
   if (historiesGivenUp === 0) return `${judged}, 0 undecided`;
   const named = givenUpSeeds.join(', ') + (historiesGivenUp > givenUpSeeds.length ? ', …' : '');
   return `${judged}, ${historiesGivenUp} undecided (seed ${named}), which is not a pass`;
 }
 
 function seedsWords({ seeds, elapsedMs }: SimulationTotals): string {
-  return elapsedMs > 0 ? `${formatCount(seeds)}, ${formatCount((seeds / elapsedMs) * 60_000)} a minute` : String(seeds);
+  return elapsedMs > 0 ? `${formatWithCommas(seeds)}, ${formatWithCommas((seeds / elapsedMs) * 60_000)} a minute` : String(seeds);
 }
 
 function faultsWords({ faults }: SimulationTotals): string {
   const counts = Object.entries(faults);
   const all = counts.reduce((total, [, count]) => total + count, 0);
-  return `${formatCount(all)}: ${counts.map(([kind, count]) => `${kind} ${formatCount(count)}`).join(', ')}`;
+  return `${formatWithCommas(all)}: ${counts.map(([kind, count]) => `${kind} ${formatWithCommas(count)}`).join(', ')}`;
 }
 
 export function simulationResultsJson(results: readonly SimResult[], totals: SimulationTotals): unknown {

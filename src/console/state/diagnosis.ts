@@ -1,5 +1,6 @@
 /** Diagnoses the cluster in one sentence: its health, and how many more failures it survives. Pure. */
 import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
@@ -8,7 +9,6 @@ import {
   countReachableVotes,
   faultsBlockingLink,
   listVoters,
-  majorityNodeCount,
   maxVotersReachableByLeader,
 } from '../../ops/explain/connectivity.ts';
 import { findLeaderNode, findLogDivergence, knownDurableIndex } from '../../ops/explain/log-cells.ts';
@@ -30,7 +30,7 @@ export function summarizeClusterHealth(status: ClusterStatus, healKey = 'H'): Cl
   const links = computeConnectivity(status);
   if (links.running.size === 0)
     return { severity: 'error', text: `No node is running: no reads, no writes. ${remedy(status, healKey)}` };
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   const reach = maxVotersReachableByLeader(links);
   if (reach < quorum) return stopped(status, reach, quorum, healKey);
   const leader = findLeaderNode(status);

@@ -1,8 +1,9 @@
 /** Describes a log entry: content, position, whether it is committed, and what it waits for. Pure. */
 
+import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
-import { listVoters, majorityNodeCount } from '../../ops/explain/connectivity.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
 import { findLeaderNode, findLogRow, findNodesWithLogEntry, logMatrixCellAt } from '../../ops/explain/log-cells.ts';
 import { explainPendingCommit } from '../../ops/explain/why-entry.ts';
 import type { LogRow } from '../../store/replica/status.ts';
@@ -26,7 +27,7 @@ export function describeLogEntryStatus(state: ConsoleState, index: number): read
   if (own.state === 'absent') return [`Entry ${index} is not in the log of ${judge.id}.`, ...doomed];
   if (own.state === 'compacted') return [`Entry ${index} is in the snapshot of ${judge.id}.`, ...doomed];
   const { disks, writing } = findNodesWithLogEntry(status, index, (node) => at(node).term === own.term && own.term > 0);
-  const needed = majorityNodeCount(listVoters(status).length);
+  const needed = majority(listVoters(status).length);
   const where = disks.length === status.nodes.length ? 'on all nodes' : `on ${joinWithConjunction(disks)}`;
   const unwritten =
     writing.length === 0 ? '' : `; ${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} writing it`;

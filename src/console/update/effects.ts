@@ -1,6 +1,7 @@
 /** Executes the console's effects. No other module of the console calls the driver; results return as messages. */
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
@@ -167,7 +168,7 @@ export class ConsoleEffectRunner {
     const told = await this.#world.saveRecording(file).then(
       (path) => ({ text: `Saved ${path}. Open it with: raftkv-tui replay`, severity: 'info' as const }),
       (error: unknown) => ({
-        text: `Not saved: ${error instanceof Error ? error.message : String(error)}`,
+        text: `Not saved: ${errorMessageOf(error)}`,
         severity: 'error' as const,
       }),
     );

@@ -1,5 +1,6 @@
 /** Draws the four rows around every view of the console: the cluster summary, the tabs, the status line and the key hints. */
 
+import { majority } from '../../base/majority.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth } from '../../base/text/cell-width.ts';
 import { formatAge, formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
@@ -7,7 +8,6 @@ import {
   computeConnectivity,
   excludeUnreadyFromConnectivity,
   listVoters,
-  majorityNodeCount,
   maxVotersReachableByLeader,
 } from '../../ops/explain/connectivity.ts';
 import { suggestLineFromCommandHistory } from '../../ops/shell/completion.ts';
@@ -83,7 +83,7 @@ function isBroken({ checks }: ConsoleState): boolean {
 
 function quorumPart({ status }: ConsoleState): TerminalRow {
   if (status.nodes.length === 0) return EMPTY_TERMINAL_ROW;
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   const spare = maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(status), status)) - quorum;
   const style: TerminalTextStyle = spare < 0 ? 'bad' : spare === 0 && status.nodes.length > 1 ? 'warn' : 'plain';
   const words = spare < 0 ? 'not reached' : `${spare === 0 ? 'none' : String(spare)} to spare`;

@@ -1,6 +1,7 @@
 /** Finds which leader a node follows, and how far its election timer has run while no heartbeat arrives. */
 
 import { LIMITS } from '../../base/limits.ts';
+import { majority } from '../../base/majority.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 
 /** Maximum time in milliseconds since the last heartbeat for which a follower counts as connected to its leader. */
@@ -29,7 +30,7 @@ export function formatLeaderOrVotes({ id, state, status }: ObservedNode): string
   if (state !== 'up' || status === null) return '-';
   if (status.role === 'leader') return '-';
   const voters = status.configuration.voters.length;
-  const quorum = Math.floor(voters / 2) + 1;
+  const quorum = majority(voters);
   if (status.votes !== null && (status.role === 'candidate' || status.role === 'pre-candidate')) {
     const granted = new Set([...status.votes.granted, id]).size;
     return `${status.role === 'candidate' ? 'votes' : 'pre'} ${granted}/${quorum}`;

@@ -1,5 +1,6 @@
 /** Generates a benchmark load: many clients that each wait for a response before the next request, or a fixed request rate. */
 import { RpcError } from '../../base/errors.ts';
+import { pause } from '../../base/wait.ts';
 import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions } from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
 import { createClosedLoopPacer, createOpenLoopBenchmarkPacer } from './pace.ts';
@@ -90,7 +91,7 @@ export async function runBenchmarkLoad(
       const due = pace.next(freeAt);
       if (due === null) return;
       // A benchmark operation that is already due starts without an await, which would add to its measured latency.
-      if (due > freeAt) await until(due, signal);
+      if (due > freeAt) await pause(due - performance.now(), signal);
       if (signal.aborted) return;
       tally.sent(due, Math.max(due, freeAt), performance.now());
       // The latency of a benchmark operation counts from when it was due, not from when it was sent. A stall thus also counts for
@@ -118,9 +119,9 @@ async function watchMeasured(
   signal: AbortSignal,
   completed: () => number,
 ): Promise<void> {
-  await until(measureFrom, signal);
+  await pause(measureFrom - performance.now(), signal);
   await watcher.measured?.('begin', completed());
-  await until(endsAt, signal);
+  await pause(endsAt - performance.now(), signal);
   await watcher.measured?.('end', completed());
 }
 
@@ -174,20 +175,6 @@ function withoutTransactions(): never {
 
 function keyOf(number: number): string {
   return `${PREFIX}${String(number).padStart(10, '0')}`;
-}
-
-function until(due: number, signal: AbortSignal): Promise<void> {
-  const delay = due - performance.now();
-  if (delay <= 0 || signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, delay);
-    signal.addEventListener('abort', end);
-  });
 }
 
 function noClient(): never {

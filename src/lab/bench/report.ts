@@ -2,7 +2,8 @@
 
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { formatCount, renderProgressBar } from '../../base/text/progress-bar.ts';
+import { renderProgressBar } from '../../base/text/progress-bar.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import { type BenchmarkResult, LATENCY_PERCENTILES } from './result.ts';
 import type { BenchmarkMeasurements, BenchmarkTimeSlice } from './tally.ts';
 
@@ -17,13 +18,13 @@ export function formatBenchmarkReport(
 ): readonly string[] {
   const { clients, connections, errors, latencyMs, mix, rate, readFrom, seconds, throughput, valueSize } = result;
   const where = readFrom === 'any' ? ', reads from all nodes in turn' : '';
-  const pace = rate === null ? 'as fast as they come' : `${formatCount(rate)}/s, measured from when each was due`;
+  const pace = rate === null ? 'as fast as they come' : `${formatWithCommas(rate)}/s, measured from when each was due`;
   const shape = latency.shape(HISTOGRAM_ROWS);
   const most = Math.max(1, ...shape.map(({ count }) => count));
-  const failed = Object.entries(errors).map(([kind, count]) => `  ${kind} ${formatCount(count)}`);
+  const failed = Object.entries(errors).map(([kind, count]) => `  ${kind} ${formatWithCommas(count)}`);
   return [
     `${mix}: ${clients} clients, ${connections} connections, ${valueSize} B values, ${pace}${where}`,
-    `${formatCount(result.operations)} operations in ${seconds.toFixed(1)} s: ${formatCount(throughput)}/s`,
+    `${formatWithCommas(result.operations)} operations in ${seconds.toFixed(1)} s: ${formatWithCommas(throughput)}/s`,
     '',
     ...alignTextColumns(
       [
@@ -34,7 +35,7 @@ export function formatBenchmarkReport(
     ),
     ...paceLines(result),
     ...shape.map(
-      ({ upTo, count }) => `  to ${upTo.toFixed(2).padStart(9)} ms ${renderProgressBar(count / most)} ${formatCount(count)}`,
+      ({ upTo, count }) => `  to ${upTo.toFixed(2).padStart(9)} ms ${renderProgressBar(count / most)} ${formatWithCommas(count)}`,
     ),
     '',
     ...plotBenchmarkTimeline('operations/s', slices, ({ perSecond }) => perSecond, ascii),
@@ -50,7 +51,7 @@ function paceLines({ latenessMs, neverSent, rate }: BenchmarkResult): readonly s
   if (rate === null) return [];
   const late = `the generator itself was late by p50 ${latenessMs.p50.toFixed(2)} ms, p99 ${latenessMs.p99.toFixed(2)} ms`;
   if (neverSent === 0) return [late];
-  return [late, `${formatCount(neverSent)} were due and never sent, all clients being busy: latencies are at least these`];
+  return [late, `${formatWithCommas(neverSent)} were due and never sent, all clients being busy: latencies are at least these`];
 }
 
 /** Draws a benchmark value over time, with one point per time slice. The vertical axis starts at zero. */
@@ -69,7 +70,7 @@ export function plotBenchmarkTimeline(
 }
 
 function formatTop(top: number): string {
-  return top >= 10 ? formatCount(top) : String(top);
+  return top >= 10 ? formatWithCommas(top) : String(top);
 }
 
 function usageLines({ rolesChanged, usage }: BenchmarkResult): readonly string[] {

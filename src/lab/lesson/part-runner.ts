@@ -1,5 +1,6 @@
 /** Runs one part of a lesson: executes its statements on the cluster, and records their output and the events. */
 import type { NodeId } from '../../base/brand.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
 import { ScenarioNodeNames } from '../scenario/names.ts';
@@ -67,7 +68,7 @@ export class LessonPartRunner {
       this.#prepared = { leader: driver.status().leader, newest: newestVisibleLogIndex(driver.status()) };
       return null;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return errorMessageOf(error);
     }
   }
 
@@ -95,7 +96,7 @@ export class LessonPartRunner {
       return played;
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') throw error;
-      return { lines: [], problem: error instanceof Error ? error.message : String(error) };
+      return { lines: [], problem: errorMessageOf(error) };
     }
   }
 

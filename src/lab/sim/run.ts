@@ -4,6 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/check.ts';
@@ -327,7 +328,7 @@ class Simulation {
   }
 
   #failureOf(error: unknown): SimInvariantViolation {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessageOf(error);
     const [invariant = message] = message.split(': {');
     return {
       invariant: invariant.split(': [')[0] ?? invariant,

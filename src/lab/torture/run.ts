@@ -1,5 +1,6 @@
 import type { NodeId } from '../../base/brand.ts';
 import { createSeededRandom } from '../../base/random.ts';
+import { pause, poll } from '../../base/wait.ts';
 import type { RecordedOperation } from '../../check/history.ts';
 import { OperationRecorder } from '../../check/recorder.ts';
 import { type ClusterAction, isMembershipChangeAction } from '../../ops/cluster/driver.ts';
@@ -19,7 +20,6 @@ import { TortureHistoryChecker, type TortureHistoryCheckResult } from './judge.t
 import { MAX_TORTURE_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
 import { TortureOperationRateMeter } from './meter.ts';
-import { pauseUnlessAborted, pollUntilResult, TORTURE_POLL_MS } from './polling.ts';
 import type { TortureEpochReport, TortureFaultResult, TorturePhase } from './progress.ts';
 import { TortureHistoryRecordingClient } from './recorded-kv.ts';
 import type { TortureResult } from './result.ts';
@@ -34,6 +34,7 @@ const CONVERGENCE_MS = 20_000;
 /** Milliseconds between a member change and the other fault of the same epoch in a torture test. */
 const MEMBER_CHANGE_LEAD_MS = 700;
 const REFRESH_MS = 1_000;
+const POLL_MS = 50;
 /**
  * Typical duration of an epoch of a torture test in milliseconds. No epoch starts if it would end after the planned end of the
  * run.
@@ -133,7 +134,7 @@ export class TortureRunner {
       this.#enter('fault');
       const injected = rateBefore === null ? [] : await this.#inject(planned);
       const [ackedBefore, since] = [meter.acked, performance.now()];
-      await pauseUnlessAborted(this.#parts.signal, planned.holdMs);
+      await pause(planned.holdMs, this.#parts.signal);
       const rateDuring = Math.round(((meter.acked - ackedBefore) * 1_000) / Math.max(1, performance.now() - since));
       this.#enter('recovering');
       const { recoveryMs, convergenceMs } = await this.#heal(planned.number, injected);
@@ -170,12 +171,11 @@ export class TortureRunner {
    */
   async #steady(): Promise<number | null> {
     const { minPerSecond } = this.#parts.options;
-    await pauseUnlessAborted(this.#parts.signal, RATE_WINDOW_MS);
-    const reached = await pollUntilResult(
-      this.#parts.signal,
-      () => (this.#rate(RATE_WINDOW_MS) >= minPerSecond ? true : null),
-      RECOVERY_MS,
-    );
+    await pause(RATE_WINDOW_MS, this.#parts.signal);
+    const reached = await poll(() => this.#rate(RATE_WINDOW_MS) >= minPerSecond, {
+      timeoutMs: RECOVERY_MS,
+      signal: this.#parts.signal,
+    });
     const rate = Math.round(this.#rate(RATE_WINDOW_MS));
     if (reached !== null || this.#aborted) return rate;
     this.#failed.push(`epoch ${this.#epoch}: ${rate} acknowledged a second before the fault, not ${minPerSecond}`);
@@ -206,7 +206,7 @@ export class TortureRunner {
       // A member change in a torture test gets only a head start, so that the next fault happens while the new member is catching
       // up.
       await (isMembershipChangeAction(action)
-        ? Promise.race([result, pauseUnlessAborted(this.#parts.signal, MEMBER_CHANGE_LEAD_MS)])
+        ? Promise.race([result, pause(MEMBER_CHANGE_LEAD_MS, this.#parts.signal)])
         : result);
     }
     return done;
@@ -235,7 +235,7 @@ export class TortureRunner {
     // node.
     const level = Promise.all(injected).then(() => this.#becomeLevel());
     const isBack = (): true | null => (this.#rate(BACK_WINDOW_MS) >= options.minPerSecond ? true : null);
-    const recovered = await pollUntilResult(this.#parts.signal, isBack, RECOVERY_MS);
+    const recovered = await poll(isBack, { timeoutMs: RECOVERY_MS, signal: this.#parts.signal });
     const recoveryMs = recovered === null ? null : Math.round(performance.now() - since);
     if (recoveryMs === null && !this.#aborted) {
       const rate = Math.round(this.#rate(BACK_WINDOW_MS));
@@ -266,7 +266,7 @@ export class TortureRunner {
       if (goal === 0) goal = highestNodeCommitIndex(status);
       const obstacle = findConvergenceObstacle(status, goal);
       if (obstacle === null || this.#aborted || this.#isViolated || performance.now() > giveUpAt) return obstacle;
-      await pauseUnlessAborted(this.#parts.signal, TORTURE_POLL_MS);
+      await pause(POLL_MS, this.#parts.signal);
     }
   }
 
@@ -315,7 +315,7 @@ export class TortureRunner {
   async #lookAtAll(): Promise<void> {
     const { driver } = this.#parts;
     this.#enter('last look');
-    await pauseUnlessAborted(this.#parts.signal, this.#leasesEndBy - performance.now());
+    await pause(this.#leasesEndBy - performance.now(), this.#parts.signal);
     const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch((error: Error) => error);
     if (found instanceof Error) this.#failed.push(`the last look failed: ${found.message}`);
     else this.#broken.push(...describeUnexpectedTortureValues(this.#settled, found));
@@ -328,13 +328,12 @@ export class TortureRunner {
    */
   async #compareStates(when: string): Promise<void> {
     const { driver } = this.#parts;
-    const unequal = await pollUntilResult(
-      this.#parts.signal,
+    const unequal = await poll(
       async () => {
         await driver.refresh(REFRESH_MS);
         return findStateHashMismatches(driver.status());
       },
-      RECOVERY_MS,
+      { timeoutMs: RECOVERY_MS, signal: this.#parts.signal },
     );
     this.#equalState = unequal?.length === 0;
     if (this.#aborted) return;

@@ -1,5 +1,6 @@
 /** Reads backups, and the snapshots of nodes, from files, pipes and standard input. */
 import { createReadStream } from 'node:fs';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvStateMachine } from '../../store/kv/machine.ts';
 import { SnapshotRestorer } from '../../store/kv/snapshot.ts';
@@ -57,7 +58,7 @@ async function readBackupFile<T>(
   } catch (error) {
     if (error instanceof Error && 'syscall' in error) throw new UsageError(`cannot read ${path}: ${error.message}`);
     const place = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = errorMessageOf(error);
     throw new Error(`${path === '-' ? 'standard input' : path} is not a valid backup: ${place}: ${detail}`);
   }
 }

@@ -1,5 +1,6 @@
 /** `recover`: restores a cluster that has lost a majority of its disks from the remaining ones. */
 
+import { majority } from '../../base/majority.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -12,7 +13,7 @@ import {
   recoverAsSingleNodeCluster,
   recoverClusterFromSurvivor,
 } from '../cluster/recovery/recover-cluster.ts';
-import { type ClusterRecoveryPlan, majorityVoterCount } from '../cluster/recovery/survivors.ts';
+import type { ClusterRecoveryPlan } from '../cluster/recovery/survivors.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import { canPromptUser, promptForLine } from '../terminal/ask.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -61,7 +62,7 @@ function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRe
   });
   const others = voters.filter((voter) => nodes.every(({ id, state }) => id !== voter || state !== 'whole'));
   const loss = losesNothing
-    ? `No acknowledged write is lost: each was on ${majorityVoterCount(voters)} of ${voters.length} disks.`
+    ? `No acknowledged write is lost: each was on ${majority(voters.length)} of ${voters.length} disks.`
     : `Later entries that only ${joinWithConjunction(others)} had are lost. Their number is unknown.`;
   const choice = `${best.owner.nodeId} has the most: up to entry ${index} of term ${term}, made ${new Date(lastTime).toISOString()}.`;
   return [...rows, choice, loss];

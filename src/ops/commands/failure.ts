@@ -1,4 +1,6 @@
 /** Converts errors to command results: whether the request took effect, what to do next, and the exit code. */
+
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -48,7 +50,7 @@ const READ_FIRST = 'read the key before you repeat the write';
 export function commandResultFromError(error: unknown, changes: boolean): CommandResult {
   if (error instanceof UsageError) return failure('USAGE', 'definite', error.message, error.next, 2);
   if (!(error instanceof RpcError)) {
-    return failure('FAILED', 'definite', error instanceof Error ? error.message : String(error), null, 1);
+    return failure('FAILED', 'definite', errorMessageOf(error), null, 1);
   }
   if (error.outcome === 'unknown' && changes) {
     const told = said(error);

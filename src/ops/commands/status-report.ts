@@ -1,9 +1,10 @@
 /** Formats the cluster status as rows, for `status` in the shell, in the console and on the command line. */
 
+import { majority } from '../../base/majority.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { listVoters, majorityNodeCount } from '../explain/connectivity.ts';
+import { listVoters } from '../explain/connectivity.ts';
 import { clampLogPositionsToLeader } from '../explain/log-cells.ts';
 
 /** Creates the output of `status --json`. Its fields are a stable interface for programs. */
@@ -67,7 +68,7 @@ export function clusterStatusExitCode(status: ClusterStatus): 0 | 4 {
   const voters = listVoters(status);
   if (nodes.every(({ isStopped }) => isStopped)) return 0;
   const up = nodes.filter(({ id, state }) => state === 'up' && voters.includes(id)).length;
-  return leader !== null && up >= majorityNodeCount(voters.length) ? 0 : 4;
+  return leader !== null && up >= majority(voters.length) ? 0 : 4;
 }
 
 /** Describes the versions of the running nodes: for the first line if all have the same, otherwise as a line of its own. */

@@ -1,7 +1,7 @@
 /** Maintenance of an etcd cluster over the network: compaction, defragmentation, alarms, leadership and members. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/brand.ts';
-import { ClusterError } from '../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatByteSize } from '../../base/text/short-numbers.ts';
 import {
@@ -122,7 +122,7 @@ async function defragment(context: EtcdMaintenanceDependencies, nodes: readonly 
       await change(context, 'maintenance/defragment', {}, 'header', { node, deadlineMs: DEFRAGMENT_MS });
     } catch (error) {
       const so = done.length === 0 ? 'no member was defragmented' : `defragmented: ${done.join(', ')}`;
-      throw new ClusterError(`${node} was not defragmented: ${error instanceof Error ? error.message : String(error)} (${so})`);
+      throw new ClusterError(`${node} was not defragmented: ${errorMessageOf(error)} (${so})`);
     }
     await observer.refresh(LEADER_MS);
     done.push(`${node} ${formatByteSize(before)} to ${formatByteSize(databaseBytes(context, node))}`);

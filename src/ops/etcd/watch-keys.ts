@@ -1,7 +1,7 @@
 /** Watches keys of an etcd cluster. Yields every change once and in order, even if members or connections are lost. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { textToBytes } from '../../base/byte-text.ts';
 import { RpcError } from '../../base/errors.ts';
+import { pause } from '../../base/wait.ts';
 import type { WatchEvent, WatchOptions, WatchQuery } from '../../client/kv-client.ts';
 import { convertRangeQueryToKeyBounds } from '../../client/range-pages.ts';
 import { decodeBase64Text, decodeEtcdKeyValue, encodeBase64Text } from './byte-text.ts';
@@ -45,7 +45,7 @@ export async function* watchEtcdKeys(
         if (!isLost || (!state.hasBegun && performance.now() > giveUpAt)) throw failure.error;
         caller.noteFailure(member.url);
         options.onTrouble?.(failure.error, state.next - 1);
-        await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
+        await pause(RETRY_MS, signal);
       }
     }
   } finally {

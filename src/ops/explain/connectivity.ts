@@ -24,8 +24,6 @@ export interface ClusterConnectivity {
   readonly cuts: ReadonlySet<string>;
 }
 
-export const majorityNodeCount = (count: number): number => Math.floor(count / 2) + 1;
-
 /** Returns the nodes that can vote, according to the leader's configuration; without a leader, all nodes. */
 export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] {
   const ids = nodes.map(({ id }) => id);

@@ -1,5 +1,6 @@
 /** Predicts the effect of an action before it is carried out. Pure, so it can run on every key press. */
 import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { type DiskOrClockFaultAction, findFaultDescriptor, isDiskOrClockFaultAction } from '../../store/fault/cluster-faults.ts';
 import { describeDiskOrClockFaultEffect, operationsBlockedByDiskOrClockFault } from '../../store/fault/node-fault-effect.ts';
@@ -9,7 +10,6 @@ import {
   computeConnectivity,
   countReachableVotes,
   listVoters,
-  majorityNodeCount,
   maxVotersReachableByLeader,
   mutuallyReachableNodes,
   newestActiveFault,
@@ -153,7 +153,7 @@ function compare(
   after: ClusterConnectivity,
 ): { text: string; stops: boolean } {
   const count = listVoters(status).length;
-  const quorum = majorityNodeCount(count);
+  const quorum = majority(count);
   const left = maxVotersReachableByLeader(after);
   const had = maxVotersReachableByLeader(before) >= quorum;
   if (left < quorum) {
@@ -167,7 +167,7 @@ function compare(
 function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {
   const before = computeConnectivity(status);
   const after = predictConnectivityAfterAction(before, status, action);
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   if (new Set(action.groups.flat()).size < action.groups.flat().length) return ofOverlap(status, action, before, after);
   const working = action.groups.find((group) => group.some((id) => countReachableVotes(id, after) >= quorum));
   if (working === undefined) {
@@ -195,7 +195,7 @@ function ofOverlap(
   after: ClusterConnectivity,
 ): ActionConsequence {
   const { leader } = status;
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   const able = after.all.filter((id) => countReachableVotes(id, after) >= quorum);
   const lasts = lasting(action.forMs);
   if (able.length === 0) {
@@ -231,7 +231,7 @@ function ofLink(status: ClusterStatus, action: ClusterAction & { type: 'link' })
     action.duplicate > 0 ? `${percent(action.duplicate)} arrive twice` : '',
   ].filter((part) => part !== '');
   const { stops } = compare(status, before, after);
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   const { leader } = status;
   const losesLeader =
     leader !== null && countReachableVotes(leader, before) >= quorum && countReachableVotes(leader, after) < quorum;
@@ -268,7 +268,7 @@ function ofRestart(status: ClusterStatus, action: ClusterAction & { nodes: reado
 }
 
 function returned(status: ClusterStatus, before: ClusterConnectivity, after: ClusterConnectivity): string {
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   const reach = maxVotersReachableByLeader(after);
   if (reach < quorum) return `${reach} of ${listVoters(status).length}, still no quorum`;
   const resumed = maxVotersReachableByLeader(before) < quorum ? ': writes can continue' : '';

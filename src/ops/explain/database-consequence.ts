@@ -1,8 +1,9 @@
 /** Predicts the effect of compacting, defragmenting and disarming, with the space that they free. Pure. */
 
+import { majority } from '../../base/majority.ts';
 import { formatByteSize } from '../../base/text/short-numbers.ts';
 import type { ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { computeConnectivity, listVoters, majorityNodeCount } from './connectivity.ts';
+import { computeConnectivity, listVoters } from './connectivity.ts';
 
 type DatabaseAction = Extract<ClusterAction, { readonly type: 'compact' | 'defragment' | 'disarm' }>;
 
@@ -58,7 +59,7 @@ function ofDefragmentation(
   const { running } = computeConnectivity(status);
   const voters = listVoters(status);
   const left = voters.filter((id) => running.has(id)).length - 1;
-  const quorum = majorityNodeCount(voters.length);
+  const quorum = majority(voters.length);
   const stops = left < quorum ? `; meanwhile ${left} of ${voters.length} answer, so writes stop` : '';
   const harm = `${each}${stops}`;
   return { level: stops === '' && nodes.length === 1 ? 0 : 1, text: `${harm}; gives ${formatByteSize(freed)} back`, harm };

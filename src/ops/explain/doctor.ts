@@ -1,10 +1,11 @@
 /** Detects common problems of a cluster from what the nodes report, and suggests a command that fixes each. Pure. */
 
+import { majority } from '../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { computeConnectivity, listVoters, majorityNodeCount, maxVotersReachableByLeader } from './connectivity.ts';
+import { computeConnectivity, listVoters, maxVotersReachableByLeader } from './connectivity.ts';
 import { type EtcdDatabaseProblem, findEtcdDatabaseProblems } from './database-troubles.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from './explanation-context.ts';
 
@@ -90,7 +91,7 @@ export function findClusterProblems(context: DoctorContext): readonly ClusterPro
 
 function findLostQuorum({ status }: DoctorContext): readonly ClusterProblem[] {
   const reach = maxVotersReachableByLeader(computeConnectivity(status));
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   if (reach >= quorum) return [];
   const text = `Writes have stopped: ${reach} of ${listVoters(status).length} nodes work together, and ${quorum} are needed.`;
   const lost = hasDatabaseFiles(status)

@@ -5,6 +5,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import { isDiskOrClockFaultKind, operationsBlockedByFaultCommand } from '../../store/fault/node-fault-effect.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
@@ -13,7 +14,6 @@ import {
   computeConnectivity,
   countReachableVotes,
   listVoters,
-  majorityNodeCount,
   maxVotersReachableByLeader,
   predictConnectivityAfterFault,
 } from './connectivity.ts';
@@ -71,7 +71,7 @@ export function forecastConnectivityChangeImpact(
 ): FaultForecast {
   const { leader } = status;
   const before = computeConnectivity(status);
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   const works = (id: NodeId, links: ClusterConnectivity): boolean => countReachableVotes(id, links) >= quorum;
   const lost = after.all.filter((id) => works(id, before) && !works(id, after));
   const said = { leader, lost, winners: [], withinMs: WITHIN_MS[notice] };

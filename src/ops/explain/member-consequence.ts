@@ -1,7 +1,8 @@
 /** Predicts how a member change affects the quorum and the number of tolerated failures. */
 import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
 import type { ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
-import { computeConnectivity, listVoters, majorityNodeCount } from './connectivity.ts';
+import { computeConnectivity, listVoters } from './connectivity.ts';
 
 export interface MemberChangeConsequence {
   /** True if writes would stop after the membership change, since more than half of the new voters do not run. */
@@ -42,14 +43,14 @@ const harmless = (text: string): MemberChangeConsequence => ({ stopsWrites: fals
 function withQuorum(status: ClusterStatus, after: readonly NodeId[], what: string): MemberChangeConsequence {
   const { running } = computeConnectivity(status);
   const up = after.filter((id) => running.has(id)).length;
-  const quorum = majorityNodeCount(after.length);
+  const quorum = majority(after.length);
   const text = `${what}; then ${countVoters(listVoters(status).length, after.length)}`;
   if (up >= quorum) return harmless(text);
   return { stopsWrites: true, text: `${text}; only ${up} of them ${up === 1 ? 'runs' : 'run'}, so writes stop` };
 }
 
 function countVoters(before: number, after: number): string {
-  const [had, has] = [before, after].map((count) => count - majorityNodeCount(count));
-  const voters = `${after} ${after === 1 ? 'voter' : 'voters'}, quorum ${majorityNodeCount(after)}`;
+  const [had, has] = [before, after].map((count) => count - majority(count));
+  const voters = `${after} ${after === 1 ? 'voter' : 'voters'}, quorum ${majority(after)}`;
   return `${voters}: ${has === 0 ? 'none' : has} may fail (${had === has ? 'as now' : `now ${had}`})`;
 }

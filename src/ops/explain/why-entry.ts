@@ -1,8 +1,9 @@
 /** Explains why a log entry is committed, or what it still waits for. Pure. */
 
+import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { listVoters, majorityNodeCount } from './connectivity.ts';
+import { listVoters } from './connectivity.ts';
 import type { ExplanationContext } from './explanation-context.ts';
 import {
   findLeaderNode,
@@ -33,7 +34,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
     index,
     (node) => at(node).term === own.term && at(node).state !== 'doomed',
   );
-  const needed = majorityNodeCount(listVoters(cluster).length);
+  const needed = majority(listVoters(cluster).length);
   const where = `on ${joinWithConjunction(disks)}`;
   const voterCopies = listVoters(cluster).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;

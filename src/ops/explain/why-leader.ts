@@ -1,12 +1,12 @@
 /** Explains why a node is the leader, or why there is no leader. Pure. */
 
+import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
 import {
   computeConnectivity,
   countReachableVotes,
   listVoters,
-  majorityNodeCount,
   maxVotersReachableByLeader,
   mutuallyReachableNodes,
 } from './connectivity.ts';
@@ -34,7 +34,7 @@ function whyThis(context: ExplanationContext, leader: ObservedNode): readonly st
   const followers = others
     .filter(({ id, state, status }) => voters.includes(id) && state === 'up' && status?.leader === leader.id)
     .map(({ id }) => id);
-  const quorum = majorityNodeCount(listVoters(cluster).length);
+  const quorum = majority(listVoters(cluster).length);
   const stays =
     others.length === 0
       ? 'It is the only node, so it needs no followers.'
@@ -59,7 +59,7 @@ function whyThis(context: ExplanationContext, leader: ObservedNode): readonly st
 
 function whyNone(context: ExplanationContext): readonly string[] {
   const { status } = context;
-  const quorum = majorityNodeCount(listVoters(status).length);
+  const quorum = majority(listVoters(status).length);
   const links = computeConnectivity(status);
   const reach = maxVotersReachableByLeader(links);
   const last = findNewestRaftEvent(context, 'role', (event) => event.raft.role === 'leader');
@@ -92,8 +92,7 @@ function missing(context: ExplanationContext): readonly string[] {
     const stopped = explainStoppedNode(context, node);
     if (stopped !== null) return [`${node.id} cannot take part: ${stopped}.`];
     const partners = mutuallyReachableNodes(node.id, links).filter((id) => id !== node.id);
-    if (!links.voters.includes(node.id) || countReachableVotes(node.id, links) >= majorityNodeCount(links.voters.length))
-      return [];
+    if (!links.voters.includes(node.id) || countReachableVotes(node.id, links) >= majority(links.voters.length)) return [];
     const cutting = activeFaultsOnNode(status, node.id).filter(({ kind }) => kind !== 'kill' && kind !== 'pause');
     const why = cutting.length === 0 ? '' : `: ${formatFaultList(cutting)}`;
     return [`${node.id} reaches ${partners.length === 0 ? 'no other node' : `only ${joinWithConjunction(partners)}`}${why}.`];

@@ -1,11 +1,12 @@
 /** Explains the state of a node: stopped, lagging, a candidate, or healthy. Pure. */
 import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
 import { formatElectionReasonForScreen } from '../../base/text/released-wording.ts';
 import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
-import { listVoters, majorityNodeCount } from './connectivity.ts';
+import { listVoters } from './connectivity.ts';
 import {
   activeFaultsOnNode,
   type ExplanationContext,
@@ -84,7 +85,7 @@ function whyStanding(context: ExplanationContext, node: ObservedNode, status: Me
   const often = attempts > 1 ? ` (${ordinal(attempts)} recorded attempt)` : '';
   const leader = findLeaderNode(cluster);
   const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);
-  const quorum = majorityNodeCount(listVoters(cluster).length);
+  const quorum = majority(listVoters(cluster).length);
   const granted = new Set([...(status.votes?.granted ?? []), node.id]).size;
   const pre = status.role === 'pre-candidate';
   return [

@@ -1,6 +1,7 @@
 /** Explains why a request was refused, and whether it may have been executed nevertheless. Pure. */
 import type { ErrorKind } from '../../base/errors.ts';
-import { computeConnectivity, listVoters, majorityNodeCount, maxVotersReachableByLeader } from './connectivity.ts';
+import { majority } from '../../base/majority.ts';
+import { computeConnectivity, listVoters, maxVotersReachableByLeader } from './connectivity.ts';
 import { type ExplanationContext, formatEventTime } from './explanation-context.ts';
 import { explainLeadership } from './why-leader.ts';
 
@@ -28,8 +29,7 @@ export function explainRefusedRequest(context: ExplanationContext): readonly str
     return reason === undefined ? [about] : [about, reason];
   const definite = reason ?? 'No leader with a majority could be found in time, so nothing was proposed: it did not happen.';
   const well =
-    maxVotersReachableByLeader(computeConnectivity(status)) >= majorityNodeCount(listVoters(status).length) &&
-    status.leader !== null;
+    maxVotersReachableByLeader(computeConnectivity(status)) >= majority(listVoters(status).length) && status.leader !== null;
   const now = well ? [`Now ${status.leader} leads term ${status.term}: the request would succeed.`] : explainLeadership(context);
   return [about, definite, ...now];
 }

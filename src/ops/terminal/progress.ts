@@ -1,6 +1,7 @@
 /** Shows the progress of long commands: a bar on a terminal, else a line every few seconds; nothing with --json or --quiet. */
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { formatCount, renderProgressBar } from '../../base/text/progress-bar.ts';
+import { renderProgressBar } from '../../base/text/progress-bar.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { TextSink } from './io.ts';
 import { StderrStatusLine } from './status-line.ts';
 
@@ -49,7 +50,7 @@ export class ProgressBar {
 
   #text({ done, total, count, noun }: ProgressBarState, elapsedMs: number): string {
     const rate = ((count - this.#countAtStart) / elapsedMs) * 1_000;
-    const head = `${formatCount(count)} ${noun}  ${formatCount(rate)}/s`;
+    const head = `${formatWithCommas(count)} ${noun}  ${formatWithCommas(rate)}/s`;
     if (total === null || total <= 0) return `${head}  ${formatElapsedTime(elapsedMs)}`;
     const part = Math.min(1, done / total);
     const progressed = done - (this.#doneAtStart ?? 0);

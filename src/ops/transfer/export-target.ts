@@ -3,8 +3,9 @@ import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync }
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { pause } from '../../base/wait.ts';
 import { type TextSink, writeWithBackpressure } from '../terminal/io.ts';
 
 export interface ExportTarget {
@@ -36,7 +37,7 @@ export async function openExportTarget(path: string, out: TextSink, signal: Abor
     return { write: (data) => device.appendFile(data), beginAnew: null, finish: close, discard: close };
   } catch (error) {
     if (signal.aborted) throw error;
-    throw new UsageError(`cannot write ${path}`, { next: error instanceof Error ? error.message : null });
+    throw new UsageError(`cannot write ${path}`, { next: errorMessageOf(error) });
   }
 }
 
@@ -98,7 +99,7 @@ async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
       if (!isCode(error, 'ENXIO')) throw error;
     }
     if (signal.aborted) throw new Error('interrupted: nothing has read the pipe');
-    await pause(READER_POLL_MS, undefined, { signal }).catch(() => {});
+    await pause(READER_POLL_MS, signal);
   }
 }
 

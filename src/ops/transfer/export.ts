@@ -1,8 +1,7 @@
 /** `export FILE`: writes all keys in the order of their bytes, as they were at one revision. */
 import { RpcError } from '../../base/errors.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { formatCount } from '../../base/text/progress-bar.ts';
-import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
@@ -40,7 +39,7 @@ export async function runExportCommand(invocation: CliCommandInvocation): Promis
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment = revision === null ? ', each page at a revision of its own' : ` at revision ${revision}`;
-    const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatCount(rate)}/s)`;
+    const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
     const notes =
       leased === 0
         ? []

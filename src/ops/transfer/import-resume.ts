@@ -3,7 +3,7 @@
  * same.
  */
 import { RpcError } from '../../base/errors.ts';
-import { formatCount } from '../../base/text/progress-bar.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import {
   IMPORT_START_POSITION,
@@ -33,7 +33,7 @@ export async function loadImportResumeState(
   if (restart) removeImportCheckpoint(checkpoint);
   const found = readImportCheckpoint(checkpoint);
   if (found === null || found.records === 0) return ANEW;
-  const behind = `behind line ${formatCount(found.line)}`;
+  const behind = `behind line ${formatWithCommas(found.line)}`;
   if (found.reading !== null && found.reading !== settings) {
     return { ...ANEW, remark: `the import that stopped ${behind} read this file in another way: beginning anew` };
   }

@@ -4,6 +4,7 @@
 import { constants, createReadStream, openSync, type Stats, statSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { MAX_IMPORT_RECORD_LENGTH } from './import-items.ts';
 
@@ -116,5 +117,5 @@ async function* untilDestroyed(stream: Readable, signal: AbortSignal): AsyncGene
 }
 
 function unreadable(path: string, error: unknown): UsageError {
-  return new UsageError(`cannot read ${path}`, { next: error instanceof Error ? error.message : null });
+  return new UsageError(`cannot read ${path}`, { next: errorMessageOf(error) });
 }

@@ -1,8 +1,7 @@
 /** Prints the summary at the end of an import. */
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { formatCount } from '../../base/text/progress-bar.ts';
-import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -68,12 +67,12 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
   const complete = !importer.stopped && tally.stoppedBy === null;
   const rate = (imported / elapsedMs) * 1_000;
   const remarks = [...tally.remarks].map(([kind, { line, records }]) => ({ kind, line, records, message: REMARKS[kind] }));
-  const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatElapsedTime(elapsedMs)} (${formatCount(rate)}/s), read as ${reading.format}`;
+  const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reading.format}`;
   const lines = [
-    `${summary}${tally.bad === 0 ? '' : `, ${formatCount(tally.bad)} bad`}`,
+    `${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`,
     ...remarks.map(
       ({ line, records, message }) =>
-        `line ${formatCount(line)}${records > 1 ? ` and ${formatCount(records - 1)} more` : ''}: ${message}`,
+        `line ${formatWithCommas(line)}${records > 1 ? ` and ${formatWithCommas(records - 1)} more` : ''}: ${message}`,
     ),
   ];
   const { stoppedBy } = tally;
@@ -99,13 +98,13 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
  */
 function stopText({ importer, tally: { stoppedBy }, canResume }: ImportSummaryInput): string {
   const { failure, imported, position } = importer;
-  const behind = `stopped behind line ${formatCount(position.line)}`;
+  const behind = `stopped behind line ${formatWithCommas(position.line)}`;
   const [cause = '', next] = failure === null ? [] : commandResultFromError(failure, true).lines;
   const why =
     failure !== null
       ? `${behind}: ${cause.replace(/^\(error\) /, '').replace(/\.$/, '')}${next === undefined ? '' : ` (${next.trim()})`}`
       : stoppedBy !== null
-        ? `line ${formatCount(stoppedBy.line)}: ${stoppedBy.message}`
+        ? `line ${formatWithCommas(stoppedBy.line)}: ${stoppedBy.message}`
         : `${behind}: interrupted`;
   const again = canResume ? 'the same command goes on from there' : 'a pipe cannot be taken up again';
   const skip = failure === null && stoppedBy !== null && stoppedBy.isLast !== true ? '; --skip-bad leaves bad records out' : '';

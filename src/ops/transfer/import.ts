@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { parseDuration } from '../../base/text/duration.ts';
-import { formatCount } from '../../base/text/progress-bar.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { parseIntegerInRange } from '../commands/flags.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -112,7 +112,7 @@ async function copy(
   }
   await importer.drain();
   progress.end();
-  if (tally.bad > MAX_REPORTED) io.err.write(`and ${formatCount(tally.bad - MAX_REPORTED)} more bad records\n`);
+  if (tally.bad > MAX_REPORTED) io.err.write(`and ${formatWithCommas(tally.bad - MAX_REPORTED)} more bad records\n`);
   if (importer.stopped || tally.stoppedBy !== null) save();
   else if (checkpoint !== null) removeImportCheckpoint(checkpoint);
   return tally;

@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
 import type { AccessToken } from '../net/handshake.ts';
 import { parseAccessTokens } from './access-tokens.ts';
@@ -102,7 +103,7 @@ class ConfigFileReader {
     try {
       return readFileSync(path, 'utf8');
     } catch (error) {
-      this.add(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}`);
+      this.add(`cannot read ${path}: ${errorMessageOf(error)}`);
       return '';
     }
   }
@@ -122,7 +123,7 @@ class ConfigFileReader {
     try {
       return parseAccessTokens(text, role);
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = errorMessageOf(error);
       this.add(`${path} ${problem}; make a token with: openssl rand -hex 32 > ${path}`);
       return [];
     }
@@ -173,6 +174,6 @@ function readText(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    throw new NodeConfigError(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new NodeConfigError(`cannot read ${file}: ${errorMessageOf(error)}`);
   }
 }

@@ -1,4 +1,5 @@
 import { InvariantViolation } from '../../base/assert.ts';
+import { toError } from '../../base/cluster-error.ts';
 import { loadNodeConfig, NodeConfigError } from './load-config.ts';
 import { createNodeLogger, ignoreStreamErrors } from './node-log.ts';
 import { createSupervisorReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './ready-descriptor.ts';
@@ -20,7 +21,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     // Exits at once, without closing anything: a node must acknowledge nothing more after a disk error or a bug.
     process.exit(bug ? EXIT.bug : EXIT.disk);
   };
-  process.on('unhandledRejection', (reason) => fatal(reason instanceof Error ? reason : new Error(String(reason))));
+  process.on('unhandledRejection', (reason) => fatal(toError(reason)));
   process.on('uncaughtException', fatal);
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, () => {
@@ -46,7 +47,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     });
     await Promise.race([starting, stopped.promise]);
   } catch (error) {
-    const { message } = error instanceof Error ? error : new Error(String(error));
+    const { message } = toError(error);
     log('error', 'cannot start', { error: message });
     return error instanceof NodeConfigError ? EXIT.config : isDiskError(error) ? EXIT.disk : EXIT.failed;
   }

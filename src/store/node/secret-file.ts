@@ -1,5 +1,6 @@
 /** Reads files that contain a token or a private key, and checks which other users can read them. */
 import { closeSync, fstatSync, lstatSync, openSync, readFileSync } from 'node:fs';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 
 export interface CheckedSecretFile {
   /** Content of the file with a token or a private key; null if `problem` is set. */
@@ -22,7 +23,7 @@ export function readSecretFile(path: string): CheckedSecretFile {
   try {
     descriptor = openSync(path, 'r');
   } catch (error) {
-    return refused(`cannot read the secret ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    return refused(`cannot read the secret ${path}: ${errorMessageOf(error)}`);
   }
   try {
     const { mode, uid } = fstatSync(descriptor);
@@ -34,7 +35,7 @@ export function readSecretFile(path: string): CheckedSecretFile {
     const traits = [...(isLink ? ['is a link'] : []), ...((mode & OPEN_TO_GROUP) === 0 ? [] : ['is open to its group'])];
     return { text, problem: null, warning: traits.length === 0 ? null : `the secret ${path} ${traits.join(' and ')}` };
   } catch (error) {
-    return refused(`cannot read the secret ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    return refused(`cannot read the secret ${path}: ${errorMessageOf(error)}`);
   } finally {
     closeSync(descriptor);
   }

@@ -4,6 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
+import { toError } from '../../base/cluster-error.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { encodeKvCommand } from '../kv/command-text.ts';
@@ -372,7 +373,7 @@ export class KvReplica {
     try {
       run();
     } catch (error) {
-      this.#fatal(error instanceof Error ? error : new Error(String(error)));
+      this.#fatal(toError(error));
     }
   }
 

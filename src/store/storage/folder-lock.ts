@@ -17,6 +17,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, linkSync, openSync, readdirSync, rmSync } from 'node:fs';
 import type { Server } from 'node:net';
+import { toError } from '../../base/cluster-error.ts';
 import {
   closeServer,
   type DirectoryLockHolder,
@@ -72,7 +73,7 @@ export async function acquireDirectorySocketLock(
   } catch (error) {
     await letGo();
     if (UNSUPPORTED.includes(codeOf(error))) return null;
-    throw toStorageError(error instanceof Error ? error : new Error(String(error)), dir);
+    throw toStorageError(toError(error), dir);
   }
 }
 

@@ -1,3 +1,4 @@
+import { majority } from '../../../base/majority.ts';
 import type { LessonObservations } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { type BilingualText, bilingual, formatBilingualNameList } from '../text.ts';
@@ -16,14 +17,12 @@ function noteJointConfiguration(facts: LessonObservations): boolean {
   return facts.kept('old').length > 0;
 }
 
-const majority = (names: readonly string[]): number => Math.floor(names.length / 2) + 1;
-
 function describeBothLists(facts: LessonObservations): BilingualText {
   const [before, after] = [facts.kept('old'), facts.kept('new')];
   const [old, next] = [formatBilingualNameList(before), formatBilingualNameList(after)];
   return bilingual(
-    `For a moment both lists were in force: ${old.en}, and ${next.en}. Each election and each write needed ${majority(before)} nodes of the first and ${majority(after)} of the second. So neither list can decide without the other. Once this joint configuration was on both majorities, the leader appended the new list alone.`,
-    `有一小段时间两份名单同时有效：${old.zh}，以及 ${next.zh}。每次选举和每次写入都需要前者中的 ${majority(before)} 个和后者中的 ${majority(after)} 个节点，所以任何一份名单都不能撇开另一份作决定。等这个联合配置写入了两边的多数派，领导者才追加只含新名单的配置。`,
+    `For a moment both lists were in force: ${old.en}, and ${next.en}. Each election and each write needed ${majority(before.length)} nodes of the first and ${majority(after.length)} of the second. So neither list can decide without the other. Once this joint configuration was on both majorities, the leader appended the new list alone.`,
+    `有一小段时间两份名单同时有效：${old.zh}，以及 ${next.zh}。每次选举和每次写入都需要前者中的 ${majority(before.length)} 个和后者中的 ${majority(after.length)} 个节点，所以任何一份名单都不能撇开另一份作决定。等这个联合配置写入了两边的多数派，领导者才追加只含新名单的配置。`,
   );
 }
 

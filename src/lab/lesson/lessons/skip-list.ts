@@ -1,4 +1,5 @@
 import { setImmediate as otherWork } from 'node:timers/promises';
+import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonDrawing } from '../figure.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { LESSON_KEY_PREFIX } from '../part-runner.ts';
@@ -153,12 +154,12 @@ const SEARCH: LessonPart = {
   ],
 };
 
-const whole = (count: number): string => Math.round(count).toLocaleString('en');
+const whole = (count: number): string => formatWithCommas(count);
 const SIZES = [100, 1_000, 10_000, 100_000] as const;
 const ASKED = 500;
 
 async function* counted({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
-  const heads = SIZES.map((size) => size.toLocaleString('en'));
+  const heads = SIZES.map((size) => formatWithCommas(size));
   const cells = new Map<LessonSearchStructureKind, string[]>(SEARCH_LESSON_DATA_STRUCTURES.map((kind) => [kind, []]));
   for (const size of SIZES) {
     await otherWork();

@@ -1,5 +1,6 @@
 /** The last part of the skip-list lesson. It measures the data structures that textbooks compare. */
 import { setImmediate as otherWork } from 'node:timers/promises';
+import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonObservations } from '../facts.ts';
 import type { LessonDrawing } from '../figure.ts';
 import type { LessonPart, LessonPredictionChoice } from '../lesson.ts';
@@ -71,7 +72,7 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
   const sample = generateLessonDataStructureSampleKeys(MEASURED);
   const warming = generateLessonDataStructureSampleKeys(WARMING);
   const times = new Map<LessonSearchStructureKind, MeanLessonDataStructureTimes>();
-  const title = sameInBothLanguages(`${MEASURED.toLocaleString('en')}`);
+  const title = sameInBothLanguages(`${formatWithCommas(MEASURED)}`);
   const figure = (caption: LessonDrawing['caption']): LessonDrawing => ({
     rows: renderDataStructureTimesTable(title, times, 'en'),
     zh: renderDataStructureTimesTable(title, times, 'zh'),

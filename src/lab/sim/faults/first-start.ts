@@ -1,4 +1,6 @@
 /** The first start of a simulated cluster: when its nodes start, and how they learn that the cluster is new. */
+
+import { majority } from '../../../base/majority.ts';
 import { createSeededRandom } from '../../../base/random.ts';
 
 /** Start times of the nodes of a new simulated cluster, and whether an operator confirms that it is new. */
@@ -24,7 +26,7 @@ export function generateSimFirstStartPlan(seed: number, nodes: number): SimClust
   if (random.next() < 0.5) return SIM_IMMEDIATE_FIRST_START;
   const isConfirmed = random.next() < 0.4;
   const isTogether = random.next() < 0.3;
-  const first = Math.floor(nodes / 2) + 1;
+  const first = majority(nodes);
   const delay = (place: number): number => {
     // A majority of the simulated nodes is launched first, as the command `start` does with large stores.
     if (isTogether || (isConfirmed && place < first)) return random.next() * 20;

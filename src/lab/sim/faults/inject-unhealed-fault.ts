@@ -3,6 +3,7 @@
  * leader (TigerBeetle's liveness mode; Cloudflare's outage of November 2020).
  */
 
+import { majority } from '../../../base/majority.ts';
 import type { LinkFault } from '../../../store/fault/plan.ts';
 import { createLinkFault, createNodeIsolationFaults, toBidirectionalLinkFaults } from '../../../store/fault/presets.ts';
 import type { SimCluster } from '../machine/cluster.ts';
@@ -30,7 +31,7 @@ export function injectUnhealedSimFault(
   const able = ableNow();
   const leader = cluster.leader();
   const node = ofLeader ? leader : (able.find((each) => each !== leader) ?? null);
-  if (node === null || !cluster.isSettled || able.length - 1 < (nodes.length >> 1) + 1) return null;
+  if (node === null || !cluster.isSettled || able.length - 1 < majority(nodes.length)) return null;
   const rules = rulesOf(kind, node, leader ?? node, cluster);
   if (rules !== null) cluster.setLinks(rules);
   else if (kind === 'hung-disk') node.disk.hang(true);

@@ -1,5 +1,6 @@
 /** Draws which simulated machines lose their disks and come back with empty ones. */
 import type { NodeId } from '../../../base/brand.ts';
+import { majority } from '../../../base/majority.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
 import type { ScheduledSimFault } from './faults.ts';
 
@@ -28,7 +29,7 @@ export function generateSimDiskLossFaults(
   const atMs = (): number => random.integer(fromMs, endMs);
   const away = (nodes: readonly NodeId[]): readonly number[] => nodes.map(() => random.integer(5, 1_500));
   if (lost === 'majority') {
-    const nodes = all.slice(0, Math.floor(all.length / 2) + 1);
+    const nodes = all.slice(0, majority(all.length));
     return [{ kind: 'new-disk', nodes, awayMs: away(nodes), atMs: random.integer((fromMs + endMs) >> 1, endMs) }];
   }
   const faults: ScheduledSimFault[] = [];

@@ -3,6 +3,7 @@ import { rename, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { majority } from '../../../base/majority.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterActionResult } from '../driver.ts';
@@ -67,7 +68,7 @@ export async function refillNodeFromLeader(parts: RefillNodeDependencies, node: 
  */
 async function waitUntilSpared({ file, client }: RefillNodeDependencies, node: NodeId): Promise<void> {
   const count = file.nodes.length;
-  const needed = Math.min(count - 1, Math.floor(count / 2) + 1);
+  const needed = Math.min(count - 1, majority(count));
   const giveUpAt = performance.now() + OTHERS_READY_TIMEOUT_MS;
   for (;;) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);

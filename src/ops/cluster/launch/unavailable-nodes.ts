@@ -1,5 +1,6 @@
 /** Finds the nodes of a cluster that do not run, and the reason for each. */
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { majority } from '../../../base/majority.ts';
 import { readNodeExitReason } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 
@@ -8,8 +9,6 @@ export interface UnavailableNode {
   /** Why the node does not run, as the predicate of a sentence: `cannot start: …`. */
   readonly reason: string;
 }
-
-export const requiredMajority = (count: number): number => Math.floor(count / 2) + 1;
 
 /** Returns those nodes of `ids` whose process has ended, with the reason. */
 export async function findEndedNodes(dir: string, ids: readonly string[]): Promise<readonly UnavailableNode[]> {
@@ -24,9 +23,9 @@ export async function findEndedNodes(dir: string, ids: readonly string[]): Promi
 
 /** Throws a ClusterError that lists all reasons if fewer than a majority of the `count` nodes are available. */
 export function assertMajorityAvailable(cluster: string, count: number, unavailable: readonly UnavailableNode[]): void {
-  if (count - unavailable.length >= requiredMajority(count)) return;
+  if (count - unavailable.length >= majority(count)) return;
   const reasons = unavailable.map(({ node, reason }) => `${node} ${reason}`);
   if (count === 1) throw new ClusterError(reasons.join('\n'));
-  const needed = `'${cluster}' needs ${requiredMajority(count)} of its ${count} nodes to serve.`;
+  const needed = `'${cluster}' needs ${majority(count)} of its ${count} nodes to serve.`;
   throw new ClusterError([needed, ...reasons.map((reason) => `  ${reason}`)].join('\n'));
 }

@@ -2,6 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { majority } from '../../../base/majority.ts';
+import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { readActiveFaultLedger } from '../faults/ledger.ts';
@@ -10,7 +12,7 @@ import { cliCommandForCluster } from '../files/home.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { sendMemberAddressesToLeader } from '../members/correct-addresses.ts';
 import { readNodeStartupProgress } from '../processes/node-log-file.ts';
-import { assertMajorityAvailable, findEndedNodes, requiredMajority, type UnavailableNode } from './unavailable-nodes.ts';
+import { assertMajorityAvailable, findEndedNodes, type UnavailableNode } from './unavailable-nodes.ts';
 
 /** Milliseconds without progress of any node after which the start of a cluster, or the replacement of a node's data, fails. */
 export const NODE_PROGRESS_TIMEOUT_MS = 15_000;
@@ -163,7 +165,7 @@ export async function readNodeStatuses(
  * first. Null while there is a leader or a candidate; pre-candidates do not matter.
  */
 export function findBestElectionCandidate(statuses: readonly MemberStatus[], members: number): NodeId | null {
-  const needed = requiredMajority(members);
+  const needed = majority(members);
   const isIdle = ({ role, leader }: MemberStatus): boolean =>
     leader === null && (role === 'follower' || role === 'pre-candidate');
   if (statuses.length < needed || !statuses.every(isIdle)) return null;
@@ -196,7 +198,7 @@ export function describeApplyBacklog({
   appliedIndex,
 }: Pick<MemberStatus, 'commitIndex' | 'appliedIndex'>): string | null {
   const left = Math.ceil((commitIndex - appliedIndex) / MIN_SHOWN_BACKLOG) * MIN_SHOWN_BACKLOG;
-  return left > MIN_SHOWN_BACKLOG ? `applies its log, ${left.toLocaleString('en')} entries left` : null;
+  return left > MIN_SHOWN_BACKLOG ? `applies its log, ${formatWithCommas(left)} entries left` : null;
 }
 
 async function explainMissingLeader(

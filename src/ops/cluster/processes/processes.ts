@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { poll } from '../../../base/wait.ts';
 import type { NodeProcessState } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';
@@ -165,21 +165,13 @@ async function signalNode(dir: string, id: string, signal: NodeJS.Signals): Prom
 }
 
 async function waitUntilDown(dir: string, id: string, patienceMs: number): Promise<boolean> {
-  const giveUpAt = performance.now() + patienceMs;
-  while ((await findNodeProcess(dir, id)).state !== 'down') {
-    if (performance.now() > giveUpAt) return false;
-    await sleep(POLL_MS);
-  }
-  return true;
+  const isDown = async (): Promise<boolean> => (await findNodeProcess(dir, id)).state === 'down';
+  return (await poll(isDown, { timeoutMs: patienceMs, intervalMs: POLL_MS })) !== null;
 }
 
 /** Waits until a signal has paused, resumed or ended the node's process, so that the next status shows it. */
 async function waitForState(dir: string, id: string, wanted: NodeProcessState): Promise<void> {
-  for (let attempt = 0; attempt < 50; attempt += 1) {
-    const { state } = await findNodeProcess(dir, id);
-    if (state === wanted || state === 'down') return;
-    await sleep(2);
-  }
+  await poll(async () => [wanted, 'down'].includes((await findNodeProcess(dir, id)).state), { timeoutMs: 500, intervalMs: 2 });
 }
 
 async function inspectRecord(record: NodeProcessRecord): Promise<ClusterNodeProcess> {

@@ -4,6 +4,7 @@
  */
 import type { LogIndex, Term, WallClockTime } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { majority } from '../../../base/majority.ts';
 import { KvStateMachine } from '../../../store/kv/machine.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
@@ -35,8 +36,6 @@ export interface ClusterRecoveryPlan {
   readonly losesNothing: boolean;
 }
 
-export const majorityVoterCount = (voters: readonly string[]): number => Math.floor(voters.length / 2) + 1;
-
 /**
  * Chooses the most complete surviving disk, from which a new cluster starts. `members` are the original members. Throws
  * a ClusterError if a node is running, if no disk survived, or if a majority survived: that cluster needs no recovery.
@@ -59,12 +58,12 @@ export async function planClusterRecoveryFromSurvivor(
   }
   const voters = best.configuration?.voters ?? members;
   const whole = nodes.filter(({ id, state }) => state === 'whole' && voters.some((voter) => voter === id));
-  if (whole.length >= majorityVoterCount(voters)) {
+  if (whole.length >= majority(voters.length)) {
     const names = whole.map(({ id }) => id).join(', ');
     throw new ClusterError(`Nothing was changed: ${names} are whole, and a majority. The cluster needs no recovery: start it.`);
   }
   const isJoint = (best.configuration?.outgoing.length ?? 0) > 0;
-  const losesNothing = !isJoint && whole.length > voters.length - majorityVoterCount(voters);
+  const losesNothing = !isJoint && whole.length > voters.length - majority(voters.length);
   return { nodes, best, voters, lastTime: lastTimeOf(best), losesNothing };
 }
 

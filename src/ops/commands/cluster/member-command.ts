@@ -1,12 +1,13 @@
 /** The `member` command: lists the members of the running cluster, adds, removes, promotes and moves them. */
 import { asNodeId } from '../../../base/brand.ts';
+import { majority } from '../../../base/majority.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterStatus, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
-import { listVoters, majorityNodeCount } from '../../explain/connectivity.ts';
+import { listVoters } from '../../explain/connectivity.ts';
 import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
 import { getTextFlag, nodeSelectionContextFromCommand } from '../flags.ts';
 import { parseSingleNodeId } from '../node-set.ts';
@@ -86,7 +87,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
     version: node.status?.version ?? null,
     url: node.url,
   }));
-  const quorum = majorityNodeCount(voters.length);
+  const quorum = majority(voters.length);
   const spare = voters.length - quorum;
   const rows = nodes.map(({ id, role, state, version, url }) => [id, role, state, version ?? '-', url]);
   return {

@@ -1,5 +1,4 @@
 /** The `lease` command: grants, revokes, keeps alive and lists leases. */
-import { setTimeout as pause } from 'node:timers/promises';
 import { RpcError } from '../../../base/errors.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
@@ -8,6 +7,7 @@ import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { formatAge, formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { pause } from '../../../base/wait.ts';
 import type { LeaseTimeToLive, TransactionalKvClient } from '../../../client/transactional-client.ts';
 import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
 import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag } from '../flags.ts';
@@ -202,7 +202,7 @@ async function keepLeaseAlive(
       if (!mayRecover || endsAt === Number.POSITIVE_INFINITY) throw error;
       await emit?.({ lines: [`(${error.message} Trying again)`], raw: '', json: null, notice: error.message });
     }
-    await pause(waitMs, undefined, { signal }).catch(() => undefined);
+    await pause(waitMs, signal);
     if (signal.aborted) break;
   }
   return { lines: [], raw: '', json: null, exit: 0, trailer: `lease ${id} ends after its time` };

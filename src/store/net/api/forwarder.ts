@@ -1,6 +1,7 @@
 /** Forwards calls of clients from a follower to the leader, over the follower's own connection. */
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { pause } from '../../../base/wait.ts';
 import { connectRpcSocket, type WebSocketDialOptions } from '../connect.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
@@ -86,8 +87,4 @@ async function vanished(until: number): Promise<never> {
 
 function delayOf(fate: Exclude<ForwardedCallFaultDecision, 'drop'>): number {
   return fate.delaysMs[0] ?? 0;
-}
-
-function pause(ms: number): Promise<void> {
-  return ms > 0 ? new Promise((resolve) => setTimeout(resolve, ms)) : Promise.resolve();
 }

@@ -1,6 +1,7 @@
 /** The outgoing connection of this node to one peer, reopened when it breaks. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { NodeId } from '../../../base/brand.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
@@ -148,7 +149,7 @@ export class OutboundPeerLink {
     } catch (error) {
       this.#dialling = false;
       this.#failures += 1;
-      this.#tellFailure(error instanceof Error ? error.message : String(error));
+      this.#tellFailure(errorMessageOf(error));
       this.#retryLater();
     }
   }

@@ -1,3 +1,4 @@
+import { pause } from '../../../base/wait.ts';
 import { acquireDirectoryLock, type DirectoryLock, DirectoryLockHeldError } from '../../storage/lock.ts';
 
 const MAX_TRIES = 25;
@@ -14,6 +15,6 @@ export async function acquireDataDirLock(dir: string): Promise<DirectoryLock> {
     } catch (error) {
       if (!(error instanceof DirectoryLockHeldError) || error.pid === null || tries === MAX_TRIES) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    await pause(RETRY_MS);
   }
 }

@@ -1,5 +1,6 @@
 /** Writes and reads snapshot files frame by frame, so that the node can serve calls meanwhile. */
 import { createHash } from 'node:crypto';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { KvStateMachine } from '../../kv/machine.ts';
 import type { ClientSessionLimits } from '../../kv/sessions.ts';
 import { type SnapshotChunkSource, SnapshotRestorer } from '../../kv/snapshot.ts';
@@ -207,7 +208,7 @@ class SnapshotReading {
   }
 
   #damage(error: unknown, at: number): Error {
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = errorMessageOf(error);
     const offset = error instanceof SnapshotCorruptionError ? error.offset : at;
     return new StorageError({ kind: 'corrupt', file: this.#options.path, offset, detail });
   }

@@ -13,6 +13,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../base/brand.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { SnapshotCountsAndHash } from '../../kv/snapshot.ts';
@@ -241,7 +242,7 @@ export class SnapshotParser {
     try {
       this.#onChunk(chunk);
     } catch (error) {
-      this.#fail(`a chunk does not fit: ${error instanceof Error ? error.message : String(error)}`);
+      this.#fail(`a chunk does not fit: ${errorMessageOf(error)}`);
     }
   }
 

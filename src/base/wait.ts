@@ -1,0 +1,34 @@
+/** Resolves after `ms`, or as soon as `signal` is aborted. Unlike node:timers/promises, it follows the fake timers of tests. */
+export function pause(ms: number, signal?: AbortSignal): Promise<void> {
+  if (ms <= 0 || signal?.aborted === true) return Promise.resolve();
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, ms);
+    signal?.addEventListener('abort', end);
+  });
+}
+
+interface PollOptions {
+  readonly timeoutMs: number;
+  readonly intervalMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+/** Repeats `ask` until it returns neither null nor false. Resolves with null after the timeout or an abort. */
+export async function poll<T>(
+  ask: () => T | null | false | Promise<T | null | false>,
+  { timeoutMs, intervalMs = 50, signal }: PollOptions,
+): Promise<T | null> {
+  const deadline = performance.now() + timeoutMs;
+  while (signal?.aborted !== true) {
+    const answer = await ask();
+    if (answer !== null && answer !== false) return answer;
+    if (performance.now() > deadline) break;
+    await pause(intervalMs, signal);
+  }
+  return null;
+}
