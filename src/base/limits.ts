@@ -1,3 +1,18 @@
+import { MAX_JSON_BYTES_PER_UNIT } from './json-size.ts';
+
+// Each layer carries whatever the layer before it accepts, so its limit is derived from these (docs/limits.md).
+const VALUE_BYTES = 1_048_576;
+/** Room for one value as base64, with its key. */
+const RECORD_BYTES = 1.5 * VALUE_BYTES;
+const TRANSACTION_ITEMS = 128;
+const TRANSACTION_READ_BYTES = 4 * VALUE_BYTES;
+const INFLIGHT_BYTES = 4 * 1_024 * 1_024;
+const PEER_FRAME_BYTES = 4 * 1_024 * 1_024;
+/** Room for the names, numbers and punctuation around the keys and values of one request or response. */
+const SYNTAX_BYTES = 256 * 1_024;
+const FRAME_BYTES = MAX_JSON_BYTES_PER_UNIT * RECORD_BYTES + SYNTAX_BYTES;
+const SNAPSHOT_CHUNK_BYTES = 64 * 1_024;
+
 /** All limits of the program. Names of sizes end in Bytes, names of times in Ms; counts have no unit. */
 export const LIMITS = {
   /** Maximum number of members in a cluster. */
@@ -5,7 +20,7 @@ export const LIMITS = {
 
   // The limits from this line on apply to stored data, sessions, transactions and watches.
   keyBytes: 1_024,
-  valueBytes: 1_048_576,
+  valueBytes: VALUE_BYTES,
   rangeRows: 1_000,
   rangeBytes: 1_048_576,
   sessions: 10_000,
@@ -23,8 +38,8 @@ export const LIMITS = {
    * Maximum number of operations in each of a transaction's two lists: those for success and those for failure of its
    * comparisons.
    */
-  transactionOperations: 128,
-  transactionComparisons: 128,
+  transactionOperations: TRANSACTION_ITEMS,
+  transactionComparisons: TRANSACTION_ITEMS,
   /**
    * Maximum number of keys changed by one revision or attached to one lease; beyond, the command is refused. Must be the same on
    * all members, like all limits of replicated commands.
@@ -32,7 +47,7 @@ export const LIMITS = {
   changesPerRevision: 10_000,
   /** Maximum number of rows that one transaction may read. A transaction that would read more is refused. */
   transactionRows: 1_000,
-  transactionReadBytes: 4 * 1_024 * 1_024,
+  transactionReadBytes: TRANSACTION_READ_BYTES,
   leases: 100_000,
   leaseTtlLeastMs: 1_000,
   leaseTtlMostMs: 365 * 24 * 60 * 60 * 1_000,
@@ -98,7 +113,7 @@ export const LIMITS = {
   appendEntries: 1_024,
   /** Maximum number of append messages to one follower that are sent but not yet acknowledged. */
   inflightAppends: 64,
-  inflightBytes: 4 * 1_024 * 1_024,
+  inflightBytes: INFLIGHT_BYTES,
   /** Maximum size in bytes of one append message to a follower that lags by more than `uncommittedEntries` entries. */
   catchUpBytes: 64 * 1_024,
   inflightCatchUpBytes: 512 * 1_024,
@@ -132,27 +147,25 @@ export const LIMITS = {
   heldMessages: 4_096,
 
   // The limits from this line on apply to the network: frames, calls and connections.
-  /**
-   * Maximum size in bytes of a WebSocket frame that a node accepts from a client. As JSON, a value of 1 MiB may take more than 1
-   * MiB. The append message with this value must fit into `peerFrameBytes`, which leaves 4 KiB for its other fields.
-   */
-  frameBytes: 4_190_208,
+  /** Maximum size of a frame from a client: any write that fits into a log record fits, however much JSON escapes. */
+  frameBytes: FRAME_BYTES,
   /**
    * Frame size in bytes that a client assumes a node accepts if the node does not report its limit in the handshake (release
    * 0.1.0).
    */
   untoldFrameBytes: 1_572_864,
-  /**
-   * Maximum size in bytes of a frame from another cluster member. Text needs up to six times as many bytes in JSON as in the
-   * store.
-   */
-  peerFrameBytes: 4_194_304,
+  /** Maximum size of a frame from another member, in every release. */
+  peerFrameBytes: PEER_FRAME_BYTES,
+  /** An entry of up to this size as JSON fits into a peer frame. A larger one may have to travel as base64. */
+  entryJsonBytes: PEER_FRAME_BYTES - 4_096,
+  syntaxBytes: SYNTAX_BYTES,
   /** Maximum size of a response to a client, in bytes; the largest response is a full page of a range read. */
   replyFrameBytes: 8_388_608,
   replyFrameTokens: 65_536,
   replyFrameDepth: 64,
   frameDepth: 16,
-  frameTokens: 10_000,
+  /** A transaction has three lists, and an item of a list has at most 30 JSON tokens. */
+  frameTokens: 3 * TRANSACTION_ITEMS * 30,
   batchCalls: 32,
   /** Maximum number of leases in one keep-alive call, and in one page of the list of leases. */
   leasesPerCall: 1_000,
@@ -163,7 +176,7 @@ export const LIMITS = {
   /** Maximum number of outgoing requests on one connection that wait for a response. */
   pendingRequests: 4_096,
   inflightPerConnection: 512,
-  inflightPerConnectionBytes: 8 * 1_024 * 1_024,
+  inflightPerConnectionBytes: FRAME_BYTES,
   /**
    * Lower bound of the limit on client calls in flight at one node. The limit adapts so that calls are answered within
    * `admissionTargetMs` (store/net/rpc/call-admission.ts).
@@ -187,8 +200,9 @@ export const LIMITS = {
   headerBytes: 8_192,
   handshakeMs: 3_000,
   pingMs: 5_000,
+  /** Nothing more is sent on a connection while this many bytes are unread. */
   sendBufferBytes: 8 * 1_024 * 1_024,
-  peerSendBufferBytes: 16 * 1_024 * 1_024,
+  peerSendBufferBytes: MAX_JSON_BYTES_PER_UNIT * INFLIGHT_BYTES + PEER_FRAME_BYTES,
   wsFragments: 64,
   wsBufferedChunks: 4_096,
 
@@ -229,12 +243,12 @@ export const LIMITS = {
   /** Number of snapshots that a node keeps on disk. It also keeps the log since the oldest of them. */
   snapshotsKept: 2,
   /** Bytes of a snapshot that are encoded in one turn of the event loop and written with one call. */
-  snapshotChunkBytes: 64 * 1_024,
+  snapshotChunkBytes: SNAPSHOT_CHUNK_BYTES,
   /**
-   * Maximum size of a chunk in a snapshot file, in bytes. The last record of a chunk may exceed `snapshotChunkBytes` by
-   * the size of a value.
+   * Maximum size of a chunk in a snapshot file, in bytes. The largest record is a transaction's reply as JSON, where a byte
+   * that is not UTF-8 takes 6 bytes and counts as 2 of `transactionReadBytes`.
    */
-  snapshotFrameBytes: 8 * 1_024 * 1_024,
+  snapshotFrameBytes: SNAPSHOT_CHUNK_BYTES + (MAX_JSON_BYTES_PER_UNIT / 2) * TRANSACTION_READ_BYTES + SYNTAX_BYTES,
   /** Maximum size in bytes of a snapshot that a node accepts from another member; a larger one is refused. */
   snapshotBytes: 64 * 1_024 * 1_024 * 1_024,
   /**
@@ -246,5 +260,5 @@ export const LIMITS = {
 
   // The limits from this line on apply to log files and their records.
   segmentBytes: 16 * 1_024 * 1_024,
-  recordBytes: 1_572_864,
+  recordBytes: RECORD_BYTES,
 } as const;

@@ -14,9 +14,10 @@
  *    other key      5, lease u48 or 0, then the fields of a key: for a lease, or a value that is not UTF-8
  *    transactions   6, compacted below u48
  *    lease          7, id u48, ttl in ms u48; in the order in which they were granted
+ *
+ * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
-import { assert } from '../../base/assert.ts';
 import { bytesToText, isNonUtf8ByteText } from '../../base/byte-text.ts';
 import type { KvCommandReply } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
@@ -50,15 +51,19 @@ const REPLY = 4;
 const OTHER_KEY = 5;
 const TRANSACTIONS = 6;
 const LEASE = 7;
-const COUNT_BYTES = 6;
-/** Offset of the key's text in a snapshot's record of a key, counted from the byte after the record's kind. */
-const KEY_AT = 3 * COUNT_BYTES + 6;
+const WIDE = 128;
+const SHORT_BYTES = 6;
+const WIDE_BYTES = 8;
+export const MAX_SHORT_COUNT = 2 ** 48 - 1;
+/** Bytes of a record besides its key, value or reply, at most. */
+const MAX_HEAD_BYTES = 1 + 4 * WIDE_BYTES + 6;
 const FIRST_BYTES = 64 * 1_024;
 
 /** Collects the records of a snapshot chunk in one buffer, which is reused for the next chunk. */
 export class SnapshotChunkEncoder {
   #bytes = Buffer.allocUnsafe(FIRST_BYTES);
   #end = 0;
+  #isWide = false;
 
   get size(): number {
     return this.#end;
@@ -72,16 +77,17 @@ export class SnapshotChunkEncoder {
   }
 
   state(at: number): void {
-    this.#begin(STATE, COUNT_BYTES);
+    this.#begin(STATE, at);
     this.#count(at);
   }
 
   key({ key, bytes, createRevision, modRevision, version, lease, valueAt, valueBytes, isText }: PackedKeyValue): void {
     const keyBytes = Buffer.byteLength(key);
+    const largest = Math.max(lease, createRevision, modRevision, version);
     if (lease === 0 && isText) {
-      this.#begin(KEY, KEY_AT + keyBytes + valueBytes);
+      this.#begin(KEY, largest, keyBytes + valueBytes);
     } else {
-      this.#begin(OTHER_KEY, COUNT_BYTES + KEY_AT + keyBytes + valueBytes);
+      this.#begin(OTHER_KEY, largest, keyBytes + valueBytes);
       this.#count(lease);
     }
     this.#count(createRevision);
@@ -94,7 +100,7 @@ export class SnapshotChunkEncoder {
   }
 
   session({ id, usedAt, forgotten }: ClientSessionRecord): void {
-    this.#begin(SESSION, 3 * COUNT_BYTES);
+    this.#begin(SESSION, Math.max(id, usedAt, forgotten));
     this.#count(id);
     this.#count(usedAt);
     this.#count(forgotten);
@@ -103,36 +109,38 @@ export class SnapshotChunkEncoder {
   reply(sequence: number, reply: KvCommandReply): void {
     const text = JSON.stringify(reply);
     const bytes = Buffer.byteLength(text);
-    this.#begin(REPLY, COUNT_BYTES + 4 + bytes);
+    this.#begin(REPLY, sequence, bytes);
     this.#count(sequence);
     this.#end = this.#bytes.writeUInt32LE(bytes, this.#end);
     this.#end += this.#bytes.write(text, this.#end, 'utf8');
   }
 
   transactions(userCompactedBelow: number): void {
-    this.#begin(TRANSACTIONS, COUNT_BYTES);
+    this.#begin(TRANSACTIONS, userCompactedBelow);
     this.#count(userCompactedBelow);
   }
 
   lease(id: number, ttlMs: number): void {
-    this.#begin(LEASE, 2 * COUNT_BYTES);
+    this.#begin(LEASE, Math.max(id, ttlMs));
     this.#count(id);
     this.#count(ttlMs);
   }
 
-  #begin(kind: number, bytes: number): void {
-    const needed = this.#end + 1 + bytes;
+  #begin(kind: number, largestCount: number, bytes = 0): void {
+    this.#isWide = largestCount > MAX_SHORT_COUNT;
+    const needed = this.#end + MAX_HEAD_BYTES + bytes;
     if (needed > this.#bytes.length) {
       const grown = Buffer.allocUnsafe(Math.max(needed, 2 * this.#bytes.length));
       this.#bytes.copy(grown, 0, 0, this.#end);
       this.#bytes = grown;
     }
-    this.#end = this.#bytes.writeUInt8(kind, this.#end);
+    this.#end = this.#bytes.writeUInt8(this.#isWide ? kind + WIDE : kind, this.#end);
   }
 
   #count(value: number): void {
-    assert(value >= 0 && value < 2 ** 48, 'what is counted fits into six bytes', () => value);
-    this.#end = this.#bytes.writeUIntLE(value, this.#end, COUNT_BYTES);
+    this.#end = this.#isWide
+      ? this.#bytes.writeBigUInt64LE(BigInt(value), this.#end)
+      : this.#bytes.writeUIntLE(value, this.#end, SHORT_BYTES);
   }
 }
 
@@ -144,8 +152,10 @@ export function decodeSnapshotChunk(chunk: Buffer, reader: SnapshotRecordVisitor
   const page = createMemoryPageFromBuffer(chunk);
   const record = emptyKeyRecord();
   for (let at = 0; at < chunk.length; ) {
-    const kind = page.view.getUint8(at);
-    at = kind === KEY ? readKey(page, at + 1, reader, record) : readOther(kind, page, at + 1, reader);
+    const first = page.view.getUint8(at);
+    const kind = first % WIDE;
+    const width = first < WIDE ? SHORT_BYTES : WIDE_BYTES;
+    at = kind === KEY ? readKey(page, at + 1, width, reader, record) : readOther(kind, page, at + 1, width, reader);
   }
 }
 
@@ -155,33 +165,33 @@ function emptyKeyRecord(): Writable<SnapshotKeyRecord> {
 }
 
 /** Reads a record of any kind except `KEY` from a snapshot chunk, and returns the offset of its end. */
-function readOther(kind: number, page: OffHeapMemoryPage, at: number, reader: SnapshotRecordVisitor): number {
+function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: number, reader: SnapshotRecordVisitor): number {
   const { bytes, view } = page;
   switch (kind) {
     case STATE:
-      reader.state(countAt(view, at));
-      return at + COUNT_BYTES;
+      reader.state(countAt(view, width, at));
+      return at + width;
     case SESSION: {
-      const [id, usedAt] = [countAt(view, at), countAt(view, at + COUNT_BYTES)];
-      reader.session({ id, usedAt, forgotten: countAt(view, at + 2 * COUNT_BYTES) });
-      return at + 3 * COUNT_BYTES;
+      const [id, usedAt] = [countAt(view, width, at), countAt(view, width, at + width)];
+      reader.session({ id, usedAt, forgotten: countAt(view, width, at + 2 * width) });
+      return at + 3 * width;
     }
     case REPLY: {
-      const textAt = at + COUNT_BYTES + 4;
-      const end = textAt + view.getUint32(at + COUNT_BYTES, true);
+      const textAt = at + width + 4;
+      const end = textAt + view.getUint32(at + width, true);
       checkEnd(end, bytes);
       const reply: KvCommandReply = JSON.parse(bytes.toString('utf8', textAt, end));
-      reader.reply(countAt(view, at), reply);
+      reader.reply(countAt(view, width, at), reply);
       return end;
     }
     case OTHER_KEY:
-      return readKey(page, at + COUNT_BYTES, reader, emptyKeyRecord(), countAt(view, at));
+      return readKey(page, at + width, width, reader, emptyKeyRecord(), countAt(view, width, at));
     case TRANSACTIONS:
-      reader.transactions(countAt(view, at));
-      return at + COUNT_BYTES;
+      reader.transactions(countAt(view, width, at));
+      return at + width;
     case LEASE:
-      reader.lease(countAt(view, at), countAt(view, at + COUNT_BYTES));
-      return at + 2 * COUNT_BYTES;
+      reader.lease(countAt(view, width, at), countAt(view, width, at + width));
+      return at + 2 * width;
     default:
       throw new RangeError(`no record is of kind ${kind}`);
   }
@@ -194,20 +204,21 @@ function readOther(kind: number, page: OffHeapMemoryPage, at: number, reader: Sn
 function readKey(
   page: OffHeapMemoryPage,
   at: number,
+  width: number,
   reader: SnapshotRecordVisitor,
   record: Writable<SnapshotKeyRecord>,
   lease: number | null = null,
 ): number {
   const { bytes, view } = page;
-  const keyAt = at + KEY_AT;
-  const valueAt = keyAt + view.getUint16(at + 3 * COUNT_BYTES, true);
-  const valueBytes = view.getUint32(at + 3 * COUNT_BYTES + 2, true);
+  const keyAt = at + 3 * width + 6;
+  const valueAt = keyAt + view.getUint16(at + 3 * width, true);
+  const valueBytes = view.getUint32(at + 3 * width + 2, true);
   checkEnd(valueAt + valueBytes, bytes);
   const ascii = isAscii(view, keyAt, valueAt);
   const key = ascii ? bytes.toString('latin1', keyAt, valueAt) : bytes.toString('utf8', keyAt, valueAt);
-  record.createRevision = countAt(view, at);
-  record.modRevision = countAt(view, at + COUNT_BYTES);
-  record.version = countAt(view, at + 2 * COUNT_BYTES);
+  record.createRevision = countAt(view, width, at);
+  record.modRevision = countAt(view, width, at + width);
+  record.version = countAt(view, width, at + 2 * width);
   record.valueAt = valueAt;
   record.valueBytes = valueBytes;
   record.keyAt = ascii ? keyAt : null;
@@ -219,7 +230,8 @@ function readKey(
   return valueAt + valueBytes;
 }
 
-function countAt(view: DataView, at: number): number {
+function countAt(view: DataView, width: number, at: number): number {
+  if (width === WIDE_BYTES) return Number(view.getBigUint64(at, true));
   return view.getUint32(at, true) + view.getUint16(at + 4, true) * 0x1_0000_0000;
 }
 

@@ -48,6 +48,8 @@ class PinnedCut implements SnapshotChunkSource {
   readonly #sessionCut: ClientSessionTableSnapshot;
   readonly #sessions: Iterator<ClientSessionRecord>;
   #sessionsDone = false;
+  /** The replies of the current session that are not written yet, last first. They may fill many chunks. */
+  #replies: ClientSessionRecord['replies'][number][] = [];
   /** The key at which the snapshot's scan of the store continues; null after the last key. */
   #from: string | null = '';
   readonly #userCompactedBelow: Revision | null;
@@ -84,13 +86,18 @@ class PinnedCut implements SnapshotChunkSource {
   }
 
   #takeSession(): void {
+    const reply = this.#replies.pop();
+    if (reply !== undefined) {
+      this.#writer.reply(...reply);
+      return;
+    }
     const { done, value } = this.#sessions.next();
     if (done === true) {
       this.#sessionsDone = true;
       return;
     }
     this.#writer.session(value);
-    for (const [sequence, reply] of value.replies) this.#writer.reply(sequence, reply);
+    this.#replies = value.replies.toReversed();
   }
 
   #takeLease(): void {

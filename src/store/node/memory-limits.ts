@@ -2,13 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-
-export interface MemoryLimitUsage {
-  /** Name of the memory limit for messages, such as `the memory of this machine`. */
-  readonly limit: string;
-  readonly usedBytes: number;
-  readonly limitBytes: number;
-}
+import type { MemoryLimitUsage } from '../replica/growth-guard.ts';
 
 interface ProcessLimit {
   readonly limit: string;

@@ -2,16 +2,7 @@ import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId, type Rev
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../fault/plan.ts';
-import { encodeKvCommand } from '../kv/command-text.ts';
-import {
-  isTransactionLeaseOrCompactCommand,
-  type KeyValue,
-  type KvCommand,
-  type KvCommandReply,
-  type RangeQuery,
-  type RangeResult,
-  type TransactionCommand,
-} from '../kv/commands.ts';
+import type { KeyValue, KvCommand, KvCommandReply, RangeQuery, RangeResult, TransactionCommand } from '../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../kv/history.ts';
 import type { HistoryResult, KeyHistoryQuery } from '../kv/key-history.ts';
 import type { Lease } from '../kv/leases.ts';
@@ -29,32 +20,17 @@ import type {
 import type { MembershipChange } from '../raft/members/change.ts';
 import type { LinearizableReadMode } from '../raft/messages.ts';
 import { describeStateDivergence } from '../replica/divergence.ts';
+import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
 import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import { formatRaftLogRow } from '../replica/log-row.ts';
 import type { MembershipChangeOutcome } from '../replica/membership.ts';
 import type { PeerConnectionStatus, RaftLogStore, ReplicaClock } from '../replica/ports.ts';
+import { toProposal } from '../replica/proposal.ts';
 import type { KvReplica } from '../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
 import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/waiting.ts';
-import { exceedsUtf8Bytes } from '../wire/utf8.ts';
-import type { StorageGrowthGuard } from './growth-guard.ts';
 import type { EventLoopDelayMonitor } from './health.ts';
 import type { NodeEventPublisher } from './publisher.ts';
-
-/**
- * Error message for a write whose keys and values do not fit into one log record. A single value always fits, but `cas` has two
- * values and a transaction may have many.
- */
-const TOO_LARGE_TOGETHER = `All keys and values of one write together may take ${LIMITS.recordBytes} bytes, with what the log adds.`;
-
-/**
- * Whether a command may need more memory, so that it is refused when memory is short. Others, such as deletes, ends of leases and
- * compactions, are always accepted.
- */
-function growsStore(command: KvCommand): boolean {
-  if (command.type !== 'transaction') return command.type === 'put' || command.type === 'cas' || command.type === 'grant-lease';
-  return [...command.success, ...command.failure].some(({ type }) => type === 'put');
-}
 
 /** Injects faults into this node. Both methods throw FORBIDDEN if fault injection is disabled. */
 export interface NodeFaultController {
@@ -137,19 +113,14 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
   }
 
   propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
-    const data = encodeKvCommand(command);
-    if (exceedsUtf8Bytes(data, LIMITS.recordBytes))
-      return Promise.reject(new RpcError('TOO_LARGE', { detail: TOO_LARGE_TOGETHER }));
     return new Promise((resolve, reject) => {
+      const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
         if (outcome.ok) resolve(outcome);
         else if (outcome.detail !== undefined) reject(new RpcError(outcome.error, { detail: outcome.detail }));
         else reject(this.#refusal(outcome.error));
       };
-      this.#parts.replica.propose(data, this.#deadline(deadlineMs), done, {
-        growsStore: growsStore(command),
-        needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
-      });
+      this.#parts.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal);
     });
   }
 

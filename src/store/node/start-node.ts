@@ -16,6 +16,7 @@ import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../net/server.ts';
 import { describeStateDivergence, type StateDivergence } from '../replica/divergence.ts';
+import { StorageGrowthGuard } from '../replica/growth-guard.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
 import { KvReplica } from '../replica/replica.ts';
 import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
@@ -27,7 +28,6 @@ import { hasFirstStartConfirmedFile, writeFirstStartConfirmedFile } from './data
 import { closeNodeStorage, type NodeStorageHandles, openNodeStorage, type RecoveredNodeStorage } from './data/open-disk.ts';
 import { isNodeStateEmpty, logDamageFoundInStorage, refuseNewClusterFlagWithData } from './data/recovered-state.ts';
 import { AdminNodeFaultController } from './faults/published-faults.ts';
-import { StorageGrowthGuard } from './growth-guard.ts';
 import { EventLoopDelayMonitor } from './health.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import { MemoryLimitMonitor } from './memory-limits.ts';

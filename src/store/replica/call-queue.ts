@@ -73,7 +73,7 @@ export class ProposalAndReadQueue {
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);
     if (needs === null || member === null) return true;
     if (member.isOlder || now >= needs.waitUntil)
-      done({ ok: false, error: 'UPGRADE_NEEDED', detail: explainMemberBlockingFeatures(member) });
+      done({ ok: false, error: 'UPGRADE_NEEDED', detail: explainMemberBlockingFeatures(member, needs.feature) });
     else this.proposals.push(call);
     return false;
   }

@@ -87,4 +87,6 @@ export interface ProposalAdmissionTraits {
   readonly growsStore?: boolean;
   /** Whether release 0.1.0 does not support the command (`isTransactionLeaseOrCompactCommand`). Default: false. */
   readonly needsTransactionFeature?: boolean;
+  /** Whether release 0.2.0 cannot replicate the command or write it to a snapshot. Default: false. */
+  readonly needsWideFeature?: boolean;
 }

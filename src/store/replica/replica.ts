@@ -11,7 +11,7 @@ import { encodeKvCommand } from '../kv/command-text.ts';
 import type { KvStateMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { VoterList } from '../raft/member-list.ts';
-import { TRANSACTIONS_RAFT_FEATURE } from '../raft/members/features.ts';
+import { TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../raft/members/features.ts';
 import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftReady, RaftStatus } from '../raft/messages.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
@@ -212,7 +212,7 @@ export class KvReplica {
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    { growsStore = true, needsTransactionFeature = false }: ProposalAdmissionTraits = {},
+    { growsStore = true, needsTransactionFeature = false, needsWideFeature = false }: ProposalAdmissionTraits = {},
   ): void {
     const refused = this.#refused(this.#calls.isFull('proposals')) ?? this.#withoutRoom(growsStore);
     if (refused !== null) {
@@ -220,7 +220,9 @@ export class KvReplica {
       return;
     }
     const waitUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + FEATURE_REPORT_TIMEOUT_MS));
-    const needs = needsTransactionFeature ? { feature: TRANSACTIONS_RAFT_FEATURE, waitUntil } : null;
+    // A member that has the later feature has the earlier one too.
+    const feature = needsWideFeature ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE;
+    const needs = needsWideFeature || needsTransactionFeature ? { feature, waitUntil } : null;
     this.#calls.proposals.push({ data, deadline, done, needs });
     this.#turns.schedule();
   }

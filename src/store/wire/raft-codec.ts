@@ -4,6 +4,7 @@
  */
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asMillis, asTerm, asWallClockTime, type NodeId } from '../../base/brand.ts';
+import { bytesToText } from '../../base/byte-text.ts';
 import { RpcError } from '../../base/errors.ts';
 import { validateMembershipConfiguration } from '../raft/log/membership.ts';
 import type { AppendRequest, InstallSnapshot, MemberHello, RaftMessage } from '../raft/messages.ts';
@@ -197,6 +198,11 @@ function decodeAppend(params: RpcMethodParams<'raft.appendEntries'>): AppendRequ
 }
 
 function decodeLogEntry([term, time, data, kind]: EncodedLogEntry, index: number): LogEntry {
+  if (kind === 'base64') {
+    const text = bytesToText(Buffer.from(data, 'base64'));
+    demand(text.isWellFormed(), 'an entry is not UTF-8');
+    return decodeLogEntry([term, time, text], index);
+  }
   return {
     index: asLogIndex(index),
     term: asTerm(term),

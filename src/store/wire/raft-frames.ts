@@ -3,11 +3,14 @@
  * notification, or a batch of them.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { exceedsJsonBytes } from '../../base/json-size.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { AppendRequest, RaftMessage } from '../raft/messages.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
 import { type JsonRpcRequest, PEER_FRAME_LIMITS, parseRpcFrame } from './guard.ts';
 import {
   decodeRaftMessage,
+  type EncodedLogEntry,
   encodeLogEntry,
   encodeRaftMessage,
   isRaftMethodName,
@@ -51,15 +54,25 @@ function decodeNotification({ id, method, params }: JsonRpcRequest, peer: NodeId
 
 let lastEntries: readonly LogEntry[] = [];
 let lastText = '[]';
+let lastRoomBytes = 0;
 
 /** Encodes a leader's AppendEntries request. It usually sends the same entries to all followers, so their JSON text is cached. */
 function encodeAppendFrame(message: AppendRequest): string {
-  if (message.entries !== lastEntries) {
-    lastText = JSON.stringify(message.entries.map(encodeLogEntry));
-    lastEntries = message.entries;
-  }
   const { method, params } = encodeRaftMessage({ ...message, entries: [] });
   const { entries: _, ...rest } = params;
   const head = JSON.stringify({ jsonrpc: '2.0', method, params: rest });
+  const roomBytes = LIMITS.peerFrameBytes - head.length - ',"entries":'.length;
+  if (message.entries !== lastEntries || roomBytes !== lastRoomBytes) {
+    lastText = JSON.stringify(message.entries.map((entry) => encodeToFit(entry, roomBytes)));
+    lastEntries = message.entries;
+    lastRoomBytes = roomBytes;
+  }
   return `${head.slice(0, -'}}'.length)},"entries":${lastText}}}`;
+}
+
+/** An entry above `appendBytes` travels alone. It becomes base64, which release 0.2.0 cannot read, only if nothing else fits. */
+function encodeToFit(entry: LogEntry, roomBytes: number): EncodedLogEntry {
+  const { term, time, data } = entry;
+  const fits = data.length <= LIMITS.appendBytes || !exceedsJsonBytes(data, roomBytes - `[[${term},${time},""]]`.length);
+  return fits ? encodeLogEntry(entry) : [term, time, Buffer.from(data).toString('base64'), 'base64'];
 }

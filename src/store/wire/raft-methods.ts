@@ -32,8 +32,11 @@ const entryTuple = lazyValue(() =>
       z.tuple([positiveIntSchema, nonNegativeIntSchema]),
       z.tuple([positiveIntSchema, nonNegativeIntSchema, entryData]),
       z.tuple([positiveIntSchema, nonNegativeIntSchema, entryData, z.literal('config')]),
+      z.tuple([positiveIntSchema, nonNegativeIntSchema, z.base64().max((LIMITS.recordBytes / 3) * 4), z.literal('base64')]),
     ])
-    .describe('[term, time] for a no-op, [term, time, data] for a command, [term, time, data, "config"] for a configuration.'),
+    .describe(
+      '[term, time] for a no-op, [term, time, data] for a command, [term, time, data, "config"] for a configuration, [term, time, data, "base64"] for a command whose JSON does not fit into a frame.',
+    ),
 );
 
 const peer = { result: null, role: 'peer', errors: [] } as const;

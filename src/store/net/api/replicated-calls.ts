@@ -18,6 +18,8 @@ type ForwardedMethodName = {
   [M in RpcMethodName]: RpcMethodParams<M> extends { readonly forward: boolean } ? M : never;
 }[RpcMethodName];
 
+const SEQUENCE_REUSED = 'sequence-reused';
+
 export class ReplicatedCallRunner {
   readonly #service: Pick<NodeKvService, 'propose' | 'leader'>;
   readonly #router: Pick<LeaderCallRouter, 'run'>;
@@ -66,7 +68,7 @@ export class ReplicatedCallRunner {
       return await answered;
     } catch (error) {
       const unknownKind = method === 'kv.put' ? 'INVALID_PARAMS' : 'METHOD_NOT_FOUND';
-      if (!(error instanceof RpcError) || error.kind !== unknownKind) throw error;
+      if (!(error instanceof RpcError) || error.kind !== unknownKind || error.data.reason === SEQUENCE_REUSED) throw error;
       const leader = this.#service.leader()?.id ?? 'the leader';
       throw new RpcError('UPGRADE_NEEDED', { detail: explainMemberBlockingFeatures({ id: leader, isOlder: true }) });
     }
@@ -83,7 +85,10 @@ export function expectStoreReplyType<Type extends KvCommandReply['type']>(
 ): Extract<KvCommandReply, { readonly type: Type }> {
   if (reply.type === 'session-expired') throw new RpcError('SESSION_EXPIRED');
   if (reply.type === 'refused') throw refusalError(reply.reason, reply.revision);
-  if (reply.type !== type) throw new Error(`the store answered ${reply.type} to ${type}`);
+  if (reply.type !== type) {
+    const detail = 'this `sequence` was used for another kind of write in this session: give each write its own';
+    throw new RpcError('INVALID_PARAMS', { detail, reason: SEQUENCE_REUSED });
+  }
   return reply as Extract<KvCommandReply, { readonly type: Type }>;
 }
 

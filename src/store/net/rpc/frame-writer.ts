@@ -3,14 +3,13 @@
  * few frames as the other end allows, because system calls and frames cost more than most RPC calls.
  */
 import type { WebSocket } from 'ws';
-import { LIMITS } from '../../../base/limits.ts';
 import { type ConnectionFeatures, connectionFeatures } from './connection-features.ts';
 
 /**
  * Maximum size of several calls or responses in one frame, in UTF-16 units. A text has no more JSON tokens than units, so such a
- * frame never exceeds the token limit.
+ * frame never exceeds the token limit of any release.
  */
-const BATCH_UNITS = LIMITS.frameTokens;
+const BATCH_UNITS = 10_000;
 
 /** Calls or responses that are sent together in one frame. */
 interface Batch {

@@ -202,7 +202,7 @@ export class RpcSocket {
   }
 
   #send(text: string, joins: boolean): boolean {
-    if (!this.isOpen || this.bufferedBytes + text.length > this.#limits.sendBufferBytes) return false;
+    if (!this.isOpen || this.bufferedBytes > this.#limits.sendBufferBytes) return false;
     this.#writer.write(text, joins);
     return true;
   }

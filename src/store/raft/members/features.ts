@@ -14,7 +14,14 @@ export const MEMBER_CHANGE_RAFT_FEATURE = 'members';
 /** Feature name for transactions, leases and compaction: their commands in log entries, and their state in snapshots. */
 export const TRANSACTIONS_RAFT_FEATURE = 'transactions';
 
-export const SUPPORTED_RAFT_FEATURES: readonly string[] = [MEMBER_CHANGE_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE];
+/** Feature name for entries that travel as base64, and for numbers above 48 bits in snapshots. */
+export const WIDE_RAFT_FEATURE = 'wide';
+
+export const SUPPORTED_RAFT_FEATURES: readonly string[] = [
+  MEMBER_CHANGE_RAFT_FEATURE,
+  TRANSACTIONS_RAFT_FEATURE,
+  WIDE_RAFT_FEATURE,
+];
 
 /** A member that is not known to support a feature, which therefore cannot be used yet. */
 export interface MemberWithoutFeature {
@@ -23,9 +30,13 @@ export interface MemberWithoutFeature {
   readonly isOlder: boolean;
 }
 
-/** Explains which member prevents the use of transactions and leases, and what to do. */
-export function explainMemberBlockingFeatures({ id, isOlder }: { readonly id: string; readonly isOlder: boolean }): string {
+/** Explains which member prevents the use of a feature, and what to do. */
+export function explainMemberBlockingFeatures(
+  { id, isOlder }: { readonly id: string; readonly isOlder: boolean },
+  feature: string = TRANSACTIONS_RAFT_FEATURE,
+): string {
+  const what = feature === WIDE_RAFT_FEATURE ? 'writes of over 4 MiB as JSON and sequences from 2^48' : 'transactions and leases';
   return isOlder
-    ? `${id} runs an older release, which does not understand transactions and leases: update it first.`
-    : `${id} has not reported whether it understands transactions and leases: start it or update it, or remove it first.`;
+    ? `${id} runs an older release, which does not understand ${what}: update it first.`
+    : `${id} has not reported whether it understands ${what}: start it or update it, or remove it first.`;
 }

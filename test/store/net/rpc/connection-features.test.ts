@@ -22,7 +22,7 @@ describe('the size of a frame', () => {
   it('is what the node tells', () => {
     const socket = connectionWith(nodeHeaders);
     expect(findFrameSizeProblem(socket, LIMITS.frameBytes)).toBe(null);
-    expect(findFrameSizeProblem(socket, LIMITS.frameBytes + 1)).toContain('a control character takes 6; a node takes 4190208');
+    expect(findFrameSizeProblem(socket, LIMITS.frameBytes + 1)).toContain('a control character takes 6; a node takes 9699328');
   });
 
   it('is that of the first release where a node tells nothing, or nonsense', () => {
@@ -34,7 +34,7 @@ describe('the size of a frame', () => {
   });
 
   it('leaves room for an append around the same text', () => {
-    expect(LIMITS.frameBytes).toBeLessThanOrEqual(LIMITS.peerFrameBytes - 4_096);
+    expect(LIMITS.entryJsonBytes).toBeLessThanOrEqual(LIMITS.peerFrameBytes - 4_096);
   });
 });
 

@@ -5,8 +5,8 @@
  */
 
 import { formatByteSize } from '../../base/text/short-numbers.ts';
-import type { StorageLimitWarning } from '../replica/status.ts';
-import type { MemoryLimitUsage } from './memory-limits.ts';
+
+import type { StorageLimitWarning } from './status.ts';
 
 /** Share of a memory limit above which writes are refused. The rest is for reads, deletes and snapshots. */
 const REFUSED_SHARE = 0.85;
@@ -14,6 +14,13 @@ const REFUSED_SHARE = 0.85;
 const WARNED_SHARE = 0.8;
 /** Milliseconds for which a measurement of the process's memory is used before a new one is made. */
 const MAX_AGE_MS = 100;
+
+export interface MemoryLimitUsage {
+  /** Name of the memory limit for messages, such as `the memory of this machine`. */
+  readonly limit: string;
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+}
 
 export interface StorageGrowthGuardOptions {
   readonly id: string;

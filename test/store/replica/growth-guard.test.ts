@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { StorageGrowthGuard } from '../../../src/store/node/growth-guard.ts';
-import { MemoryLimitMonitor, type MemoryLimitUsage } from '../../../src/store/node/memory-limits.ts';
+import { MemoryLimitMonitor } from '../../../src/store/node/memory-limits.ts';
+import { type MemoryLimitUsage, StorageGrowthGuard } from '../../../src/store/replica/growth-guard.ts';
 
 const MIB = 1_024 ** 2;
 

@@ -1,0 +1,34 @@
+/** Decides whether the cluster can carry a command. This happens before it is proposed: a committed entry is always applied. */
+import { RpcError } from '../../base/errors.ts';
+import { exceedsJsonBytes } from '../../base/json-size.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { encodeKvCommand } from '../kv/command-text.ts';
+import { isTransactionLeaseOrCompactCommand, type KvCommand } from '../kv/commands.ts';
+import { MAX_SHORT_COUNT } from '../kv/snapshot-records.ts';
+import type { ProposalAdmissionTraits } from './options.ts';
+
+export interface Proposal extends Required<ProposalAdmissionTraits> {
+  /** The text of the log entry. */
+  readonly data: string;
+}
+
+/** Throws TOO_LARGE if the command does not fit into a log record. One value always fits; several may not. */
+export function toProposal(command: KvCommand): Proposal {
+  const data = encodeKvCommand(command);
+  if (3 * data.length > LIMITS.recordBytes && Buffer.byteLength(data) > LIMITS.recordBytes) {
+    const detail = `All keys and values of one write together may take ${LIMITS.recordBytes} bytes, with what the log adds.`;
+    throw new RpcError('TOO_LARGE', { detail });
+  }
+  const sequence = command.type === 'open-session' ? 0 : (command.request?.sequence ?? 0);
+  return {
+    data,
+    growsStore: growsStore(command),
+    needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
+    needsWideFeature: sequence > MAX_SHORT_COUNT || exceedsJsonBytes(data, LIMITS.entryJsonBytes),
+  };
+}
+
+function growsStore(command: KvCommand): boolean {
+  if (command.type !== 'transaction') return command.type === 'put' || command.type === 'cas' || command.type === 'grant-lease';
+  return [...command.success, ...command.failure].some(({ type }) => type === 'put');
+}
