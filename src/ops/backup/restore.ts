@@ -6,12 +6,7 @@ import type { BackupDescription } from '../../store/storage/snapshots/backup-for
 import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createNodeDeploymentFolders } from '../cluster/files/machine-folders.ts';
 import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
-import {
-  createRestoredClusterInitialData,
-  type RestoredClusterInitialData,
-  raiseRestoredStoreRevision,
-  writeInitialNodeData,
-} from '../cluster/recovery/seed-data.ts';
+import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flags.ts';
 import { describeNodeDeploymentFolders } from '../manage/init.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
@@ -68,9 +63,7 @@ interface LoadedBackup {
 
 async function load({ io, args }: CliCommandInvocation): Promise<LoadedBackup> {
   const { machine, description } = await loadBackupFile(args[0] ?? '-', io.input);
-  const now = Date.now();
-  const raised = raiseRestoredStoreRevision(machine, description.time, now);
-  return { description, seed: createRestoredClusterInitialData(raised, description.last, description.last.term, now) };
+  return { description, seed: createSeed({ machine, index: description.last.index, time: description.time }, Date.now()) };
 }
 
 function describe({ description, seed }: LoadedBackup, cluster: string): readonly string[] {

@@ -2,7 +2,7 @@
 
 import { majority } from '../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
-import { describeStateDivergence } from '../../store/replica/divergence.ts';
+import { describeStateDivergence, isFork } from '../../store/replica/divergence.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { computeConnectivity, listVoters, maxVotersReachableByLeader } from './connectivity.ts';
@@ -136,7 +136,15 @@ function findDivergence(_: DoctorContext, asked: readonly AskedNode[]): readonly
   return asked.flatMap(({ id, status: { divergence } }) =>
     divergence === undefined
       ? []
-      : [{ id: 'diverged', severity: 'error', nodes: [id], text: describeStateDivergence(id, divergence), fix: `refill ${id}` }],
+      : [
+          {
+            id: 'diverged',
+            severity: 'error',
+            nodes: [id],
+            text: describeStateDivergence(id, divergence),
+            fix: isFork(divergence) ? `replace the folder of ${id} on its machine` : `refill ${id}`,
+          },
+        ],
   );
 }
 

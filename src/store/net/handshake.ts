@@ -4,13 +4,10 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
-import { hasVoterListConflict, type VoterList } from '../raft/member-list.ts';
-import {
-  decodeMemberListHttpHeader,
-  describeMemberListConflict,
-  describeUnknownMember,
-  MEMBER_LIST_HTTP_HEADER,
-} from './peers/member-list-header.ts';
+import type { VoterList } from '../raft/member-list.ts';
+import { judgePeer } from '../raft/members/admission.ts';
+import { decodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
+import { CLUSTER_HEADER } from './rpc/connection-features.ts';
 
 /** An access token that a caller presents to a node. Its name says what it is for: "backup", "billing". */
 export interface AccessToken {
@@ -22,13 +19,22 @@ export interface AccessToken {
 /** The authenticated caller of a node: a client or an admin, with the name of its access token, or a peer. */
 export type AuthenticatedCaller =
   | { readonly role: 'client' | 'admin'; readonly name: string }
-  | { readonly role: 'peer'; readonly node: NodeId };
+  | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
+
+/** The addresses in a peer's handshake. */
+export interface PeerRoute {
+  /** Where the peer is: first according to its node.json, then according to its log. Empty before release 0.3.0. */
+  readonly urls: readonly string[];
+  /** The URL at which the peer has reached this node. */
+  readonly dialled: string;
+}
 
 export const PEER_HANDSHAKE_HEADERS = {
-  cluster: 'x-raftkv-cluster',
+  cluster: CLUSTER_HEADER,
   node: 'x-raftkv-node',
   target: 'x-raftkv-target',
   leases: 'x-raftkv-leases',
+  urls: 'x-raftkv-urls',
 } as const;
 
 /** The voter list that a peer has sent in its handshake; null if it sent none. */
@@ -48,10 +54,11 @@ export type HandshakeAuthResult =
 export interface HandshakeAuthConfig {
   readonly self: NodeId;
   readonly clusterId: string;
-  /** Ids of all members of the cluster, including this node. Only these are accepted as peers. */
+  /** Ids of all members of the cluster, including this node. */
   readonly members: readonly NodeId[];
   /** Returns this node's voter list, to compare with the one that a peer sends in its handshake. Absent: no comparison. */
   readonly memberList?: () => VoterList;
+  readonly decidesAlone?: () => boolean;
   readonly tokens: readonly AccessToken[];
   /**
    * Host names, besides the loopback ones, that a request to this node may have in its Host header; in lower case, without port.
@@ -154,7 +161,7 @@ export class HandshakeAuthenticator {
   }
 
   #judgePeer({ headers, socket }: IncomingMessage): HandshakeAuthResult {
-    const { self, clusterId, leases = false, memberList, peerCertificates } = this.#rules;
+    const { self, clusterId, leases = false, memberList, decidesAlone, peerCertificates } = this.#rules;
     const members = this.#members;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) return refuse(403, 'a peer of another cluster');
     if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) return refuse(403, 'this is another node than the one that was meant');
@@ -165,11 +172,14 @@ export class HandshakeAuthenticator {
     if (peerCertificates && !hasCertificateFor(name, socket as TLSSocket)) return refuse(403, 'no certificate of that member');
     const peer = asNodeId(name);
     const told = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
-    if (!members.includes(peer)) return { ...refuse(403, describeUnknownMember(peer, self, members)), told };
-    const own = memberList?.() ?? null;
-    if (own !== null && told.list !== null && hasVoterListConflict(told.list, own))
-      return { ...refuse(403, describeMemberListConflict(peer, told.list, self, own)), told };
-    return { ok: true, identity: { role: 'peer', node: peer }, told };
+    const scheme = peerCertificates ? 'wss://' : 'ws://';
+    const urls = String(headers[PEER_HANDSHAKE_HEADERS.urls] ?? '')
+      .split(' ', 2)
+      .filter((url) => url.startsWith(scheme) && URL.canParse(url));
+    const own = { self, members, list: memberList?.() ?? null, decidesAlone: decidesAlone?.() ?? false };
+    const refusal = judgePeer(own, { ...told, hasAddress: urls.length > 0 });
+    if (refusal !== null) return { ...refuse(403, refusal), told };
+    return { ok: true, identity: { role: 'peer', node: peer, route: { urls, dialled: `${scheme}${headers.host}/` } }, told };
   }
 }
 

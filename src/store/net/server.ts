@@ -20,7 +20,7 @@ import {
 } from './handshake.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
-import { rememberConnectionFeatures, SERVER_FEATURE_HEADER_LINES } from './rpc/connection-features.ts';
+import { CLUSTER_HEADER, rememberConnectionFeatures, SERVER_FEATURE_HEADER_LINES } from './rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';
 import { isLoopbackHost, webSocketLimitOptions } from './ws-limits.ts';
@@ -130,7 +130,9 @@ export class NodeWebSocketServer {
       peerCertificates: tls !== null,
     });
     this.#http = this.#createHttp(tls);
-    this.#clients.on('headers', (headers) => headers.push(...SERVER_FEATURE_HEADER_LINES));
+    this.#clients.on('headers', (headers) =>
+      headers.push(...SERVER_FEATURE_HEADER_LINES, `${CLUSTER_HEADER}: ${options.clusterId}`),
+    );
   }
 
   /** The listening address of this node as clients write it in the Host header: IPv6 in brackets, names in lower case. */

@@ -7,9 +7,9 @@ import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { writeFileAtomically } from '../storage/directory.ts';
 import { nodeFsDisk } from '../storage/node-disk.ts';
 import type { NodeConfig } from './config.ts';
+import { LatestFile } from './data/latest-file.ts';
 import type { NodeLogger } from './node-log.ts';
 
 export const MEMBERS_FILE_NAME = 'members.json';
@@ -58,41 +58,30 @@ export function describeManualMemberListEdit(configured: Members, known: Members
   return `members: was edited. Members change while the cluster runs, with: ${commands.join('; ')}. Put ${before} back here`;
 }
 
-/** Writes members.json after each change of the cluster members. If several changes wait, only the newest list is written. */
+/** Writes members.json after each change of the cluster members. */
 export class MembersFileWriter {
-  readonly #folder: string;
+  readonly #file: LatestFile;
   readonly #configured: Members;
-  readonly #log: NodeLogger;
-  #written: string;
-  #next: string | null = null;
-  #isWriting = false;
+  #text: string;
 
   constructor(folder: string, configured: Members, log: NodeLogger) {
-    this.#folder = folder;
+    const warning = `${MEMBERS_FILE_NAME} cannot be written: keep \`members\` in node.json up to date by hand`;
+    this.#file = new LatestFile(nodeFsDisk, folder, MEMBERS_FILE_NAME, ({ message }) =>
+      log('warn', warning, { error: message, folder }),
+    );
     this.#configured = configured;
-    this.#log = log;
     const known = readMembersFile(folder);
-    this.#written = known === null ? '' : format(known);
+    this.#text = known === null ? '' : format(known);
+  }
+
+  get written(): Promise<void> {
+    return this.#file.written;
   }
 
   update(present: ReadonlyMap<NodeId, string>): void {
-    this.#next = format({ members: [...present].map(([id, url]) => ({ id, url })), configured: this.#configured });
-    this.#write();
-  }
-
-  #write(): void {
-    const text = this.#next;
-    if (this.#isWriting || text === null || text === this.#written) return;
-    this.#isWriting = true;
-    writeFileAtomically(nodeFsDisk, this.#folder, MEMBERS_FILE_NAME, Buffer.from(text), (error) => {
-      this.#isWriting = false;
-      this.#written = text;
-      if (error !== null) {
-        const detail = { error: error.message, folder: this.#folder };
-        this.#log('warn', `${MEMBERS_FILE_NAME} cannot be written: keep \`members\` in node.json up to date by hand`, detail);
-      }
-      this.#write();
-    });
+    const text = format({ members: [...present].map(([id, url]) => ({ id, url })), configured: this.#configured });
+    if (text !== this.#text) this.#file.set(text);
+    this.#text = text;
   }
 }
 

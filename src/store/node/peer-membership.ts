@@ -18,9 +18,13 @@ export class PeerConnectionMembershipUpdater {
   readonly #file: MembersFileWriter | null;
 
   constructor({ config, configuredMembers = config.members, folder }: LoadedNodeConfig, peers: PeerTransport, log: NodeLogger) {
-    this.#config = config;
+    this.#config = { ...config, members: [...config.members, ...configuredMembers] };
     this.#peers = peers;
     this.#file = folder === undefined ? null : new MembersFileWriter(folder, configuredMembers, log);
+  }
+
+  async close(): Promise<void> {
+    await this.#file?.written;
   }
 
   /** Returns the member ids and host names by which the node's server authorizes peers and clients. */

@@ -49,6 +49,8 @@ export interface ReplicaRequestServiceOptions {
   readonly replica: KvReplica;
   readonly logStore: RaftLogStore;
   readonly links: () => readonly PeerConnectionStatus[];
+  /** The URL at which this node is connected to a peer; null if it is not. */
+  readonly urlOf?: (peer: NodeId) => string | null;
   readonly loop: EventLoopDelayMonitor;
   /** The node's clock, by which the deadlines of requests are measured. Injected clock faults affect it. */
   readonly clock: ReplicaClock;
@@ -254,7 +256,8 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
 
   leader(): MemberAddress | null {
     const { leader } = this.#parts.replica.coreStatus();
-    const url = leader === null ? undefined : this.#parts.replica.members.addresses.get(leader);
+    // During a move, the recorded address is not yet the one at which the leader listens.
+    const url = leader === null ? undefined : (this.#parts.urlOf?.(leader) ?? this.#parts.replica.members.addresses.get(leader));
     return leader === null || url === undefined ? null : { id: leader, url };
   }
 
@@ -299,9 +302,8 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
    * client asks another node.
    */
   #filledMachine(): KvReplica['machine'] {
-    const { machine } = this.#parts.replica;
-    const waitsFor = machine.revision > 0 ? undefined : this.#parts.replica.coreStatus().waitsFor;
-    if (waitsFor !== undefined) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
+    const { machine, waitsFor } = this.#parts.replica;
+    if (waitsFor !== null) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
     return machine;
   }
 

@@ -21,9 +21,11 @@ import type { RecoveredNodeState } from '../replica/ports.ts';
 import { KvReplica } from '../replica/replica.ts';
 import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
 import type { MemberStatus, StorageLimitWarning } from '../replica/status.ts';
+import { AddressKeeper } from './address-keeper.ts';
 import { initialMembershipConfiguration } from './config.ts';
 import { NodeCredentials } from './credentials.ts';
 import { readDivergenceFile, writeDivergenceFile } from './data/divergence-file.ts';
+import { encodeFeatures, readFeatures } from './data/features-file.ts';
 import { hasFirstStartConfirmedFile, writeFirstStartConfirmedFile } from './data/first-start-mark.ts';
 import { closeNodeStorage, type NodeStorageHandles, openNodeStorage, type RecoveredNodeStorage } from './data/open-disk.ts';
 import { isNodeStateEmpty, logDamageFoundInStorage, refuseNewClusterFlagWithData } from './data/recovered-state.ts';
@@ -118,6 +120,7 @@ class NodeParts implements RunningNode {
   readonly #forwarder: LeaderForwarder;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
   readonly #membership: PeerConnectionMembershipUpdater;
+  readonly #addresses: AddressKeeper;
   #server: NodeWebSocketServer | null = null;
   readonly #readStatus: () => MemberStatus;
   #metrics: Promise<NodePrometheusMetrics> | null = null;
@@ -149,6 +152,7 @@ class NodeParts implements RunningNode {
       onChange: (shortage) => this.#tellShortage(shortage),
     });
     this.#replica = this.#createReplica(random, recovered, hooks.onFatal);
+    this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
     const parts: ReplicaRequestServiceOptions = {
       id: this.id,
       cluster: config.clusterName,
@@ -157,6 +161,7 @@ class NodeParts implements RunningNode {
       replica: this.#replica,
       logStore: opened.logStore,
       links: () => this.#peers.links(),
+      urlOf: (peer) => this.#peers.urlOf(peer),
       loop: this.#loop,
       clock: opened.faults.clock,
       growth: this.#growth,
@@ -165,19 +170,7 @@ class NodeParts implements RunningNode {
     };
     this.#readStatus = () => collectMemberStatus(parts);
     this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
-    const credentials = this.#credentials;
-    this.#forwarder = new LeaderForwarder({
-      self: this.id,
-      get token() {
-        return credentials.current.tokens.client;
-      },
-      get tls() {
-        const { tls } = credentials.current;
-        return tls && { ca: tls.ca };
-      },
-      fate: (from, to) => opened.faults.links.fate(from, to),
-      log: this.#wireLog,
-    });
+    this.#forwarder = this.#createForwarder();
     this.#faults = new AdminNodeFaultController({
       enabled: config.faults?.enabled === true,
       injector: opened.faults,
@@ -203,6 +196,7 @@ class NodeParts implements RunningNode {
       clusterId: config.clusterId,
       ...this.#membership.serverOptions(this.#replica.members.addresses),
       memberList: () => this.#replica.memberList,
+      decidesAlone: () => this.#replica.peerView.decidesAlone,
       onMembersTold: (peer, list) => this.#replica.membersTold(peer, list),
       leases: config.leaseReads === true,
       tokens: accessTokens,
@@ -214,7 +208,7 @@ class NodeParts implements RunningNode {
         openMetrics: config.openMetrics === true,
       }),
       onConnection: (socket, identity) => {
-        if (identity.role === 'peer') this.#peers.accept(identity.node, socket);
+        if (identity.role === 'peer') this.#peers.accept(identity.node, socket, identity.route);
         else {
           const { name, role } = identity;
           new RpcSocket(socket, {
@@ -242,12 +236,14 @@ class NodeParts implements RunningNode {
 
   async stop(): Promise<void> {
     this.#credentials.stop();
+    this.#addresses.stop();
     this.#replica.stop();
     this.#publisher.stop();
     this.#loop.stop();
     this.#forwarder.close();
     this.#peers.close();
     await this.#server?.close();
+    await this.#membership.close();
     await closeNodeStorage(this.#opened);
   }
 
@@ -277,8 +273,25 @@ class NodeParts implements RunningNode {
     if (level !== 'debug') this.#log(level, message, detail);
   };
 
+  #createForwarder(): LeaderForwarder {
+    const credentials = this.#credentials;
+    return new LeaderForwarder({
+      self: this.id,
+      get token() {
+        return credentials.current.tokens.client;
+      },
+      get tls() {
+        const { tls } = credentials.current;
+        return tls && { ca: tls.ca };
+      },
+      fate: (from, to) => this.#opened.faults.links.fate(from, to),
+      log: this.#wireLog,
+    });
+  }
+
   #createPeers(random: RandomSource): PeerTransport {
-    const { config } = this.#loaded;
+    const { config, configuredMembers = config.members } = this.#loaded;
+    const configuredUrl = (node: string): string | undefined => configuredMembers.find(({ id }) => id === node)?.url;
     const credentials = this.#credentials;
     return new PeerTransport({
       self: this.id,
@@ -287,7 +300,14 @@ class NodeParts implements RunningNode {
       get token() {
         return credentials.current.tokens.peer;
       },
-      peers: config.members.filter(({ id }) => id !== config.id).map(({ id, url }) => ({ id: asNodeId(id), url })),
+      peers: config.members
+        .filter(({ id }) => id !== config.id)
+        .map(({ id, url }) => ({ id: asNodeId(id), url: configuredUrl(id) ?? url })),
+      ownUrls: () => {
+        const recorded = this.#replica.members.recordedUrl(this.id);
+        return recorded === undefined ? [] : [configuredUrl(this.id) ?? recorded, recorded];
+      },
+      onLocated: (node, url) => this.#addresses.located(node, url),
       get tls() {
         return credentials.current.tls;
       },
@@ -354,6 +374,8 @@ class NodeParts implements RunningNode {
       electionMs,
       ...(config.leaseReads === true ? { leaseMs: electionMs * LIMITS.leaseShare } : {}),
       divergence,
+      knownFeatures: readFeatures(this.#loaded.dataDir),
+      onFeatures: (known) => this.#opened.features.set(encodeFeatures(known)),
       onMembers: (members) => this.#membership.follow(members, this.#server),
       onDivergence: (divergence) => this.#tellDivergence(divergence),
       onChange: () => this.#publisher.changed(),

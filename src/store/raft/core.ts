@@ -2,14 +2,16 @@
  * The Raft core of one member, without I/O, clock or randomness. Inputs enter through `step`, `propose` and `readIndex`; effects
  * leave as one Ready. Time is an argument, compared only with deadlines.
  */
+
 import { assert, assertUnreachable } from '../../base/assert.ts';
 import { asMillis, type LogIndex, type Millis, type NodeId, type Term, type WallClockTime } from '../../base/brand.ts';
 import { createRaftStatus } from './core-status.ts';
 import { dispatchRaftMessage } from './deliver.ts';
 import { mayStandForElection } from './eligibility.ts';
 import type { VoterList } from './member-list.ts';
+import { isOutgrown, type PeerView } from './members/admission.ts';
 import { listMemberAddresses, type MembershipChange, type MembershipChangeStartResult } from './members/change.ts';
-import type { MemberWithoutFeature } from './members/features.ts';
+import type { KnownFeatures, MemberWithoutFeature } from './members/features.ts';
 import type {
   LinearizableReadMode,
   ProposalAppendResult,
@@ -60,6 +62,31 @@ export class RaftCore {
   /** The list of voters that this member knows, which it sends to the other members. */
   get memberList(): VoterList {
     return this.#state.memberList;
+  }
+
+  get peerView(): PeerView {
+    const { emptyDisk, id, isAlone, memberList, membership } = this.#state;
+    return { self: id, members: membership.members, list: memberList, decidesAlone: isAlone && !emptyDisk.hasQuestions };
+  }
+
+  /** Whether a peer's list proves that this node has begun a second history of its cluster. */
+  isOutgrownBy(peer: NodeId, list: VoterList): boolean {
+    return this.peerView.decidesAlone && isOutgrown(this.#state.membership, peer, list);
+  }
+
+  /** The URL that the log has for a member. It has none before the first change of the members. */
+  recordedUrl(id: NodeId): string | undefined {
+    const { current, since } = this.#state.membership;
+    return since === 0 ? undefined : current.addresses?.[id];
+  }
+
+  get knownFeatures(): KnownFeatures {
+    return this.#state.hellos.knownFeatures;
+  }
+
+  /** Why this node with an empty disk takes no part yet; null if it does. */
+  get waitsFor(): string | null {
+    return this.#state.emptyDisk.reason;
   }
 
   get commitIndex(): LogIndex {

@@ -24,6 +24,7 @@ export interface EmptyDiskMemberState {
   readonly durability: RaftDiskDurabilityTracker;
   readonly hellos: MemberHelloExchange;
   readonly log: RaftLog;
+  readonly origin: LogEntryId;
   readonly membership: MembershipHistory;
   readonly timer: ElectionTimer;
   assumeMembers(told: NonNullable<MemberHello['members']>): void;
@@ -147,7 +148,7 @@ export class EmptyDiskVoteRecovery {
     const answers = this.#answers;
     if (answers.length > 0 && answers.length === this.#others.length) {
       const highest = asTerm(Math.max(...answers.map((hello) => hello.term)));
-      if (this.#hasSeenNoEntries && highest === 0) this.#isConfirmed = true;
+      if (this.#hasSeenNoEntries && highest <= this.#state.origin.term) this.#isConfirmed = true;
       else if (this.#hasSeenNoEntries || (this.#withoutEntries === null && !this.#mayBeLost)) this.#repair(highest);
     }
     if (this.#isConfirmed) timer.restart(now);
@@ -155,7 +156,7 @@ export class EmptyDiskVoteRecovery {
   }
 
   onPersisted(): void {
-    if (this.#state.durability.hardState.term > 0) this.#isUnwritten = false;
+    if (this.#state.durability.hardState.term > this.#state.origin.term) this.#isUnwritten = false;
   }
 
   /**
@@ -163,11 +164,11 @@ export class EmptyDiskVoteRecovery {
    * answers. But if the same processes had none in two successive hello rounds, none of them had any when the second one began.
    */
   #lookForEntries(): void {
-    const { hellos, log } = this.#state;
+    const { hellos, log, origin } = this.#state;
     const answers = this.#answers;
     const hadNone = this.#withoutEntries;
     // If the cluster has changed its members, there was a log entry for it.
-    const hasNone = this.#told === null && log.lastIndex === 0 && answers.every(({ lastIndex }) => lastIndex === 0);
+    const hasNone = this.#told === null && [log, ...answers].every(({ lastIndex }) => lastIndex <= origin.index);
     this.#withoutEntries = hasNone ? answers.map(({ from, incarnation }) => `${from}/${incarnation}`).join() : null;
     if (!hasNone) return;
     if (hadNone === this.#withoutEntries) this.#hasSeenNoEntries = true;

@@ -2,11 +2,13 @@
  * Exchange of hellos, in which members of the cluster describe themselves. Each process repeats its hello to every member until
  * it is answered, so lost messages, restarts and late connections have the same result.
  */
-import { asMillis, type Millis, type NodeId, type Term } from '../../base/brand.ts';
+
+import { asMillis, asTerm, type Millis, type NodeId, type Term } from '../../base/brand.ts';
 import type { RaftLog } from './log/log.ts';
 import type { MembershipHistory } from './log/membership.ts';
-import { SUPPORTED_RAFT_FEATURES } from './members/features.ts';
+import { type KnownFeatures, SUPPORTED_RAFT_FEATURES } from './members/features.ts';
 import type { MemberHello, RaftDiskDataState, RaftHelloRoundId } from './messages.ts';
+import type { RaftCoreOptions } from './options.ts';
 import type { RaftOutputBuffer } from './outbox.ts';
 
 /** Factor by which the interval between repeated hellos to other members grows. */
@@ -21,6 +23,8 @@ export interface RaftHelloSenderState {
   readonly heartbeatMs: number;
   readonly electionMs: number;
   readonly disk: RaftDiskDataState;
+  readonly isAlone: boolean;
+  readonly commitIndex: number;
   readonly leaderHint: NodeId | null;
   readonly log: RaftLog;
   readonly membership: MembershipHistory;
@@ -33,11 +37,13 @@ export class MemberHelloExchange {
   /** Number that identifies this process in its hellos; null if it sends and answers none. */
   readonly #incarnation: number | null;
   readonly #version: string;
+  readonly #features: readonly string[];
+  #known: KnownFeatures;
   #round = 1;
   /** The newest hello of each member that answered a hello of this process. */
   readonly #answered = new Map<NodeId, MemberHello>();
-  /** Round, disk state and features from the latest hello of each node, members and others. */
-  readonly #questions = new Map<NodeId, RaftHelloRoundId & Pick<MemberHello, 'disk' | 'features'>>();
+  /** Round and disk state from the latest hello of each node, members and others. */
+  readonly #questions = new Map<NodeId, RaftHelloRoundId & Pick<MemberHello, 'disk'>>();
   /** Members that run release 0.1.0: they have opened a connection without the facts that newer releases send. */
   readonly #silent = new Set<NodeId>();
   /** Time at which the hello is repeated to the members that have not answered; Infinity once all have. */
@@ -45,7 +51,13 @@ export class MemberHelloExchange {
   #waitMs: number;
   #members: readonly NodeId[];
 
-  constructor(state: RaftHelloSenderState, incarnation: number | null, version = '0.0.0') {
+  constructor(
+    state: RaftHelloSenderState,
+    options: Pick<RaftCoreOptions, 'incarnation' | 'version' | 'features' | 'knownFeatures'>,
+  ) {
+    const { incarnation = null, version = '0.0.0' } = options;
+    this.#features = options.features ?? SUPPORTED_RAFT_FEATURES;
+    this.#known = options.knownFeatures ?? new Map();
     this.#state = state;
     this.#incarnation = incarnation;
     this.#version = version;
@@ -65,7 +77,12 @@ export class MemberHelloExchange {
 
   /** Features that `member` supports beyond release 0.1.0; null if it has not reported any. */
   featuresOf(member: NodeId): readonly string[] | null {
-    return this.#questions.get(member)?.features ?? null;
+    return member === this.#state.id ? this.#features : (this.#known.get(member) ?? null);
+  }
+
+  /** A change replaces the object. */
+  get knownFeatures(): KnownFeatures {
+    return this.#known;
   }
 
   /** Whether `member` last reported that its disk is empty or has lost entries. It may have recovered them since. */
@@ -82,6 +99,7 @@ export class MemberHelloExchange {
   onSilentMember(member: NodeId): void {
     this.#silent.add(member);
     this.#questions.delete(member);
+    if (this.#known.has(member)) this.#known = new Map([...this.#known].filter(([id]) => id !== member));
     this.#forget(member);
   }
 
@@ -146,7 +164,8 @@ export class MemberHelloExchange {
   onHello(hello: MemberHello): void {
     if (this.#incarnation === null) return;
     const { answers, asks, disk, features, from, incarnation, round } = hello;
-    this.#questions.set(from, { incarnation, round, disk, features });
+    this.#questions.set(from, { incarnation, round, disk });
+    if (this.#known.get(from)?.join() !== features.join()) this.#known = new Map(this.#known).set(from, features);
     this.#silent.delete(from);
     if (answers?.incarnation === this.#incarnation) this.#answered.set(from, hello);
     // The hello comes from a new process of the member, so the answers of its former process are void.
@@ -178,13 +197,15 @@ export class MemberHelloExchange {
     if (this.#incarnation === null) return;
     const { disk, electionMs, id: from, leaderHint, log, membership, outbox, term } = this.#state;
     const question = this.#questions.get(to) ?? null;
+    // The only voter reports no change that a crash could undo: it would later take that change for proof of a lost disk.
+    const isTentative = this.#state.isAlone && membership.since > this.#state.commitIndex;
     // The receiver's log misses entries, perhaps also the one that names the members. The hello therefore includes them.
-    const tellsMembers = question !== null && question.disk !== 'whole' && membership.since > 0;
+    const tellsMembers = question !== null && question.disk !== 'whole' && membership.since > 0 && !isTentative;
     outbox.send({
       type: 'hello',
       from,
       to,
-      term,
+      term: disk === 'empty' ? asTerm(0) : term,
       incarnation: this.#incarnation,
       round: this.#round,
       answers: question === null ? null : { incarnation: question.incarnation, round: question.round },
@@ -194,7 +215,7 @@ export class MemberHelloExchange {
       lastIndex: log.lastIndex,
       lastTerm: log.last.term,
       leads: leaderHint === from,
-      features: SUPPORTED_RAFT_FEATURES,
+      features: this.#features,
       version: this.#version,
       members: tellsMembers ? { since: membership.since, configuration: membership.current } : null,
       isFirstStart,

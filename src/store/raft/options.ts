@@ -1,7 +1,9 @@
 /** Options of a Raft core: the member, its recovered state, and its limits. */
+
 import type { LogIndex, Millis, NodeId } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { LogEntrySequence } from './log/packed-row.ts';
+import type { KnownFeatures } from './members/features.ts';
 import type { HardState, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
 
 type LimitName =
@@ -36,6 +38,8 @@ export interface RaftCoreOptions {
   readonly offset?: LogEntryId;
   /** The snapshot from which the state machine was restored; it does not end before `offset`. */
   readonly snapshot?: StoredSnapshot | null;
+  /** The entry after which the log of a restored cluster begins. A disk that holds nothing newer counts as empty. */
+  readonly origin?: LogEntryId;
   /** Index up to which the log is known to be committed from before the restart; 0 is always valid. */
   readonly commitHint: LogIndex;
   readonly now: Millis;
@@ -56,6 +60,10 @@ export interface RaftCoreOptions {
   readonly incarnation?: number;
   /** Release of this program, which hellos tell the other members. */
   readonly version?: string;
+  /** Features that this member reports. Default: all of this release. */
+  readonly features?: readonly string[];
+  /** What the other members reported to earlier processes of this one. */
+  readonly knownFeatures?: KnownFeatures;
   /** Whether an operator has confirmed that the cluster is new, so that this node's empty disk has lost nothing. */
   readonly isNewCluster?: boolean;
 }

@@ -16,14 +16,7 @@ import type { RaftCoreLimits, RaftCoreOptions } from './options.ts';
 import { RaftOutputBuffer } from './outbox.ts';
 import { ReplacedProposalTracker } from './replaced-proposals.ts';
 import { LeaderLeaseVoteRestriction } from './roles/lease.ts';
-import type {
-  HardState,
-  LogEntry,
-  LogEntryId,
-  MembershipConfiguration,
-  SnapshotMetadata,
-  StoredSnapshot,
-} from './stored-state.ts';
+import type { HardState, LogEntry, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
 
 /** Changes of the node's role. A role only requests them, as its last action; the Raft core carries them out. */
 export interface RaftRoleTransitionCallbacks {
@@ -42,6 +35,7 @@ export class RaftState {
   readonly leaseMs: number;
   readonly limits: RaftCoreLimits;
   readonly log: RaftLog;
+  readonly origin: LogEntryId;
   readonly membership: MembershipHistory;
   readonly durability: RaftDiskDurabilityTracker;
   readonly timer: ElectionTimer;
@@ -84,19 +78,20 @@ export class RaftState {
     this.#snapshot = options.snapshot ?? null;
     this.log = new RaftLog(entries, options.offset, this.#snapshot?.time);
     this.#replaced = new ReplacedProposalTracker(this.log, (id) => this.outbox.proposalDropped(id));
-    const begin: Pick<SnapshotMetadata, 'configuration' | 'configuredAt' | 'last'> = this.#snapshot ?? {
-      configuration: options.configuration,
-      last: BEFORE_FIRST_LOG_ENTRY,
-    };
-    const { configuration, configuredAt, last } = begin;
-    this.membership = new MembershipHistory(configuration, entries, last.index, configuredAt);
+    this.origin = options.origin ?? BEFORE_FIRST_LOG_ENTRY;
+    const last = this.#snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
+    // The members in a snapshot of `restore` may be older than those of node.json.
+    this.membership =
+      this.#snapshot === null || !this.hasEntries
+        ? new MembershipHistory(options.configuration, entries)
+        : new MembershipHistory(this.#snapshot.configuration, entries, last.index, this.#snapshot.configuredAt);
     this.configuredAddresses = options.configuration.addresses;
     // The disk counts as stuck if a write takes two election timeouts: other members have elected a new leader by then.
     this.durability = new RaftDiskDurabilityTracker(hardState, this.log.lastIndex, 2 * electionMs);
     this.timer = new ElectionTimer(options.random, now, electionMs, this.limits.leaderGoneMaxMs);
     this.become = become;
     this.now = now;
-    this.hellos = new MemberHelloExchange(this, options.incarnation ?? null, options.version);
+    this.hellos = new MemberHelloExchange(this, options);
     this.toldLists = new PeerVoterLists(options.id);
     this.#term = hardState.term;
     this.#votedFor = hardState.votedFor;
@@ -248,9 +243,13 @@ export class RaftState {
     return this.toldLists.hasRival(this.memberList);
   }
 
-  /** Whether nothing was ever written to this node's disk. */
+  get hasEntries(): boolean {
+    return this.log.lastIndex > this.origin.index;
+  }
+
+  /** Whether no node has ever written to this disk. */
   get isEmpty(): boolean {
-    return this.#term === 0 && this.log.lastIndex === 0;
+    return this.#term === this.origin.term && !this.hasEntries;
   }
 
   get disk(): RaftDiskDataState {
@@ -269,7 +268,7 @@ export class RaftState {
    * be out of date.
    */
   assumeMembers({ configuration, since }: NonNullable<MemberHello['members']>): void {
-    if (since > this.membership.since && this.log.lastIndex === 0) this.membership.assume(configuration, since);
+    if (since > this.membership.since && !this.hasEntries) this.membership.assume(configuration, since);
     this.hellos.followMembers();
   }
 

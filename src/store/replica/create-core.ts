@@ -1,5 +1,6 @@
 import { RaftCore } from '../raft/core.ts';
 import type { ReplicaOptions } from './options.ts';
+import { originOf } from './origin.ts';
 import { trimRecoveredLogBeforeSnapshot } from './snapshotter.ts';
 
 /**
@@ -7,13 +8,15 @@ import { trimRecoveredLogBeforeSnapshot } from './snapshotter.ts';
  * newest snapshot.
  */
 export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
-  const { clock, electionMs, heartbeatMs, id, incarnation, leaseMs, random, recovered, version } = options;
+  const { clock, electionMs, features, heartbeatMs, id, incarnation, knownFeatures, leaseMs, random, recovered, version } =
+    options;
   return new RaftCore({
     id,
     configuration: options.configuration,
     hardState: recovered.hardState,
     snapshot: recovered.snapshot?.snapshot ?? null,
     ...trimRecoveredLogBeforeSnapshot(recovered, options.snapshotPolicy),
+    origin: originOf(recovered),
     commitHint: recovered.commitHint,
     now: clock.now(),
     random,
@@ -23,6 +26,8 @@ export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
     limits: options.limits ?? {},
     ...(incarnation === undefined ? {} : { incarnation }),
     ...(version === undefined ? {} : { version }),
+    ...(features === undefined ? {} : { features }),
+    ...(knownFeatures === undefined ? {} : { knownFeatures }),
     isNewCluster: options.isNewCluster === true,
   });
 }

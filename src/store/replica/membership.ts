@@ -57,6 +57,10 @@ export class ReplicaMembershipChanger {
     return this.#addresses;
   }
 
+  recordedUrl(id: NodeId): string | undefined {
+    return this.#core.recordedUrl(id);
+  }
+
   /** Queues a membership change. `done` is called exactly once, when the change is complete or has failed. */
   change(call: QueuedMembershipChangeRequest): void {
     const error = this.#ports.refusal();

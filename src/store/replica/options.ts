@@ -5,6 +5,7 @@ import type { RandomSource } from '../../base/random.ts';
 import type { RevisionHistoryLimits } from '../kv/history.ts';
 import type { ClientSessionLimits } from '../kv/sessions.ts';
 import type { RaftCoreLimits } from '../raft/core.ts';
+import type { KnownFeatures } from '../raft/members/features.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import type { MembershipConfiguration } from '../raft/stored-state.ts';
 import type { StateDivergence } from './divergence.ts';
@@ -50,6 +51,12 @@ export interface ReplicaOptions {
   readonly incarnation?: number;
   /** Release of this program, which is reported to the other members and in the node's status. */
   readonly version?: string;
+  /** Features that this member reports. Default: all of this release. */
+  readonly features?: readonly string[];
+  /** What the other members reported to earlier processes of this one. */
+  readonly knownFeatures?: KnownFeatures;
+  /** Called with the value of `knownFeatures` for the next start, whenever it changes. */
+  readonly onFeatures?: (known: KnownFeatures) => void;
   /**
    * Whether an operator has declared the cluster new, so that this member may vote with an empty disk before it has asked the
    * others (store/raft/empty-disk.ts).

@@ -2,6 +2,7 @@
  * A running member of the cluster. It connects the Raft core, the store and the ports in one loop: `#turn` and
  * `#carryOut` are that loop, and the other methods provide its input.
  */
+
 import { assert } from '../../base/assert.ts';
 import { asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
@@ -11,6 +12,7 @@ import { encodeKvCommand } from '../kv/command-text.ts';
 import type { KvStateMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { VoterList } from '../raft/member-list.ts';
+import type { PeerView } from '../raft/members/admission.ts';
 import { TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../raft/members/features.ts';
 import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftReady, RaftStatus } from '../raft/messages.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
@@ -117,7 +119,9 @@ export class KvReplica {
     const now = this.#options.clock.now();
     const inbox = this.#inbox;
     this.#inbox = [];
+    const { knownFeatures } = this.#core;
     for (const input of inbox) this.#core.step(now, input);
+    if (this.#core.knownFeatures !== knownFeatures) this.#options.onFeatures?.(this.#core.knownFeatures);
     this.#calls.handOver(now);
     this.members.turn(now);
     // The Raft core's timer is checked after the received messages, so that a late timer never starts an election although a
@@ -189,8 +193,17 @@ export class KvReplica {
     return this.#core.memberList;
   }
 
+  get peerView(): PeerView {
+    return this.#core.peerView;
+  }
+
+  get waitsFor(): string | null {
+    return this.#core.waitsFor;
+  }
+
   /** Called with the voter list that `peer` has sent in its handshake, before its first message. */
   membersTold(peer: NodeId, list: VoterList | null): void {
+    if (list !== null && this.#core.isOutgrownBy(peer, list)) this.states.forkedFrom(peer);
     this.#accept({ type: 'members-told', peer, list });
   }
 

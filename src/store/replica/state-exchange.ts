@@ -1,5 +1,14 @@
 /** Exchanges state hashes with the other members, and reports a difference (divergence.ts decides). */
-import { asMillis, asTerm, type LogIndex, type Millis, type Term, type WallClockTime } from '../../base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asTerm,
+  type LogIndex,
+  type Millis,
+  type NodeId,
+  type Term,
+  type WallClockTime,
+} from '../../base/brand.ts';
 import type { RaftEvent, StateHashMessage } from '../raft/messages.ts';
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
@@ -109,6 +118,15 @@ export class StateHashExchange {
     if (asks && own !== null) this.#tell(from, own, false);
     this.#considerDifference();
     if (this.#isOpen || this.#divergence !== null) this.#judge(false);
+  }
+
+  /** Stops this member because its log is not the one of `peer`'s cluster. */
+  forkedFrom(peer: NodeId): void {
+    if (this.isStopped || this.#hasEnded) return;
+    this.#isOpen = false;
+    this.#divergence = { index: asLogIndex(0), from: [peer], stopped: true };
+    this.#options.onDivergence?.(this.#divergence);
+    this.#onStopped();
   }
 
   stop(): void {

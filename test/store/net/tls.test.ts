@@ -87,7 +87,7 @@ describe('under TLS', () => {
 
   it('a peer proves its id by certificate', async () => {
     const socket = await callAsPeer('n2', member('n2'));
-    expect(identities).toEqual([{ role: 'peer', node: 'n2' }]);
+    expect(identities).toMatchObject([{ role: 'peer', node: 'n2' }]);
     socket.terminate();
   });
 

@@ -10,7 +10,6 @@ import { readActiveFaultLedger } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createLocalClusterClient } from '../local-client.ts';
-import { sendMemberAddressesToLeader } from '../members/correct-addresses.ts';
 import { readNodeStartupProgress } from '../processes/node-log-file.ts';
 import { assertMajorityAvailable, findEndedNodes, type UnavailableNode } from './unavailable-nodes.ts';
 
@@ -70,7 +69,6 @@ export async function waitForLeader(dir: string, file: ClusterConfig, options: L
       const leader = statuses.find(isServingLeader);
       if (leader !== undefined) settledAt = Math.min(settledAt, performance.now() + SETTLE_MS);
       if (leader !== undefined && (nodes.silent.length === 0 || performance.now() >= settledAt)) {
-        await sendMemberAddressesToLeader(admin, file, leader.id);
         return { leader: leader.id, term: leader.term, problems: nodes.problems };
       }
       assertMajorityAvailable(file.name, file.nodes.length, nodes.problems);

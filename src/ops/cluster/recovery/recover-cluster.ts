@@ -13,12 +13,7 @@ import { clusterFilePaths, fsyncClusterDir, writeClusterConfig, writeNodeConfigs
 import { type ClusterConfig, parseJsonFileOrThrow } from '../files/file-schemas.ts';
 import { createPrivateFile, fsyncDir, replacePrivateFile } from '../files/private-files.ts';
 import { withNodeDataLocked } from '../launch/idle-data.ts';
-import {
-  createRestoredClusterInitialData,
-  type RestoredClusterInitialData,
-  raiseRestoredStoreRevision,
-  writeInitialNodeData,
-} from './seed-data.ts';
+import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
 import { type ClusterRecoveryPlan, planClusterRecoveryFromSurvivor, replayLogWithUncommittedEntries } from './survivors.ts';
 
 export interface ClusterRecoveryResult {
@@ -106,10 +101,8 @@ const stamp = (): string => new Date().toISOString().replace(/[:.]/g, '-');
 
 /** Creates the initial state of the recovered cluster. Its term is above all terms that the survivors know. */
 function seedFrom({ best, lastTime, nodes }: ClusterRecoveryPlan): RestoredClusterInitialData {
-  const now = Date.now();
-  const machine = raiseRestoredStoreRevision(replayLogWithUncommittedEntries(best), lastTime, now);
-  const term = Math.max(...nodes.map((node) => node.term), best.last.term) + 1;
-  return createRestoredClusterInitialData(machine, best.last, term, now);
+  const term = Math.max(...nodes.map((node) => node.term), best.last.term);
+  return createSeed({ machine: replayLogWithUncommittedEntries(best), index: best.last.index, time: lastTime, term }, Date.now());
 }
 
 /** Replaces the nodes' data folders with the recovered state. All new data are written before the first folder is replaced. */

@@ -1,13 +1,15 @@
 /** Creates a new local cluster from the state in a backup. */
+
 import { randomBytes } from 'node:crypto';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
 import { clusterFilePaths, fsyncClusterDir, listNodeFolders, writeNodeConfigs } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, resolveClusterDir, resolveClustersHome } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
-import { fsyncDir } from '../files/private-files.ts';
+import { createPrivateFile, fsyncDir } from '../files/private-files.ts';
 import { createClusterFolder, removeCluster } from '../launch/lifecycle.ts';
 import { type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
 
@@ -44,6 +46,8 @@ export async function createClusterFromBackup(
     const ids = draft.file.nodes.map(({ id }) => id);
     for (const id of ids) {
       await writeInitialNodeData({ id, dataDir: clusterFilePaths.data(draft.dir, id) }, draft.file.clusterId, ids, seed);
+      // These folders are used in place, so no disk came before them.
+      await createPrivateFile(join(clusterFilePaths.data(draft.dir, id), FIRST_START_FILE), 'new cluster\n');
     }
     await writeNodeConfigs(draft.dir, draft.file, ids);
     await fsyncClusterDir(draft.dir, ids);

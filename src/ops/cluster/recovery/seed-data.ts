@@ -1,53 +1,44 @@
 /** Writes the initial data of a cluster's nodes: each node gets the same snapshot, and a log that starts after it. */
+
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime, type WallClockTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { KvStateMachine } from '../../../store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../store/kv/snapshot.ts';
 import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
 import type { LogEntryId, SnapshotMetadata, StoredSnapshot } from '../../../store/raft/stored-state.ts';
+import { RESTORE_TERM } from '../../../store/replica/origin.ts';
 import type { ErrorFirstResultCallback, RaftLogStore } from '../../../store/replica/ports.ts';
 import { nodeFsDisk } from '../../../store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../../store/storage/open-log-store.ts';
-
-/**
- * Minimum increase of the store's revision when a new cluster starts from the data of another one, so that no old revision number
- * is used twice.
- */
-const MIN_REVISION_RISE = 1_000_000_000;
-/**
- * Upper bound for the changes that a cluster makes in a millisecond. It limits how far the original cluster's revision can have
- * grown since a backup.
- */
-const MAX_CHANGES_PER_MS = 100;
+import { firstNumber } from './first-number.ts';
 
 /** The initial state of a new cluster that starts from the data of another one, such as a backup. */
 export interface RestoredClusterInitialData {
   readonly machine: KvStateMachine;
   /** Last log entry that the initial state covers; the new cluster's log continues after it. */
   readonly last: LogEntryId;
-  /** Raft term in which the new cluster starts: at least the term of `last`. */
-  readonly term: number;
   readonly time: WallClockTime;
 }
 
-/**
- * Raises the revision of restored data above all revisions that the original cluster can have reached since `madeAt`. A watcher
- * that continues from the original cluster then gets the error COMPACTED, instead of silently missing changes. Times are
- * wall-clock milliseconds since 1970.
- */
-export function raiseRestoredStoreRevision(machine: KvStateMachine, madeAt: number, now: number): KvStateMachine {
-  const rise = MIN_REVISION_RISE + MAX_CHANGES_PER_MS * Math.max(0, now - madeAt);
-  return new KvStateMachine({ ...machine.parts(), revision: asRevision(machine.revision + rise) });
+/** What is left of the former cluster. */
+export interface SeedSource {
+  readonly machine: KvStateMachine;
+  /** Its last known log index, and the time of that state in milliseconds since 1970. */
+  readonly index: number;
+  readonly time: number;
+  /** For `recover`: the highest term that any disk knows. Without it, the nodes pass the guard of empty disks. */
+  readonly term?: number;
 }
 
-export function createRestoredClusterInitialData(
-  machine: KvStateMachine,
-  last: LogEntryId,
-  term: number,
-  now: number,
-): RestoredClusterInitialData {
-  const place = { index: asLogIndex(Math.max(1, last.index)), term: asTerm(Math.max(1, last.term)) };
-  return { machine, last: place, term: Math.max(term, place.term), time: asWallClockTime(now) };
+/** Creates the initial state of a new cluster, whose indexes and revisions begin above all those of former ones. */
+export function createSeed({ machine, index, time, term }: SeedSource, now: number): RestoredClusterInitialData {
+  const known = [...machine.leases.keys()].reduce((most, id) => Math.max(most, id), Math.max(index, machine.revision));
+  const first = firstNumber(known, time, now);
+  return {
+    machine: new KvStateMachine({ ...machine.parts(), revision: asRevision(first) }),
+    last: { index: asLogIndex(first), term: term === undefined ? RESTORE_TERM : asTerm(term + 1) },
+    time: asWallClockTime(now),
+  };
 }
 
 export interface InitialDataTargetNode {
@@ -61,7 +52,7 @@ export async function writeInitialNodeData(
   node: InitialDataTargetNode,
   clusterId: string,
   voters: readonly string[],
-  { machine, last, term, time }: RestoredClusterInitialData,
+  { machine, last, time }: RestoredClusterInitialData,
 ): Promise<void> {
   const lock = await acquireDataDirLock(node.dataDir);
   try {
@@ -69,7 +60,7 @@ export async function writeInitialNodeData(
     try {
       const isNew = recovered.hardState.term === 0 && recovered.entries.length === 0 && recovered.snapshot === null;
       if (!isNew) throw new Error(`${node.dataDir} has data already`);
-      const hardState = { term: asTerm(term), votedFor: null, repairFrom: null };
+      const hardState = { term: last.term, votedFor: null, repairFrom: null };
       await append(store, { hardState, entries: [], commit: asLogIndex(0) });
       const configuration = { voters: voters.map(asNodeId), outgoing: [], learners: [] };
       const head: SnapshotMetadata = { last, time, configuration };

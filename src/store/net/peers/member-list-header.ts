@@ -1,8 +1,5 @@
-/**
- * Encodes a node's voter list as a header of the peer handshake, and describes conflicts between the lists of two nodes
- * (docs/decisions/0011-member-lists.md).
- */
-import { asLogIndex, asNodeId, type NodeId } from '../../../base/brand.ts';
+/** Encodes a node's voter list as a header of the peer handshake (docs/decisions/0011-member-lists.md). */
+import { asLogIndex, asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 
@@ -30,18 +27,3 @@ export function decodeMemberListHttpHeader(header: unknown): VoterList | null {
     return null;
   }
 }
-
-export function describeUnknownMember(peer: NodeId, self: NodeId, members: readonly NodeId[]): string {
-  return `${peer} is not a member: ${self} has ${namesOf(members)} as members; raftkv-tui member add adds a node`;
-}
-
-export function describeMemberListConflict(peer: NodeId, told: VoterList, self: NodeId, own: VoterList): string {
-  const lists = `${peer} counts ${namesOf(told.voters)} as voters, ${self} counts ${namesOf(own.voters)}`;
-  return `${lists}: correct \`members\` in the node.json that is wrong, and restart that node`;
-}
-
-/**
- * Formats the names of voters for a message. They are percent-encoded, because a name received from a peer may have any
- * characters.
- */
-const namesOf = (names: readonly NodeId[]): string => names.map(encodeURIComponent).join(', ');

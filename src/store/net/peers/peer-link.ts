@@ -30,6 +30,8 @@ export interface OutboundPeerLinkOptions {
   /** Called when the open connection to the peer is lost. */
   readonly onLost: () => void;
   readonly pingMs: number;
+  /** Returns the URLs of this node that the handshake announces. */
+  readonly ownUrls: () => readonly string[];
   /** Returns this node's voter list, which is sent to the peer in the handshake. Absent: none is sent. */
   readonly memberList?: () => VoterList;
   /** Called when the peer has refused this node's connection, with the peer's voter list. */
@@ -54,6 +56,8 @@ export class OutboundPeerLink {
   #refusal: string | null = null;
   /** The peer's new URL after a membership change; null while the original one is valid. */
   #newUrl: string | null = null;
+  #announced: readonly string[] = [];
+  #dialled: string | null = null;
   /** Number of failed attempts in a row to connect to the peer. */
   #failures = 0;
 
@@ -61,15 +65,22 @@ export class OutboundPeerLink {
     this.#options = options;
   }
 
-  /**
-   * Sets a new URL for the peer. Failed attempts alternate between it and the original URL, because a whole cluster may
-   * have moved while it was down. An open connection stays: the peer closes it when it moves.
-   */
+  /** Sets the URL to try first. An open connection stays: the peer closes it when it moves. */
   set url(url: string) {
     if (url === (this.#newUrl ?? this.#options.peer.url)) return;
     this.#newUrl = url;
     this.#failures = 0;
     this.dialNow();
+  }
+
+  /** Sets the URLs that the peer has announced. */
+  set announced(urls: readonly string[]) {
+    this.#announced = urls;
+  }
+
+  /** The URL of the open connection; null without one. */
+  get openUrl(): string | null {
+    return this.isOpen ? this.#dialled : null;
   }
 
   get isOpen(): boolean {
@@ -121,12 +132,17 @@ export class OutboundPeerLink {
       [PEER_HANDSHAKE_HEADERS.node]: self,
       [PEER_HANDSHAKE_HEADERS.target]: peer.id,
       [PEER_HANDSHAKE_HEADERS.leases]: leases ? 'on' : 'off',
+      [PEER_HANDSHAKE_HEADERS.urls]: this.#options
+        .ownUrls()
+        .map((url) => new URL(url).href)
+        .join(' '),
       ...(memberList === undefined ? {} : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
     };
     const onRefused = (reason: string, answered: IncomingHttpHeaders): void => this.#refused(reason, answered);
+    this.#dialled = this.#nextUrl();
     try {
       await dialWebSocket(
-        { url: this.#nextUrl(), node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
+        { url: this.#dialled, node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
         (socket) => {
           // Opens the outgoing connection to the peer. Each connection carries Raft messages in one direction; the peer replies
           // over its own.
@@ -154,9 +170,11 @@ export class OutboundPeerLink {
     }
   }
 
+  /** Failed attempts go through all known URLs: the peer, or the whole cluster, may have moved while this node was down. */
   #nextUrl(): string {
     const first = this.#options.peer.url;
-    return this.#failures % 2 === 0 ? (this.#newUrl ?? first) : first;
+    const urls = [...new Set([this.#newUrl ?? first, ...this.#announced, first])];
+    return urls[this.#failures % urls.length] ?? first;
   }
 
   /**

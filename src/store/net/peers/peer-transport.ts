@@ -4,9 +4,11 @@ import type { WebSocket } from 'ws';
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import { sameUrl } from '../../../base/same-url.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
 import type { PeerConnectionStatus, RaftTransport } from '../../replica/ports.ts';
+import type { PeerRoute } from '../handshake.ts';
 import { flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { OutboundPeerLink, type PeerAddress } from './peer-link.ts';
@@ -35,6 +37,10 @@ export interface PeerTransportOptions {
   readonly memberList?: () => VoterList;
   /** Called when a peer has refused this node's connection, with the peer's voter list. */
   readonly onMembersTold?: (peer: NodeId, list: VoterList) => void;
+  /** Returns the URLs that this node announces, that of its node.json first. */
+  readonly ownUrls?: () => readonly string[];
+  /** Called when a new connection proves that a node, perhaps this one, is at the URL that its own node.json names. */
+  readonly onLocated?: (node: NodeId, url: string) => void;
   /** Interval in milliseconds at which the latency of the connection to each peer is measured. Default 1,000. */
   readonly pingMs?: number;
   /**
@@ -50,6 +56,9 @@ const FAREWELL_MS = 5_000;
 interface Peer {
   readonly link: OutboundPeerLink;
   incoming: PeerSocket | null;
+  route: PeerRoute | null;
+  /** Admitted without being a member in this node's log, which lags. */
+  isGuest: boolean;
   /** Whether the loss of the peer's connection was already reported. Reset when a connection opens again. */
   lossTold: boolean;
   /** Timer that closes the connections of a peer that was removed from the cluster; null while it is a member. */
@@ -94,12 +103,15 @@ export class PeerTransport implements RaftTransport {
       }
       if (peer.farewell !== null) clearTimeout(peer.farewell);
       peer.farewell = null;
+      peer.isGuest = false;
       peer.link.url = url;
     }
-    const { farewellMs = FAREWELL_MS } = this.#options;
-    for (const [id, peer] of this.#peers) {
-      if (!members.has(id)) peer.farewell ??= setTimeout(() => this.#removePeer(id, peer), farewellMs).unref();
-    }
+    for (const [id, peer] of this.#peers) if (!members.has(id)) this.#dismiss(id, peer);
+  }
+
+  /** The URL at which this node is connected to a peer; null if it is not. */
+  urlOf(id: NodeId): string | null {
+    return this.#peers.get(id)?.link.openUrl ?? null;
   }
 
   /**
@@ -127,8 +139,8 @@ export class PeerTransport implements RaftTransport {
    * Accepts a connection that a peer has opened, after the handshake has verified its id. It replaces an older
    * connection from this peer.
    */
-  accept(id: NodeId, socket: WebSocket): void {
-    const peer = this.#peers.get(id);
+  accept(id: NodeId, socket: WebSocket, route: PeerRoute | null = null): void {
+    const peer = this.#peers.get(id) ?? this.#addGuest(id, route?.urls[0]);
     if (peer === undefined || this.#closed) {
       socket.terminate();
       return;
@@ -144,12 +156,15 @@ export class PeerTransport implements RaftTransport {
       onClose: () => {
         if (peer.incoming !== incoming) return;
         peer.incoming = null;
+        if (peer.isGuest) this.#dismiss(id, peer);
         this.#lost(id, peer);
       },
     });
     peer.incoming = incoming;
+    peer.route = route;
+    peer.link.announced = route?.urls ?? [];
     peer.lossTold = false;
-    this.#tellReached(peer);
+    this.#tellReached(id, peer);
     replaced?.terminate();
     // The peer has just connected, so it is alive: this node connects back without waiting for its next retry.
     peer.link.dialNow();
@@ -171,10 +186,28 @@ export class PeerTransport implements RaftTransport {
   }
 
   #addPeer(address: PeerAddress): Peer {
-    const peer = { link: this.#createLink(address), incoming: null, lossTold: false, farewell: null };
+    const peer = {
+      link: this.#createLink(address),
+      incoming: null,
+      route: null,
+      isGuest: false,
+      lossTold: false,
+      farewell: null,
+    };
     this.#peers.set(address.id, peer);
     this.#unreachable.delete(address.id);
     return peer;
+  }
+
+  #addGuest(id: NodeId, url: string | undefined): Peer | undefined {
+    if (url === undefined || this.#closed) return undefined;
+    const peer = this.#addPeer({ id, url });
+    peer.isGuest = true;
+    return peer;
+  }
+
+  #dismiss(id: NodeId, peer: Peer): void {
+    peer.farewell ??= setTimeout(() => this.#removePeer(id, peer), this.#options.farewellMs ?? FAREWELL_MS).unref();
   }
 
   #removePeer(id: NodeId, peer: Peer): void {
@@ -199,6 +232,7 @@ export class PeerTransport implements RaftTransport {
       },
       log,
       random: random.fork(peer.id),
+      ownUrls: () => options.ownUrls?.() ?? [],
       pingMs: this.#options.pingMs ?? PING_MS,
       ...(memberList === undefined ? {} : { memberList }),
       ...(onMembersTold === undefined ? {} : { onMembersTold }),
@@ -206,7 +240,7 @@ export class PeerTransport implements RaftTransport {
         const entry = this.#peers.get(peer.id);
         if (entry !== undefined) entry.lossTold = false;
         this.#options.onPeerOpen?.(peer.id);
-        if (entry !== undefined) this.#tellReached(entry);
+        if (entry !== undefined) this.#tellReached(peer.id, entry);
       },
       onLost: () => {
         const entry = this.#peers.get(peer.id);
@@ -215,8 +249,12 @@ export class PeerTransport implements RaftTransport {
     });
   }
 
-  #tellReached(peer: Peer): void {
+  #tellReached(id: NodeId, peer: Peer): void {
     if (!isReached(peer)) return;
+    const { onLocated, ownUrls, self } = this.#options;
+    const [[own = ''], [theirs = '']] = [ownUrls?.() ?? [], peer.route?.urls ?? []];
+    if (sameUrl(own, peer.route?.dialled ?? '')) onLocated?.(self, own);
+    if (sameUrl(theirs, peer.link.openUrl ?? '')) onLocated?.(id, theirs);
     this.#options.onReached?.([...this.#peers.values()].filter(isReached).length);
   }
 

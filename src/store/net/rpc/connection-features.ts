@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { LIMITS } from '../../../base/limits.ts';
 
+export const CLUSTER_HEADER = 'x-raftkv-cluster';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
 
@@ -22,6 +23,8 @@ export const SERVER_FEATURE_HEADER_LINES: readonly string[] = [
 export interface ConnectionFeatures {
   /** Whether the other end has reported any feature in the handshake, as all releases after 0.1.0 do. */
   readonly isTold: boolean;
+  /** The cluster of the other end; null for a client, and for a node before release 0.3.0. */
+  readonly clusterId: string | null;
   /** Maximum size in bytes of a frame that the other end accepts; null if it did not report one. */
   readonly frameBytes: number | null;
   /**
@@ -37,7 +40,7 @@ export interface ConnectionFeatures {
   readonly stream: Duplex | null;
 }
 
-const NO_FEATURES: ConnectionFeatures = { isTold: false, frameBytes: null, batchCalls: 1, stream: null };
+const NO_FEATURES: ConnectionFeatures = { isTold: false, clusterId: null, frameBytes: null, batchCalls: 1, stream: null };
 const features = new WeakMap<WebSocket, ConnectionFeatures>();
 
 /** Stores which features the other end of `socket` has reported in its handshake `headers`. */
@@ -45,6 +48,7 @@ export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, he
   const frameBytes = countIn(headers[FRAME_BYTES]);
   features.set(socket, {
     isTold: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
+    clusterId: headers[CLUSTER_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
     stream,

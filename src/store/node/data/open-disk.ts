@@ -2,6 +2,7 @@
  * Opens the data directory of a node: first the lock, then the disk with injected faults, then the log. Closes them in
  * the reverse order.
  */
+
 import { randomInt } from 'node:crypto';
 import { mkdirSync, statSync } from 'node:fs';
 import { asNodeId } from '../../../base/brand.ts';
@@ -21,6 +22,8 @@ import type { LoadedNodeConfig } from '../load-config.ts';
 import { type NodeLogger, STARTUP_LOG_PREFIX } from '../node-log.ts';
 import { systemClock } from '../real-clock.ts';
 import { acquireDataDirLock } from './data-lock.ts';
+import { FEATURES_FILE } from './features-file.ts';
+import { LatestFile } from './latest-file.ts';
 
 /** Milliseconds after which the node retries a write that failed because its disk is full. */
 const ROOM_PAUSE_MS = 200;
@@ -40,6 +43,7 @@ export interface NodeStorageHandles {
   readonly faults: NodeFaultInjector;
   readonly logStore: RaftLogStore;
   readonly snapshots: SnapshotStore;
+  readonly features: LatestFile;
   /** From now on, calls `listener` after each sync of the log, with the sync's duration. */
   observeSyncs(listener: (milliseconds: number) => void): void;
 }
@@ -70,6 +74,9 @@ export async function openNodeStorage(
       : new OperationRecordingDisk(nodeFsDisk, DiskOperationLog.open(operationLog, dataDir), dataDir);
   const random = createSeededRandom(randomInt(2 ** 32));
   const faults = new NodeFaultInjector({ self, random, clock: systemClock, disk, enabled: config.faults?.enabled === true });
+  const features = new LatestFile(faults.disk, dataDir, FEATURES_FILE, ({ message }) =>
+    log('warn', `cannot write ${FEATURES_FILE}`, { error: message }),
+  );
   return new Promise((resolve, reject) => {
     const { dataClusterId: clusterId = config.clusterId, members } = config;
     const alone = members.length === 1;
@@ -98,7 +105,7 @@ export async function openNodeStorage(
     openRaftLogStore(options, (error, value) => {
       if (value !== null)
         resolve({
-          opened: { lock, faults, logStore: value.store, snapshots: value.snapshots, observeSyncs },
+          opened: { lock, faults, features, logStore: value.store, snapshots: value.snapshots, observeSyncs },
           recovered: value.recovered,
         });
       else void lock.release().finally(() => reject(error));
@@ -115,11 +122,12 @@ function segmentSizesWithin(maxFileBytes: number): LogSegmentSizeLimits {
   return { segmentBytes, aheadBytes: Math.min(LOG_PREALLOCATION_BYTES, Math.floor(segmentBytes / 4)) };
 }
 
-export async function closeNodeStorage({ lock, logStore, faults }: NodeStorageHandles): Promise<void> {
+export async function closeNodeStorage({ lock, logStore, faults, features }: NodeStorageHandles): Promise<void> {
   // Ends all injected faults before the storage is closed, since an injected disk hang would block the close.
   faults.set(NO_ACTIVE_FAULT_RULES);
   faults.stop();
   await new Promise<void>((resolve) => logStore.close(() => resolve()));
+  await features.written;
   await lock.release();
 }
 

@@ -1,4 +1,5 @@
 /** Checks what a node has read from its disk before it starts to serve. */
+import { originOf } from '../../replica/origin.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../load-config.ts';
 import type { NodeLogger } from '../node-log.ts';
@@ -14,9 +15,11 @@ export function refuseNewClusterFlagWithData({ config, dataDir }: LoadedNodeConf
   );
 }
 
-/** Whether a node has never written anything to its disk. */
-export const isNodeStateEmpty = ({ entries, hardState, snapshot }: RecoveredNodeState): boolean =>
-  hardState.term === 0 && entries.length === 0 && snapshot === null;
+/** Whether a node has never written anything to its disk. The disk may hold what `restore` wrote. */
+export function isNodeStateEmpty({ entries, hardState, snapshot }: RecoveredNodeState): boolean {
+  const origin = originOf({ snapshot });
+  return hardState.term === origin.term && entries.length === 0 && (snapshot?.snapshot.last.index ?? 0) === origin.index;
+}
 
 /** Logs the damage that a node has found in its data directory at startup, and what follows from it. */
 export function logDamageFoundInStorage(log: NodeLogger, { damage, hardState }: RecoveredNodeState): void {

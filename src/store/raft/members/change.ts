@@ -13,8 +13,8 @@ export type MembershipChange =
   | { readonly type: 'add'; readonly id: NodeId; readonly url: string; readonly staysLearner: boolean }
   | { readonly type: 'promote'; readonly id: NodeId }
   | { readonly type: 'remove'; readonly id: NodeId }
-  /** Changes the address of a member. */
-  | { readonly type: 'update'; readonly id: NodeId; readonly url: string };
+  /** Changes the address of a member. `hasMoved`: it is there already. */
+  | { readonly type: 'update'; readonly id: NodeId; readonly url: string; readonly hasMoved?: boolean };
 
 export const MEMBERSHIP_REFUSAL_REASONS = [
   'change-under-way',

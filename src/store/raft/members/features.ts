@@ -30,6 +30,25 @@ export interface MemberWithoutFeature {
   readonly isOlder: boolean;
 }
 
+/** The features that each node has last reported. */
+export type KnownFeatures = ReadonlyMap<NodeId, readonly string[]>;
+
+export interface FeatureReports {
+  featuresOf(member: NodeId): readonly string[] | null;
+  /** Whether the member runs release 0.1.0, which reports nothing. */
+  isSilent(member: NodeId): boolean;
+}
+
+/** Returns one of `members` that is not known to support `feature`; null if all do. */
+export function findMemberWithout(
+  feature: string,
+  members: readonly NodeId[],
+  reports: FeatureReports,
+): MemberWithoutFeature | null {
+  const id = members.find((member) => !reports.featuresOf(member)?.includes(feature));
+  return id === undefined ? null : { id, isOlder: reports.featuresOf(id) !== null || reports.isSilent(id) };
+}
+
 /** Explains which member prevents the use of a feature, and what to do. */
 export function explainMemberBlockingFeatures(
   { id, isOlder }: { readonly id: string; readonly isOlder: boolean },

@@ -12,7 +12,7 @@ import {
   type MembershipChangeStartResult,
   type MembershipRefusal,
 } from '../members/change.ts';
-import { MEMBER_CHANGE_RAFT_FEATURE, type MemberWithoutFeature } from '../members/features.ts';
+import { findMemberWithout, MEMBER_CHANGE_RAFT_FEATURE, type MemberWithoutFeature } from '../members/features.ts';
 import { listMemberIds, tallyVotes } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntryId, MembershipConfiguration } from '../stored-state.ts';
@@ -47,6 +47,8 @@ export class MembershipChanger {
   readonly #ledSince: Millis;
   /** Whether this leader, which is being removed, has tried to transfer its leadership. */
   #hasHandedOver = false;
+  /** Whether this leader has recorded an address at which it does not listen yet. */
+  #isMoving = false;
   #inquiry: MemberInquiry | null = null;
 
   constructor(state: RaftState, ports: MembershipChangerDependencies) {
@@ -79,6 +81,7 @@ export class MembershipChanger {
       const answer = this.#inquire(next);
       if (answer !== null) return { ok: false, ...answer };
     }
+    if (change.type === 'update' && change.id === this.#state.id) this.#isMoving = change.hasMoved !== true;
     return { ok: true, at: this.#append(next) };
   }
 
@@ -87,13 +90,9 @@ export class MembershipChanger {
    * the feature.
    */
   memberWithout(feature: string): MemberWithoutFeature | null {
-    const { hellos, id: self, membership, requiredFeatures } = this.#state;
+    const { hellos, membership, requiredFeatures } = this.#state;
     if (requiredFeatures.has(feature)) return null;
-    const id = listMemberIds(membership.current).find(
-      (member) => member !== self && !hellos.featuresOf(member)?.includes(feature),
-    );
-    if (id === undefined) return null;
-    return { id, isOlder: hellos.featuresOf(id) !== null || hellos.isSilent(id) };
+    return findMemberWithout(feature, membership.members, hellos);
   }
 
   /**
@@ -135,7 +134,9 @@ export class MembershipChanger {
       return false;
     }
     if (!current.voters.includes(id)) return !this.#handsOver();
-    this.#promoteNext(current);
+    if (this.#isMoving) this.#handOver();
+    else this.#promoteNext(current);
+    this.#isMoving = false;
     return false;
   }
 
@@ -170,9 +171,16 @@ export class MembershipChanger {
     const { transferTo } = this.#ports;
     if (transferTo !== null || this.#hasHandedOver) return transferTo !== null;
     this.#hasHandedOver = true;
+    return this.#handOver();
+  }
+
+  /** Transfers the leadership to the responding voter with the longest log. False if there is none. */
+  #handOver(): boolean {
     const { current } = this.#state.membership;
     const matchOf = (id: NodeId): number => this.#ports.progressOf(id)?.matchIndex ?? 0;
-    const [best] = current.voters.filter((id) => this.#answers(id)).toSorted((a, b) => matchOf(b) - matchOf(a));
+    const [best] = current.voters
+      .filter((id) => id !== this.#state.id && this.#answers(id))
+      .toSorted((a, b) => matchOf(b) - matchOf(a));
     if (best !== undefined) this.#ports.handOver(best);
     return best !== undefined;
   }
