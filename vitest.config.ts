@@ -9,6 +9,7 @@ const LONG_TESTS = [
 ];
 /** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
 const TIMED_TESTS = 'test/process/{linearizable,recovery,torture,year}.test.ts';
+const NO_LEAKS = './test/support/no-leaks.ts';
 
 /** Tests of the source, and of the built program on real processes and terminals. */
 export default defineConfig({
@@ -20,7 +21,7 @@ export default defineConfig({
           name: 'unit',
           // More workers than processors, since some tests wait for timers.
           maxWorkers: availableParallelism() + 1,
-          setupFiles: ['./test/support/seeded-properties.ts'],
+          setupFiles: [NO_LEAKS, './test/support/seeded-properties.ts'],
           // Bounds for what hangs, not for what is slow on a loaded machine.
           testTimeout: 60_000,
           expect: { poll: { timeout: 20_000 } },
@@ -32,6 +33,7 @@ export default defineConfig({
       {
         test: {
           name: 'process',
+          setupFiles: [NO_LEAKS],
           include: ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
           exclude: RUNS_FULL_SEARCHES ? [TIMED_TESTS] : [TIMED_TESTS, ...LONG_TESTS],
           testTimeout: 90_000,
@@ -45,6 +47,7 @@ export default defineConfig({
       {
         test: {
           name: 'timed',
+          setupFiles: [NO_LEAKS],
           include: RUNS_FULL_SEARCHES ? [TIMED_TESTS] : [],
           testTimeout: 90_000,
           hookTimeout: 60_000,

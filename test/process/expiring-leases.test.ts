@@ -22,9 +22,9 @@ it('keeps a lease through the death of the leader, and ends it with its key on a
     expect(await client.keepLeasesAlive([lease])).toEqual([TTL_MS]);
     expect((await client.get('alive')).kv).toMatchObject({ value: 'yes', lease });
   }
-  await home.start();
   const keptAliveAt = Date.now();
-  await client.keepLeasesAlive([lease]);
+  expect(await client.keepLeasesAlive([lease])).toEqual([TTL_MS]);
+  await home.start();
   const hasKey = async (node: NodeId) => (await client.get('alive', { consistency: 'stale', node })).kv !== null;
   for (const node of ids(3)) await until(async () => ((await hasKey(node)) ? null : true));
   expect(Date.now() - keptAliveAt).toBeGreaterThanOrEqual(TTL_MS);

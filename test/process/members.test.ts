@@ -40,7 +40,7 @@ describe('a cluster of this machine', () => {
     await operator.act(ADD);
     await operator.close();
     await home.stop();
-    const taken = createServer();
+    const taken = createServer((socket) => socket.on('error', () => {}).resume());
     home.atEnd(() => void taken.close());
     await new Promise<void>((done) => taken.listen(file.nodes[1]?.port, '127.0.0.1', done));
     const { file: moved } = await home.start({ count: 4 });

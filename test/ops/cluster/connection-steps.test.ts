@@ -52,7 +52,7 @@ it('finds that the token is of another cluster', async () => {
 });
 
 it('finds that a program listens which never answers', async () => {
-  const silent = createServer(() => {});
+  const silent = createServer((socket) => socket.resume());
   await new Promise<void>((done) => silent.listen(0, '127.0.0.1', done));
   const address = silent.address();
   const port = typeof address === 'object' ? address?.port : 0;

@@ -59,10 +59,7 @@ async function member(
   let transport: PeerTransport | null = null;
   const node = await FakeNode.start({ id, onPeer: (from, socket) => transport?.accept(from, socket) });
   urls.set(id, node.url);
-  stops.push(async () => {
-    transport?.close();
-    await node.stop();
-  });
+  stops.push(() => node.stop());
   return () => {
     transport = new PeerTransport({
       self: id,
@@ -83,6 +80,8 @@ async function member(
       onPeerClosed: (peer) => told.add(`closed ${peer}`),
       farewellMs: 50,
     });
+    const made = transport;
+    stops.push(async () => made.close());
     return { node, transport, told, messages };
   };
 }
