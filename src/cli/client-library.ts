@@ -15,11 +15,17 @@ import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
 
 export type { ErrorData, ErrorKind, Outcome } from '../base/errors.ts';
-export type { ClientOptions, NodeCallOptions } from '../client/client.ts';
+export type { ClientOptions } from '../client/client.ts';
 export type { KeptLease } from '../client/kept-leases.ts';
 export type {
   CallOptions,
+  DeleteOptions,
+  GrantedLease,
   HistoryPage,
+  LeaseListPage,
+  LeaseTimeToLive,
+  NodeCallOptions,
+  PutOptions,
   ReadOptions,
   RetriedWrite,
   WatchEvent,
@@ -37,7 +43,6 @@ export type {
   TransactionStep,
   TransactionStepResult,
 } from '../client/transaction.ts';
-export type { DeleteOptions, GrantedLease, LeaseListPage, LeaseTimeToLive, PutOptions } from '../client/transactional-client.ts';
 export type { KvValueInput } from '../client/values.ts';
 export type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
 export type { HistoryResult } from '../store/kv/key-history.ts';

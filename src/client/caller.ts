@@ -77,6 +77,9 @@ const REACTION = {
   INTERNAL: 'unknown',
 } as const satisfies Record<ErrorKind, string>;
 
+/** Whether another attempt would fail in the same way. */
+export const isFinal = ({ kind }: RpcError): boolean => REACTION[kind] === 'give-up';
+
 type Outcome =
   | { readonly type: 'answer'; readonly value: unknown }
   | { readonly type: 'error'; readonly error: RpcError }

@@ -4,39 +4,33 @@
  * is `definite` (nothing was or will be changed) or `unknown` (the write may have been applied, or may still be).
  */
 import type { LogIndex, NodeId } from '../base/brand.ts';
-import { isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
 import { LIMITS } from '../base/limits.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
 import type { HistoryResult } from '../store/kv/key-history.ts';
 import type { PrefixUsageAnswer } from '../store/net/api/service.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../store/replica/status.ts';
 import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import type { AdminRpcMethodResults, ListedMember } from './admin-results.ts';
-import { RetryingCallExecutor } from './caller.ts';
+import { isStale, type Route, type RouteOptions, routeOf } from './call.ts';
+import { type ClientCall, RetryingCallExecutor } from './caller.ts';
 import type { NodeDialer } from './connection.ts';
 import { NodeConnectionPool, type NodeEndpoint } from './connection-pool.ts';
 import { ClientCallDeadline } from './deadline.ts';
 import { dialNode } from './dial.ts';
 import { ExactlyOnceWriter } from './exactly-once-writer.ts';
+import { type KeptLease, LeaseRenewer } from './kept-leases.ts';
 import type {
   CallOptions,
   HistoryPage,
   LeaderOrAnyNodeReadRouting,
   ReadOptions,
-  RetriedWrite,
   WatchEvent,
   WatchOptions,
   WatchQuery,
-  Written,
 } from './kv-client.ts';
+import { KvClient, type NodeCallOptions } from './kv-client.ts';
 import { LeaderFinder } from './leader-finder.ts';
 import { acquireLockOrElectionName, type LockOptions, NameElection, type OwnedName } from './lock.ts';
-import { createCompareAndSwapTransaction } from './transaction-codec.ts';
-import { AbstractTransactionalKvClient, type TtlLeaseRpcMethod } from './transactional-calls.ts';
-import type { DeleteOptions, PutOptions, TransactionalKvClient } from './transactional-client.ts';
-import type { KvWriteMethod } from './unknown-write.ts';
-import { convertKvValueToText, decodeWireKeyValue, decodeWireKeyValues, encodeWireValue, type KvValueInput } from './values.ts';
 import { type ClientKeyWatchDependencies, watchKeys } from './watch.ts';
 import { WatchNotificationRouter } from './watch-router.ts';
 
@@ -55,14 +49,6 @@ export interface ClientOptions {
   readonly dial?: NodeDialer;
 }
 
-/**
- * Options of a call to one node. `retry: false` fails at once when the node cannot be reached; the default tries until the
- * deadline.
- */
-export interface NodeCallOptions extends CallOptions {
-  readonly retry?: boolean;
-}
-
 interface Subscription {
   readonly onEvent: (event: NodeEvent) => void;
   readonly onEnd: () => void;
@@ -75,7 +61,8 @@ const DIAL_TIMEOUT_MS = 2_000;
  * Client of a cluster, with one connection per node for any number of concurrent calls. Writes carry a session and a sequence
  * number, so a retried write is applied at most once.
  */
-export class ClusterClient extends AbstractTransactionalKvClient implements TransactionalKvClient {
+export class ClusterClient extends KvClient {
+  readonly #renewer = new LeaseRenewer(this);
   readonly #pool: NodeConnectionPool;
   readonly #finder: LeaderFinder;
   readonly #caller: RetryingCallExecutor;
@@ -90,7 +77,12 @@ export class ClusterClient extends AbstractTransactionalKvClient implements Tran
    * or wss://.
    */
   constructor(options: ClientOptions) {
-    super();
+    super({
+      call: (method, params, route) => this.#call(method, params, route),
+      watch: (query, watching) => this.#watch(query, watching),
+      retryUnknown: (retrying) => this.#writer.retryUnknown(this.#deadline(retrying)),
+      hasTransactions: true,
+    });
     if (options.endpoints.length === 0) throw new TypeError('a client needs the url of at least one node');
     this.#pool = new NodeConnectionPool({
       dial: options.dial ?? dialNode,
@@ -111,83 +103,18 @@ export class ClusterClient extends AbstractTransactionalKvClient implements Tran
     this.#readFrom = options.readFrom ?? 'leader';
   }
 
-  /**
-   * Sets a key. Resolves once a majority has it on disk.
-   * @param key well-formed Unicode, 1 to 1,024 bytes of UTF-8
-   * @param value well-formed Unicode, at most 1 MiB of UTF-8
-   * @throws RpcError; with `outcome` `unknown` the value may have been written, or may still be
-   */
-  put(key: string, value: KvValueInput, { lease, ...options }: PutOptions = {}): Promise<Written> {
-    const id = typeof lease === 'object' ? lease.id : lease;
-    const params = { key, ...encodeWireValue(value), ...(id === undefined ? {} : { lease: id }) };
-    return this.#write('kv.put', params, options);
-  }
-
-  /** Removes a key. `deleted` is false when there was none, or when it did not meet the condition `if`. */
-  async delete(
-    key: string,
-    { if: condition, ...options }: DeleteOptions = {},
-  ): Promise<{ readonly deleted: boolean; readonly revision: number }> {
-    if (condition === undefined) return this.#write('kv.delete', { key }, options);
-    const request = { compare: [{ ...condition, key }], success: [{ delete: key }] };
-    const { results, revision } = await this.transaction(request, options);
-    return { deleted: results[0]?.deleted === 1, revision };
+  override history(key: string, page?: HistoryPage, options?: ReadOptions): Promise<HistoryResult> {
+    // Nodes know the origin of every deletion; only etcd does not.
+    return super.history(key, page, options) as Promise<HistoryResult>;
   }
 
   /**
-   * Compare-and-swap: sets a key only if its value is `expect`; null expects that there is no such key. `current` is the value
-   * afterwards.
+   * Grants a lease that this client renews in the background until the lease is revoked or the client is closed. Keys
+   * that are put with the lease are deleted when it ends.
    */
-  async cas(
-    key: string,
-    expect: KvValueInput | null,
-    value: KvValueInput,
-    options: CallOptions = {},
-  ): Promise<{ readonly swapped: boolean; readonly current: string | null; readonly revision: number }> {
-    const texts = { expect: expect === null ? null : convertKvValueToText(expect), value: convertKvValueToText(value) };
-    const isText = !isNonUtf8ByteText(texts.value) && (texts.expect === null || !isNonUtf8ByteText(texts.expect));
-    if (isText) return this.#write('kv.cas', { key, ...texts }, options);
-    const { results, revision, succeeded } = await this.transaction(createCompareAndSwapTransaction(key, expect, value), options);
-    return { swapped: succeeded, current: succeeded ? texts.value : (results[0]?.kv?.value ?? null), revision };
-  }
-
-  /**
-   * Reads a key; `kv` is null if it does not exist. The read is linearizable by default. With `consistency: 'stale'`,
-   * any node, or the one given as `node`, answers from its own state. `revision` reads the key as of that revision.
-   */
-  async get(key: string, options: ReadOptions = {}): Promise<{ readonly kv: KeyValue | null; readonly revision: number }> {
-    const { kv, revision } = await this.#read('kv.get', { key }, options);
-    return { kv: decodeWireKeyValue(kv), revision };
-  }
-
-  /** The value of a key as bytes; null when there is no such key. */
-  async getBytes(key: string, options: ReadOptions = {}): Promise<Uint8Array | null> {
-    const { kv } = await this.get(key, options);
-    return kv === null ? null : textToBytes(kv.value);
-  }
-
-  /**
-   * Reads keys in UTF-8 byte order, at most 1,000 or about 1 MiB per response. `more`: continue with `start` just after the last
-   * key.
-   */
-  async range(query: Partial<RangeQuery>, options: ReadOptions = {}): Promise<RangeResult> {
-    const given = Object.entries(query).filter(([, value]) => value !== null && value !== undefined);
-    const diverged = options.diverged === true ? { diverged: true } : {};
-    const { kvs, ...rest } = await this.#read('kv.range', { ...Object.fromEntries(given), ...diverged }, options);
-    return { kvs: decodeWireKeyValues(kvs), ...rest };
-  }
-
-  /**
-   * Lists the versions and deletions of a key, newest first. `more`: older ones exist; continue with `before` set to the last
-   * revision. Versions replaced before `compactedBelow` are compacted.
-   */
-  async history(key: string, page: HistoryPage = {}, options: ReadOptions = {}): Promise<HistoryResult> {
-    const { revision: _, ...rest } = options;
-    const { versions, ...found } = await this.#read('kv.history', { key, ...page }, rest);
-    const decoded = versions.map((version) =>
-      version.type === 'put' ? { ...version, kv: decodeWireKeyValue(version.kv) } : version,
-    );
-    return { versions: decoded, ...found };
+  async lease({ ttlMs, ...options }: { readonly ttlMs: number } & CallOptions): Promise<KeptLease> {
+    const sentAt = performance.now();
+    return this.#renewer.keep(await this.grantLease(ttlMs, options), sentAt);
   }
 
   /** Acquires the distributed lock `name`. Resolves once this process holds it; see `OwnedName.token` before you rely on it. */
@@ -200,12 +127,7 @@ export class ClusterClient extends AbstractTransactionalKvClient implements Tran
     return new NameElection(this, (wanted) => this.lease(wanted), name);
   }
 
-  /**
-   * Iterates over all committed changes of the selected keys, exactly once and in revision order, across failures of nodes and
-   * connections. Leaving the iteration ends the watch. Throws at once for an invalid query. The iteration throws COMPACTED if no
-   * reachable node has the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
-   */
-  watch({ previous, ...query }: WatchQuery, options: WatchOptions = {}): AsyncIterable<WatchEvent> {
+  #watch({ previous, ...query }: WatchQuery, options: WatchOptions): AsyncIterable<WatchEvent> {
     const params = { ...query, ...(previous === undefined ? {} : { prevKv: previous }) };
     parseRpcParams('kv.watch', params);
     const parts: ClientKeyWatchDependencies = {
@@ -219,25 +141,16 @@ export class ClusterClient extends AbstractTransactionalKvClient implements Tran
   }
 
   /**
-   * Retries the newest write of unknown outcome with its original session and sequence number, so that it is applied at
-   * most once. Resolves to null if there is none.
-   * @throws RpcError with `outcome` `unknown` while the outcome cannot be determined; SESSION_EXPIRED when it never can
-   */
-  async retryUnknown(options: CallOptions = {}): Promise<RetriedWrite | null> {
-    return this.#writer.retryUnknown(this.#deadline(options));
-  }
-
-  /**
    * Returns the status of one node: role, term, log indexes and more. Rejects with NO_QUORUM when the node cannot be reached in
    * time.
    */
   async status(node: NodeId, options: NodeCallOptions = {}): Promise<MemberStatus> {
-    return this.#direct('node.status', {}, node, options);
+    return this.#call('node.status', {}, { ...options, node });
   }
 
   /** The members of the cluster's current Raft configuration, as one node knows them. */
   async members(node: NodeId, options: NodeCallOptions = {}): Promise<readonly ListedMember[]> {
-    return (await this.#direct('cluster.members', {}, node, options)).members;
+    return (await this.#call('cluster.members', {}, { ...options, node })).members;
   }
 
   /** Replaces the members that the client knows, after nodes joined, left or moved. Later calls use only the given nodes. */
@@ -247,13 +160,13 @@ export class ClusterClient extends AbstractTransactionalKvClient implements Tran
 
   /** Rows of one node's Raft log from index `from` on, at most 256, including uncommitted entries. */
   async logRows(node: NodeId, from: LogIndex, limit: number, options: NodeCallOptions = {}): Promise<readonly LogRow[]> {
-    const { rows } = await this.#direct('node.log', { from, limit: Math.min(limit, 256) }, node, options);
+    const { rows } = await this.#call('node.log', { from, limit: Math.min(limit, 256) }, { ...options, node });
     return rows;
   }
 
   /** Storage and write usage of the key prefixes below `prefix`, as counted by one node. */
   usage(node: NodeId, prefix: string, options: NodeCallOptions = {}): Promise<PrefixUsageAnswer> {
-    return this.#direct('kv.usage', { prefix }, node, options);
+    return this.#call('kv.usage', { prefix }, { ...options, node });
   }
 
   /**
@@ -271,7 +184,7 @@ export class ClusterClient extends AbstractTransactionalKvClient implements Tran
     // The event listener is registered before the request, since the first event may arrive with the response.
     if (endpoint !== null) this.#subscriptions.set(endpoint, listener);
     try {
-      await this.#direct('node.subscribe', { topics }, node, options);
+      await this.#call('node.subscribe', { topics }, { ...options, node });
     } catch (error) {
       if (endpoint !== null && this.#subscriptions.get(endpoint) === listener) this.#subscriptions.delete(endpoint);
       throw error;
@@ -285,66 +198,40 @@ export class ClusterClient extends AbstractTransactionalKvClient implements Tran
     params: object,
     options: NodeCallOptions = {},
   ): Promise<AdminRpcMethodResults[M]> {
-    return (await this.#direct(method, params, node, options)) as AdminRpcMethodResults[M];
+    return (await this.#call(method, params, { ...options, node })) as AdminRpcMethodResults[M];
   }
 
   /** Closes all connections of the client. Calls in flight reject with an error that tells what is known of their outcome. */
   close(): void {
-    this.stopRenewing();
+    this.#renewer.close();
     this.#pool.close();
   }
 
-  #write<M extends KvWriteMethod>(method: M, params: object, options: CallOptions): Promise<RpcMethodResult<M>> {
-    return this.#writer.write(method, params, this.#deadline(options));
+  #call<M extends RpcMethodName>(method: M, params: unknown, options: RouteOptions): Promise<RpcMethodResult<M>> {
+    const route = routeOf(method);
+    if (route === 'write') return this.#writer.write(method, params as object, this.#deadline(options));
+    return this.#ask(method, params as object, route, options);
   }
 
-  protected sendWrite(method: KvWriteMethod, params: object, options: CallOptions): Promise<unknown> {
-    return this.#write(method, params, options);
-  }
-
-  protected async askLeader(method: TtlLeaseRpcMethod, params: object, options: CallOptions): Promise<unknown> {
-    parseRpcParams(method, params);
-    const call = { method, params, deadline: this.#deadline(options), changes: false, to: 'leader' } as const;
+  async #ask<M extends RpcMethodName>(
+    method: M,
+    params: object,
+    route: Route,
+    options: RouteOptions,
+  ): Promise<RpcMethodResult<M>> {
+    if (route !== 'node') parseRpcParams(method, params);
+    const call = { method, params, deadline: this.#deadline(options), changes: false, ...this.#target(route, params, options) };
     return parseRpcResult(method, await this.#caller.run(call));
   }
 
-  async #read<M extends 'kv.get' | 'kv.range' | 'kv.history'>(
-    method: M,
-    params: object,
-    options: ReadOptions,
-  ): Promise<RpcMethodResult<M>> {
-    const { consistency = 'linearizable', node, readFrom = this.#readFrom, revision } = options;
-    const whole = { ...params, consistency, ...(revision === undefined ? {} : { revision }) };
-    parseRpcParams(method, whole);
-    const somewhere = readFrom === 'any' ? 'each-in-turn' : consistency === 'stale' ? 'anyone' : 'leader';
+  #target(route: Route, params: object, options: RouteOptions): Pick<ClientCall, 'to' | 'forward' | 'bare' | 'once'> {
+    const { node, readFrom = this.#readFrom } = options;
+    if (route === 'node') return { to: node === undefined ? 'anyone' : { node }, bare: true, once: options.retry === false };
+    if (route !== 'read') return { to: 'leader' };
+    const somewhere = readFrom === 'any' ? 'each-in-turn' : isStale(params) ? 'anyone' : 'leader';
     const to = node === undefined ? somewhere : { node };
-    // The read may go to a follower, which must then ask the leader before a linearizable read.
-    const forward = consistency !== 'stale' && to !== 'leader';
-    const call = { method, params: whole, deadline: this.#deadline(options), changes: false, to, forward } as const;
-    return parseRpcResult(method, await this.#caller.run(call));
-  }
-
-  /** Calls a method of one node. The node never forwards the call, so `forward` and the deadline are not sent. */
-  async #direct<M extends RpcMethodName>(
-    method: M,
-    params: object,
-    node: NodeId,
-    options: NodeCallOptions,
-  ): Promise<RpcMethodResult<M>> {
-    return parseRpcResult(method, await this.#ask(method, params, node, options));
-  }
-
-  #ask(method: RpcMethodName, params: object, node: NodeId, options: NodeCallOptions): Promise<unknown> {
-    const deadline = this.#deadline(options);
-    return this.#caller.run({
-      method,
-      params,
-      deadline,
-      changes: false,
-      to: { node },
-      bare: true,
-      once: options.retry === false,
-    });
+    // A follower must ask the leader before a linearizable read.
+    return { to, forward: !isStale(params) && to !== 'leader' };
   }
 
   async #newest(deadline: ClientCallDeadline): Promise<number> {

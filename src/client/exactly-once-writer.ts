@@ -6,11 +6,11 @@ import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { SessionRequestId } from '../store/kv/commands.ts';
 import { parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
-import type { RpcMethodResult } from '../store/wire/methods.ts';
+import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from './caller.ts';
 import { ClientCallDeadline } from './deadline.ts';
 import type { RetriedWrite } from './kv-client.ts';
-import { isRetryableWriteMethod, type KvWriteMethod, UnknownOutcomeWriteHolder } from './unknown-write.ts';
+import { isRetryableWriteMethod, UnknownOutcomeWriteHolder } from './unknown-write.ts';
 import { ClientWriteSession } from './write-session.ts';
 
 export class ExactlyOnceWriter {
@@ -29,7 +29,7 @@ export class ExactlyOnceWriter {
     );
   }
 
-  async write<M extends KvWriteMethod>(
+  async write<M extends RpcMethodName>(
     method: M,
     params: { readonly key?: string },
     deadline: ClientCallDeadline,
@@ -64,10 +64,9 @@ export class ExactlyOnceWriter {
     const write = this.#unknown.newest;
     if (write === null) return null;
     try {
-      const { revision, ...rest } = await this.#send(write.method, write.params, deadline, true);
+      const result = await this.#send(write.method, write.params, deadline, true);
       this.#unknown.release();
-      const changed = 'deleted' in rest ? rest.deleted : 'swapped' in rest ? rest.swapped : true;
-      return { method: write.method, key: write.params.key, revision, changed };
+      return describeRetry(write.method, write.params.key, result);
     } catch (error) {
       if (!isRetryable(error)) this.#unknown.release();
       throw error;
@@ -81,7 +80,7 @@ export class ExactlyOnceWriter {
     return new RpcError('NO_QUORUM', { detail: why });
   }
 
-  async #send<M extends KvWriteMethod>(
+  async #send<M extends RpcMethodName>(
     method: M,
     params: object & SessionRequestId,
     deadline: ClientCallDeadline,
@@ -97,6 +96,11 @@ export class ExactlyOnceWriter {
     const { session } = parseRpcResult('session.open', await this.#caller.run(call));
     return session;
   }
+}
+
+export function describeRetry(method: RetriedWrite['method'], key: string, result: RpcMethodResult<typeof method>): RetriedWrite {
+  const changed = 'deleted' in result ? result.deleted : 'swapped' in result ? result.swapped : true;
+  return { method, key, revision: result.revision, changed };
 }
 
 /**

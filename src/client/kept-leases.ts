@@ -3,7 +3,7 @@
  * never treats a lease as valid longer than the store does. Leases that are due at about the same time share one call.
  */
 import { LIMITS } from '../base/limits.ts';
-import type { GrantedLease, TransactionalKvClient } from './transactional-client.ts';
+import type { GrantedLease, KvClient } from './kv-client.ts';
 
 /** Error: the lease ended or was not renewed in time. Its keys are deleted, or will be. */
 export class LeaseLostError extends Error {
@@ -16,7 +16,7 @@ const RENEWAL_SHARE = 1 / 3;
 const SHARED_CALL_SHARE = 1 / 10;
 const MIN_RETRY_MS = 50;
 
-type LeaseCalls = Pick<TransactionalKvClient, 'keepLeasesAlive' | 'revokeLease'>;
+type LeaseCalls = Pick<KvClient, 'keepLeasesAlive' | 'revokeLease'>;
 
 /**
  * A lease that the client renews until it ends: with the process, when it is revoked, or when no renewal succeeds for its whole

@@ -6,8 +6,8 @@
 import { RpcError } from '../base/errors.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
 import { type KeptLease, LeaseLostError } from './kept-leases.ts';
+import type { KvClient } from './kv-client.ts';
 import { readRangePages } from './range-pages.ts';
-import type { TransactionalKvClient } from './transactional-client.ts';
 import type { KvValueInput } from './values.ts';
 
 export interface QueuedNameClaim {
@@ -23,7 +23,7 @@ const claimPrefix = (name: string): string => `${name}/`;
  * LeaseLostError. The caller must then end the lease, which deletes the claim.
  */
 export async function claimLockOrElectionName(
-  client: TransactionalKvClient,
+  client: KvClient,
   name: string,
   value: KvValueInput,
   lease: KeptLease,
@@ -47,7 +47,7 @@ export async function claimLockOrElectionName(
 }
 
 async function waitForOlderClaims(
-  client: TransactionalKvClient,
+  client: KvClient,
   name: string,
   { key, revision }: QueuedNameClaim,
   signal: AbortSignal,
@@ -64,7 +64,7 @@ async function waitForOlderClaims(
 
 /** Lists all claims on the name of a lock or election, the owner's first. */
 export async function listLockOrElectionClaims(
-  client: Pick<TransactionalKvClient, 'range'>,
+  client: Pick<KvClient, 'range'>,
   name: string,
   signal?: AbortSignal,
 ): Promise<{ readonly claims: readonly KeyValue[]; readonly revision: number }> {
@@ -81,12 +81,7 @@ export async function listLockOrElectionClaims(
   return { claims: own.sort((one, other) => one.createRevision - other.createRevision), revision };
 }
 
-async function waitForDeletion(
-  client: TransactionalKvClient,
-  key: string,
-  fromRevision: number,
-  signal: AbortSignal,
-): Promise<void> {
+async function waitForDeletion(client: KvClient, key: string, fromRevision: number, signal: AbortSignal): Promise<void> {
   try {
     for await (const event of client.watch({ key, fromRevision }, { signal })) if (event.type === 'delete') return;
   } catch (error) {

@@ -1,128 +1,234 @@
-/** The client interface of the key-value store, with its options and results. */
-import type { LogIndex, NodeId, Revision, Term } from '../base/brand.ts';
+/** The one client of every store. Each method encodes its arguments, makes a call (call.ts) and decodes the result. */
+import type { Revision } from '../base/brand.ts';
+import { isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
-import type { KeyVersion } from '../store/kv/history.ts';
-import type { HistoryResult } from '../store/kv/key-history.ts';
-import type { RetryableWriteMethod } from './unknown-write.ts';
+import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
+import type { Backend, Call, RouteOptions } from './call.ts';
+import type {
+  CallOptions,
+  DeleteOptions,
+  GrantedLease,
+  HistoryPage,
+  KeyHistoryWithOptionalOrigins,
+  LeaseListPage,
+  LeaseTimeToLive,
+  PutOptions,
+  ReadConsistency,
+  ReadOptions,
+  RetriedWrite,
+  WatchEvent,
+  WatchOptions,
+  WatchQuery,
+  Written,
+} from './kv-types.ts';
+import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';
+import { createCompareAndSwapTransaction, decodeTransactionResult, encodeTransaction } from './transaction-codec.ts';
+import {
+  convertKvValueToText,
+  decodeSwap,
+  decodeWireKeyValue,
+  decodeWireKeyValues,
+  encodeWireValue,
+  type KvValueInput,
+} from './values.ts';
 
-export type ReadConsistency = 'linearizable' | 'lease' | 'stale';
+export type * from './kv-types.ts';
 
 /**
- * Which nodes serve reads. `any` sends them to all nodes in turn, and each answers from its own state. For a linearizable read a
- * follower first asks the leader for the read index: a single read takes longer, but the load is spread over all nodes.
+ * Every call ends with a result, or with an RpcError whose outcome is definite or unknown. Members whose types come from the
+ * schemas are left out of the published declarations, so that programs compile without zod.
  */
-export type LeaderOrAnyNodeReadRouting = 'leader' | 'any';
+export class KvClient {
+  readonly #backend: Backend;
 
-/** Result of a write: the store revision that it made, and the index and term of its log entry. */
-export interface Written {
-  readonly revision: number;
-  readonly index: LogIndex;
-  readonly term: Term;
-}
+  /** @internal */
+  constructor(backend: Backend) {
+    this.#backend = backend;
+  }
 
-/**
- * Client interface of the key-value store. Every call ends with a result, or with an RpcError whose outcome is definite
- * or unknown. Writes carry a session and a sequence number, so internal retries never apply a write twice.
- */
-export interface KvClient {
-  put(key: string, value: string, options?: CallOptions): Promise<Written>;
-  get(key: string, options?: ReadOptions): Promise<{ readonly kv: KeyValue | null; readonly revision: number }>;
-  delete(key: string, options?: CallOptions): Promise<{ readonly deleted: boolean; readonly revision: number }>;
-  cas(
+  /** @internal Whether the store has transactions and leases. */
+  get hasTransactions(): boolean {
+    return this.#backend.hasTransactions;
+  }
+
+  /** @internal */
+  call<M extends RpcMethodName>(
+    method: M,
+    params: RpcMethodParamsInput<M>,
+    options: RouteOptions = {},
+  ): Promise<RpcMethodResult<M>> {
+    return this.#backend.call(method, params, options);
+  }
+
+  /** @internal A client of the same store whose calls pass through `around`. */
+  wrap(around: (call: Call) => Call, replaced: Partial<Backend> = {}): KvClient {
+    return new KvClient({ ...this.#backend, call: around(this.#backend.call), ...replaced });
+  }
+
+  /**
+   * Sets a key. Resolves once a majority has it on disk.
+   * @param key well-formed Unicode, 1 to 1,024 bytes of UTF-8
+   * @param value well-formed Unicode, at most 1 MiB of UTF-8
+   * @throws RpcError; with `outcome` `unknown` the value may have been written, or may still be
+   */
+  put(key: string, value: KvValueInput, { lease, ...options }: PutOptions = {}): Promise<Written> {
+    const id = typeof lease === 'object' ? lease.id : lease;
+    const params = { key, ...encodeWireValue(value), ...(id === undefined ? {} : { lease: id }) };
+    return this.call('kv.put', params, options);
+  }
+
+  /** Removes a key. `deleted` is false when there was none, or when it did not meet the condition `if`. */
+  async delete(
     key: string,
-    expect: string | null,
-    value: string,
-    options?: CallOptions,
-  ): Promise<{ readonly swapped: boolean; readonly current: string | null; readonly revision: number }>;
-  range(query: Partial<RangeQuery>, options?: ReadOptions): Promise<RangeResult>;
-  /** Lists the versions of a key, the newest first, deletions included. */
-  history(key: string, page?: HistoryPage, options?: ReadOptions): Promise<KeyHistoryWithOptionalOrigins>;
+    { if: condition, ...options }: DeleteOptions = {},
+  ): Promise<{ readonly deleted: boolean; readonly revision: number }> {
+    if (condition === undefined) return this.call('kv.delete', { key }, options);
+    const request = { compare: [{ ...condition, key }], success: [{ delete: key }] };
+    const { results, revision } = await this.transaction(request, options);
+    return { deleted: results[0]?.deleted === 1, revision };
+  }
+
   /**
-   * Iterates over all changes of the selected keys, exactly once and in order, across node failures, until cancelled. Throws
-   * COMPACTED if no reachable node has the next revisions.
+   * Compare-and-swap: sets a key only if its value is `expect`; null expects that there is no such key. `current` is the value
+   * afterwards.
    */
-  watch(query: WatchQuery, options?: WatchOptions): AsyncIterable<WatchEvent>;
+  async cas(
+    key: string,
+    expect: KvValueInput | null,
+    value: KvValueInput,
+    options: CallOptions = {},
+  ): Promise<{ readonly swapped: boolean; readonly current: string | null; readonly revision: number }> {
+    const texts = { expect: expect === null ? null : convertKvValueToText(expect), value: convertKvValueToText(value) };
+    const isText = !isNonUtf8ByteText(texts.value) && (texts.expect === null || !isNonUtf8ByteText(texts.expect));
+    if (isText || !this.hasTransactions) return decodeSwap(await this.call('kv.cas', { key, ...texts }, options));
+    const { results, revision, succeeded } = await this.transaction(createCompareAndSwapTransaction(key, expect, value), options);
+    return { swapped: succeeded, current: succeeded ? texts.value : (results[0]?.kv?.value ?? null), revision };
+  }
+
   /**
-   * Retries the newest write of unknown outcome with its original sequence number, so that it is applied at most once. Resolves
-   * to null if there is none.
+   * Reads a key; `kv` is null if it does not exist. The read is linearizable by default. With `consistency: 'stale'`,
+   * any node, or the one given as `node`, answers from its own state. `revision` reads the key as of that revision.
    */
-  retryUnknown(options?: CallOptions): Promise<RetriedWrite | null>;
-}
+  async get(key: string, options: ReadOptions = {}): Promise<{ readonly kv: KeyValue | null; readonly revision: number }> {
+    const { kv, revision } = await this.call('kv.get', { key, ...readParams(options) }, options);
+    return { kv: decodeWireKeyValue(kv), revision };
+  }
 
-/** A version of a key in its history. `origin` is null for a deletion if the store does not know which log entry made it. */
-export type KeyVersionWithOptionalOrigin =
-  | KeyVersion
-  | { readonly type: 'delete'; readonly revision: Revision; readonly key: string; readonly origin: null };
+  /** The value of a key as bytes; null when there is no such key. */
+  async getBytes(key: string, options: ReadOptions = {}): Promise<Uint8Array | null> {
+    const { kv } = await this.get(key, options);
+    return kv === null ? null : textToBytes(kv.value);
+  }
 
-export interface KeyHistoryWithOptionalOrigins extends Omit<HistoryResult, 'versions'> {
-  readonly versions: readonly KeyVersionWithOptionalOrigin[];
-}
-
-/**
- * Outcome of a write that was retried because its first outcome was unknown. `changed`: the write set, deleted or swapped a key.
- */
-export interface RetriedWrite {
-  readonly method: RetryableWriteMethod;
-  readonly key: string;
-  readonly revision: number;
-  readonly changed: boolean;
-}
-
-/** The keys to watch for changes: one key, a prefix, or the range [start, end). */
-export interface WatchQuery {
-  readonly key?: string;
-  readonly prefix?: string;
-  readonly start?: string;
-  readonly end?: string;
-  /** First store revision whose changes the watch reports. Absent: all changes after the latest acknowledged one. */
-  readonly fromRevision?: number;
-  /** Whether each watch event includes the key's previous value. */
-  readonly previous?: boolean;
-}
-
-export interface WatchEvent {
-  readonly type: 'put' | 'delete';
-  readonly key: string;
-  readonly revision: number;
-  /** The key with its new value; null for a deletion. */
-  readonly kv: KeyValue | null;
   /**
-   * The key before this change; null if it did not exist. Only present if the watch asked for it, and not for the largest values.
+   * Reads keys in UTF-8 byte order, at most 1,000 or about 1 MiB per response. `more`: continue with `start` just after the last
+   * key.
    */
-  readonly previous?: KeyValue | null;
-}
+  async range(query: Partial<RangeQuery>, options: ReadOptions = {}): Promise<RangeResult> {
+    const given = Object.entries(query).filter(([, value]) => value !== null && value !== undefined);
+    const diverged = options.diverged === true ? { diverged: true } : {};
+    const { kvs, ...rest } = await this.call(
+      'kv.range',
+      { ...Object.fromEntries(given), ...diverged, ...readParams(options) },
+      options,
+    );
+    return { kvs: decodeWireKeyValues(kvs), ...rest };
+  }
 
-/** Options of a watch. Its deadline applies until the first node accepts the watch; afterwards it continues without one. */
-export interface WatchOptions extends CallOptions {
-  /** Called when a node has accepted the watch. `revision` is the newest store revision of that node. */
-  readonly onStart?: (node: string, revision: number) => void;
   /**
-   * Called when a node failed or refused the watch and the client tries another. `revision` is the last one that the watch
-   * reported.
+   * Lists the versions and deletions of a key, newest first. `more`: older ones exist; continue with `before` set to the last
+   * revision. Versions replaced before `compactedBelow` are compacted.
    */
-  readonly onTrouble?: (error: Error, revision: number) => void;
+  async history(key: string, page: HistoryPage = {}, options: ReadOptions = {}): Promise<KeyHistoryWithOptionalOrigins> {
+    const { consistency } = readParams(options);
+    const { versions, ...found } = await this.call(
+      'kv.history',
+      { key, ...(page as { readonly before?: Revision }), consistency },
+      options,
+    );
+    const decoded = versions.map((version) =>
+      version.type === 'put' ? { ...version, kv: decodeWireKeyValue(version.kv) } : version,
+    );
+    return { versions: decoded, ...found };
+  }
+
+  /**
+   * Iterates over all committed changes of the selected keys, exactly once and in revision order, across failures of nodes and
+   * connections. Leaving the iteration ends the watch. Throws at once for an invalid query. The iteration throws COMPACTED if no
+   * reachable node has the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
+   */
+  watch(query: WatchQuery, options: WatchOptions = {}): AsyncIterable<WatchEvent> {
+    return this.#backend.watch(query, options);
+  }
+
+  /**
+   * Retries the newest write of unknown outcome with its original session and sequence number, so that it is applied at
+   * most once. Resolves to null if there is none.
+   * @throws RpcError with `outcome` `unknown` while the outcome cannot be determined; SESSION_EXPIRED when it never can
+   */
+  async retryUnknown(options: CallOptions = {}): Promise<RetriedWrite | null> {
+    return this.#backend.retryUnknown?.(options) ?? null;
+  }
+
+  /** Executes a transaction: compares keys, then carries out one of two lists of steps. All its changes have one revision. */
+  async transaction(request: TransactionRequest, options: CallOptions = {}): Promise<TransactionResult> {
+    const answer = await this.call('kv.txn', encodeTransaction(request), options);
+    return decodeTransactionResult(request, answer);
+  }
+
+  /** Deletes all keys of the range in one revision. Fails if there are more than the store can delete at once (10,000). */
+  async deleteRange(
+    range: KeyRange,
+    options: CallOptions = {},
+  ): Promise<{ readonly deleted: number; readonly revision: number }> {
+    const { results, revision } = await this.transaction({ success: [{ delete: range }] }, options);
+    return { deleted: results[0]?.deleted ?? 0, revision };
+  }
+
+  /** Deletes the old versions of keys that were replaced before `revision`, on all nodes. */
+  compact(revision: number, options: CallOptions = {}): Promise<{ readonly compactedBelow: number }> {
+    return this.call('kv.compact', { revision }, options);
+  }
+
+  /** Grants a lease that the caller must renew with `keepLeasesAlive` before its time to live has passed. */
+  async grantLease(ttlMs: number, options: CallOptions = {}): Promise<GrantedLease> {
+    const granted = await this.call('lease.grant', { ttlMs }, options);
+    return { id: granted.lease, ttlMs: granted.ttlMs };
+  }
+
+  /** Ends the lease and deletes the keys that are attached to it. */
+  revokeLease(lease: number, options: CallOptions = {}): Promise<{ readonly revoked: boolean; readonly deleted: number }> {
+    return this.call('lease.revoke', { lease }, options);
+  }
+
+  /**
+   * Renews leases. Resolves to the time to live of each in milliseconds, in the order of the ids; null for a lease that
+   * has ended.
+   */
+  async keepLeasesAlive(leases: readonly number[], options: CallOptions = {}): Promise<readonly (number | null)[]> {
+    const answer = await this.call('lease.keepAlive', { leases: [...leases] }, options);
+    return answer.leases.map(({ ttlMs }) => ttlMs);
+  }
+
+  /**
+   * Reads the remaining time of a lease, and with `keys` the keys attached to it.
+   * @throws RpcError LEASE_NOT_FOUND
+   */
+  async leaseTimeToLive(lease: number, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseTimeToLive> {
+    const { lease: id, ...rest } = await this.call('lease.timeToLive', { lease, keys: options.keys }, options);
+    return { id, ...rest };
+  }
+
+  /** Lists the leases in ascending order of their ids. `after`: the last id of the previous page. */
+  async listLeases(options: CallOptions & { readonly after?: number; readonly limit?: number } = {}): Promise<LeaseListPage> {
+    const { leases, ...rest } = await this.call('lease.list', { after: options.after, limit: options.limit }, options);
+    return { leases: leases.map(({ lease: id, ...each }) => ({ id, ...each })), ...rest };
+  }
 }
 
-/** Selects a page of a key's history: at most `limit` versions, older than revision `before`. */
-export interface HistoryPage {
-  readonly limit?: number;
-  readonly before?: number;
-}
-
-export interface CallOptions {
-  /** Timeout of the whole client call including retries, in milliseconds. Default 5,000. */
-  readonly deadlineMs?: number;
-  readonly signal?: AbortSignal;
-}
-
-export interface ReadOptions extends CallOptions {
-  readonly consistency?: ReadConsistency;
-  /** Node to read from. A follower first asks the leader for the read index, unless the read is `stale`. */
-  readonly node?: NodeId;
-  /** Which node answers a read if `node` is absent. Default: `leader`, or any node for a `stale` read. */
-  readonly readFrom?: LeaderOrAnyNodeReadRouting;
-  /** Allows a stale range read from a node that stopped serving because its state differs from that of the majority. */
-  readonly diverged?: boolean;
-  /** Reads the store as it was at this revision. Fails with COMPACTED if the nodes no longer keep that revision. */
-  readonly revision?: number;
+function readParams({ consistency = 'linearizable', revision }: ReadOptions): {
+  consistency: ReadConsistency;
+  revision?: Revision;
+} {
+  return revision === undefined ? { consistency } : { consistency, revision: revision as Revision };
 }

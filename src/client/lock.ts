@@ -5,8 +5,7 @@
 
 import type { KeptLease } from './kept-leases.ts';
 import { claimLockOrElectionName, listLockOrElectionClaims, type QueuedNameClaim } from './key-queue.ts';
-import type { CallOptions } from './kv-client.ts';
-import type { TransactionalKvClient } from './transactional-client.ts';
+import type { CallOptions, KvClient } from './kv-client.ts';
 import type { KvValueInput } from './values.ts';
 
 /** Default milliseconds after which the store ends the lock or leadership of a program that has died. */
@@ -71,7 +70,7 @@ export class OwnedName {
 
 /** Waits for the lock or leadership `name`. Resolves once this process owns it. */
 export async function acquireLockOrElectionName(
-  client: TransactionalKvClient,
+  client: KvClient,
   grant: LeaseGranter,
   name: string,
   value: KvValueInput,
@@ -110,11 +109,11 @@ export interface ElectionWinner {
 
 /** A leader election among the processes that campaign for one name in the store. The first in the queue leads. */
 export class NameElection {
-  readonly #client: TransactionalKvClient;
+  readonly #client: KvClient;
   readonly #grant: LeaseGranter;
   readonly name: string;
 
-  constructor(client: TransactionalKvClient, grant: LeaseGranter, name: string) {
+  constructor(client: KvClient, grant: LeaseGranter, name: string) {
     this.#client = client;
     this.#grant = grant;
     this.name = name;

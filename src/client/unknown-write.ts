@@ -3,9 +3,8 @@ import type { SessionRequestId } from '../store/kv/commands.ts';
 import type { WriteTicket } from '../store/wire/session-numbers.ts';
 
 export type RetryableWriteMethod = 'kv.put' | 'kv.delete' | 'kv.cas';
-export type KvWriteMethod = RetryableWriteMethod | 'kv.txn' | 'kv.compact' | 'lease.grant' | 'lease.revoke';
 
-export function isRetryableWriteMethod(method: KvWriteMethod): method is RetryableWriteMethod {
+export function isRetryableWriteMethod(method: string): method is RetryableWriteMethod {
   return method === 'kv.put' || method === 'kv.delete' || method === 'kv.cas';
 }
 

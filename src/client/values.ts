@@ -37,3 +37,11 @@ export function decodeWireKeyValue<Kv extends WireKeyValue | null | undefined>(k
 export function decodeWireKeyValues(kvs: readonly WireKeyValue[]): readonly KeyValue[] {
   return kvs.some(({ base64 }) => base64 !== undefined) ? kvs.map((kv) => decodeWireKeyValue(kv)) : kvs;
 }
+
+/** Decodes the current value in the result of `kv.cas`. */
+export function decodeSwap<Swap extends { readonly base64?: string | undefined }>({
+  base64,
+  ...swap
+}: Swap): Omit<Swap, 'base64'> {
+  return base64 === undefined ? swap : { ...swap, current: bytesToText(Buffer.from(base64, 'base64')) };
+}

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checkLinearizability } from '../../src/check/check.ts';
 import { parseOperationHistory } from '../../src/check/parse-history.ts';
+import { dispatch } from '../../src/client/call.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { startTortureCluster } from '../../src/lab/torture/own-cluster.ts';
 import { TortureResultWriter } from '../../src/lab/torture/records.ts';
@@ -129,17 +130,13 @@ describe('torture', () => {
 /** Every tenth put is acknowledged, but something else is written. */
 function forgetful(kv: KvClient): KvClient {
   let puts = 0;
-  return {
-    put: async (key, value, options) => {
-      puts += 1;
-      return kv.put(key, puts % 10 === 0 ? 'something else' : value, options);
-    },
-    get: (key, options) => kv.get(key, options),
-    delete: (key, options) => kv.delete(key, options),
-    cas: (key, expected, value, options) => kv.cas(key, expected, value, options),
-    range: (query, options) => kv.range(query, options),
-    watch: (query, options) => kv.watch(query, options),
-    retryUnknown: (options) => kv.retryUnknown(options),
-    history: (key, page, options) => kv.history(key, page, options),
-  };
+  return kv.wrap((call) =>
+    dispatch(
+      {
+        'kv.put': (params, options) =>
+          call('kv.put', ++puts % 10 === 0 ? { ...params, value: 'something else' } : params, options),
+      },
+      call,
+    ),
+  );
 }

@@ -4,6 +4,7 @@ import type { KvClient } from '../../src/client/kv-client.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
 import { KvStateMachine } from '../../src/store/kv/machine.ts';
 import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { withMethods } from './fake-kv.ts';
 
 /** A null value deletes the key. */
 export type WriteKey = (key: string, value: string | null) => void;
@@ -33,5 +34,5 @@ export function changingStore(changes: number, between: (write: WriteKey, page: 
     return answer;
   };
   const cluster = fakeCluster();
-  return { cluster: { ...cluster, kv: { ...cluster.kv, range } }, machine, write };
+  return { cluster: { ...cluster, kv: withMethods(cluster.kv, { range }) }, machine, write };
 }

@@ -1,7 +1,5 @@
 /** A cluster without a cluster: a picture that a test sets, events it emits, a store in memory, and a list of what was asked. */
-import { asLogIndex, asRevision, asTerm, type NodeId } from '../../src/base/brand.ts';
-import { RpcError } from '../../src/base/errors.ts';
-import type { KvClient, RetriedWrite, WatchEvent } from '../../src/client/kv-client.ts';
+import type { NodeId } from '../../src/base/brand.ts';
 import type {
   ClusterAction,
   ClusterActionResult,
@@ -11,10 +9,8 @@ import type {
   ClusterSafetyCheckResults,
   ClusterStatus,
 } from '../../src/ops/cluster/driver.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../../src/store/kv/commands.ts';
-import type { KeyVersion } from '../../src/store/kv/history.ts';
-import type { HistoryResult } from '../../src/store/kv/key-history.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
+import { FakeKv } from './fake-kv.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault } from './fake-picture.ts';
 
 export const ALL_CAPABILITIES: ReadonlySet<ClusterDriverCapability> = new Set([
@@ -180,100 +176,5 @@ export class FakeDriver implements ClusterDriver {
     const nodes = this.#status.nodes.map((node) => (ids.includes(node.id) ? { ...node, state } : node));
     const leader = nodes.find((node) => node.id === this.#status.leader && node.state === 'up')?.id ?? null;
     this.setClusterStatus({ ...this.#status, nodes, leader });
-  }
-}
-
-/** A store of strings. `fail` makes the next calls end with an error. */
-export class FakeKv implements KvClient {
-  readonly calls: { readonly method: string; readonly key: string }[] = [];
-  /** What a watch tells before it ends; and by key, the newest first. */
-  readonly events: WatchEvent[] = [];
-  readonly versions = new Map<string, readonly KeyVersion[]>();
-  fail: RpcError | null = null;
-  #rows = new Map<string, KeyValue>();
-  #revision = 0;
-
-  async put(
-    key: string,
-    value: string,
-  ): Promise<{ revision: number; index: ReturnType<typeof asLogIndex>; term: ReturnType<typeof asTerm> }> {
-    this.#enter('put', key);
-    this.set(key, value);
-    return { revision: this.#revision, index: asLogIndex(this.#revision + 1), term: asTerm(1) };
-  }
-
-  /** Without counting as a call. */
-  set(key: string, value: string): void {
-    this.#revision += 1;
-    const old = this.#rows.get(key);
-    this.#rows.set(key, {
-      key,
-      value,
-      createRevision: old?.createRevision ?? asRevision(this.#revision),
-      modRevision: asRevision(this.#revision),
-      version: (old?.version ?? 0) + 1,
-    });
-  }
-
-  async get(key: string): Promise<{ kv: KeyValue | null; revision: number }> {
-    this.#enter('get', key);
-    return { kv: this.#rows.get(key) ?? null, revision: this.#revision };
-  }
-
-  async delete(key: string): Promise<{ deleted: boolean; revision: number }> {
-    this.#enter('delete', key);
-    const deleted = this.#rows.delete(key);
-    if (deleted) this.#revision += 1;
-    return { deleted, revision: this.#revision };
-  }
-
-  async cas(
-    key: string,
-    expect: string | null,
-    value: string,
-  ): Promise<{ swapped: boolean; current: string | null; revision: number }> {
-    this.#enter('cas', key);
-    const current = this.#rows.get(key)?.value ?? null;
-    if (current === expect) this.set(key, value);
-    return { swapped: current === expect, current: current === expect ? value : current, revision: this.#revision };
-  }
-
-  retried: RetriedWrite | null = null;
-
-  async retryUnknown(): Promise<RetriedWrite | null> {
-    this.#enter('retry', '');
-    return this.retried;
-  }
-
-  async history(key: string): Promise<HistoryResult> {
-    this.#enter('history', key);
-    const kv = this.#rows.get(key);
-    const now: readonly KeyVersion[] = kv === undefined ? [] : [{ type: 'put', revision: kv.modRevision, kv, origin: null }];
-    const versions = this.versions.get(key) ?? now;
-    return { versions, more: false, compactedBelow: asRevision(0), revision: asRevision(this.#revision) };
-  }
-
-  async *watch(): AsyncGenerator<WatchEvent> {
-    this.#enter('watch', '');
-    yield* this.events;
-  }
-
-  async range(query: Partial<RangeQuery>): Promise<RangeResult> {
-    this.#enter('range', query.prefix ?? query.start ?? '');
-    const all = [...this.#rows.values()]
-      .filter((kv) => Buffer.compare(Buffer.from(kv.key), Buffer.from(query.start ?? '')) >= 0)
-      .filter((kv) => query.end == null || Buffer.compare(Buffer.from(kv.key), Buffer.from(query.end)) < 0)
-      .filter((kv) => query.prefix == null || kv.key.startsWith(query.prefix))
-      .sort((a, b) => Buffer.compare(Buffer.from(a.key), Buffer.from(b.key)));
-    if (query.reverse === true) all.reverse();
-    const limit = query.limit === undefined || query.limit === 0 ? all.length : query.limit;
-    const kvs =
-      query.countOnly === true ? [] : all.slice(0, limit).map((kv) => (query.keysOnly === true ? { ...kv, value: '' } : kv));
-    return { kvs, count: all.length, more: kvs.length < all.length, revision: asRevision(this.#revision) };
-  }
-
-  #enter(method: string, key: string): void {
-    this.calls.push({ method, key });
-    if (this.fail !== null) throw new RpcError(this.fail.kind, this.fail.data);
   }
 }

@@ -29,6 +29,7 @@ import type {
   MembershipChangeReply,
   NodeAdminService,
   NodeKvService,
+  ReadableStore,
 } from '../../src/store/net/api/service.ts';
 import type { MembershipChange } from '../../src/store/raft/members/change.ts';
 import type { LeaseRenewalResult } from '../../src/store/replica/lease-keeper.ts';
@@ -112,6 +113,19 @@ export class FakeService implements NodeKvService, NodeAdminService {
   nameSession = () => {};
   readTransaction(command: TransactionCommand): KvCommandReply {
     throw new Error(`this store does not know ${command.type}`);
+  }
+
+  store(): ReadableStore {
+    const reads: Partial<ReadableStore> = {
+      revision: asRevision(this.#revision),
+      get: (key) => this.get(key, null),
+      getAt: (key, at) => this.get(key, at),
+      range: (query) => this.range(query, null),
+      rangeAt: (query, at) => this.range(query, at),
+      readTransaction: (command) => this.readTransaction(command),
+      keyHistory: (query) => this.history(query),
+    };
+    return reads as ReadableStore;
   }
 
   history({ key }: KeyHistoryQuery): HistoryResult {

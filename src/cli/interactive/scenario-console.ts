@@ -1,10 +1,10 @@
 /** Plays a scenario in the console. Each sentence is shown above the keys and among the events, then executed. */
 
 import { toError } from '../../base/cluster-error.ts';
-import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ScenarioNarrator } from './narrator.ts';
 import { runFullScreenConsole } from './open-console.ts';

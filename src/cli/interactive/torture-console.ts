@@ -1,10 +1,10 @@
 /** Shows a torture run in the console: in the checks view, and in one line above the keys of the other views. */
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
 import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../lab/torture/progress.ts';
 import { TORTURE_VERDICT_TEXTS, type TortureReport } from '../../lab/torture/report.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { runFullScreenConsole } from './open-console.ts';
 

@@ -1,8 +1,8 @@
 /** Runs a lesson in the console, on a cluster that was started for it. */
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
-import { createDriverWithReplacedMethods } from '../../lab/scenario/driver-with.ts';
 import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { runFullScreenConsole } from '../interactive/open-console.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';

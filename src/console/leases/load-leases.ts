@@ -1,5 +1,4 @@
 /** Loads the cluster's leases, and the locks and elections that use them. Never rejects. */
-import { clientSupportsTransactions } from '../../client/transactional-client.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import {
@@ -44,7 +43,7 @@ export async function loadLeaseOverview(
   const options = { deadlineMs: DEADLINE_MS };
   const { kv } = driver;
   try {
-    if (!clientSupportsTransactions(kv)) {
+    if (!kv.hasTransactions) {
       const list = isDetailed ? await fetchClusterLeases(driver, DETAILED_LEASES) : null;
       const problem = isDetailed && list === null ? 'This cluster has no leases.' : null;
       return { overview: list === null ? null : { ...list, names: null }, problem };

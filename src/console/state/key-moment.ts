@@ -4,11 +4,8 @@
  */
 
 import { formatClockTime } from '../../base/text/wording.ts';
-import {
-  createReadClientAtRevision,
-  createRejectingReadClient,
-  type KvReadClient,
-} from '../../ops/cluster/recording/past-keys.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { atRevision, pastClient } from '../../ops/cluster/recording/past-keys.ts';
 import type { CommandResult, CommandSpec } from '../../ops/commands/command.ts';
 import { isFailedCommandResult } from '../../ops/commands/failure.ts';
 import { isMutatingCommand } from '../../ops/shell/run-line.ts';
@@ -48,14 +45,13 @@ export function canReadKeysAtShownMoment(state: Pick<ConsoleState, 'moment' | 'r
 export function createReadClientAtPastMoment(
   state: Pick<ConsoleState, 'replay'>,
   moment: RecordedClusterMoment,
-  kv: KvReadClient,
-): KvReadClient {
+  kv: KvClient,
+): KvClient {
   const known = newestIn(moment);
   const time = formatClockTime(moment.wall, false);
-  if (known === null)
-    return createRejectingReadClient(`At ${time} no node had reported its keys yet. Go to a later time, or return to live.`);
-  if (!state.replay) return createReadClientAtRevision(kv, known.revision);
-  return createRejectingReadClient(
+  if (known === null) return pastClient(`At ${time} no node had reported its keys yet. Go to a later time, or return to live.`);
+  if (!state.replay) return atRevision(kv, known.revision);
+  return pastClient(
     `A recording has no keys and values. At ${time} the newest revision was ${known.revision}. A running cluster may still have it: raftkv-tui get KEY --rev ${known.revision}`,
   );
 }

@@ -5,7 +5,7 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
-import { createReadClientAtRevision } from '../../ops/cluster/recording/past-keys.ts';
+import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import type { CommandContext, CommandResult, ConsoleFunctionsForCommands } from '../../ops/commands/command.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
@@ -320,7 +320,7 @@ async function readPage(driver: ClusterDriver, request: ConsoleKeyPageRequest): 
   const query = queryOf(request);
   const options = { deadlineMs: READ_DEADLINE_MS };
   try {
-    const kv = request.at === null ? driver.kv : createReadClientAtRevision(driver.kv, request.at);
+    const kv = request.at === null ? driver.kv : atRevision(driver.kv, request.at);
     return { ok: true, result: await kv.range(query, options), stale: false };
   } catch (first) {
     // A failed read of a past revision is not repeated: any node may answer it, and all have been tried.

@@ -6,7 +6,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
-import { createReadClientAtRevision } from '../../ops/cluster/recording/past-keys.ts';
+import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import type { LoadedKeyDetail, RecordedNodeRevisions, ReplicaKeyResponse } from '../state/loaded-key.ts';
 
@@ -51,8 +51,7 @@ async function askHistory(
   const page = { limit: MAX_VERSIONS };
   const options = { deadlineMs: HISTORY_DEADLINE_MS };
   try {
-    if (at !== null)
-      return { history: await createReadClientAtRevision(kv, at.revision).history(key, page, options), problem: null };
+    if (at !== null) return { history: await atRevision(kv, at.revision).history(key, page, options), problem: null };
     return { history: await kv.history(key, page, options), problem: null };
   } catch (first) {
     if (at !== null) return { history: null, problem: whyUnread(first) };

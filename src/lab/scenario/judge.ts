@@ -77,8 +77,8 @@ export function isNodeInScenarioState({ state, status }: ObservedNode, standing:
 /** Reads a key from one node, possibly stale. Null if the key does not exist, undefined if the node does not respond. */
 async function valueAt(stage: ScenarioContext, node: NodeId, key: string): Promise<string | null | undefined> {
   try {
-    const answer = await stage.world.run(stage.world.ask(node, { type: 'get', key, stale: true }, READ_MS));
-    return answer.type === 'get' ? (answer.kv?.value ?? null) : undefined;
+    const { kv } = await stage.world.run(stage.kvAt(node).get(key, { consistency: 'stale', deadlineMs: READ_MS }));
+    return kv?.value ?? null;
   } catch {
     return undefined;
   }

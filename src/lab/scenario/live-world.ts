@@ -2,12 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { Call } from '../../client/call.ts';
 import { dialNode } from '../../client/dial.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { isTransactionLeaseOrCompactCommand, type KvCommand } from '../../store/kv/commands.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
-import { createDriverWithReplacedMethods } from './driver-with.ts';
-import type { ScenarioEnvironment, ScenarioNodeRequest, ScenarioNodeResponse } from './world.ts';
+import type { RpcMethodName } from '../../store/wire/methods.ts';
+import type { ScenarioEnvironment } from './world.ts';
+import { directParams } from './world.ts';
 
 const LOOK_MS = 20;
 const ASK_MS = 400;
@@ -31,11 +34,16 @@ export class LiveScenarioEnvironment implements ScenarioEnvironment {
     this.#parts = parts;
   }
 
+  at(node: NodeId): Call {
+    return async (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) =>
+      parseRpcResult(method, await this.#ask(node, method, params, deadlineMs));
+  }
+
   /**
    * Sends a scenario's request to one node, over a new connection. If connecting fails, the request was certainly not executed;
    * afterwards, a lost response means an unknown outcome.
    */
-  async ask(node: NodeId, request: ScenarioNodeRequest, deadlineMs: number): Promise<ScenarioNodeResponse> {
+  async #ask(node: NodeId, method: RpcMethodName, params: unknown, deadlineMs: number): Promise<unknown> {
     const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
     if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
     const until = performance.now() + deadlineMs;
@@ -50,9 +58,7 @@ export class LiveScenarioEnvironment implements ScenarioEnvironment {
     });
     try {
       const left = Math.max(1, Math.floor(until - performance.now()));
-      const call = async (method: string, params: object): Promise<unknown> =>
-        connection.request(method, { ...params, forward: false, deadlineMs: left }, left);
-      return request.type === 'write' ? await write(request.command, call) : await read(request, call);
+      return await connection.request(method, directParams(method, params, left), left);
     } finally {
       connection.close();
     }
@@ -109,39 +115,4 @@ export class LiveScenarioEnvironment implements ScenarioEnvironment {
     const leader = nodes.find((node) => leads(node) && node.status?.term === newest)?.id ?? null;
     return { ...cluster, nodes, leader };
   }
-}
-
-type Call = (method: string, params: object) => Promise<unknown>;
-
-async function write(command: KvCommand, call: Call): Promise<ScenarioNodeResponse> {
-  if (command.type === 'open-session') {
-    const { session } = parseRpcResult('session.open', await call('session.open', {}));
-    return { type: 'write', reply: { type: 'session', session } };
-  }
-  if (isTransactionLeaseOrCompactCommand(command)) throw new Error(`a scenario cannot ask real nodes for ${command.type}`);
-  const { type, request, ...words } = command;
-  const params = { ...words, ...request };
-  switch (type) {
-    case 'put':
-      return { type: 'write', reply: { type, revision: parseRpcResult('kv.put', await call('kv.put', params)).revision } };
-    case 'delete':
-      return { type: 'write', reply: { type, ...parseRpcResult('kv.delete', await call('kv.delete', params)) } };
-    case 'cas':
-      return { type: 'write', reply: { type, ...parseRpcResult('kv.cas', await call('kv.cas', params)) } };
-  }
-}
-
-async function read(
-  request: Exclude<ScenarioNodeRequest, { readonly type: 'write' }>,
-  call: Call,
-): Promise<ScenarioNodeResponse> {
-  const consistency = request.stale ? 'stale' : 'linearizable';
-  if (request.type === 'get') {
-    return { type: 'get', ...parseRpcResult('kv.get', await call('kv.get', { key: request.key, consistency })) };
-  }
-  const given = Object.entries(request.query).filter(([, value]) => value !== null);
-  return {
-    type: 'range',
-    result: parseRpcResult('kv.range', await call('kv.range', { ...Object.fromEntries(given), consistency })),
-  };
 }

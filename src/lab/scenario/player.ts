@@ -2,14 +2,13 @@
 import { assertUnreachable } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
-import type { SessionRequestId } from '../../store/kv/commands.ts';
 import type { ScenarioCondition } from './condition.ts';
-import { createDriverWithReplacedMethods } from './driver-with.ts';
 import { isScenarioConditionMet } from './judge.ts';
-import { ScenarioNodeKvClient } from './node-kv.ts';
 import { faultIdFromCommandResult, findScenarioCommandExecutionError, formatScenarioCommandResult } from './outcome.ts';
 import { describeScenarioNodeRoles, describeStoredKeysOfScenarioNodes, formatScenarioRaftLogs } from './show.ts';
 import type { ScenarioContext } from './stage.ts';
@@ -24,11 +23,8 @@ export interface ScenarioStatementResult {
 
 interface Begun {
   readonly line: string;
-  /**
-   * The session id and sequence number of the write, so that a `retry` statement can send it again. Null if the client chose the
-   * node, since it then uses its own numbers.
-   */
-  readonly request: SessionRequestId | null;
+  /** Sequence numbers of the command's writes, for `retry`. Null if the client chose the node and its own numbers. */
+  readonly sequences: number[] | null;
   readonly result: Promise<CommandResult>;
 }
 
@@ -68,10 +64,7 @@ export class ScenarioInterpreter {
     await this.#settle(patienceMs);
     const first = driver.status().leader;
     if (first === null) throw new Error('no node leads');
-    const opened = await this.#world.run(
-      this.#world.ask(first, { type: 'write', command: { type: 'open-session' } }, patienceMs),
-    );
-    if (opened.type === 'write' && opened.reply.type === 'session') this.#session = opened.reply.session;
+    this.#session = (await this.#world.run(this.#world.at(first)('session.open', {}, { deadlineMs: patienceMs }))).session;
     await this.#settle(patienceMs);
   }
 
@@ -155,27 +148,26 @@ export class ScenarioInterpreter {
     return this.#command({ type: 'command', line: `heal ${fault.id}`, at: null });
   }
 
-  #start({ line, at }: ScenarioCommand, again: SessionRequestId | null = null): Begun {
+  #start({ line, at }: ScenarioCommand, sequences: number[] = []): Begun {
     const stage = this.#stage;
     const filled = stage.names.fill(line);
-    if (at === null) return { line: filled, request: null, result: this.#runLine(filled, this.#world.driver) };
-    const node = stage.node(at);
-    const request = again ?? this.#nextRequest();
-    const kv = new ScenarioNodeKvClient(
-      (asked, deadlineMs) => this.#world.ask(node, asked, deadlineMs),
-      () => request,
-    );
-    return { line: filled, request, result: this.#runLine(filled, createDriverWithReplacedMethods(this.#world.driver, { kv })) };
+    if (at === null) return { line: filled, sequences: null, result: this.#runLine(filled, this.#world.driver) };
+    let writes = 0;
+    const kv = stage.kvAt(stage.node(at)).wrap((call) => (method, params, options) => {
+      if (routeOf(method) !== 'write') return call(method, params, options);
+      sequences[writes] ??= ++this.#sequence;
+      return call(method, Object.assign({ session: this.#session, sequence: sequences[writes++] }, params), options);
+    });
+    return {
+      line: filled,
+      sequences,
+      result: this.#runLine(filled, createDriverWithReplacedMethods(this.#world.driver, { kv })),
+    };
   }
 
   #runLine(line: string, driver: ClusterDriver): Promise<CommandResult> {
     const context: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
     return runShellLine(line, context);
-  }
-
-  #nextRequest(): SessionRequestId {
-    this.#sequence += 1;
-    return { session: this.#session, sequence: this.#sequence, acknowledged: 0 };
   }
 
   #find(name: string): Begun {
@@ -189,9 +181,9 @@ export class ScenarioInterpreter {
   }
 
   async #retry(name: string, at: string): Promise<ScenarioStatementResult> {
-    const { line, request } = this.#find(name);
-    if (request === null) throw new UsageError(`${name} was not sent to a node`, { next: `write begin ${name}: at n1 …` });
-    return this.#finish(this.#start({ type: 'command', line, at }, request), name);
+    const { line, sequences } = this.#find(name);
+    if (sequences === null) throw new UsageError(`${name} was not sent to a node`, { next: `write begin ${name}: at n1 …` });
+    return this.#finish(this.#start({ type: 'command', line, at }, sequences), name);
   }
 
   async #repeat(times: number, command: ScenarioCommand): Promise<ScenarioStatementResult> {

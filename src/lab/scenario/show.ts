@@ -7,7 +7,6 @@ import { isNodeInScenarioState } from './judge.ts';
 import type { ScenarioContext } from './stage.ts';
 
 const READ_MS = 500;
-const WHOLE = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false } as const;
 
 export function describeScenarioNodeRoles(stage: ScenarioContext, nodes: string): readonly string[] {
   const views = stage.views(nodes);
@@ -75,11 +74,8 @@ export async function describeStoredKeysOfScenarioNodes(stage: ScenarioContext, 
 
 async function storeOf(stage: ScenarioContext, node: NodeId): Promise<string> {
   try {
-    const answer = await stage.world.run(stage.world.ask(node, { type: 'range', query: WHOLE, stale: true }, READ_MS));
-    if (answer.type !== 'range') return 'no answer';
-    const pairs = answer.result.kvs.map(
-      ({ key, value }) => `${key}=${/^[\w.:-]+$/.test(value) ? value : quoteConsoleShellWord(value)}`,
-    );
+    const { kvs } = await stage.world.run(stage.kvAt(node).range({}, { consistency: 'stale', deadlineMs: READ_MS }));
+    const pairs = kvs.map(({ key, value }) => `${key}=${/^[\w.:-]+$/.test(value) ? value : quoteConsoleShellWord(value)}`);
     return pairs.length === 0 ? '(empty)' : pairs.join(' ');
   } catch {
     return 'no answer';

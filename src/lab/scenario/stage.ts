@@ -1,5 +1,6 @@
 /** The state of a running scenario: its environment, the names it has given to nodes, and where its entries begin in the log. */
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../base/brand.ts';
+import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
 import type { LogRow } from '../../store/replica/status.ts';
@@ -35,6 +36,11 @@ export class ScenarioContext {
 
   node(text: string): NodeId {
     return parseSingleNodeId(this.#setOf(text), this.#scope());
+  }
+
+  /** A client that calls only this node. */
+  kvAt(node: NodeId): KvClient {
+    return this.world.driver.kv.wrap(() => this.world.at(node));
   }
 
   views(text: string): readonly ObservedNode[] {

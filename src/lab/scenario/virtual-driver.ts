@@ -1,7 +1,6 @@
 /** A simulated cluster behind the contract of real ones, so that every command works on it. */
 import { assertUnreachable } from '../../base/assert.ts';
-import { asLogIndex, asMillis, asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
-import { LIMITS } from '../../base/limits.ts';
+import { asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type {
   ClusterAction,
@@ -16,11 +15,12 @@ import type {
 import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
-import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 import { ScenarioSimFaultController } from './virtual-faults.ts';
 import { changeSimulatedMembers } from './virtual-members.ts';
+import { VIRTUAL_CLUSTER, virtualStatus } from './virtual-server.ts';
 
 const CAPABILITIES: readonly ClusterDriverCapability[] = [
   'process-faults',
@@ -31,7 +31,6 @@ const CAPABILITIES: readonly ClusterDriverCapability[] = [
   'elections',
   'member-changes',
 ];
-const NAME = 'virtual';
 const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
   role: 'role',
   election: 'election',
@@ -71,7 +70,14 @@ export class SimulatedClusterDriver implements ClusterDriver {
       (best, node) => ((node.status?.term ?? 0) > (best?.status?.term ?? -1) ? node : best),
       null,
     );
-    return { name: NAME, dir: null, nodes, leader: leader?.id ?? null, term: asTerm(newest), faults: this.#faults.active };
+    return {
+      name: VIRTUAL_CLUSTER,
+      dir: null,
+      nodes,
+      leader: leader?.id ?? null,
+      term: asTerm(newest),
+      faults: this.#faults.active,
+    };
   }
 
   refresh(): Promise<void> {
@@ -190,30 +196,8 @@ export class SimulatedClusterDriver implements ClusterDriver {
       url: `virtual:${id}`,
       pid: null,
       state: state === 'paused' ? 'paused' : runs ? 'up' : 'down',
-      status: replica === null ? null : statusOf(node, replica),
+      status: replica === null ? null : virtualStatus(node, replica),
       seenAt: this.#cluster.queue.now,
     };
   }
-}
-
-/** Returns the status of a simulated node. Values that need a real machine (memory, sync times) are 0. */
-function statusOf({ clock }: SimNode, replica: NonNullable<SimNode['replica']>): MemberStatus {
-  const core = replica.coreStatus();
-  const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
-  return {
-    ...core,
-    cluster: NAME,
-    appliedIndex: replica.appliedIndex,
-    revision: replica.machine.revision,
-    keys: replica.machine.size,
-    sessions: replica.machine.sessionCount,
-    tail: { first, terms: replica.entries(first, LIMITS.logTailEntries).map((entry) => entry.term) },
-    checkpoints: replica.checkpoints(),
-    links: [],
-    queues: replica.queues(),
-    loopDelay: { p99Ms: 0, maxMs: 0 },
-    sync: { p50Ms: 0, p99Ms: 0, maxMs: 0, count: 0 },
-    memoryBytes: 0,
-    uptimeMs: asMillis(clock.now()),
-  };
 }

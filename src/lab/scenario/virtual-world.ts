@@ -5,17 +5,23 @@
 import { setImmediate as otherWork } from 'node:timers/promises';
 import type { NodeId } from '../../base/brand.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import { encodeKvCommand } from '../../store/kv/command-text.ts';
-import { isTransactionLeaseOrCompactCommand, type SessionRequestId } from '../../store/kv/commands.ts';
+import { type Backend, type Call, isStale, type RouteOptions, routeOf } from '../../client/call.ts';
+import { isFinal } from '../../client/caller.ts';
+import { describeRetry } from '../../client/exactly-once-writer.ts';
+import { KvClient } from '../../client/kv-client.ts';
+import { isRetryableWriteMethod } from '../../client/unknown-write.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
-import type { ProposalOutcome } from '../../store/replica/waiting.ts';
+import { parseRpcResult } from '../../store/wire/check.ts';
+import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
 import { SimCluster } from '../sim/machine/cluster.ts';
-import { type SimNode, simDeadlineFromNow } from '../sim/machine/node.ts';
+import type { SimNode } from '../sim/machine/node.ts';
 import { SimulatedClusterDriver } from './virtual-driver.ts';
-import { ScenarioSimClusterKvClient } from './virtual-kv.ts';
-import type { ScenarioClusterSpec, ScenarioEnvironment, ScenarioNodeRequest, ScenarioNodeResponse } from './world.ts';
+import { VirtualConnection, VirtualServer } from './virtual-server.ts';
+import type { ScenarioClusterSpec, ScenarioEnvironment } from './world.ts';
+import { directParams } from './world.ts';
 
 const LATENCY_MS = [0.2, 1.5] as const;
 const SYNC_MS = [0.5, 3] as const;
@@ -48,6 +54,11 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   #news = 0;
   #session = 0;
   #sequence = 0;
+  /** Repeats the newest write of unknown outcome. */
+  #retry: Backend['retryUnknown'];
+  readonly #servers = new WeakMap<KvReplica, VirtualServer>();
+  /** Open calls that a handler is working on. Handlers await promises, which must settle before time advances. */
+  readonly #serving = new Set<object>();
 
   constructor({ nodes, snapshotEntries }: ScenarioClusterSpec, seed = SEED) {
     this.#cluster = new SimCluster({
@@ -64,15 +75,17 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
         for (const closed of this.#open.get(id) ?? []) closed();
       },
     });
-    const send = (request: ScenarioNodeRequest, deadlineMs: number, node: NodeId | null): Promise<ScenarioNodeResponse> =>
-      this.#send(request, deadlineMs, node);
-    this.driver = new SimulatedClusterDriver(
-      this.#cluster,
-      new ScenarioSimClusterKvClient(send, () => this.#nextRequest()),
-      () => {
-        this.#news += 1;
+    const kv = new KvClient({
+      call: (method, params, options) => this.#call(method, params as object, options),
+      watch: () => {
+        throw new Error('watch needs real nodes');
       },
-    );
+      retryUnknown: async (options) => this.#retry?.(options) ?? null,
+      hasTransactions: true,
+    });
+    this.driver = new SimulatedClusterDriver(this.#cluster, kv, () => {
+      this.#news += 1;
+    });
   }
 
   /** Starts a simulated cluster. Resolves when it has a leader and its client has a session. */
@@ -80,8 +93,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
     const world = new SimulatedScenarioEnvironment(shape, seed);
     world.#cluster.start();
     await world.until(() => Promise.resolve(world.driver.status().leader !== null), START_PATIENCE_MS);
-    const opened = await world.run(world.#send({ type: 'write', command: { type: 'open-session' } }, START_PATIENCE_MS, null));
-    if (opened.type === 'write' && opened.reply.type === 'session') world.#session = opened.reply.session;
+    world.#session = (await world.run(world.#call('session.open', {}, { deadlineMs: START_PATIENCE_MS }))).session;
     return world;
   }
 
@@ -94,8 +106,8 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
     return this.now;
   }
 
-  ask(node: NodeId, request: ScenarioNodeRequest, deadlineMs: number): Promise<ScenarioNodeResponse> {
-    return this.#ask(node, request, deadlineMs, () => false);
+  at(node: NodeId): Call {
+    return (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) => this.#ask(node, method, params, deadlineMs);
   }
 
   async run<T>(work: Promise<T>): Promise<T> {
@@ -109,7 +121,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
       await otherWork();
       if (ended) return work;
       const news = this.#news;
-      while (this.#news === news && this.#cluster.step(limit));
+      while (this.#news === news && this.#cluster.step(limit)) if (this.#serving.size > 0) await otherWork();
       if (this.#news === news) throw new Error('a command waits for something that no time brings');
     }
   }
@@ -117,7 +129,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   async pass(ms: number): Promise<void> {
     const end = this.now + ms;
     this.#cluster.queue.after(ms, () => {});
-    while (this.#cluster.step(end));
+    while (this.#cluster.step(end)) if (this.#serving.size > 0) await otherWork();
     await otherWork();
   }
 
@@ -138,40 +150,66 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
     return Promise.resolve();
   }
 
-  #nextRequest(): SessionRequestId {
-    this.#sequence += 1;
-    return { session: this.#session, sequence: this.#sequence, acknowledged: 0 };
+  async #call<M extends RpcMethodName>(
+    method: M,
+    params: { readonly key?: string },
+    options: RouteOptions,
+  ): Promise<RpcMethodResult<M>> {
+    const route = routeOf(method);
+    if (route === 'read') return this.#send(method, { ...params, forward: options.node !== undefined }, options);
+    if (route !== 'write') return this.#send(method, params, options);
+    const numbered = { ...params, session: this.#session, sequence: ++this.#sequence };
+    try {
+      return await this.#send(method, numbered, options);
+    } catch (error) {
+      const name: string = method;
+      if (error instanceof RpcError && error.kind === 'UNKNOWN_OUTCOME' && isRetryableWriteMethod(name)) {
+        this.#retry = async (again) => {
+          const result = await this.#send(name, numbered, again, true);
+          this.#retry = undefined;
+          return describeRetry(name, params.key ?? '', result);
+        };
+      }
+      throw error;
+    }
   }
 
-  /**
-   * Sends a request to the leader of the simulated cluster and, without a response, to another node under the same sequence
-   * number, as a real client does.
-   */
-  async #send(request: ScenarioNodeRequest, deadlineMs: number, node: NodeId | null): Promise<ScenarioNodeResponse> {
-    const end = this.now + deadlineMs;
-    let mayHaveHappened = false;
+  /** Repeats a call until a node answers it, as the real client does. */
+  async #send<M extends RpcMethodName>(
+    method: M,
+    params: object,
+    options: RouteOptions,
+    isRetry = false,
+  ): Promise<RpcMethodResult<M>> {
+    const route = routeOf(method);
+    const end = this.now + (options.deadlineMs ?? LIMITS.requestDeadlineMs);
+    const choose = (): NodeId | null => options.node ?? this.#target(route === 'node' || isStale(params));
+    let mayHaveHappened = isRetry;
     while (this.now < end) {
-      const target = node ?? this.#targetOf(request);
-      if (target !== null) {
-        try {
-          return await this.#ask(target, request, end - this.now, () => node === null && this.#targetOf(request) !== target);
-        } catch (error) {
-          if (!(error instanceof RpcError)) throw error;
-          if (error.outcome === 'unknown') mayHaveHappened = true;
-        }
+      const target = choose();
+      try {
+        if (target !== null) return await this.#ask(target, method, params, end - this.now, () => choose() !== target);
+      } catch (error) {
+        if (!(error instanceof RpcError) || (isFinal(error) && !mayHaveHappened)) throw error;
+        if (error.outcome === 'unknown' && route === 'write') mayHaveHappened = true;
       }
       await this.#sleep(Math.min(PAUSE_MS, end - this.now));
     }
-    throw new RpcError(mayHaveHappened && request.type === 'write' ? 'UNKNOWN_OUTCOME' : 'NO_QUORUM');
+    throw new RpcError(mayHaveHappened ? 'UNKNOWN_OUTCOME' : 'NO_QUORUM');
   }
 
-  #targetOf(request: ScenarioNodeRequest): NodeId | null {
+  #target(isAnyNode: boolean): NodeId | null {
     const { leader, nodes } = this.driver.status();
-    if (request.type === 'write' || !request.stale) return leader;
-    return nodes.find(({ state }) => state === 'up')?.id ?? null;
+    return leader ?? (isAnyNode ? (nodes.find(({ state }) => state === 'up')?.id ?? null) : null);
   }
 
-  #ask(id: NodeId, request: ScenarioNodeRequest, deadlineMs: number, isHopeless: () => boolean): Promise<ScenarioNodeResponse> {
+  #ask<M extends RpcMethodName>(
+    id: NodeId,
+    method: M,
+    params: unknown,
+    deadlineMs: number,
+    isHopeless = (): boolean => false,
+  ): Promise<RpcMethodResult<M>> {
     const { queue, network, nodes } = this.#cluster;
     const node = nodes.get(id);
     return new Promise((resolve, reject) => {
@@ -180,6 +218,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
         if (!isOpen) return;
         isOpen = false;
         cancel();
+        this.#serving.delete(closed);
         this.#open.get(id)?.delete(closed);
         this.#news += 1;
         settle();
@@ -194,22 +233,32 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
         return;
       }
       this.#openAt(id).add(closed);
-      this.#askRivals(() => isOpen && isHopeless(), closed);
+      const askRivals = (): void => {
+        if (isHopeless()) closed();
+        else if (isOpen) queue.after(RIVAL_MS, askRivals);
+      };
+      queue.after(RIVAL_MS, askRivals);
       const { life } = node;
       const answer = (settle: () => void): void => void queue.after(network.latency(), () => end(settle));
       queue.after(network.latency(), () =>
-        node.enter(life, () =>
-          serve(node, request, deadlineMs, {
-            answer: (found) => answer(() => resolve(found)),
-            fail: (kind) => answer(() => reject(new RpcError(kind))),
-          }),
-        ),
+        node.enter(life, () => {
+          if (node.replica === null) return;
+          if (isOpen) this.#serving.add(closed);
+          this.#serverOf(node, node.replica)
+            .serve(method, directParams(method, params, deadlineMs), new VirtualConnection())
+            .then(
+              (result) => answer(() => resolve(parseRpcResult(method, result))),
+              (error: unknown) => answer(() => reject(error)),
+            );
+        }),
       );
     });
   }
 
-  #askRivals(isHopeless: () => boolean, giveUp: () => void): void {
-    this.#cluster.queue.after(RIVAL_MS, () => (isHopeless() ? giveUp() : this.#askRivals(isHopeless, giveUp)));
+  #serverOf(node: SimNode, replica: KvReplica): VirtualServer {
+    const server = this.#servers.get(replica) ?? new VirtualServer(node, replica);
+    this.#servers.set(replica, server);
+    return server;
   }
 
   #openAt(id: NodeId): Set<() => void> {
@@ -226,35 +275,4 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
       });
     });
   }
-}
-
-interface Answering {
-  readonly answer: (found: ScenarioNodeResponse) => void;
-  readonly fail: (kind: ErrorKind) => void;
-}
-
-function serve(node: SimNode, request: ScenarioNodeRequest, deadlineMs: number, { answer, fail }: Answering): void {
-  const { replica } = node;
-  if (replica === null) {
-    fail('SHUTTING_DOWN');
-    return;
-  }
-  const deadline = simDeadlineFromNow(node.clock, deadlineMs);
-  if (request.type === 'write') {
-    const { command } = request;
-    const answered = (outcome: ProposalOutcome): void =>
-      outcome.ok ? answer({ type: 'write', reply: outcome.reply }) : fail(outcome.error);
-    replica.propose(encodeKvCommand(command), deadline, answered, {
-      needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
-    });
-  } else if (request.stale) {
-    answer(found(replica, request));
-  } else {
-    replica.read(deadline, (outcome) => (outcome.ok ? answer(found(replica, request)) : fail(outcome.error)));
-  }
-}
-
-function found(replica: KvReplica, request: Exclude<ScenarioNodeRequest, { readonly type: 'write' }>): ScenarioNodeResponse {
-  if (request.type === 'range') return { type: 'range', result: replica.machine.range(request.query) };
-  return { type: 'get', kv: replica.machine.get(request.key), revision: replica.machine.revision };
 }

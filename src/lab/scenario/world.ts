@@ -1,23 +1,14 @@
 /** The environment of a scenario: real processes in real time, or simulated machines in virtual time. */
 import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { type Call, routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import type { KeyValue, KvCommand, KvCommandReply, RangeQuery, RangeResult } from '../../store/kv/commands.ts';
-
-/** A request of a scenario that is sent to one specific node. */
-export type ScenarioNodeRequest =
-  | { readonly type: 'write'; readonly command: KvCommand }
-  | { readonly type: 'get'; readonly key: string; readonly stale: boolean }
-  | { readonly type: 'range'; readonly query: RangeQuery; readonly stale: boolean };
-
-export type ScenarioNodeResponse =
-  | { readonly type: 'write'; readonly reply: KvCommandReply }
-  | { readonly type: 'get'; readonly kv: KeyValue | null; readonly revision: number }
-  | { readonly type: 'range'; readonly result: RangeResult };
+import type { RpcMethodName } from '../../store/wire/methods.ts';
 
 export interface ScenarioEnvironment {
   readonly driver: ClusterDriver;
-  /** Sends a scenario's request to one node, which does not forward it to the leader. Rejects with an RpcError. */
-  ask(node: NodeId, request: ScenarioNodeRequest, deadlineMs: number): Promise<ScenarioNodeResponse>;
+  /** Calls one node, once. The node does not forward to the leader. */
+  at(node: NodeId): Call;
   /** Lets real or virtual time pass until the promise `work` settles, and returns its result. */
   run<T>(work: Promise<T>): Promise<T>;
   pass(ms: number): Promise<void>;
@@ -44,3 +35,13 @@ export interface ScenarioClusterSpec {
 }
 
 export type ScenarioEnvironmentFactory = (shape: ScenarioClusterSpec) => Promise<ScenarioEnvironment>;
+
+/** Adds the deadline to the parameters of a method that takes one, and turns forwarding off unless they ask for it. */
+export function directParams(method: RpcMethodName, params: unknown, deadlineMs: number): object {
+  if (routeOf(method) === 'node') return params as object;
+  return {
+    forward: false,
+    ...(params as object),
+    deadlineMs: Math.min(Math.max(1, Math.ceil(deadlineMs)), LIMITS.maxRequestDeadlineMs),
+  };
+}

@@ -5,11 +5,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
 import type { OperationRecorder } from '../../check/recorder.ts';
-import type { TransactionalKvClient } from '../../client/transactional-client.ts';
+import type { KvClient } from '../../client/kv-client.ts';
 import { readOperationHistoryClockUs, type TortureHistoryRecordingClient } from './recorded-kv.ts';
 
 export interface TortureLeaseHolderDependencies {
-  readonly client: TransactionalKvClient;
+  readonly client: KvClient;
   /** Client that the torture test uses for leased keys. It records its operations in the history. */
   readonly kv: TortureHistoryRecordingClient;
   readonly recorder: OperationRecorder;

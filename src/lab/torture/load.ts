@@ -6,7 +6,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '../../base/random.ts';
 import type { OperationRecorder } from '../../check/recorder.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
-import { clientSupportsTransactions } from '../../client/transactional-client.ts';
 import { TortureLeaseHolder } from './lease-holder.ts';
 import type { TortureOperationRateMeter } from './meter.ts';
 import { TortureHistoryRecordingClient } from './recorded-kv.ts';
@@ -86,7 +85,7 @@ export class TortureLoad {
   }
 
   #holdLeases(client: KvClient, at: number): readonly TortureLeaseHolder[] {
-    if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !clientSupportsTransactions(client)) return [];
+    if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
     const { epoch, recorder } = this.#parts;
     const kv = new TortureHistoryRecordingClient(client, recorder, `holder ${at}`, PATIENT_MS);
     return [new TortureLeaseHolder({ client, kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];

@@ -3,7 +3,6 @@ import { RpcError } from '../../base/errors.ts';
 import type { RecordedRangeQuery, RecordedTransactionStepResult } from '../../check/history.ts';
 import type { OperationRecorder, RecordedOperationRequest, RecordedOperationResponse } from '../../check/recorder.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
-import { clientSupportsTransactions, type TransactionalKvClient } from '../../client/transactional-client.ts';
 
 /** Time for the history of operations: microseconds on the clock of this machine, the same for all its programs. */
 export const readOperationHistoryClockUs = (): number => Number(process.hrtime.bigint() / 1_000n);
@@ -95,8 +94,8 @@ export class TortureHistoryRecordingClient {
     });
   }
 
-  get #transactional(): TransactionalKvClient {
-    if (clientSupportsTransactions(this.#kv)) return this.#kv;
+  get #transactional(): KvClient {
+    if (this.#kv.hasTransactions) return this.#kv;
     throw new Error('this store has no transactions');
   }
 

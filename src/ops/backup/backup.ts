@@ -9,7 +9,6 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
-import { clientSupportsTransactions } from '../../client/transactional-client.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -166,7 +165,7 @@ async function writePages({ kv, target, revision, signal }: BackupWork, progress
 /** Reads the leases of the store, to save them in the backup: the time to live in milliseconds of each one, by id. */
 async function readLeaseTtls(kv: KvClient, signal: AbortSignal): Promise<ReadonlyMap<number, number>> {
   const ttlsMs = new Map<number, number>();
-  if (!clientSupportsTransactions(kv)) return ttlsMs;
+  if (!kv.hasTransactions) return ttlsMs;
   for (let after = 0, more = true; more; ) {
     const page = await kv.listLeases({ after, signal, deadlineMs: PAGE_DEADLINE_MS });
     for (const { id, ttlMs } of page.leases) {

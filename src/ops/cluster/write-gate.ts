@@ -1,8 +1,9 @@
 /** Write protection: a protected driver checks a gate before every write and action, whatever its database engine. */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
-import type { KvClient } from '../../client/kv-client.ts';
-import type { ClusterAction, ClusterActionResult, ClusterDriver, ClusterDriverWriteProtection } from './driver.ts';
+import { isReadOnly } from '../../client/call.ts';
+import type { ClusterDriver, ClusterDriverWriteProtection } from './driver.ts';
+import { createDriverWithReplacedMethods } from './driver-with.ts';
 
 const READ_ONLY = 'Read-only: nothing was sent.';
 
@@ -35,46 +36,18 @@ export function addWriteGateToClusterDriver(driver: ClusterDriver, gate: Cluster
   const assertOpen = (): void => {
     if (!gate.isOpen) throw new RpcError('FORBIDDEN', { detail: gate.pinned ?? READ_ONLY, reason: 'read-only' });
   };
-  const kv = protectKvClient(driver.kv, assertOpen);
-  const act = async (action: ClusterAction): Promise<ClusterActionResult> => {
-    assertOpen();
-    return driver.act(action);
-  };
-  const own = new Map<string | symbol, unknown>([
-    ['kv', kv],
-    ['act', act],
-    ['gate', gate],
-  ]);
-  return new Proxy(driver, {
-    get: (target, name) => {
-      if (own.has(name)) return own.get(name);
-      const value: unknown = Reflect.get(target, name, target);
-      return typeof value === 'function' ? value.bind(target) : value;
+  const gated =
+    <Argument, Result>(run: (argument: Argument) => Promise<Result>) =>
+    async (argument: Argument): Promise<Result> => {
+      assertOpen();
+      return run(argument);
+    };
+  const kv = driver.kv.wrap(
+    (call) => async (method, params, options) => {
+      if (!isReadOnly(method)) assertOpen();
+      return call(method, params, options);
     },
-  });
-}
-
-/** Methods of the key-value client that only read. All other methods are refused while the write gate is closed. */
-const READS: ReadonlySet<string | symbol> = new Set([
-  'get',
-  'getBytes',
-  'range',
-  'history',
-  'watch',
-  'leaseTimeToLive',
-  'listLeases',
-]);
-
-function protectKvClient(kv: KvClient, assertOpen: () => void): KvClient {
-  return new Proxy(kv, {
-    get: (target, name) => {
-      const value: unknown = Reflect.get(target, name, target);
-      if (typeof value !== 'function') return value;
-      if (READS.has(name)) return value.bind(target);
-      return async (...args: readonly unknown[]): Promise<unknown> => {
-        assertOpen();
-        return Reflect.apply(value, target, args);
-      };
-    },
-  });
+    { retryUnknown: gated((options) => driver.kv.retryUnknown(options)) },
+  );
+  return createDriverWithReplacedMethods(driver, { kv, gate, act: gated((action) => driver.act(action)) });
 }

@@ -14,7 +14,7 @@ import type {
   LeaseStatus,
 } from '../cluster/driver.ts';
 import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-observer.ts';
-import { EtcdKvClient } from './etcd-kv.ts';
+import { etcdClient } from './etcd-kv.ts';
 import { readEtcdKeyTreeLevel } from './key-tree.ts';
 import { listEtcdLeases } from './leases.ts';
 import { runEtcdMaintenanceAction } from './maintenance.ts';
@@ -62,7 +62,7 @@ export class EtcdDriver implements ClusterDriver {
   constructor(options: EtcdDriverOptions) {
     this.#options = options;
     this.capabilities = new Set([...REMOTE, ...(options.local?.capabilities ?? [])]);
-    this.kv = new EtcdKvClient(options.caller);
+    this.kv = etcdClient(options.caller);
     this.#observer = new EtcdClusterObserver(options);
     if (options.watch) this.#observer.start();
     if (options.watch && options.local !== null)

@@ -175,3 +175,9 @@ export function maxJsonStringBytes(text: string): number {
   }
   return bytes;
 }
+
+/** Fills in the defaults of a query. */
+export function rangeQueryOf(params: { readonly [Name in keyof RangeQuery]?: RangeQuery[Name] | undefined }): RangeQuery {
+  const { start = '', end = null, prefix = null, limit = 0, reverse = false, keysOnly = false, countOnly = false } = params;
+  return { start, end, prefix, limit, reverse, keysOnly, countOnly };
+}

@@ -1,10 +1,9 @@
-import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId, type Revision } from '../../base/brand.ts';
+import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../fault/plan.ts';
-import type { KeyValue, KvCommand, KvCommandReply, RangeQuery, RangeResult, TransactionCommand } from '../kv/commands.ts';
+import type { KvCommand } from '../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../kv/history.ts';
-import type { HistoryResult, KeyHistoryQuery } from '../kv/key-history.ts';
 import type { Lease } from '../kv/leases.ts';
 import type {
   AppliedCommandReply,
@@ -64,23 +63,12 @@ export interface ReplicaRequestServiceOptions {
 export function collectMemberStatus(parts: ReplicaRequestServiceOptions): MemberStatus {
   const { replica } = parts;
   const certificateEndsAt = parts.certificateEndsAt();
-  const core = replica.coreStatus();
   const shortage = parts.growth.shortage(replica.machine.dataBytes);
-  const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
   return {
-    ...core,
+    ...replicaStatus(replica),
     version: parts.version,
     cluster: parts.cluster,
-    appliedIndex: replica.appliedIndex,
-    revision: replica.machine.revision,
-    keys: replica.machine.size,
-    sessions: replica.machine.sessionCount,
-    leases: replica.machine.leases.size,
-    tail: { first, terms: replica.entries(first, LIMITS.logTailEntries).map((entry) => entry.term) },
-    checkpoints: replica.checkpoints(),
-    ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
     links: parts.links(),
-    queues: replica.queues(),
     loopDelay: parts.loop.delay(),
     sync: parts.logStore.syncTimes(),
     memoryBytes: process.memoryUsage.rss(),
@@ -95,20 +83,47 @@ export function collectMemberStatus(parts: ReplicaRequestServiceOptions): Member
   };
 }
 
+/** The part of a node's status that needs no real machine. */
+export function replicaStatus(
+  replica: KvReplica,
+): Omit<MemberStatus, 'cluster' | 'links' | 'loopDelay' | 'sync' | 'memoryBytes' | 'uptimeMs'> {
+  const core = replica.coreStatus();
+  const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
+  return {
+    ...core,
+    appliedIndex: replica.appliedIndex,
+    revision: replica.machine.revision,
+    keys: replica.machine.size,
+    sessions: replica.machine.sessionCount,
+    leases: replica.machine.leases.size,
+    tail: { first, terms: replica.entries(first, LIMITS.logTailEntries).map((entry) => entry.term) },
+    checkpoints: replica.checkpoints(),
+    ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
+    queues: replica.queues(),
+  };
+}
+
 function processorTime() {
   const { user, system } = process.cpuUsage();
   return { userMs: user / 1_000, systemMs: system / 1_000 };
 }
 
+interface ServiceParts extends Pick<ReplicaRequestServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
+  readonly clock: Pick<ReplicaClock, 'now'>;
+  readonly logStore: Pick<RaftLogStore, 'isFull'>;
+  readonly growth: Pick<StorageGrowthGuard, 'shortage'>;
+  readonly status: () => MemberStatus;
+}
+
 /** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
 export class ReplicaRequestService implements NodeKvService, NodeAdminService {
-  readonly #parts: ReplicaRequestServiceOptions;
+  readonly #parts: ServiceParts;
   readonly #publisher: NodeEventPublisher;
   readonly #faults: NodeFaultController;
   /** Name of the access token with which each client session was opened on this node, by session id. */
   readonly #sessionNames = new Map<number, string>();
 
-  constructor(parts: ReplicaRequestServiceOptions, publisher: NodeEventPublisher, faults: NodeFaultController) {
+  constructor(parts: ServiceParts, publisher: NodeEventPublisher, faults: NodeFaultController) {
     this.#parts = parts;
     this.#publisher = publisher;
     this.#faults = faults;
@@ -177,26 +192,8 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
     return { lease: id, ttlMs: asMillis(ttlMs), remainingMs, keys };
   }
 
-  get(key: string, at: Revision | null): KeyValue | null {
-    const machine = this.#filledMachine();
-    return at === null ? machine.get(key) : machine.getAt(key, at);
-  }
-
-  range(query: RangeQuery, at: Revision | null): RangeResult {
-    const machine = this.#filledMachine();
-    return at === null ? machine.range(query) : machine.rangeAt(query, at);
-  }
-
-  readTransaction(command: TransactionCommand): KvCommandReply {
-    return this.#filledMachine().readTransaction(command);
-  }
-
-  history(query: KeyHistoryQuery): HistoryResult {
-    return this.#filledMachine().keyHistory(query);
-  }
-
   usage(prefix: string, separators: string): PrefixUsageAnswer {
-    const { recentWrites, rows, since, keys } = this.#filledMachine().prefixUsage(prefix, separators);
+    const { recentWrites, rows, since, keys } = this.store().prefixUsage(prefix, separators);
     const named = rows.map((row) => ({
       ...row,
       writers: row.writers.map(({ session, writes }) => ({
@@ -213,10 +210,6 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
     if (this.#sessionNames.size > LIMITS.sessions) this.#sessionNames.delete(this.#sessionNames.keys().next().value ?? 0);
   }
 
-  revision(): number {
-    return this.#parts.replica.machine.revision;
-  }
-
   unfitness(): RpcError | null {
     const { divergence } = this.#parts.replica.states;
     if (divergence?.stopped !== true) return null;
@@ -224,7 +217,7 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
   }
 
   status(): MemberStatus {
-    return collectMemberStatus(this.#parts);
+    return this.#parts.status();
   }
 
   logRows(from: LogIndex, limit: number): readonly LogRow[] {
@@ -301,7 +294,7 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
    * Returns the node's key-value state machine for a read. A node with a new, empty disk refuses even stale reads, so that the
    * client asks another node.
    */
-  #filledMachine(): KvReplica['machine'] {
+  store(): KvReplica['machine'] {
     const { machine, waitsFor } = this.#parts.replica;
     if (waitsFor !== null) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
     return machine;

@@ -177,7 +177,7 @@ class NodeParts implements RunningNode {
       publisher: this.#publisher,
       log,
     });
-    const service = new ReplicaRequestService(parts, this.#publisher, this.#faults);
+    const service = new ReplicaRequestService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
     this.#handlers = createPublicRpcHandlers({ self: this.id, clusterId, service, admin: service, forwarder: this.#forwarder });
   }
 

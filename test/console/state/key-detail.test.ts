@@ -132,10 +132,11 @@ describe('asking for a key', () => {
       if (options.node === asNodeId('n2')) throw new RpcError('COMPACTED');
       return { kv: kvOf('1', 1), revision: 99 };
     };
-    const remembered = driver.kv.history.bind(driver.kv);
-    driver.kv.history = async (key: string, page: HistoryPage = {}) => {
-      asked.push(page);
-      return { ...(await remembered(key)), revision: asRevision(99) };
+    for (let i = 0; i < 10; i += 1) driver.kv.set('other', '');
+    const call = driver.kv.call.bind(driver.kv);
+    driver.kv.call = (method, params, options) => {
+      asked.push(params as HistoryPage);
+      return call(method, params, options);
     };
     const nodes = [
       { id: asNodeId('n1'), state: 'up', revision: 7 },

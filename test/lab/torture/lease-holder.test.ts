@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLinearizability } from '../../../src/check/check.ts';
 import type { RecordedOperation } from '../../../src/check/history.ts';
 import { OperationRecorder } from '../../../src/check/recorder.ts';
-import type { TransactionalKvClient } from '../../../src/client/transactional-client.ts';
+import type { KvClient } from '../../../src/client/kv-client.ts';
 import { TortureLeaseHolder } from '../../../src/lab/torture/lease-holder.ts';
 import { TortureHistoryRecordingClient } from '../../../src/lab/torture/recorded-kv.ts';
 
@@ -30,7 +30,7 @@ async function hold(
       const value = data.get(key);
       return { kv: value === undefined ? null : { key, value }, revision: 1 };
     },
-  } as unknown as TransactionalKvClient;
+  } as unknown as KvClient;
   const operations: RecordedOperation[] = [];
   const recorder = new OperationRecorder((operation) => operations.push(operation));
   const kv = new TortureHistoryRecordingClient(client, recorder, 'holder', 1_000);

@@ -10,6 +10,7 @@ import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { changingStore, type WriteKey } from '../../support/changing-store.ts';
+import { withMethods } from '../../support/fake-kv.ts';
 
 let dir = '';
 let file = '';
@@ -69,7 +70,7 @@ describe('backup', () => {
       const leases = rest.slice(0, 1).map(({ id, ttlMs }) => ({ id, ttlMs, remainingMs: 1, keyCount: 1 }));
       return { leases, more: rest.length > 1, count: machine.leases.size };
     };
-    const run = await cli(['backup', file], { cluster: { ...cluster, kv: { ...cluster.kv, listLeases } } });
+    const run = await cli(['backup', file], { cluster: { ...cluster, kv: withMethods(cluster.kv, { listLeases }) } });
     expect(run).toMatchObject({ exit: 0 });
     const restored = (await loadBackupFile(file, process.stdin)).machine;
     expect(restored.get('lock/7')).toEqual(machine.get('lock/7'));

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
 
 describe('a protected cluster', () => {
   it('refuses every write and every action until its gate is open', async () => {
@@ -24,17 +25,22 @@ describe('a protected cluster', () => {
     expect(driver.kv.calls).toHaveLength(5);
   });
 
-  it('offers all that its store offers, and guards what it does not know', async () => {
-    const driver = new FakeDriver();
-    const store = Object.assign(driver.kv, { transaction: async () => 'done', listLeases: async () => [] });
+  it('refuses every method that may change something, and a retry', async () => {
     const gate = createClusterDriverWriteProtection({ isOpen: false, pinned: null });
-    const kv: object = addWriteGateToClusterDriver(driver, gate).kv;
-    expect(['transaction', 'listLeases', 'lock'].map((name) => name in kv)).toEqual([true, true, false]);
-    const guarded = kv as typeof store;
-    await expect(guarded.transaction()).rejects.toMatchObject({ kind: 'FORBIDDEN' });
-    expect(await guarded.listLeases()).toEqual([]);
+    const { kv } = addWriteGateToClusterDriver(fakeCluster(), gate);
+    const changes = [
+      kv.deleteRange({ prefix: 'a' }),
+      kv.compact(1),
+      kv.grantLease(5_000),
+      kv.keepLeasesAlive([1]),
+      kv.revokeLease(1),
+      kv.retryUnknown(),
+      kv.call('cluster.campaign', {}),
+    ];
+    await Promise.all(changes.map((change) => expect(change).rejects.toMatchObject({ kind: 'FORBIDDEN' })));
+    expect((await kv.listLeases()).leases).toEqual([]);
     gate.setOpen(true);
-    expect(await guarded.transaction()).toBe('done');
+    expect((await kv.transaction({})).succeeded).toBe(true);
   });
 
   it('stays closed where the configuration says so, and names the way out', async () => {

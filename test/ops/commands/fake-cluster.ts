@@ -1,7 +1,7 @@
 /** A cluster in memory for tests of commands: an ordered map, a scripted picture, and a list of the actions asked for. */
-import { asNodeId, asRevision, asTerm } from '../../../src/base/brand.ts';
+import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
-import type { TransactionalKvClient } from '../../../src/client/transactional-client.ts';
+import { KvClient } from '../../../src/client/kv-client.ts';
 import type {
   ActiveFault,
   ClusterAction,
@@ -12,10 +12,10 @@ import type {
 } from '../../../src/ops/cluster/driver.ts';
 import type { CommandContext } from '../../../src/ops/commands/command.ts';
 import type { KeyValue } from '../../../src/store/kv/commands.ts';
-import { fakeTransactions } from './fake-transactions.ts';
+import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 
 export interface FakeCluster extends ClusterDriver {
-  readonly kv: TransactionalKvClient;
+  readonly kv: KvClient;
   readonly actions: ClusterAction[];
   readonly store: Map<string, KeyValue>;
   /** The next call of the store fails with this. */
@@ -73,11 +73,13 @@ export function fakeCluster(
     closed: false,
     capabilities: new Set(capabilities),
     ownsNodes: false,
-    kv: fakeKv(store, () => {
-      const error = cluster.failWith;
-      cluster.failWith = null;
-      if (error !== null) throw error;
-    }),
+    kv: new KvClient(
+      fakeBackend(new FakeStore(store), () => {
+        const error = cluster.failWith;
+        cluster.failWith = null;
+        if (error !== null) throw error;
+      }),
+    ),
     status: () => status,
     refresh: async () => {},
     onStatus: () => () => {},
@@ -100,49 +102,4 @@ export function fakeCluster(
 
 export function contextOf(driver: ClusterDriver, overrides: Partial<CommandContext> = {}): CommandContext {
   return { driver, marked: [], cursor: null, signal: new AbortController().signal, ...overrides };
-}
-
-function fakeKv(store: Map<string, KeyValue>, check: () => void): TransactionalKvClient {
-  const state = { store, leases: new Map<number, number>(), revision: 0, check };
-  const calls = fakeTransactions(state);
-  return {
-    ...calls,
-    get: async (key) => {
-      check();
-      return { kv: store.get(key) ?? null, revision: state.revision };
-    },
-    cas: async (key, expect, value) => {
-      check();
-      const current = store.get(key)?.value ?? null;
-      if (current !== expect) return { swapped: false, current, revision: state.revision };
-      return { swapped: true, current: value, revision: (await calls.put(key, value)).revision };
-    },
-    retryUnknown: async () => null,
-    watch: async function* ({ key }) {
-      check();
-      for (const kv of store.values())
-        if (key === undefined || kv.key === key) yield { type: 'put', key: kv.key, revision: kv.modRevision, kv };
-    },
-    history: async (key) => {
-      check();
-      const kv = store.get(key);
-      const versions = kv === undefined ? [] : [{ type: 'put' as const, revision: kv.modRevision, kv, origin: null }];
-      return { versions, more: false, compactedBelow: asRevision(0), revision: asRevision(state.revision) };
-    },
-    range: async (query) => {
-      check();
-      const bytes = (text: string): Buffer => Buffer.from(text);
-      const prefix = query.prefix ?? '';
-      const end = query.end ?? null;
-      const all = [...store.values()]
-        .filter(({ key }) => key.startsWith(prefix) && Buffer.compare(bytes(key), bytes(query.start ?? '')) >= 0)
-        .filter(({ key }) => end === null || Buffer.compare(bytes(key), bytes(end)) < 0)
-        .sort((a, b) => Buffer.compare(bytes(a.key), bytes(b.key)));
-      if (query.reverse === true) all.reverse();
-      const limit = query.limit === undefined || query.limit === 0 ? 1_000 : Math.min(query.limit, 1_000);
-      const kvs = query.countOnly === true ? [] : all.slice(0, limit);
-      const shown = query.keysOnly === true ? kvs.map((kv) => ({ ...kv, value: '' })) : kvs;
-      return { kvs: shown, count: all.length, more: kvs.length < all.length, revision: asRevision(state.revision) };
-    },
-  };
 }

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readEtcdKeyTreeLevel } from '../../../src/ops/etcd/key-tree.ts';
 import { keyPrefixOneLevelBelow } from '../../../src/store/kv/prefix-usage.ts';
-import { FakeKv } from '../../support/fake-driver.ts';
+import { FakeKv } from '../../support/fake-kv.ts';
 
 function storeOf(keys: readonly string[]): FakeKv {
   const kv = new FakeKv();

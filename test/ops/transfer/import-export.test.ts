@@ -40,7 +40,7 @@ describe('import', () => {
     expect(first.exit).toBe(1);
     expect(first.err).toContain('line 101: not JSON');
     const puts: string[] = [];
-    const original = cluster.kv.put;
+    const original = cluster.kv.put.bind(cluster.kv);
     cluster.kv.put = (key, value, options) => {
       puts.push(key);
       return original(key, value, options);
@@ -136,7 +136,7 @@ describe('Importer', () => {
         pending.set(`${key}=${value}`, () => resolve({ revision: 1, index: asLogIndex(1), term: asTerm(1) }));
       });
     };
-    return { kv: { ...fakeCluster().kv, put }, pending, order };
+    return { kv: Object.assign(fakeCluster().kv, { put }), pending, order };
   }
   const record = (line: number, key: string, value: string) => ({ type: 'record' as const, line, end: line * 10, key, value });
   const importerOf = (kv: KvClient, inFlight = 4): KeyValueImporter =>

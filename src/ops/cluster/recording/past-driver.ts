@@ -3,13 +3,9 @@
 import type { KvClient } from '../../../client/kv-client.ts';
 import type { LogRow } from '../../../store/replica/status.ts';
 import type { ClusterActionResult, ClusterDriver, ClusterDriverCapability, ClusterEvent, ClusterStatus } from '../driver.ts';
-import { createRejectingReadClient, type KvReadClient } from './past-keys.ts';
+import { NO_CHANGE, pastClient } from './past-keys.ts';
 
 const NO_KEYS = 'A recording holds no keys and values: they can be read in the present only.';
-const NO_WATCH = 'The past does not change any more: watch works in the present, and history KEY tells what became of a key.';
-const NO_CHANGE = 'This is the past: nothing in it can be changed.';
-
-const refuse = (message: string) => (): Promise<never> => Promise.reject(new Error(message));
 
 export class RecordedClusterDriver implements ClusterDriver {
   readonly capabilities: ReadonlySet<ClusterDriverCapability> = new Set();
@@ -22,19 +18,10 @@ export class RecordedClusterDriver implements ClusterDriver {
    * `reads` serves reads of keys as they were at the recorded moment. By default such reads are rejected, since a recording holds
    * no keys.
    */
-  constructor(status: ClusterStatus, events: readonly ClusterEvent[], reads: KvReadClient = createRejectingReadClient(NO_KEYS)) {
+  constructor(status: ClusterStatus, events: readonly ClusterEvent[], reads: KvClient = pastClient(NO_KEYS)) {
     this.#status = status;
     this.#events = events;
-    this.kv = {
-      put: refuse(NO_CHANGE),
-      delete: refuse(NO_CHANGE),
-      cas: refuse(NO_CHANGE),
-      retryUnknown: refuse(NO_CHANGE),
-      watch: () => {
-        throw new Error(NO_WATCH);
-      },
-      ...reads,
-    };
+    this.kv = reads;
   }
 
   status(): ClusterStatus {

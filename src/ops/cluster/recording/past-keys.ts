@@ -4,53 +4,53 @@
  */
 import { asRevision } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
-import type { KeyHistoryWithOptionalOrigins, KvClient, ReadOptions } from '../../../client/kv-client.ts';
+import { type CallTable, dispatch, isReadOnly, type RouteOptions } from '../../../client/call.ts';
+import { KvClient } from '../../../client/kv-client.ts';
 
-/** The read operations that also work on old revisions of keys. */
-export type KvReadClient = Pick<KvClient, 'get' | 'range' | 'history'>;
+export const NO_CHANGE = 'This is the past: nothing in it can be changed.';
+const NO_WATCH = 'The past does not change any more: watch works in the present, and history KEY tells what became of a key.';
 
-/**
- * Timeout in milliseconds for a first attempt to read an old revision, from any node. If it fails, the read is repeated with the
- * caller's own options.
- */
-const FIRST_MS = 1_000;
+/** After this time, a read from any node is repeated with the caller's own options. */
+const ANY_NODE_MS = 1_000;
 
-/** Creates a key-value client that rejects all reads with `reason`. This text should also name an alternative. */
-export function createRejectingReadClient(reason: string): KvReadClient {
-  const refuse = (): Promise<never> => Promise.reject(new Error(reason));
-  return { get: refuse, range: refuse, history: refuse };
+/** A client that changes nothing and answers only `reads`. Other reads fail with `reason`, which should name an alternative. */
+export function pastClient(reason: string, reads: CallTable = {}): KvClient {
+  return new KvClient({
+    call: dispatch(reads, (method) => Promise.reject(new Error(isReadOnly(method) ? reason : NO_CHANGE))),
+    retryUnknown: () => Promise.reject(new Error(NO_CHANGE)),
+    watch: () => {
+      throw new Error(NO_WATCH);
+    },
+    hasTransactions: false,
+  });
 }
 
-/** Creates a client that reads keys from `kv` as of revision `at`, or as of an older revision if the caller names one. */
-export function createReadClientAtRevision(kv: KvReadClient, at: number): KvReadClient {
-  return {
-    get: async (key, options = {}) => exactly((each) => kv.get(key, each), asOf(options, at)),
-    range: async (query, options = {}) => exactly((each) => kv.range(query, each), asOf(options, at)),
-    history: async (key, page = {}, options = {}) => {
-      const before = Math.min(page.before ?? at + 1, at + 1);
-      const { revision: _, ...rest } = options;
-      const ask = async (each: ReadOptions): Promise<KeyHistoryWithOptionalOrigins> => {
-        const found = await kv.history(key, { ...page, before }, each);
+/** Reads `kv` as of revision `at`, or as of an older revision if the caller names one. */
+export function atRevision(kv: KvClient, at: number): KvClient {
+  const pinned = <Params extends { readonly revision?: number | undefined }>(params: Params): Params => {
+    const { revision = at } = params;
+    if (revision <= at) return { ...params, revision };
+    throw new RpcError('INVALID_PARAMS', { detail: `revision ${revision} was yet to come then; the newest was ${at}` });
+  };
+  return pastClient('Only keys can be read in the past.', {
+    'kv.get': (params, options) => fromAnyNode(pinned(params), options, (...args) => kv.call('kv.get', ...args)),
+    'kv.range': (params, options) => fromAnyNode(pinned(params), options, (...args) => kv.call('kv.range', ...args)),
+    'kv.history': (params, options) =>
+      fromAnyNode({ ...params, before: asRevision(Math.min(params.before ?? at + 1, at + 1)) }, options, async (...args) => {
+        const found = await kv.call('kv.history', ...args);
         if (found.revision < at) throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is yet to come on that node` });
         return { ...found, revision: asRevision(at) };
-      };
-      return exactly(ask, rest);
-    },
-  };
+      }),
+  });
 }
 
-function asOf(options: ReadOptions, at: number): ReadOptions {
-  if (options.revision !== undefined && options.revision > at)
-    throw new RpcError('INVALID_PARAMS', { detail: `revision ${options.revision} was yet to come then; the newest was ${at}` });
-  return { ...options, revision: options.revision ?? at };
-}
-
-/** Reads an old revision from any node that has applied it. Committed data never change, so no majority is needed. */
-async function exactly<T>(ask: (options: ReadOptions) => Promise<T>, options: ReadOptions): Promise<T> {
-  if (options.node !== undefined) return ask(options);
-  try {
-    return await ask({ ...options, consistency: 'stale', deadlineMs: Math.min(FIRST_MS, options.deadlineMs ?? FIRST_MS) });
-  } catch {
-    return ask(options);
-  }
+/** Committed data never change, so any node that has applied the revision can answer, without a majority. */
+function fromAnyNode<Params, Result>(
+  params: Params,
+  options: RouteOptions,
+  read: (params: Params, options: RouteOptions) => Promise<Result>,
+): Promise<Result> {
+  if (options.node !== undefined) return read(params, options);
+  const deadlineMs = Math.min(ANY_NODE_MS, options.deadlineMs ?? ANY_NODE_MS);
+  return read({ ...params, consistency: 'stale' }, { ...options, deadlineMs }).catch(() => read(params, options));
 }

@@ -1,14 +1,12 @@
 /** All checks of a running cluster in one result: Raft's invariants, and the linearizability of this program's calls. */
 import type { LogIndex, NodeId } from '../../../base/brand.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
-import { clientSupportsTransactions } from '../../../client/transactional-client.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterSafetyCheckResults } from '../driver.ts';
 import { LiveInvariantMonitor } from './live-invariants.ts';
-import { ObservedTransactionalKvClient } from './observed-transactions.ts';
-import { ObservedKvClient } from './recorded-kv.ts';
+import { recordCalls } from './record-calls.ts';
 import { LiveLinearizabilityMonitor } from './traffic.ts';
 import { LinearizabilityCheckWorker } from './traffic-judge.ts';
 
@@ -43,8 +41,7 @@ export class LiveClusterChecks {
 
   /** Wraps a key-value client so that the results of its calls are checked for linearizability. */
   watched(kv: KvClient): KvClient {
-    const observer = { traffic: this.#traffic, acknowledged: (at: LogEntryId): void => this.acknowledged(at) };
-    return clientSupportsTransactions(kv) ? new ObservedTransactionalKvClient(kv, observer) : new ObservedKvClient(kv, observer);
+    return recordCalls(kv, this.#traffic, (at) => this.acknowledged(at));
   }
 
   acknowledged(at: LogEntryId): void {

@@ -73,11 +73,12 @@ export class LiveLinearizabilityMonitor {
     return { id, slot, floor: this.#floor };
   }
 
-  answered(call: InFlightKvOperation, answer: RecordedOperationResponse, changed: boolean): void {
+  answered(call: InFlightKvOperation, answer: RecordedOperationResponse): void {
     this.#recorder.ok(call.id, now(), shortAnswer(answer));
     this.#freeSlots.push(call.slot);
     const { revision } = answer;
     if (revision === undefined) return;
+    const changed = this.#newest?.op === 'put' || answer.deleted === true || answer.swapped === true;
     if (revision < call.floor + (changed ? 1 : 0)) this.#tooOld(call.floor);
     this.#floor = Math.max(this.#floor, revision);
   }

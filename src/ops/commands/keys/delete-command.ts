@@ -5,10 +5,9 @@ import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import type { CallOptions } from '../../../client/kv-client.ts';
+import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { convertRangeQueryToKeyBounds, readRangePages } from '../../../client/range-pages.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
-import type { TransactionalKvClient } from '../../../client/transactional-client.ts';
 import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
 import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag, getTextFlag } from '../flags.ts';
@@ -137,7 +136,7 @@ function explainTooManyKeys(error: unknown): never {
 }
 
 async function deleteInBatches(
-  store: TransactionalKvClient,
+  store: KvClient,
   range: KeyRange,
   options: CallOptions,
 ): Promise<{ readonly deleted: number; readonly revision: number }> {

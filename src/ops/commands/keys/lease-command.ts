@@ -8,7 +8,7 @@ import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { formatAge, formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { pause } from '../../../base/wait.ts';
-import type { LeaseTimeToLive, TransactionalKvClient } from '../../../client/transactional-client.ts';
+import type { KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
 import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
 import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag } from '../flags.ts';
 import { fetchClusterLeases } from './read-leases.ts';
@@ -89,7 +89,7 @@ function leaseActionOf(args: ParsedCommandArguments): LeaseAction {
 }
 
 async function grantLease(
-  store: TransactionalKvClient,
+  store: KvClient,
   ttlMs: number,
   context: CommandContext,
   args: ParsedCommandArguments,
@@ -105,7 +105,7 @@ async function grantLease(
 }
 
 async function revokeLease(
-  store: TransactionalKvClient,
+  store: KvClient,
   id: number,
   context: CommandContext,
   args: ParsedCommandArguments,
@@ -117,7 +117,7 @@ async function revokeLease(
 }
 
 async function showLease(
-  store: TransactionalKvClient,
+  store: KvClient,
   id: number,
   context: CommandContext,
   args: ParsedCommandArguments,
@@ -176,7 +176,7 @@ const leaseToJson = ({ id, remainingMs, ...rest }: LeaseTimeToLive): object => (
 const floorToSecond = (ms: number): number => (ms < 1_000 ? Math.floor(ms) : Math.floor(ms / 1_000) * 1_000);
 
 async function keepLeaseAlive(
-  store: TransactionalKvClient,
+  store: KvClient,
   id: number,
   context: CommandContext,
   args: ParsedCommandArguments,

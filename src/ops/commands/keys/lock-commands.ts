@@ -6,6 +6,7 @@ import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { LeaseLostError, LeaseRenewer } from '../../../client/kept-leases.ts';
 import { listLockOrElectionClaims } from '../../../client/key-queue.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
 import {
   acquireLockOrElectionName,
   ClaimTimeoutError,
@@ -13,7 +14,6 @@ import {
   NameElection,
   type OwnedName,
 } from '../../../client/lock.ts';
-import type { TransactionalKvClient } from '../../../client/transactional-client.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import type {
@@ -142,12 +142,7 @@ async function ownName(
 }
 
 /** Prints which client owns the name of `lock` or `claim`, if the caller has to wait for it longer than a moment. */
-async function reportOwner(
-  { emit }: CommandContext,
-  store: TransactionalKvClient,
-  name: string,
-  waiting: AbortSignal,
-): Promise<void> {
+async function reportOwner({ emit }: CommandContext, store: KvClient, name: string, waiting: AbortSignal): Promise<void> {
   await new Promise<void>((resolve) => {
     const timer = setTimeout(resolve, SILENT_WAIT_MS);
     waiting.addEventListener('abort', () => {
@@ -207,7 +202,7 @@ const ownerToJson = (name: string, owner: ElectionWinner | null): object => ({
 const rawOwner = (owner: ElectionWinner | null): string =>
   owner === null ? '\n' : `${formatTsvRow([String(owner.token), owner.value])}\n`;
 
-function electionOf(store: TransactionalKvClient, name: string): NameElection {
+function electionOf(store: KvClient, name: string): NameElection {
   return new NameElection(store, () => Promise.reject(new Error('this election is only read')), name);
 }
 

@@ -4,12 +4,7 @@
  */
 import { LIMITS } from '../../../base/limits.ts';
 import { listLockOrElectionClaims } from '../../../client/key-queue.ts';
-import type { CallOptions } from '../../../client/kv-client.ts';
-import {
-  clientSupportsTransactions,
-  type LeaseTimeToLive,
-  type TransactionalKvClient,
-} from '../../../client/transactional-client.ts';
+import type { CallOptions, KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 
@@ -38,7 +33,7 @@ export async function fetchClusterLeases(
   limit: number,
   options: CallOptions = {},
 ): Promise<LeaseList | null> {
-  if (clientSupportsTransactions(driver.kv)) return readOwnLeases(driver.kv, limit, options);
+  if (driver.kv.hasTransactions) return readOwnLeases(driver.kv, limit, options);
   if (driver.leases === undefined) return null;
   const { count, leases } = await driver.leases(Math.min(limit, LIMITS.leasesPerCall));
   const listed = leases.map(({ id, keys, remainingSeconds, ttlSeconds }) => ({
@@ -51,7 +46,7 @@ export async function fetchClusterLeases(
   return { leases: listed, count };
 }
 
-async function readOwnLeases(store: TransactionalKvClient, limit: number, options: CallOptions): Promise<LeaseList> {
+async function readOwnLeases(store: KvClient, limit: number, options: CallOptions): Promise<LeaseList> {
   const leases: LeaseTimeToLive[] = [];
   let count = 0;
   for (let more = true; more && leases.length < limit; ) {
@@ -72,11 +67,7 @@ async function readOwnLeases(store: TransactionalKvClient, limit: number, option
   return { leases: listed, count };
 }
 
-async function keysOfLease(
-  store: TransactionalKvClient,
-  { id, keyCount }: LeaseTimeToLive,
-  options: CallOptions,
-): Promise<readonly string[]> {
+async function keysOfLease(store: KvClient, { id, keyCount }: LeaseTimeToLive, options: CallOptions): Promise<readonly string[]> {
   if (keyCount === 0) return [];
   // A lease may have ended since it was listed; it then has no keys.
   const lease = await store.leaseTimeToLive(id, { ...options, keys: true }).catch(() => null);
@@ -93,7 +84,7 @@ export interface LockOrElectionClaims {
  * Reads the locks and elections that have an owner, by name. A claim on a name is a key `NAME/<id of its lease in hexadecimal>`.
  */
 export async function readHeldLocksAndElections(
-  store: TransactionalKvClient,
+  store: KvClient,
   { leases }: LeaseList,
   options: CallOptions = {},
 ): Promise<readonly LockOrElectionClaims[]> {

@@ -2,7 +2,7 @@
 import { LIMITS } from '../../../base/limits.ts';
 import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { clientSupportsTransactions, type TransactionalKvClient } from '../../../client/transactional-client.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
 import type { CommandContext, CommandFlagSpec, ParsedCommandArguments } from '../command.ts';
 import { getTextFlag, parseIntegerInRange } from '../flags.ts';
 
@@ -13,8 +13,8 @@ export const TTL_FLAG: CommandFlagSpec = {
 };
 
 /** Returns the key-value client if the cluster has transactions and leases. Otherwise throws a UsageError. */
-export function requireTransactionalStore({ driver, wall }: Pick<CommandContext, 'driver' | 'wall'>): TransactionalKvClient {
-  if (clientSupportsTransactions(driver.kv)) return driver.kv;
+export function requireTransactionalStore({ driver, wall }: Pick<CommandContext, 'driver' | 'wall'>): KvClient {
+  if (driver.kv.hasTransactions) return driver.kv;
   if (driver.capabilities.has('leases'))
     throw new UsageError('transactions and leases of this engine cannot be changed here', { next: 'leases lists its leases' });
   if (wall === undefined) throw new UsageError('this cluster has no transactions and leases');

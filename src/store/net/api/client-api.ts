@@ -1,11 +1,12 @@
 /**
  * RPC handlers for the methods of clients and admins. They receive validated parameters, and return results or throw RpcErrors.
  */
-import { asRevision, type NodeId } from '../../../base/brand.ts';
+import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { KvCommandReply, RangeQuery } from '../../kv/commands.ts';
+import type { KvCommandReply } from '../../kv/commands.ts';
 import type { KeyVersion } from '../../kv/history.ts';
+import { rangeQueryOf } from '../../kv/range.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
 import { parseRpcParams } from '../../wire/check.ts';
@@ -18,7 +19,7 @@ import type { LeaderForwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } from './replicated-calls.ts';
-import type { NodeAdminService, NodeKvService } from './service.ts';
+import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
 import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
 import { KeyWatchRegistry } from './watches.ts';
@@ -28,7 +29,8 @@ export interface PublicRpcHandlerDependencies {
   readonly clusterId: string;
   readonly service: NodeKvService;
   readonly admin: NodeAdminService;
-  readonly forwarder: Pick<LeaderForwarder, 'call'>;
+  /** Null: the node neither forwards a call nor waits for a leader. */
+  readonly forwarder: Pick<LeaderForwarder, 'call'> | null;
 }
 
 type Methods = {
@@ -40,7 +42,10 @@ type Methods = {
 
 /** Creates the RPC handlers shared by all client and admin connections. */
 export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): ReadonlyMap<string, RpcHandler> {
-  const router = new LeaderCallRouter(options.self, options.service, options.forwarder);
+  const router: Pick<LeaderCallRouter, 'run'> =
+    options.forwarder === null
+      ? { run: (_method, params, _effect, local) => local(params.deadlineMs ?? LIMITS.requestDeadlineMs) }
+      : new LeaderCallRouter(options.self, options.service, options.forwarder);
   const calls = new ReplicatedCallRunner(options.service, router);
   const methods: Methods = {
     ...readMethods(options.service, router),
@@ -71,32 +76,38 @@ function guarded(name: keyof Methods, run: (...args: never[]) => unknown): RpcHa
 
 type KvReadMethodName = 'kv.get' | 'kv.range' | 'kv.history';
 
-function readMethods(service: NodeKvService, router: LeaderCallRouter): Pick<Methods, KvReadMethodName> {
-  const read = <M extends KvReadMethodName>(method: M, params: RpcMethodParams<M>, answer: () => RpcMethodResult<M>) => {
+function readMethods(service: NodeKvService, router: Pick<LeaderCallRouter, 'run'>): Pick<Methods, KvReadMethodName> {
+  const read = <M extends KvReadMethodName>(
+    method: M,
+    params: RpcMethodParams<M>,
+    answer: (store: ReadableStore) => RpcMethodResult<M>,
+  ) => {
     if (params.consistency === 'stale') {
       const unfitness = 'diverged' in params && params.diverged === true ? null : service.unfitness();
       if (unfitness !== null) throw unfitness;
-      return answer();
+      return answer(service.store());
     }
     return router.run(method, params, 'read', async (deadlineMs) => {
       await service.read(deadlineMs, pathOf(params));
-      return answer();
+      return answer(service.store());
     }) as Promise<RpcMethodResult<M>>;
   };
   return {
     'kv.get': (params) =>
-      read('kv.get', params, () => {
-        const kv = service.get(params.key, params.revision ?? null);
-        return { kv: kv && encodeResponseKeyValue(kv), revision: params.revision ?? asRevision(service.revision()) };
+      read('kv.get', params, (store) => {
+        const kv = params.revision === undefined ? store.get(params.key) : store.getAt(params.key, params.revision);
+        return { kv: kv && encodeResponseKeyValue(kv), revision: params.revision ?? store.revision };
       }),
     'kv.range': (params) =>
-      read('kv.range', params, () => {
-        const { kvs, count, more, revision } = service.range(rangeQuery(params), params.revision ?? null);
+      read('kv.range', params, (store) => {
+        const query = rangeQueryOf(params);
+        const { kvs, count, more, revision } =
+          params.revision === undefined ? store.range(query) : store.rangeAt(query, params.revision);
         return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision };
       }),
     'kv.history': (params) =>
-      read('kv.history', params, () => {
-        const { versions, ...rest } = service.history({
+      read('kv.history', params, (store) => {
+        const { versions, ...rest } = store.keyHistory({
           key: params.key,
           limit: params.limit ?? 0,
           before: params.before ?? null,
@@ -156,11 +167,6 @@ function nameSession(service: NodeKvService, reply: KvCommandReply, name: string
 function pathOf({ consistency, forward }: { readonly consistency: string; readonly forward: boolean }): LinearizableReadMode {
   if (consistency === 'lease') return 'lease';
   return forward ? 'here' : 'leader';
-}
-
-function rangeQuery(params: RpcMethodParams<'kv.range'>): RangeQuery {
-  const { start = '', end = null, prefix = null, limit = 0, reverse = false, keysOnly = false, countOnly = false } = params;
-  return { start, end, prefix, limit, reverse, keysOnly, countOnly };
 }
 
 type WatchMethodName = 'kv.watch' | 'kv.unwatch';

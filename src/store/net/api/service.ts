@@ -1,15 +1,15 @@
 /** The interface between the network layer and the node behind it. All failures are RpcErrors. */
-import type { LogIndex, Millis, NodeId, Revision } from '../../../base/brand.ts';
+import type { LogIndex, Millis, NodeId } from '../../../base/brand.ts';
 import type { RpcError } from '../../../base/errors.ts';
 import type { ActiveFaultRules } from '../../fault/plan.ts';
-import type { KeyValue, KvCommand, KvCommandReply, RangeQuery, RangeResult, TransactionCommand } from '../../kv/commands.ts';
+import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
-import type { HistoryResult, KeyHistoryQuery } from '../../kv/key-history.ts';
 import type { PrefixUsage, PrefixUsageReport } from '../../kv/prefix-usage.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
 import type { LogEntryId, MembershipConfiguration } from '../../raft/stored-state.ts';
 import type { LeaseRenewalResult } from '../../replica/lease-keeper.ts';
+import type { KvReplica } from '../../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../replica/status.ts';
 
 /** Reply of the store to a command that was replicated and applied, with the index and term of its log entry. */
@@ -56,6 +56,8 @@ export interface LeasePage {
   readonly count: number;
 }
 
+export type ReadableStore = KvReplica['machine'];
+
 export interface NodeKvService {
   /**
    * Replicates a command of a client and resolves once it is applied. Rejects with NOT_LEADER (definite) if this node does not
@@ -75,15 +77,8 @@ export interface NodeKvService {
   lease(lease: number, deadlineMs: number): Promise<GrantedLeaseStatus | null>;
   /** Lists up to `limit` leases with ids above `after`, in ascending order. Only the leader can answer. */
   leases(after: number, limit: number, deadlineMs: number): Promise<LeasePage>;
-  /**
-   * Reads a key from this node's own state, at a revision, or the latest with null. Throws COMPACTED for compacted revisions and
-   * INVALID_PARAMS for future ones.
-   */
-  get(key: string, at: Revision | null): KeyValue | null;
-  range(query: RangeQuery, at: Revision | null): RangeResult;
-  /** Evaluates a read-only transaction on this node's own state, without a log entry. */
-  readTransaction(command: TransactionCommand): KvCommandReply;
-  history(query: KeyHistoryQuery): HistoryResult;
+  /** This node's own state. Do not keep it: installing a snapshot replaces it. Throws NO_QUORUM while the disk is new and empty. */
+  store(): ReadableStore;
   /** Returns the storage usage of the prefixes one level below `prefix` in the key hierarchy, from this node's own state. */
   usage(prefix: string, separators: string): PrefixUsageAnswer;
   /**
@@ -91,8 +86,6 @@ export interface NodeKvService {
    * that write.
    */
   nameSession(session: number, name: string): void;
-  /** Revision of the latest change that this node has applied. */
-  revision(): number;
   /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
   unfitness(): RpcError | null;
   status(): MemberStatus;

@@ -20,17 +20,14 @@ import type { NodeKvService } from './service.ts';
 type PutCommand = Extract<KvCommand, { readonly type: 'put' }>;
 type TransactionParams = RpcMethodParams<'kv.txn'>;
 
-export function createTransactionRpcHandlers(
-  service: Pick<NodeKvService, 'read' | 'readTransaction'>,
-  calls: ReplicatedCallRunner,
-) {
+export function createTransactionRpcHandlers(service: Pick<NodeKvService, 'read' | 'store'>, calls: ReplicatedCallRunner) {
   return {
     'kv.txn': (params: TransactionParams): Promise<RpcMethodResult<'kv.txn'>> => {
       const command = createReplicatedTransactionCommand(params);
       if (!isReadOnlyTransaction(command)) return calls.write('kv.txn', params, command, encodeTransactionReply);
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
-        return encodeTransactionReply(service.readTransaction(command));
+        return encodeTransactionReply(service.store().readTransaction(command));
       });
     },
     'kv.compact': (params: RpcMethodParams<'kv.compact'>): Promise<RpcMethodResult<'kv.compact'>> =>
@@ -55,7 +52,7 @@ export function createReplicatedPutCommand(params: RpcMethodParams<'kv.put'>): P
   return { type: 'transaction', compares: [], success: [{ type: 'put', key, value, lease }], failure: [], request };
 }
 
-export function createReplicatedTransactionCommand(params: TransactionParams): TransactionCommand {
+function createReplicatedTransactionCommand(params: TransactionParams): TransactionCommand {
   const { compare, failure, success } = params;
   return {
     type: 'transaction',
@@ -85,7 +82,7 @@ function operationOf(operation: TransactionParams['success'][number]): Transacti
   return { type: 'range', query: { ...range, limit, reverse, keysOnly, countOnly } };
 }
 
-export function encodeTransactionReply(reply: KvCommandReply): RpcMethodResult<'kv.txn'> {
+function encodeTransactionReply(reply: KvCommandReply): RpcMethodResult<'kv.txn'> {
   const { results, revision, succeeded } = expectStoreReplyType(reply, 'transaction');
   return { succeeded, revision, results: results.map(encodeResult) };
 }

@@ -1,13 +1,10 @@
 /** What is asked of the nodes about a moment of the past. */
 import { describe, expect, it } from 'vitest';
-import { asNodeId, asRevision } from '../../../../src/base/brand.ts';
+import { asNodeId } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { ReadOptions } from '../../../../src/client/kv-client.ts';
-import {
-  createReadClientAtRevision,
-  createRejectingReadClient,
-  type KvReadClient,
-} from '../../../../src/ops/cluster/recording/past-keys.ts';
+import { atRevision, pastClient } from '../../../../src/ops/cluster/recording/past-keys.ts';
+import { FakeKv } from '../../../support/fake-kv.ts';
 
 /** Answers with what it was asked; the first `failing` questions fail. */
 function asked(failing = 0, newest = 100) {
@@ -16,21 +13,13 @@ function asked(failing = 0, newest = 100) {
     calls.push(call);
     if (calls.length <= failing) throw new RpcError('NO_QUORUM', { detail: 'nobody answers' });
   };
-  const kv: KvReadClient = {
-    get: async (key, options) => {
-      note({ key, ...options });
-      return { kv: null, revision: options?.revision ?? newest };
-    },
-    range: async (query, options) => {
-      note({ ...query, ...options });
-      return { kvs: [], count: 0, more: false, revision: asRevision(options?.revision ?? newest) };
-    },
-    history: async (key, page, options) => {
-      note({ key, ...page, ...options });
-      return { versions: [], more: false, compactedBelow: asRevision(0), revision: asRevision(newest) };
-    },
-  };
-  return { calls, reads: createReadClientAtRevision(kv, 40) };
+  const store = new FakeKv();
+  for (let i = 0; i < newest; i += 1) store.set('b', '');
+  const kv = store.wrap((call) => async (method, params, options) => {
+    note({ ...options, ...(params as object) });
+    return call(method, params, options);
+  });
+  return { calls, reads: atRevision(kv, 40) };
 }
 
 describe('keys of the past', () => {
@@ -77,7 +66,7 @@ describe('keys of the past', () => {
   });
 
   it('are refused with the reason where nobody can tell', async () => {
-    const reads = createRejectingReadClient('Go on in time.');
+    const reads = pastClient('Go on in time.');
     for (const refused of [reads.get('a'), reads.range({}), reads.history('a')])
       await expect(refused).rejects.toThrow('Go on in time.');
   });

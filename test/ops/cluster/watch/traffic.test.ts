@@ -3,11 +3,12 @@ import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { RecordedOperation } from '../../../../src/check/history.ts';
 import { checkWindowedLinearizability } from '../../../../src/check/windows.ts';
+import { dispatch } from '../../../../src/client/call.ts';
 import type { KvClient, Written } from '../../../../src/client/kv-client.ts';
-import { ObservedKvClient } from '../../../../src/ops/cluster/watch/recorded-kv.ts';
+import { recordCalls } from '../../../../src/ops/cluster/watch/record-calls.ts';
 import { LiveLinearizabilityMonitor } from '../../../../src/ops/cluster/watch/traffic.ts';
 import { LinearizabilityCheckWorker } from '../../../../src/ops/cluster/watch/traffic-judge.ts';
-import { FakeKv } from '../../../support/fake-driver.ts';
+import { FakeKv } from '../../../support/fake-kv.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
@@ -29,7 +30,7 @@ function watched(kv: KvClient = new FakeKv()) {
     },
     onVerdict: () => {},
   });
-  const store = new ObservedKvClient(kv, { traffic, acknowledged: (written) => acknowledged.push(written) });
+  const store = recordCalls(kv, traffic, (written) => acknowledged.push(written));
   const pause = (): Promise<unknown> => vi.advanceTimersByTimeAsync(300);
   return { traffic, store, judged, acknowledged, pause, hold: () => (isHeld = true), release: () => hold.release?.() };
 }
@@ -70,10 +71,9 @@ describe('the traffic of this program', () => {
   });
 
   it('is not linearizable when a read misses a write, and stays so', async () => {
-    const kv = new FakeKv();
+    const kv = new FakeKv().wrap((call) => dispatch({ 'kv.get': async () => ({ kv: null, revision: asRevision(1) }) }, call));
     const { traffic, store, pause } = watched(kv);
     await store.put('k', 'new');
-    kv.get = async () => ({ kv: null, revision: 1 });
     await store.get('k');
     await pause();
     expect(traffic.status()).toMatchObject({ verdict: 'not-linearizable', detail: expect.stringContaining('get "k"') });
@@ -84,11 +84,10 @@ describe('the traffic of this program', () => {
   });
 
   it('is not linearizable when an answer is older than one that came before its call, at once', async () => {
-    const kv = new FakeKv();
+    const kv = new FakeKv().wrap((call) => dispatch({ 'kv.get': async () => ({ kv: null, revision: asRevision(1) }) }, call));
     const { traffic, store } = watched(kv);
     await store.put('a', '1');
     await store.put('a', '2');
-    kv.get = async () => ({ kv: null, revision: 1 });
     await store.get('other');
     expect(traffic.status()).toMatchObject({
       verdict: 'not-linearizable',
@@ -97,16 +96,12 @@ describe('the traffic of this program', () => {
   });
 
   it('may be overtaken by an answer to a later call', async () => {
-    const kv = new FakeKv();
+    const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
+    const kv = new FakeKv().wrap((call) =>
+      dispatch({ 'kv.get': (...args) => call('kv.get', ...args).finally(() => answered) }, call),
+    );
     const { traffic, store, pause } = watched(kv);
     await store.put('a', '1');
-    let answer = (): void => {};
-    const slow = kv.get.bind(kv);
-    kv.get = async (key) => {
-      const found = await slow(key);
-      await new Promise<void>((resolve) => (answer = resolve));
-      return found;
-    };
     const read = store.get('a');
     await Promise.resolve();
     await store.put('a', '2');

@@ -7,6 +7,7 @@ import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import { revisionHistoryLimitsForChanges } from '../../../../src/store/kv/history.ts';
 import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
 import type { StateDivergence } from '../../../../src/store/replica/divergence.ts';
+import { withMethods } from '../../../support/fake-kv.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 import { clusterStatusOf, contextOf, fakeCluster } from '../fake-cluster.ts';
 
@@ -39,7 +40,7 @@ function clusterOf(leader: KvStateMachine, odd: KvStateMachine, divergence: Stat
     return machine.rangeAt(whole, asRevision(options.revision), limits);
   };
   const driver = fakeCluster({ ...status, nodes }, url ? [] : undefined);
-  return { asked, driver: Object.assign(driver, { kv: { ...driver.kv, range } }) };
+  return { asked, driver: Object.assign(driver, { kv: withMethods(driver.kv, { range }) }) };
 }
 
 const LEADS = ['a=1', 'b=2', 'c=3', 'd=4', 'e=5', 'f=6'];

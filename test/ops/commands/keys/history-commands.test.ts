@@ -5,6 +5,7 @@ import type { PartialCommandResult } from '../../../../src/ops/commands/command.
 import { formatCommandResultForTerminal, stringifyTerminalSafeJson } from '../../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import type { KeyVersion } from '../../../../src/store/kv/history.ts';
+import { withMethods } from '../../../support/fake-kv.ts';
 import { contextOf, fakeCluster } from '../fake-cluster.ts';
 
 const UNSAFE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
@@ -33,7 +34,7 @@ const deleted = (at: number): KeyVersion => ({
 /** A cluster whose store answers these calls as it is told. */
 function clusterWith(calls: Partial<KvClient>) {
   const cluster = fakeCluster();
-  return contextOf({ ...cluster, kv: { ...cluster.kv, ...calls } });
+  return contextOf({ ...cluster, kv: withMethods(cluster.kv, calls) });
 }
 
 async function* told(...events: readonly WatchEvent[]): AsyncGenerator<WatchEvent> {

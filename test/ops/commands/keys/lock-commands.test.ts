@@ -3,6 +3,7 @@ import type { WatchEvent } from '../../../../src/client/kv-client.ts';
 import type { CommandContext, PartialCommandResult } from '../../../../src/ops/commands/command.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { cli } from '../../../cli/fake-io.ts';
+import { withMethods } from '../../../support/fake-kv.ts';
 import { contextOf, type FakeCluster, fakeCluster } from '../fake-cluster.ts';
 
 /** A cluster in which nothing changes while a watch waits. */
@@ -12,7 +13,7 @@ function quietCluster(): FakeCluster {
     if (signal?.aborted !== true) await new Promise((resolve) => signal?.addEventListener('abort', resolve));
     signal?.throwIfAborted();
   }
-  return Object.assign(cluster, { kv: { ...cluster.kv, watch } });
+  return Object.assign(cluster, { kv: withMethods(cluster.kv, { watch }) });
 }
 
 /** Runs a line and stops it with its first part. */

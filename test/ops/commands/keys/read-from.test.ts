@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import type { ReadOptions } from '../../../../src/client/kv-client.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { withMethods } from '../../../support/fake-kv.ts';
 import { contextOf, fakeCluster } from '../fake-cluster.ts';
 
 it.each([
@@ -14,7 +15,6 @@ it.each([
   const asked: (ReadOptions | undefined)[] = [];
   const cluster = fakeCluster();
   const kv = {
-    ...cluster.kv,
     get: async (_key: string, options?: ReadOptions) => {
       asked.push(options);
       return { kv: null, revision: asRevision(1) };
@@ -24,6 +24,6 @@ it.each([
       return { kvs: [], count: 0, more: false, revision: asRevision(1) };
     },
   };
-  await runShellLine(line, contextOf({ ...cluster, kv }));
+  await runShellLine(line, contextOf({ ...cluster, kv: withMethods(cluster.kv, kv) }));
   expect(asked.map((options) => options?.readFrom)).toEqual([readFrom]);
 });

@@ -1,4 +1,4 @@
-import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver } from './driver.ts';
 
 /** Returns a cluster driver that uses the methods in `instead`, and otherwise those of `driver`. */
 export function createDriverWithReplacedMethods(driver: ClusterDriver, instead: Partial<ClusterDriver>): ClusterDriver {

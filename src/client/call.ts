@@ -1,0 +1,62 @@
+/**
+ * Every request to a store is one `call(method, params)`, typed by `RPC_METHODS`. A cluster, etcd and the simulator implement
+ * that function. Recording, write protection and time travel wrap it.
+ */
+import { z } from 'zod';
+import { RPC_METHODS, type RpcMethodName, type RpcMethodParamsInput, type RpcMethodResult } from '../store/wire/methods.ts';
+import type {
+  CallOptions,
+  NodeCallOptions,
+  ReadOptions,
+  RetriedWrite,
+  WatchEvent,
+  WatchOptions,
+  WatchQuery,
+} from './kv-types.ts';
+
+export type RouteOptions = NodeCallOptions & Pick<ReadOptions, 'node' | 'readFrom'>;
+
+export type Call = <M extends RpcMethodName>(
+  method: M,
+  params: RpcMethodParamsInput<M>,
+  options: RouteOptions,
+) => Promise<RpcMethodResult<M>>;
+
+/** What a store implements to get a `KvClient`. */
+export interface Backend {
+  readonly call: Call;
+  readonly watch: (query: WatchQuery, options: WatchOptions) => AsyncIterable<WatchEvent>;
+  readonly hasTransactions: boolean;
+  /** Absent if the store has no sessions. */
+  readonly retryUnknown?: (options: CallOptions) => Promise<RetriedWrite | null>;
+}
+
+export type CallTable = {
+  readonly [M in RpcMethodName]?: (params: RpcMethodParamsInput<M>, options: RouteOptions) => Promise<RpcMethodResult<M>>;
+};
+
+/** Answers the methods of `table`, and passes all others to `rest`. */
+export function dispatch(table: CallTable, rest: Call): Call {
+  return async (method, params, options) => table[method]?.(params, options) ?? rest(method, params, options);
+}
+
+/** `write`: once, by the leader. `read`: as its consistency allows. `leader`: by the leader, repeatably. `node`: never forwarded. */
+export type Route = 'write' | 'read' | 'leader' | 'node';
+
+/** How a method is served. Its parameters decide, so a new method needs no code in the client. */
+export function routeOf(method: RpcMethodName): Route {
+  const { params } = RPC_METHODS[method];
+  const fields = params instanceof z.ZodObject ? params.shape : {};
+  if ('session' in fields) return 'write';
+  if ('consistency' in fields) return 'read';
+  return 'forward' in fields ? 'leader' : 'node';
+}
+
+export function isReadOnly(method: RpcMethodName): boolean {
+  if (method === 'lease.keepAlive' || method === 'session.open') return false;
+  return RPC_METHODS[method].role === 'client' && routeOf(method) !== 'write';
+}
+
+export function isStale(params: unknown): boolean {
+  return (params as ReadOptions).consistency === 'stale';
+}

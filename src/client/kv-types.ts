@@ -1,0 +1,138 @@
+/** Options and results of `KvClient`. */
+import type { LogIndex, NodeId, Revision, Term } from '../base/brand.ts';
+import type { KeyValue } from '../store/kv/commands.ts';
+import type { KeyVersion } from '../store/kv/history.ts';
+import type { HistoryResult } from '../store/kv/key-history.ts';
+import type { KeyCondition } from './transaction.ts';
+import type { RetryableWriteMethod } from './unknown-write.ts';
+
+export type ReadConsistency = 'linearizable' | 'lease' | 'stale';
+
+/**
+ * Which nodes serve reads. `any` sends them to all nodes in turn, and each answers from its own state. For a linearizable read a
+ * follower first asks the leader for the read index: a single read takes longer, but the load is spread over all nodes.
+ */
+export type LeaderOrAnyNodeReadRouting = 'leader' | 'any';
+
+/** Result of a write: the store revision that it made, and the index and term of its log entry. */
+export interface Written {
+  readonly revision: number;
+  readonly index: LogIndex;
+  readonly term: Term;
+}
+
+/** A version of a key in its history. `origin` is null for a deletion if the store does not know which log entry made it. */
+export type KeyVersionWithOptionalOrigin =
+  | KeyVersion
+  | { readonly type: 'delete'; readonly revision: Revision; readonly key: string; readonly origin: null };
+
+export interface KeyHistoryWithOptionalOrigins extends Omit<HistoryResult, 'versions'> {
+  readonly versions: readonly KeyVersionWithOptionalOrigin[];
+}
+
+/**
+ * Outcome of a write that was retried because its first outcome was unknown. `changed`: the write set, deleted or swapped a key.
+ */
+export interface RetriedWrite {
+  readonly method: RetryableWriteMethod;
+  readonly key: string;
+  readonly revision: number;
+  readonly changed: boolean;
+}
+
+/** The keys to watch for changes: one key, a prefix, or the range [start, end). */
+export interface WatchQuery {
+  readonly key?: string;
+  readonly prefix?: string;
+  readonly start?: string;
+  readonly end?: string;
+  /** First store revision whose changes the watch reports. Absent: all changes after the latest acknowledged one. */
+  readonly fromRevision?: number;
+  /** Whether each watch event includes the key's previous value. */
+  readonly previous?: boolean;
+}
+
+export interface WatchEvent {
+  readonly type: 'put' | 'delete';
+  readonly key: string;
+  readonly revision: number;
+  /** The key with its new value; null for a deletion. */
+  readonly kv: KeyValue | null;
+  /**
+   * The key before this change; null if it did not exist. Only present if the watch asked for it, and not for the largest values.
+   */
+  readonly previous?: KeyValue | null;
+}
+
+/** Options of a watch. Its deadline applies until the first node accepts the watch; afterwards it continues without one. */
+export interface WatchOptions extends CallOptions {
+  /** Called when a node has accepted the watch. `revision` is the newest store revision of that node. */
+  readonly onStart?: (node: string, revision: number) => void;
+  /**
+   * Called when a node failed or refused the watch and the client tries another. `revision` is the last one that the watch
+   * reported.
+   */
+  readonly onTrouble?: (error: Error, revision: number) => void;
+}
+
+/** Selects a page of a key's history: at most `limit` versions, older than revision `before`. */
+export interface HistoryPage {
+  readonly limit?: number;
+  readonly before?: number;
+}
+
+export interface CallOptions {
+  /** Timeout of the whole client call including retries, in milliseconds. Default 5,000. */
+  readonly deadlineMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+export interface ReadOptions extends CallOptions {
+  readonly consistency?: ReadConsistency;
+  /** Node to read from. A follower first asks the leader for the read index, unless the read is `stale`. */
+  readonly node?: NodeId;
+  /** Which node answers a read if `node` is absent. Default: `leader`, or any node for a `stale` read. */
+  readonly readFrom?: LeaderOrAnyNodeReadRouting;
+  /** Allows a stale range read from a node that stopped serving because its state differs from that of the majority. */
+  readonly diverged?: boolean;
+  /** Reads the store as it was at this revision. Fails with COMPACTED if the nodes no longer keep that revision. */
+  readonly revision?: number;
+}
+
+/**
+ * Options of a call to one node. `retry: false` fails at once when the node cannot be reached; the default tries until the
+ * deadline.
+ */
+export interface NodeCallOptions extends CallOptions {
+  readonly retry?: boolean;
+}
+
+export interface PutOptions extends CallOptions {
+  /** Lease to attach the key to: the key is deleted when this lease ends. Default: no lease. */
+  readonly lease?: number | { readonly id: number };
+}
+
+export interface DeleteOptions extends CallOptions {
+  /** Deletes the key only if this condition holds. */
+  readonly if?: KeyCondition;
+}
+
+export interface GrantedLease {
+  readonly id: number;
+  /** Time to live in milliseconds, counted from the last keep-alive. */
+  readonly ttlMs: number;
+}
+
+export interface LeaseTimeToLive extends GrantedLease {
+  readonly remainingMs: number;
+  readonly keyCount: number;
+  /** Keys attached to the lease, if the caller asked for them; at most as many as fit into one response. */
+  readonly keys?: readonly string[] | undefined;
+}
+
+export interface LeaseListPage {
+  readonly leases: readonly LeaseTimeToLive[];
+  readonly more: boolean;
+  /** Total number of leases in the store, on all pages of the list. */
+  readonly count: number;
+}
