@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import Conf from 'conf';
 import { errorMessageOf } from '../base/cluster-error.ts';
+import { editedText } from '../base/text/edited-text.ts';
 import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
 import {
@@ -137,7 +138,7 @@ function openStore(env: CliCommandInvocation['io']['env']): Conf<Values> {
   const rules = Object.entries(USER_SETTING_SCHEMAS).map(([name, { summary: _, ...rule }]) => [name, rule] as const);
   const schema = { ...Object.fromEntries(rules), keys: { type: 'object', additionalProperties: { type: 'string' } } } as const;
   const path = userSettingsPath(env);
-  const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
+  const text = existsSync(path) ? editedText(readFileSync(path)) : '';
   const problem = findJsonFileProblem(path, text) ?? (/^\s*[^\s{]/.test(text) ? `${path}:1: settings stand in { }` : null);
   if (problem !== null) throw damaged(problem);
   // Deletes an empty preferences file, which a power failure can leave: the `conf` library would report it as damaged.
@@ -149,6 +150,8 @@ function openStore(env: CliCommandInvocation['io']['env']): Conf<Values> {
       configName: CLI_CONFIG_FILE_BASENAME,
       configFileMode: 0o600,
       schema,
+      // `conf` passes the file decoded as UTF-8, which it may not be.
+      deserialize: () => JSON.parse(editedText(readFileSync(path))),
     });
     if (existsSync(store.path)) chmodSync(store.path, 0o600);
     return store;

@@ -1,5 +1,4 @@
 /** `sh`: runs commands from one line (-c), from a pipe, or from an interactive shell on a terminal. */
-import { createInterface } from 'node:readline';
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { ActiveFault, ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -12,6 +11,7 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../../ops/terminal/print.ts';
 import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
 import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { readLines } from '../../ops/terminal/standard-input.ts';
 
 export async function runClusterShellCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals, options } = invocation;
@@ -44,11 +44,6 @@ function leftBehind(faults: readonly ActiveFault[], flags: string): string {
     : `faults ${listed} stay active. To end all: raftkv-tui fault heal${flags}`;
 }
 
-/** Iterates over the command lines of a script on standard input. Ends when the signal aborts. */
-async function* lines(input: NodeJS.ReadableStream, signal: AbortSignal): AsyncGenerator<string> {
-  yield* createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY, terminal: false, signal });
-}
-
 /**
  * Runs the command line `only`, or all lines of standard input if it is null. Resolves with the exit code of the first command
  * that failed. With --json, prints one document per line.
@@ -59,7 +54,7 @@ async function runScript({ io, globals }: CliCommandInvocation, driver: ClusterD
   let lastFailure: LastFailedConsoleCommand | null = null;
   let exit = 0;
   try {
-    for await (const line of only === null ? lines(io.input, interrupt.signal) : [only]) {
+    for await (const line of only === null ? readLines(io.input, interrupt.signal) : [only]) {
       if (interrupt.signal.aborted) return exit === 0 ? 1 : exit;
       const text = line.trim();
       if (text === 'quit' || text === 'exit') break;

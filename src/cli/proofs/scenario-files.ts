@@ -1,16 +1,17 @@
 /** Finds scenario files, including those shipped with the program. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { packageFileUrl } from '../../base/package-files.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 import { suggestSimilarWords } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { parseScenarioScript, type ScenarioScript } from '../../lab/scenario/script.ts';
 import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
 
 const SHIPPED = fileURLToPath(packageFileUrl('scenarios/'));
-const LONGEST = 1_048_576;
+const MAX_BYTES = 1_048_576;
 
 export interface LoadedScenarioScript {
   readonly script: ScenarioScript;
@@ -54,12 +55,11 @@ export function readScenarioScript(file: string, nodes: number | null): LoadedSc
 }
 
 function readText(file: string): string {
-  let text: string;
   try {
-    text = readFileSync(file, 'utf8');
+    const bytes = statSync(file).size > MAX_BYTES ? null : readFileSync(file);
+    if (bytes !== null && bytes.length <= MAX_BYTES) return editedText(bytes);
   } catch (error) {
     throw new UsageError(`cannot read ${file}`, { next: errorMessageOf(error) });
   }
-  if (text.length > LONGEST) throw new UsageError(`${file} is too long for a scenario`);
-  return text;
+  throw new UsageError(`${file} is too long for a scenario`);
 }

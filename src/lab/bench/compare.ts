@@ -1,13 +1,14 @@
 /** Compares the results of a benchmark with those of an earlier one that was saved to a file. */
 import { readFileSync } from 'node:fs';
 import { alignTextColumns } from '../../base/text/columns.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type BenchmarkLoadSettings, BenchmarkResult, listDifferingBenchmarkOptions } from './result.ts';
 
 /** Reads a saved benchmark result. Throws a UsageError if the file does not hold one. */
 export function readBenchmarkBaseline(file: string): BenchmarkResult {
   try {
-    return BenchmarkResult.parse(JSON.parse(readFileSync(file, 'utf8')));
+    return BenchmarkResult.parse(JSON.parse(editedText(readFileSync(file))));
   } catch {
     throw new UsageError(`${file} is no measurement`, { next: 'save one with bench --out FILE' });
   }

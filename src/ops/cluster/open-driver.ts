@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/client.ts';
 import { dialNode } from '../../client/dial.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
@@ -105,7 +106,7 @@ export async function connectClusterByUrls(
   options: ConnectByUrlsOptions = {},
 ): Promise<RaftkvClusterDriver> {
   const token = await readTokenFile(tokenFile);
-  const ca = options.caFile === undefined ? null : await readFile(options.caFile, 'utf8');
+  const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
   const answers = await Promise.all(urls.map((url) => identify({ url, token, ca, timeoutMs })));

@@ -1,5 +1,6 @@
 /** `attach --diagnose`: prints the steps of a connection to each URL of a cluster, up to the one that fails. */
 import { readFile } from 'node:fs/promises';
+import { editedText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
 import { type ConnectionCheckResult, diagnoseConnection } from '../cluster/connection-steps.ts';
@@ -19,7 +20,7 @@ export async function runConnectionDiagnosis({ globals, io }: CliCommandInvocati
     throw new UsageError('--diagnose needs the url of a node and a token', { next });
   }
   const token = parseFirstAccessToken((await readPrivateFile(tokenFile, MAX_TOKEN_FILE_BYTES)) ?? '');
-  const ca = caFile === null ? null : await readFile(caFile, 'utf8');
+  const ca = caFile === null ? null : editedText(await readFile(caFile));
   return report({ globals, io }, urls, (url) => diagnoseConnection({ url, token, ca, timeoutMs: STEP_TIMEOUT_MS }));
 }
 

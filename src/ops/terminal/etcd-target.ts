@@ -1,6 +1,7 @@
 /** Selects an etcd cluster and its login: from the options, else from the environment variables of etcdctl. */
 import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { EtcdCredentials } from '../etcd/http-transport.ts';
 
@@ -71,12 +72,12 @@ async function readPem(path: string | null, option: string): Promise<string | nu
 }
 
 async function readPassword(path: string | null): Promise<string | null> {
-  return path === null ? null : (await readText(path, '--password-file')).replace(/\r?\n$/, '');
+  return path === null ? null : (await readText(path, '--password-file')).replace(/\n$/, '');
 }
 
 async function readText(path: string, option: string): Promise<string> {
   try {
-    return await readFile(path, 'utf8');
+    return editedText(await readFile(path), { keepSpaces: true });
   } catch (error) {
     throw new UsageError(`${option}: ${errorMessageOf(error)}`, { next: `${option} FILE` });
   }

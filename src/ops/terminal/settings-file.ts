@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 import { LESSON_LANGUAGES, THEME_NAMES } from '../commands/command.ts';
 
 export interface UserSettings {
@@ -72,7 +73,7 @@ export function readUserSettings(env: Environment): UserSettings {
   const path = userSettingsPath(env);
   let content: string;
   try {
-    content = readFileSync(path, 'utf8');
+    content = editedText(readFileSync(path));
   } catch {
     return { keys: new Map() };
   }

@@ -19,6 +19,33 @@ export async function readValueFromStandardInput(input: AsyncIterable<unknown>):
   return bytesToText(Buffer.concat(chunks));
 }
 
+/** The largest command, with each byte written as an escape of four characters. */
+const MAX_COMMAND_BYTES = 4 * LIMITS.recordBytes;
+const MAX_STATEMENTS = LIMITS.transactionComparisons + 2 * LIMITS.transactionOperations;
+
+/** The lines of a script, without a byte-order mark. Throws a UsageError before an endless line fills the memory. */
+export async function* readLines(input: NodeJS.ReadableStream, signal?: AbortSignal): AsyncGenerator<string> {
+  const lines = createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY, terminal: false, ...(signal && { signal }) });
+  let pending = 0;
+  const count = (chunk: Buffer | string): void => {
+    pending += chunk.length;
+    if (pending > MAX_COMMAND_BYTES) lines.close();
+  };
+  input.prependListener('data', count);
+  lines.on('line', () => {
+    if (pending <= MAX_COMMAND_BYTES) pending = 0;
+  });
+  try {
+    for await (const line of lines) yield line.replace(/^\ufeff/, '');
+  } finally {
+    input.off('data', count);
+    lines.close();
+  }
+  if (pending > MAX_COMMAND_BYTES) throw tooLarge(`a line of standard input has more than ${MAX_COMMAND_BYTES} bytes`);
+}
+
+const tooLarge = (message: string): UsageError => new UsageError(message, { next: 'split it, or load the keys with import' });
+
 /** Prompts of `txn` for the three parts of a transaction, in the order of `etcdctl txn`. An empty line ends each part. */
 const TRANSACTION_PARTS = [
   'comparisons, such as version(KEY) = 0:',
@@ -36,8 +63,11 @@ export async function readTransactionFromStandardInput({ err, input }: Pick<CliI
     if (input.isTTY === true) err.write(`${TRANSACTION_PARTS[parts.length - 1]}\n`);
   };
   prompt();
-  const lines = createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY, terminal: false });
-  for await (const line of lines) {
+  let length = 0;
+  for await (const line of readLines(input)) {
+    length += line.length;
+    if (length > MAX_COMMAND_BYTES) throw tooLarge(`the transaction has more than ${MAX_COMMAND_BYTES} bytes`);
+    if (parts.flat().length > MAX_STATEMENTS) throw tooLarge(`the transaction has more than ${MAX_STATEMENTS} statements`);
     if (line.trim() !== '') parts.at(-1)?.push(line);
     else if (parts.length === TRANSACTION_PARTS.length) break;
     else {
@@ -45,7 +75,6 @@ export async function readTransactionFromStandardInput({ err, input }: Pick<CliI
       prompt();
     }
   }
-  lines.close();
   const [comparisons = [], success = [], failure = []] = parts;
   return [...comparisons, 'then', ...success, 'else', ...failure];
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 import type { AccessToken } from '../net/handshake.ts';
 import { parseAccessTokens } from './access-tokens.ts';
 import { NodeConfig } from './config.ts';
@@ -101,7 +102,7 @@ class ConfigFileReader {
   /** Reads a text file that the configuration names. If it is unreadable, records the error and returns an empty text. */
   text(path: string): string {
     try {
-      return readFileSync(path, 'utf8');
+      return editedText(readFileSync(path));
     } catch (error) {
       this.add(`cannot read ${path}: ${errorMessageOf(error)}`);
       return '';
@@ -172,7 +173,7 @@ function parseJson(file: string, text: string): unknown {
 
 function readText(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return editedText(readFileSync(file));
   } catch (error) {
     throw new NodeConfigError(`cannot read ${file}: ${errorMessageOf(error)}`);
   }

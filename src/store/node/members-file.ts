@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 import { nodeFsDisk } from '../storage/node-disk.ts';
 import type { NodeConfig } from './config.ts';
 import { LatestFile } from './data/latest-file.ts';
@@ -27,7 +28,7 @@ export type MembersFileContents = z.infer<typeof MembersFile>;
 /** Reads the node's members.json, which contains the current cluster members; null if it is missing or invalid. */
 export function readMembersFile(folder: string): MembersFileContents | null {
   try {
-    return MembersFile.parse(JSON.parse(readFileSync(`${folder}/${MEMBERS_FILE_NAME}`, 'utf8')));
+    return MembersFile.parse(JSON.parse(editedText(readFileSync(`${folder}/${MEMBERS_FILE_NAME}`))));
   } catch {
     return null;
   }

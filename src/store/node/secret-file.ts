@@ -1,6 +1,7 @@
 /** Reads files that contain a token or a private key, and checks which other users can read them. */
 import { closeSync, fstatSync, lstatSync, openSync, readFileSync } from 'node:fs';
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import { editedText } from '../../base/text/edited-text.ts';
 
 export interface CheckedSecretFile {
   /** Content of the file with a token or a private key; null if `problem` is set. */
@@ -30,7 +31,7 @@ export function readSecretFile(path: string): CheckedSecretFile {
     const self = process.getuid?.() ?? uid;
     if ((mode & READABLE_BY_OTHERS) !== 0) return refused('open-to-others');
     if (uid !== self && uid !== ROOT) return refused(`${path} belongs to another user`);
-    const text = readFileSync(descriptor, 'utf8').trim();
+    const text = editedText(readFileSync(descriptor)).trim();
     const isLink = lstatSync(path).isSymbolicLink();
     const traits = [...(isLink ? ['is a link'] : []), ...((mode & OPEN_TO_GROUP) === 0 ? [] : ['is open to its group'])];
     return { text, problem: null, warning: traits.length === 0 ? null : `the secret ${path} ${traits.join(' and ')}` };

@@ -9,6 +9,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, lstat, mkdir, open, readdir, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { editedText } from '../../../base/text/edited-text.ts';
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDONLY, O_WRONLY } = constants;
 const GROUP_OR_OTHERS = 0o077;
@@ -76,7 +77,7 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
       throw await openToOthers(path, dirname(path), '600');
     }
     if (found.size > maxBytes) throw new ClusterError(`${path} has ${found.size} bytes, over the limit of ${maxBytes}.`);
-    return await file.readFile('utf8');
+    return editedText(await file.readFile());
   } finally {
     await file.close();
   }

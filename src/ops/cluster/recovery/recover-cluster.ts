@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { editedText } from '../../../base/text/edited-text.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
 import { clearActiveFaultLedger } from '../faults/ledger.ts';
@@ -64,10 +65,11 @@ export interface NodeConfigAndDataDir {
 /** Reads the configuration of a node. `path` is its node.json, or the folder that contains it. */
 export async function readNodeConfigFromFolder(path: string): Promise<NodeConfigAndDataDir> {
   const file = basename(path).endsWith('.json') ? resolve(path) : join(resolve(path), 'node.json');
-  const text = await readFile(file, 'utf8').catch((error: unknown) => {
+  const bytes = await readFile(file).catch((error: unknown) => {
     if (systemErrorCodeOf(error) === 'ENOENT') throw new ClusterError(`There is no ${file}. Name the folder of a node.`);
     throw error;
   });
+  const text = editedText(bytes);
   const config = parseJsonFileOrThrow(NodeConfig, text, file, 'Correct it first.');
   return { path: file, text, config, dataDir: resolve(dirname(file), config.dataDir) };
 }
