@@ -41,6 +41,7 @@ const PURE = [
 ];
 /** The only pure files that may use a Node module, and which: a checksum is arithmetic. */
 const ALLOWED_NODE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
+  'base/byte-text.ts': ['node:buffer'],
   'store/storage/wal/record.ts': ['node:zlib'],
   'store/storage/snapshots/backup-format.ts': ['node:crypto'],
   'store/storage/snapshots/snapshot-file.ts': ['node:crypto'],

@@ -2,6 +2,10 @@
  * Represents any bytes as a string. Valid UTF-8 is decoded; each other byte is a lone surrogate, 0xDC00 plus the byte (PEP 383).
  * No text has lone surrogates, so different bytes are always different strings.
  */
+// biome-ignore lint/correctness/noNodejsModules: a pure function
+import { isUtf8 } from 'node:buffer';
+
+export { isUtf8 };
 
 const FIRST_ESCAPE = 0xdc80;
 const LAST_ESCAPE = 0xdcff;
@@ -14,15 +18,29 @@ export function isNonUtf8ByteText(text: string): boolean {
 }
 
 export function bytesToText(bytes: Uint8Array): string {
-  const text = viewOf(bytes).toString('utf8');
-  // Node decodes each invalid byte as U+FFFD, the replacement character. Valid bytes may contain U+FFFD too, so only a text with
-  // this character needs the slower exact decoding.
-  return text.includes('\ufffd') ? decodeWithEscapes(bytes) : text;
+  return isUtf8(bytes) ? viewOf(bytes).toString('utf8') : decodeWithEscapes(bytes);
 }
 
 /** Restores the bytes from which `bytesToText` made the string. Other lone surrogates become the replacement character. */
 export function textToBytes(text: string): Buffer {
   return isNonUtf8ByteText(text) ? encodeWithEscapes(text) : Buffer.from(text, 'utf8');
+}
+
+const JSON_ESCAPES: readonly Buffer[] = Array.from({ length: 256 }, (_, byte) =>
+  Buffer.from(JSON.stringify(String.fromCharCode(byte < 0x80 ? byte : ESCAPE_BASE + byte)).slice(1, -1)),
+);
+
+/** The UTF-8 of `JSON.stringify(bytesToText(bytes))`. JSON.stringify itself takes 100 ms for a million lone surrogates. */
+export function bytesToJson(bytes: Uint8Array): Buffer {
+  const json = Buffer.alloc(6 * bytes.length + 2, '"');
+  let end = 1;
+  for (let at = 0; at < bytes.length; ) {
+    const length = sequenceLength(bytes, at);
+    const escaped = length > 1 ? undefined : JSON_ESCAPES[bytes[at++] ?? 0];
+    if (escaped === undefined) for (let i = 0; i < length; i += 1) json[end++] = bytes[at++] ?? 0;
+    else for (let i = 0; i < escaped.length; i += 1) json[end++] = escaped[i] ?? 0;
+  }
+  return json.subarray(0, end + 1);
 }
 
 function viewOf(bytes: Uint8Array): Buffer {
@@ -32,17 +50,20 @@ function viewOf(bytes: Uint8Array): Buffer {
 function decodeWithEscapes(bytes: Uint8Array): string {
   // Reserves two bytes per input byte, which is always enough: each input byte becomes at most one UTF-16 unit.
   const units = Buffer.allocUnsafe(2 * bytes.length);
+  const view = new DataView(units.buffer, units.byteOffset, units.length);
   let end = 0;
-  for (let at = 0; at < bytes.length; ) {
-    const length = sequenceLength(bytes, at);
-    const code = length === 0 ? ESCAPE_BASE + (bytes[at] ?? 0) : codePointOf(bytes, at, length);
+  for (let at = 0; at < bytes.length; end += 2) {
+    const first = bytes[at] ?? 0;
+    // Random bytes defeat branch prediction, so one test covers all that begin no sequence: a lead and a continuation byte.
+    const length = ((first & 0xc0) << 8) + ((bytes[at + 1] ?? 0) & 0xc0) === 0xc080 ? sequenceLength(bytes, at) : 0;
+    let code = length === 0 ? first + (first >> 7) * ESCAPE_BASE : codePointOf(bytes, at, length);
     if (code > 0xffff) {
-      end = units.writeUInt16LE(0xd800 + ((code - 0x10000) >>> 10), end);
-      end = units.writeUInt16LE(0xdc00 + (code & 0x3ff), end);
-    } else {
-      end = units.writeUInt16LE(code, end);
+      view.setUint16(end, 0xd800 + ((code - 0x10000) >>> 10), true);
+      end += 2;
+      code = 0xdc00 + (code & 0x3ff);
     }
-    at += Math.max(1, length);
+    view.setUint16(end, code, true);
+    at += length === 0 ? 1 : length;
   }
   return units.toString('utf16le', 0, end);
 }
@@ -75,14 +96,13 @@ function encodeWithEscapes(text: string): Buffer {
   for (let at = 0; at < text.length; ) {
     const code = text.codePointAt(at) ?? 0;
     at += code > 0xffff ? 2 : 1;
-    if (code >= FIRST_ESCAPE && code <= LAST_ESCAPE) end = bytes.writeUInt8(code - ESCAPE_BASE, end);
+    if (code < 0x80 || (code >= FIRST_ESCAPE && code <= LAST_ESCAPE)) bytes[end++] = code & 0xff;
     else end = writeCodePoint(bytes, end, code >= 0xd800 && code <= 0xdfff ? REPLACEMENT : code);
   }
   return bytes.subarray(0, end);
 }
 
 function writeCodePoint(bytes: Buffer, at: number, code: number): number {
-  if (code < 0x80) return bytes.writeUInt8(code, at);
   let end = at;
   if (code < 0x800) {
     end = bytes.writeUInt8(0xc0 | (code >>> 6), end);

@@ -70,7 +70,7 @@ export const LIMITS = {
   historyRows: 1_000,
   /** Maximum number of watches on one node. */
   watches: 4_096,
-  watchesPerConnection: 64,
+  watchesPerConnection: 1_024,
   /** Maximum number of events in one watch notification. */
   watchEvents: 256,
   /**
@@ -248,7 +248,7 @@ export const LIMITS = {
    * Maximum size of a chunk in a snapshot file, in bytes. The largest record is a transaction's reply as JSON, where a byte
    * that is not UTF-8 takes 6 bytes and counts as 2 of `transactionReadBytes`.
    */
-  snapshotFrameBytes: SNAPSHOT_CHUNK_BYTES + (MAX_JSON_BYTES_PER_UNIT / 2) * TRANSACTION_READ_BYTES + SYNTAX_BYTES,
+  snapshotFrameBytes: 2 * SNAPSHOT_CHUNK_BYTES + (MAX_JSON_BYTES_PER_UNIT / 2) * TRANSACTION_READ_BYTES + SYNTAX_BYTES,
   /** Maximum size in bytes of a snapshot that a node accepts from another member; a larger one is refused. */
   snapshotBytes: 64 * 1_024 * 1_024 * 1_024,
   /**

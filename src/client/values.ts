@@ -1,5 +1,5 @@
 /** Converts stored values between strings, which programs use, and JSON-RPC, which carries bytes that are not UTF-8 as base64. */
-import { bytesToText, isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
+import { bytesToText, isNonUtf8ByteText, isUtf8, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
 
 /** A value to store under a key: text, or any bytes. */
@@ -21,6 +21,7 @@ export function convertKvValueToText(value: KvValueInput): string {
 }
 
 export function encodeWireValue(input: KvValueInput): WireValue {
+  if (input instanceof Uint8Array && !isUtf8(input)) return { base64: Buffer.from(input).toString('base64') };
   const value = convertKvValueToText(input);
   if (!isNonUtf8ByteText(value)) return { value };
   const bytes = textToBytes(value);

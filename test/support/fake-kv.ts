@@ -89,7 +89,7 @@ export class FakeStore {
     if (key === '') throw new RpcError('INVALID_PARAMS', { detail: 'the key is empty' });
     if (lease !== undefined && !this.#leases.has(lease)) throw new RpcError('LEASE_NOT_FOUND');
     const { createRevision = at, version = 0 } = this.rows.get(key) ?? {};
-    const kv = { key, value: decodeRequestValue(params), createRevision, modRevision: at, version: version + 1 };
+    const kv = { key, value: decodeRequestValue(params).toString(), createRevision, modRevision: at, version: version + 1 };
     this.rows.set(key, lease === undefined ? kv : { ...kv, lease });
     this.#revision = at;
   }
@@ -117,7 +117,7 @@ export class FakeStore {
     const kv = this.rows.get(comparison.key);
     const order =
       comparison.target === 'value'
-        ? kv && compareKeys(kv.value, decodeRequestValue(comparison))
+        ? kv && compareKeys(kv.value, decodeRequestValue(comparison).toString())
         : (kv?.[FIELDS[comparison.target]] ?? 0) - comparison.operand;
     if (order === undefined) return false;
     return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[comparison.result ?? 'equal'];

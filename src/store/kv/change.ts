@@ -1,5 +1,6 @@
 import type { LogIndex, Revision, WallClockTime } from '../../base/brand.ts';
 import type { KeyValue } from './commands.ts';
+import { storedValue } from './memory/value-bytes.ts';
 
 /**
  * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time, and the client's session (null
@@ -38,12 +39,12 @@ export function getChangedKey(change: KeyChange): string {
 
 /**
  * Returns the size of a key's change in UTF-16 units: key and value of the written and of the replaced version. A version thus
- * counts twice: in the change that wrote it and in the one that replaced it.
+ * counts twice: in the change that wrote it and in the one that replaced it. A binary value counts with its bytes.
  */
 export function countKeyChangeUtf16Units(change: KeyChange): number {
   return unitsOfVersion(change.type === 'put' ? change.kv : null) + unitsOfVersion(change.previous);
 }
 
 function unitsOfVersion(kv: KeyValue | null): number {
-  return kv === null ? 0 : kv.key.length + kv.value.length;
+  return kv === null ? 0 : kv.key.length + storedValue(kv).length;
 }

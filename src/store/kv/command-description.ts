@@ -1,8 +1,7 @@
-/** Describes commands of the key-value store, as they are in log entries, as short texts for people. */
-import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { decodeKvCommand } from './command-text.ts';
 import type { KvCommand, RangeQuery, TransactionCommand, TransactionKeyComparison, TransactionOperation } from './commands.ts';
 import { smallestKeyAfter } from './key-order.ts';
+import { bytesOf, isBinary, type StoredValue, storedOperand, storedValue } from './memory/value-bytes.ts';
 
 /**
  * Describes a command in a log entry for people, for example `put user:42 "ann"`. The text is not escaped. It has at most `max`
@@ -44,16 +43,17 @@ function describeTransaction({ compares, success, failure }: TransactionCommand,
 
 const SIGNS = { equal: '=', 'not-equal': '!=', greater: '>', less: '<' } as const;
 
-function describeComparison({ key, target, result, operand }: TransactionKeyComparison, max: number): string {
+function describeComparison(comparison: TransactionKeyComparison, max: number): string {
+  const { key, target, result } = comparison;
   const field = target === 'value' ? key : `${key}.${target}`;
-  return `${field} ${SIGNS[result]} ${typeof operand === 'string' ? quoted(operand, max) : operand}`;
+  return `${field} ${SIGNS[result]} ${target === 'value' ? quoted(storedOperand(comparison), max) : comparison.operand}`;
 }
 
 function describeOperation(operation: TransactionOperation, max: number): string {
   switch (operation.type) {
     case 'put': {
       const lease = operation.lease === null ? '' : ` with lease ${operation.lease}`;
-      return `put ${operation.key} ${quoted(operation.value, max)}${lease}`;
+      return `put ${operation.key} ${quoted(storedValue(operation), max)}${lease}`;
     }
     case 'delete':
       return `delete ${describeRange({ ...operation, prefix: null })}`;
@@ -68,8 +68,8 @@ function describeRange({ start, end, prefix }: Pick<RangeQuery, 'start' | 'end' 
   return `from ${start === '' ? 'the first key' : start} ${end === null ? 'on' : `to ${end}`}`;
 }
 
-function quoted(value: string, max: number): string {
-  return isNonUtf8ByteText(value) ? `(${textToBytes(value).length} bytes)` : `"${cut(value, max)}"`;
+function quoted(value: StoredValue, max: number): string {
+  return isBinary(value) ? `(${bytesOf(value).length} bytes)` : `"${cut(value.toString(), max)}"`;
 }
 
 /** Truncates text to `max` UTF-16 units, including the ellipsis, without splitting a character. */

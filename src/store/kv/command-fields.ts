@@ -1,17 +1,12 @@
-/**
- * Reads and writes the fields of a key-value command in a log entry: numbers followed by a space, and texts preceded by their
- * length.
- */
-import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
+import { bytesOf, isBinary, type StoredValue, ValueBytes } from './memory/value-bytes.ts';
 
 /**
  * Encodes a value for the text of a log entry, as its length and its text. Bytes that are not UTF-8 become `- `, a length and
  * base64.
  */
-export function encodeKvCommandValueField(value: string): string {
-  if (!isNonUtf8ByteText(value)) return `${value.length} ${value}`;
-  const text = textToBytes(value).toString('base64');
-  return `- ${text.length} ${text}`;
+export function encodeKvCommandValueField(value: StoredValue): string {
+  const text = isBinary(value) ? bytesOf(value).toString('base64') : value.toString();
+  return `${isBinary(value) ? '- ' : ''}${text.length} ${text}`;
 }
 
 /**
@@ -88,13 +83,13 @@ export class KvCommandFieldReader {
   }
 
   /** Reads a value that `encodeKvCommandValueField` wrote into the text of a command. */
-  value(): string {
+  value(): StoredValue {
     const isBase64 = this.dash();
     const text = this.take(this.number()) ?? '';
     if (!isBase64) return text;
     const bytes = Buffer.from(text, 'base64');
-    const value = bytesToText(bytes);
-    return isNonUtf8ByteText(value) && bytes.toString('base64') === text ? value : (this.#fail() ?? '');
+    const value = new ValueBytes(bytes);
+    return !value.isText && bytes.toString('base64') === text ? value : (this.#fail() ?? '');
   }
 
   /** Reads a field of the encoded command that is a bit set of flags; values above `all` are invalid. */

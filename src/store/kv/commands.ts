@@ -1,4 +1,5 @@
 import type { Revision } from '../../base/brand.ts';
+import { type StoredValue, withValue } from './memory/value-bytes.ts';
 
 /** Identifies one write of one client, so that a retry gets the first reply and is not applied again (dissertation §6.3). */
 export interface SessionRequestId {
@@ -161,9 +162,30 @@ export interface KeyValue {
   readonly lease?: number | undefined;
 }
 
-/** Returns `kv` with the given lease id; 0 means no lease. */
-export function attachLeaseToKeyValue(kv: KeyValue, lease: number): KeyValue {
-  return lease === 0 ? kv : { ...kv, lease };
+/** `lease` is 0 for none. */
+export function createKeyValue(
+  key: string,
+  value: StoredValue,
+  createRevision: Revision,
+  modRevision: Revision,
+  version: number,
+  lease: number,
+): KeyValue {
+  if (typeof value === 'string') {
+    return lease === 0
+      ? { key, value, createRevision, modRevision, version }
+      : { key, value, createRevision, modRevision, version, lease };
+  }
+  return Object.assign(
+    withValue({ key }, 'value', value),
+    { createRevision, modRevision, version },
+    lease === 0 ? {} : { lease },
+  );
+}
+
+/** Copies a key with another value, without reading its own. */
+export function replaceValue({ key, createRevision, modRevision, version, lease = 0 }: KeyValue, value: string): KeyValue {
+  return createKeyValue(key, value, createRevision, modRevision, version, lease);
 }
 
 /**

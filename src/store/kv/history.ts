@@ -3,6 +3,8 @@
  * to list the versions of a key, and to send watchers the changes they missed. A revision is dropped with all its changes. The
  * limits count only the changes themselves, so the same log gives the same history. Snapshots contain no history: after loading
  * one, a store knows only later changes.
+ *
+ * Watches may hold revisions that are compacted for reads. So they get even a revision that is larger than the whole history.
  */
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
@@ -13,6 +15,12 @@ import { MultiChangeRevisionIndex } from './memory/multi-change-revisions.ts';
 import { PackedKeyChanges } from './memory/packed-changes.ts';
 
 export type { KeyChange, KeyChangeOrigin } from './change.ts';
+
+import { replaceValue } from './commands.ts';
+import { compareKeys, rankIn } from './key-order.ts';
+import { storedValue } from './memory/value-bytes.ts';
+import { KeyLog } from './past/key-log.ts';
+import { isInRange, type KeyRangeBounds } from './range.ts';
 
 /** A version of a key, or its deletion. `origin` is null if the history has dropped the change that wrote this version. */
 export type KeyVersion =
@@ -55,6 +63,18 @@ export type ReadonlyRevisionHistory = Omit<RevisionHistory, 'add' | 'compact' | 
  */
 const FORGOTTEN_AT_ONCE = 1_024;
 
+/** A hold ends once this much is written during it, in UTF-16 units. Replaced values do not count: they were in memory before. */
+const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
+const UNITS_PER_HELD_CHANGE = 256;
+/** A revision with more changes keeps its sorted keys once they were needed. */
+const MAX_UNSORTED = 8;
+
+/** The keys of a revision in order, and the index of each key's change. */
+interface SortedKeys {
+  readonly keys: readonly string[];
+  readonly order: readonly number[];
+}
+
 /** The key changes of one revision as objects: the change itself if there is only one, else an array. */
 type LooseRevision = KeyChange | readonly KeyChange[];
 
@@ -75,8 +95,16 @@ export class RevisionHistory {
   #base: Revision;
   /** Revision up to which the history is compacted. Some of these changes may still be in memory. */
   #compacted: Revision;
+  /** The changes after this revision count toward the limits. Those from `#base` up to it are in memory only for a hold. */
+  #floor: Revision;
   #newest: Revision;
   #units = 0;
+  #changes = 0;
+  #hold = Number.POSITIVE_INFINITY;
+  #heldUnits = 0;
+  readonly #created = new KeyLog();
+  readonly #deleted = new KeyLog();
+  readonly #sorted = new Map<number, SortedKeys>();
   /** Keys whose newest change is a deletion that is still in the history, with the revision of the deletion. */
   readonly #deletions = new Map<string, Revision>();
 
@@ -84,13 +112,25 @@ export class RevisionHistory {
   constructor(from: Revision, limits: RevisionHistoryLimits = HISTORY_LIMITS) {
     this.#limits = limits;
     this.#base = from;
+    this.#floor = from;
     this.#compacted = from;
     this.#newest = from;
   }
 
   /** The oldest revision at which the store can be read, because the history has all changes since then. */
   get compactedBelow(): Revision {
-    return this.#base > this.#compacted ? this.#base : this.#compacted;
+    return this.#floor > this.#compacted ? this.#floor : this.#compacted;
+  }
+
+  /** The changes after this revision can be listed. It is below `compactedBelow` only during a hold. */
+  get heldAfter(): number {
+    return Math.max(this.#base, Math.min(this.#hold, this.compactedBelow));
+  }
+
+  /** Keeps the changes after `revision` in memory, up to MAX_HELD_UNITS. Replaces the last hold; null ends it. */
+  hold(revision: number | null): void {
+    this.#hold = revision ?? Number.POSITIVE_INFINITY;
+    this.#release();
   }
 
   get newest(): Revision {
@@ -104,17 +144,20 @@ export class RevisionHistory {
 
   /** Number of key changes in revision `at`; 0 if the revision is compacted or in the future. */
   countOf(at: number): number {
-    if (at <= this.compactedBelow || at > this.#newest) return 0;
+    return at <= this.heldAfter || at > this.#newest ? 0 : this.#countOf(at);
+  }
+
+  #countOf(at: number): number {
     const loose = this.#looseAt(at);
     if (loose === undefined) return this.#packedPlaceOf(at + 1) - this.#packedPlaceOf(at);
     return isSeveral(loose) ? loose.length : 1;
   }
 
-  /** Returns one key change of revision `at`. `which` is its index, from 0 and below `countOf(at)`. */
-  changeOf(at: number, which: number): KeyChange {
+  /** Returns one key change of revision `at`. `which` is its index, from 0 and below `countOf(at)`. With `keysOnly` values may be empty. */
+  changeOf(at: number, which: number, keysOnly = false): KeyChange {
     const loose = this.#looseAt(at);
     const change = loose === undefined || isSeveral(loose) ? loose?.[which] : loose;
-    return change ?? this.#packed.get(this.#packedPlaceOf(at) + which, asRevision(at));
+    return change ?? this.#packed.get(this.#packedPlaceOf(at) + which, asRevision(at), keysOnly);
   }
 
   /** Returns the key changes of revision `at`, in order; empty if the revision is compacted or in the future. */
@@ -122,21 +165,28 @@ export class RevisionHistory {
     return Array.from({ length: this.countOf(at) }, (_, which) => this.changeOf(at, which));
   }
 
-  /** Iterates over the key changes after revision `at`, the newest first. Skips keys for which `isWanted` returns false. */
-  *changesSince(at: number, isWanted: (key: string) => boolean): IterableIterator<KeyChange> {
-    const last = Math.max(at, this.compactedBelow);
-    let each: number = this.#newest;
-    for (; each > last; each -= 1) {
-      const loose = this.#looseAt(each);
-      if (loose === undefined) break;
-      for (const change of isSeveral(loose) ? loose.toReversed() : [loose]) if (isWanted(getChangedKey(change))) yield change;
+  /** Iterates over the key changes, the newest first. Their values may be empty. */
+  *recentChanges(): IterableIterator<KeyChange> {
+    for (let at: number = this.#newest; at > this.compactedBelow; at -= 1) {
+      for (let which = this.#countOf(at) - 1; which >= 0; which -= 1) yield this.changeOf(at, which, true);
     }
-    let place = this.#packedPlaceOf(each + 1) - 1;
-    for (; each > last; each -= 1) {
-      for (const first = this.#packedPlaceOf(each); place >= first; place -= 1) {
-        if (isWanted(this.#packed.keyAt(place))) yield this.#packed.get(place, asRevision(each));
-      }
-    }
+  }
+
+  /** The keys that revision `at` changed, sorted. */
+  keysOf(at: number): readonly string[] {
+    return this.countOf(at) === 1 ? [this.#keyOf(at, 0)] : this.#sortedKeys(at).keys;
+  }
+
+  /** The indexes of those changes of revision `at` whose keys are in the range, ascending. */
+  select(at: number, range: KeyRangeBounds): readonly number[] {
+    if (this.countOf(at) === 1) return isInRange(this.#keyOf(at, 0), range) ? [0] : [];
+    const { keys, order } = this.#sortedKeys(at);
+    return order.slice(rankIn(keys, range.start), rankIn(keys, range.end)).sort((a, b) => a - b);
+  }
+
+  /** The keys that were created and deleted after revision `at`, as sorted runs. */
+  keysSince(at: Revision): Record<'created' | 'deleted', readonly (readonly string[])[]> {
+    return { created: this.#created.since(at), deleted: this.#deleted.since(at) };
   }
 
   /**
@@ -145,9 +195,7 @@ export class RevisionHistory {
    */
   shared(kv: KeyValue): KeyValue {
     const loose = this.#looseAt(kv.modRevision);
-    if (loose === undefined) return kv;
-    const change = isSeveral(loose) ? loose.find((each) => getChangedKey(each) === kv.key) : loose;
-    return change?.type === 'put' ? change.kv : kv;
+    return loose === undefined || isSeveral(loose) || loose.type !== 'put' ? kv : loose.kv;
   }
 
   /** Returns the revision that deleted `key`, if the deletion is the key's newest change and still in the history; else null. */
@@ -164,16 +212,17 @@ export class RevisionHistory {
     const [first] = changes;
     assert(first?.revision === this.#newest + 1, 'every revision has changes', () => [this.#newest, first?.revision]);
     const most = Math.max(1, this.#limits.changes);
-    while (this.#base < this.#newest && this.#changes + changes.length > most) this.#forgetOldest();
+    while (this.#floor < this.#newest && this.#changes + changes.length > most) this.#raiseFloor();
     // A revision with a single key change is stored without an array: with the array, each put would take a twentieth more time.
     this.#loose.push(changes.length === 1 ? first : changes);
     this.#looseChanges += changes.length;
     this.#newest = first.revision;
     for (const change of changes) this.#note(change);
-    while (this.#units > this.#limits.units) this.#forgetOldest();
-    if (this.#base < this.#compacted) this.#forgetCompacted();
+    while (this.#units > this.#limits.units) this.#raiseFloor();
+    this.#forgetCompacted();
     const { loose = LIMITS.looseChanges } = this.#limits;
-    if (this.#looseChanges > 2 * loose) this.#packAllBut(loose);
+    // Changes that are only held are soon dropped, so they are not packed.
+    if (this.#looseChanges > 2 * loose && this.#looseAt(this.#floor) === undefined) this.#packAllBut(loose);
   }
 
   /** Compacts the history up to and including revision `at`: these changes can no longer be read. */
@@ -188,17 +237,19 @@ export class RevisionHistory {
    * Returns the version that `key` had at revision `at`, which must not be below `compactedBelow`; null if it did not exist.
    * `now` is its present version.
    */
-  at(key: string, now: KeyValue | null, at: Revision): KeyValue | null {
-    for (const version of this.versionsOf(key, now)) {
-      if (version.revision <= at) return version.type === 'put' ? version.kv : null;
-    }
-    return null;
+  at(key: string, now: KeyValue | null, at: Revision, keysOnly = false): KeyValue | null {
+    const change = this.#firstChangeAfter(at, key, now, keysOnly);
+    const kv = change === null ? now : change.previous;
+    return keysOnly && kv !== null ? replaceValue(kv, '') : kv;
   }
 
-  /** Iterates over the versions of a key that the history knows, newest first. `now` is the key's present version. */
-  *versionsOf(key: string, now: KeyValue | null): IterableIterator<KeyVersion> {
-    for (let at = now?.modRevision ?? this.deletionOf(key), kv = now; at !== null; ) {
-      const change = this.#changeOfKey(at, key);
+  /** Iterates over the known versions of a key before a revision, newest first. `now` is the key's present version. */
+  *versionsOf(key: string, now: KeyValue | null, before: Revision | null): IterableIterator<KeyVersion> {
+    const later = before === null ? null : this.#firstChangeAfter(Math.max(before - 1, this.compactedBelow), key, now, false);
+    let kv = later === null ? now : later.previous;
+    let at = later === null ? (now?.modRevision ?? this.deletionOf(key)) : earlierOf(later);
+    while (at !== null && (before === null || at < before)) {
+      const change = at <= this.compactedBelow ? null : this.changeOf(at, this.#whichOf(at, key));
       if (change === null) {
         if (kv !== null) yield { type: 'put', revision: at, kv, origin: null };
         return;
@@ -206,14 +257,24 @@ export class RevisionHistory {
       const { origin, previous } = change;
       if (change.type === 'put') yield { type: 'put', revision: at, kv: change.kv, origin };
       else yield { type: 'delete', revision: at, key, origin };
-      at = previous?.modRevision ?? (change.type === 'put' ? change.deletedAt : null);
+      at = earlierOf(change);
       kv = previous;
     }
   }
 
-  /** Number of key changes that the history has in memory. */
-  get #changes(): number {
-    return this.#packed.length + this.#looseChanges;
+  /** Follows the changes of one key back to `after`, and decodes only the last of them. */
+  #firstChangeAfter(after: number, key: string, now: KeyValue | null, keysOnly: boolean): KeyChange | null {
+    let at: number | null = now?.modRevision ?? this.deletionOf(key);
+    if (at === null || at <= after) return null;
+    for (;;) {
+      const which = this.#whichOf(at, key);
+      const isPacked: boolean = this.#looseAt(at) === undefined;
+      const earlier: number | null = isPacked
+        ? this.#packed.earlierAt(this.#packedPlaceOf(at) + which)
+        : earlierOf(this.changeOf(at, which));
+      if (earlier === null || earlier <= after) return this.changeOf(at, which, keysOnly);
+      at = earlier;
+    }
   }
 
   /**
@@ -230,12 +291,26 @@ export class RevisionHistory {
     return at - this.#base - 1 + this.#packedMulti.extraChangesBefore(at);
   }
 
-  #changeOfKey(at: number, key: string): KeyChange | null {
-    const count = this.countOf(at);
-    for (let which = 0; which < count; which += 1) {
-      if (count === 1 || this.#keyOf(at, which) === key) return this.changeOf(at, which);
+  /** The index of the change of `key`, which revision `at` must have. */
+  #whichOf(at: number, key: string): number {
+    const count = this.#countOf(at);
+    if (count > MAX_UNSORTED) {
+      const { keys, order } = this.#sortedKeys(at);
+      return order[rankIn(keys, key)] ?? 0;
     }
-    return null;
+    let which = 0;
+    while (which < count - 1 && this.#keyOf(at, which) !== key) which += 1;
+    return which;
+  }
+
+  #sortedKeys(at: number): SortedKeys {
+    const known = this.#sorted.get(at);
+    if (known !== undefined) return known;
+    const keys = Array.from({ length: this.countOf(at) }, (_, which) => this.#keyOf(at, which));
+    const order = keys.map((_, which) => which).sort((a, b) => compareKeys(keys[a] ?? '', keys[b] ?? ''));
+    const sorted = { keys: order.map((which) => keys[which] ?? ''), order };
+    if (keys.length > MAX_UNSORTED) this.#sorted.set(at, sorted);
+    return sorted;
   }
 
   /** Returns the key of a change in the history without decoding the whole change. */
@@ -246,8 +321,15 @@ export class RevisionHistory {
 
   #note(change: KeyChange): void {
     this.#units += countKeyChangeUtf16Units(change);
-    if (change.type === 'delete') this.#deletions.set(change.key, change.revision);
-    else if (this.#deletions.size > 0) this.#deletions.delete(change.kv.key);
+    this.#changes += 1;
+    this.#heldUnits += UNITS_PER_HELD_CHANGE + (change.type === 'put' ? change.kv.key.length + storedValue(change.kv).length : 0);
+    if (change.type === 'delete') {
+      this.#deletions.set(change.key, change.revision);
+      this.#deleted.add(change.key, change.revision);
+    } else if (change.previous === null) {
+      if (this.#deletions.size > 0) this.#deletions.delete(change.kv.key);
+      this.#created.add(change.kv.key, change.revision);
+    }
   }
 
   #packAllBut(most: number): void {
@@ -267,8 +349,28 @@ export class RevisionHistory {
   }
 
   #forgetCompacted(): void {
-    const end = Math.min(this.#compacted, this.#base + FORGOTTEN_AT_ONCE);
+    const end = Math.min(this.#compacted, this.#floor + FORGOTTEN_AT_ONCE);
+    while (this.#floor < end) this.#raiseFloor();
+    this.#release();
+  }
+
+  #raiseFloor(): void {
+    const at = asRevision(this.#floor + 1);
+    const count = this.#countOf(at);
+    const place = this.#looseAt(at) === undefined ? this.#packedPlaceOf(at) : null;
+    for (let which = 0; which < count; which += 1) {
+      this.#units -= place === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(place + which);
+    }
+    this.#changes -= count;
+    this.#floor = at;
+    this.#created.compact(at);
+    this.#deleted.compact(at);
+  }
+
+  #release(): void {
+    const end = this.#heldUnits > MAX_HELD_UNITS ? this.#floor : Math.min(this.#floor, this.#hold);
     while (this.#base < end) this.#forgetOldest();
+    if (this.#base === this.#floor) this.#heldUnits = 0;
   }
 
   #forgetOldest(): void {
@@ -276,6 +378,7 @@ export class RevisionHistory {
     assert(oldest <= this.#newest, 'what is kept can be forgotten', () => [oldest, this.#newest]);
     if (this.#packed.length === 0) this.#forgetLoose(oldest);
     else this.#forgetPacked(oldest);
+    if (this.#sorted.size > 0) this.#sorted.delete(oldest);
     this.#base = oldest;
   }
 
@@ -284,7 +387,6 @@ export class RevisionHistory {
     const changes = loose === undefined || isSeveral(loose) ? (loose ?? []) : [loose];
     this.#looseChanges -= changes.length;
     for (const change of changes) {
-      this.#units -= countKeyChangeUtf16Units(change);
       if (change.type === 'delete') this.#forgetDeletion(change.key, oldest);
     }
   }
@@ -292,7 +394,6 @@ export class RevisionHistory {
   #forgetPacked(oldest: Revision): void {
     for (let left = this.#packedPlaceOf(oldest + 1); left > 0; left -= 1) {
       if (this.#packed.isDelete(0)) this.#forgetDeletion(this.#packed.keyAt(0), oldest);
-      this.#units -= this.#packed.unitsAt(0);
       this.#packed.dropFirst();
     }
     this.#packedMulti.remove(oldest);
@@ -301,4 +402,9 @@ export class RevisionHistory {
   #forgetDeletion(key: string, revision: Revision): void {
     if (this.#deletions.get(key) === revision) this.#deletions.delete(key);
   }
+}
+
+/** The revision of the same key's change before this one; null if none is known. */
+function earlierOf(change: KeyChange): Revision | null {
+  return change.previous?.modRevision ?? (change.type === 'put' ? change.deletedAt : null);
 }

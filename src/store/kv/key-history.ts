@@ -3,7 +3,7 @@ import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KeyValue } from './commands.ts';
 import type { KeyVersion, ReadonlyRevisionHistory } from './history.ts';
-import { DEFAULT_RANGE_LIMITS, maxJsonStringBytes, type RangeLimits } from './range.ts';
+import { DEFAULT_RANGE_LIMITS, maxJsonStringBytes, type RangeLimits, responseBytes } from './range.ts';
 
 export interface KeyHistoryQuery {
   readonly key: string;
@@ -40,9 +40,8 @@ export function readKeyHistory(
   const versions: KeyVersion[] = [];
   let bytes = 0;
   let more = false;
-  for (const version of history.versionsOf(key, now)) {
-    if (before !== null && version.revision >= before) continue;
-    bytes += maxJsonStringBytes(key) + (version.type === 'put' ? maxJsonStringBytes(version.kv.value) : 0);
+  for (const version of history.versionsOf(key, now, before)) {
+    bytes += version.type === 'put' ? responseBytes(version.kv) : maxJsonStringBytes(key);
     more = versions.length >= maxRows || (bytes > limits.bytes && versions.length > 0);
     if (more) break;
     versions.push(version);

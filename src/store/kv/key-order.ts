@@ -10,6 +10,9 @@ import { LIMITS } from '../../base/limits.ts';
  */
 const FIRST_DISPUTED_UNIT = 0xd800;
 const FIRST_AFTER_SURROGATES = 0xe000;
+const DISPUTED_UNIT = /[\ud800-\uffff]/;
+/** From this length on, a regular expression and `<` are faster than a loop. */
+const LONG_KEY_UNITS = 32;
 
 /**
  * Compares two keys by their UTF-8 bytes and returns a negative number, zero or a positive number. Strings with lone
@@ -18,6 +21,7 @@ const FIRST_AFTER_SURROGATES = 0xe000;
 export function compareKeys(a: string, b: string): number {
   if (a === b) return 0;
   const shared = Math.min(a.length, b.length);
+  if (shared > LONG_KEY_UNITS && (canCompareAsUtf16(a) || canCompareAsUtf16(b))) return a < b ? -1 : 1;
   for (let i = 0; i < shared; i += 1) {
     const left = a.charCodeAt(i);
     const right = b.charCodeAt(i);
@@ -38,8 +42,25 @@ function rank(unit: number): number {
  * `compareKeys`.
  */
 export function canCompareAsUtf16(key: string): boolean {
+  if (key.length > LONG_KEY_UNITS) return !DISPUTED_UNIT.test(key);
   for (let i = 0; i < key.length; i += 1) if (key.charCodeAt(i) >= FIRST_DISPUTED_UNIT) return false;
   return true;
+}
+
+/** Binary search: the first index in [from, to) for which `isBefore` is false, or `to`. */
+export function bisect(from: number, to: number, isBefore: (at: number) => boolean): number {
+  let low = from;
+  for (let high = to; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The number of `sorted` keys before `bound`; null is after all keys. */
+export function rankIn(sorted: readonly string[], bound: string | null): number {
+  return bound === null ? sorted.length : bisect(0, sorted.length, (at) => compareKeys(sorted[at] ?? '', bound) < 0);
 }
 
 export function smallestKeyAfter(key: string): string {

@@ -28,7 +28,8 @@ import {
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
 import { compareKeys } from './key-order.ts';
 import { type Lease, LeaseTable } from './leases.ts';
-import { readRangeAtRevision } from './past-range.ts';
+import { type StoredValue, storedValue } from './memory/value-bytes.ts';
+import { readRangeAtRevision } from './past/past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type RangeLimits, readCurrentRange } from './range.ts';
 import { type KvRevisionView, PinnedRevisionView } from './revision-view.ts';
@@ -167,13 +168,13 @@ export class KvStateMachine {
   }
 
   range(query: RangeQuery, limits: RangeLimits = DEFAULT_RANGE_LIMITS): RangeResult {
-    return readCurrentRange(this.#versions.newest, query, limits, this.#revision);
+    return readCurrentRange(this.#versions, query, limits, this.#revision);
   }
 
   /** Reads a range of keys as they were at revision `at`; throws like `getAt`. */
   rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): RangeResult {
     this.#checkKnown(at);
-    return readRangeAtRevision(this.#versions.newest, this.#history, query, limits, at);
+    return readRangeAtRevision(this.#versions, this.#history, query, limits, at);
   }
 
   /**
@@ -311,8 +312,7 @@ export class KvStateMachine {
   }
 
   #evaluate(command: TransactionCommand): EvaluatedTransaction | KvCommandRefusalReason {
-    const get = (key: string): KeyValue | null => this.#versions.get(key);
-    return evaluateTransaction({ get, list: this.#versions.newest, leases: this.leases, next: this.#next }, command);
+    return evaluateTransaction({ versions: this.#versions, leases: this.leases, next: this.#next }, command);
   }
 
   #transact(command: TransactionCommand, origin: KeyChangeOrigin): AppliedCommandResult {
@@ -320,8 +320,8 @@ export class KvStateMachine {
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
     const { changed, results, succeeded } = evaluated;
     const changes: KeyChange[] = [];
-    for (const [key, { kv }] of changed) {
-      const change = kv === null ? this.#delete(key, origin) : this.#put(key, kv.value, origin, kv.lease);
+    for (const [key, kv] of changed) {
+      const change = kv === null ? this.#delete(key, origin) : this.#put(key, storedValue(kv), origin, kv.lease);
       if (change !== null) changes.push(change);
     }
     this.#commit(changes);
@@ -360,7 +360,7 @@ export class KvStateMachine {
   }
 
   /** Writes a key. This is a change even if the value stays the same. The key is detached from its previous lease. */
-  #put(key: string, value: string, origin: KeyChangeOrigin, lease = 0): KeyChange {
+  #put(key: string, value: StoredValue, origin: KeyChangeOrigin, lease = 0): KeyChange {
     const revision = this.#next;
     const { kv, previous } = this.#versions.put(key, value, revision, lease);
     if (previous?.lease !== undefined) this.#leases.detach(previous.lease, kv.key);

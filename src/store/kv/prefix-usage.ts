@@ -1,16 +1,8 @@
 /** Measures the number of keys, bytes and recent writes for each key prefix, one level of the key hierarchy at a time. */
 import { getChangedKey } from './change.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { compareKeys, prefixRangeEnd, utf8ByteLength } from './key-order.ts';
-
-/** The store's sorted keys, accessible by their rank. Each call takes O(log n) steps. */
-export interface KeyRankIndex {
-  readonly size: number;
-  /** Returns the number of keys in the store before `key`. */
-  rank(key: string): number;
-  /** Returns the key that has `rank` keys before it, with the size of its value in bytes. */
-  at(rank: number): { readonly key: string; readonly valueBytes: number };
-}
+import { compareKeys, prefixRangeEnd } from './key-order.ts';
+import type { KeyRankIndex } from './versions.ts';
 
 export interface PrefixUsage {
   /**
@@ -93,7 +85,7 @@ function estimateBytes(keys: KeyRankIndex, from: number, to: number): number {
   let bytes = 0;
   for (let i = 0; i < sampled; i += 1) {
     const { key, valueBytes } = keys.at(from + Math.floor((i * count) / sampled));
-    bytes += utf8ByteLength(key) + valueBytes;
+    bytes += Buffer.byteLength(key) + valueBytes;
   }
   return Math.round((bytes / Math.max(1, sampled)) * count);
 }
@@ -107,7 +99,7 @@ function countRecentWrites(history: ReadonlyRevisionHistory, parent: string, sep
   const byPrefix = new Map<string, PrefixWrites>();
   let looked = 0;
   let since: number | null = null;
-  for (const change of history.changesSince(history.compactedBelow, () => true)) {
+  for (const change of history.recentChanges()) {
     if (looked === RECENT_WRITES) break;
     looked += 1;
     since = change.origin.time;

@@ -18,7 +18,7 @@
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
-import { bytesToText, isNonUtf8ByteText } from '../../base/byte-text.ts';
+import { bytesToJson, isNonUtf8ByteText, isUtf8, textToBytes } from '../../base/byte-text.ts';
 import type { KvCommandReply } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
@@ -107,12 +107,12 @@ export class SnapshotChunkEncoder {
   }
 
   reply(sequence: number, reply: KvCommandReply): void {
-    const text = JSON.stringify(reply);
-    const bytes = Buffer.byteLength(text);
+    const parts = replyJson(reply);
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     this.#begin(REPLY, sequence, bytes);
     this.#count(sequence);
     this.#end = this.#bytes.writeUInt32LE(bytes, this.#end);
-    this.#end += this.#bytes.write(text, this.#end, 'utf8');
+    for (const part of parts) this.#end += part.copy(this.#bytes, this.#end);
   }
 
   transactions(userCompactedBelow: number): void {
@@ -142,6 +142,21 @@ export class SnapshotChunkEncoder {
       ? this.#bytes.writeBigUInt64LE(BigInt(value), this.#end)
       : this.#bytes.writeUIntLE(value, this.#end, SHORT_BYTES);
   }
+}
+
+/** Stands for a binary value. No other text of a reply has a lone surrogate. */
+const PLACEHOLDER = '\ud800';
+
+/** The bytes of `JSON.stringify(reply)`, in parts. */
+function replyJson(reply: KvCommandReply): readonly Buffer[] {
+  if (reply.type !== 'transaction' && reply.type !== 'cas') return [Buffer.from(JSON.stringify(reply))];
+  const values: Buffer[] = [];
+  const text = JSON.stringify(reply, (_, field: unknown) => {
+    if (typeof field !== 'string' || !isNonUtf8ByteText(field)) return field;
+    values.push(bytesToJson(textToBytes(field)));
+    return PLACEHOLDER;
+  });
+  return text.split(JSON.stringify(PLACEHOLDER)).flatMap((part, at) => [Buffer.from(part), ...values.slice(at, at + 1)]);
 }
 
 /**
@@ -224,7 +239,7 @@ function readKey(
   record.keyAt = ascii ? keyAt : null;
   if (lease !== null) {
     record.lease = lease;
-    record.isText = !isNonUtf8ByteText(bytesToText(bytes.subarray(valueAt, valueAt + valueBytes)));
+    record.isText = isUtf8(bytes.subarray(valueAt, valueAt + valueBytes));
   }
   reader.key(key, record, page);
   return valueAt + valueBytes;

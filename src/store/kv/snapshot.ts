@@ -4,6 +4,7 @@
  * copies a session before it changes.
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { smallestKeyAfter } from './key-order.ts';
 import type { Lease } from './leases.ts';
 import { createEmptyStateMachineParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
@@ -20,6 +21,8 @@ export interface SnapshotCountsAndHash {
   readonly hash: number;
 }
 
+/** A chunk ends within a session only above this size, so that all releases write ordinary sessions alike. */
+const MAX_SESSION_CHUNK_BYTES = 2 * LIMITS.snapshotChunkBytes;
 const NOT_YET = Buffer.alloc(0);
 
 /** The chunks of one snapshot. Dispose of it after use: until then the store keeps old versions for it. */
@@ -86,18 +89,17 @@ class PinnedCut implements SnapshotChunkSource {
   }
 
   #takeSession(): void {
-    const reply = this.#replies.pop();
-    if (reply !== undefined) {
+    if (this.#replies.length === 0) {
+      const { done, value } = this.#sessions.next();
+      this.#sessionsDone = done === true;
+      if (done === true) return;
+      this.#writer.session(value);
+      this.#replies = value.replies.toReversed();
+    }
+    for (let reply = this.#replies.pop(); reply !== undefined; reply = this.#replies.pop()) {
       this.#writer.reply(...reply);
-      return;
+      if (this.#writer.size > MAX_SESSION_CHUNK_BYTES) return;
     }
-    const { done, value } = this.#sessions.next();
-    if (done === true) {
-      this.#sessionsDone = true;
-      return;
-    }
-    this.#writer.session(value);
-    this.#replies = value.replies.toReversed();
   }
 
   #takeLease(): void {

@@ -1,6 +1,5 @@
-/** Hashes the parts of the store's state: each key, session, kept reply and lease, and the revision. */
-import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import type { KeyValue, KvCommandRefusalReason, KvCommandReply, TransactionOperationResult } from './commands.ts';
+import { bytesOf, isBinary, type StoredValue, storedValue } from './memory/value-bytes.ts';
 import { StateHasher, type StateHashSum } from './state-hash.ts';
 
 /** First input of the hash of each part of the store's state, so that parts of different kinds never have equal input. */
@@ -37,21 +36,22 @@ export function hashKeyValue(kv: KeyValue): StateHasher {
   return hash;
 }
 
-function addKeyValue({ key, value, createRevision, modRevision, version, lease = 0 }: KeyValue): void {
+function addKeyValue(kv: KeyValue): void {
+  const { key, createRevision, modRevision, version, lease = 0 } = kv;
   hash.text(key);
-  addValue(value);
+  addValue(storedValue(kv));
   hash.number(createRevision);
   hash.number(modRevision);
   hash.number(version);
   if (lease !== 0) hash.number(lease);
 }
 
-function addValue(value: string): void {
-  if (!isNonUtf8ByteText(value)) {
+function addValue(value: StoredValue): void {
+  if (typeof value === 'string' && !isBinary(value)) {
     hash.text(value);
     return;
   }
-  const { buffer, byteOffset, byteLength } = textToBytes(value);
+  const { buffer, byteOffset, byteLength } = bytesOf(value);
   hash.bytes(new DataView(buffer, byteOffset, byteLength), 0, byteLength);
 }
 

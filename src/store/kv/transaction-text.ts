@@ -18,6 +18,7 @@ import type {
   TransactionKeyComparison,
   TransactionOperation,
 } from './commands.ts';
+import { storedOperand, storedValue, withValue } from './memory/value-bytes.ts';
 
 const TARGETS: ReadonlyMap<string, TransactionKeyComparison['target']> = new Map([
   ['v', 'value'],
@@ -50,15 +51,15 @@ export function encodeTransactionBody({ compares, success, failure }: Transactio
 }
 
 function comparisonText(comparison: TransactionKeyComparison): string {
-  const { key, result, target, operand } = comparison;
-  const value = target === 'value' ? encodeKvCommandValueField(operand) : `${operand} `;
+  const { key, result, target } = comparison;
+  const value = target === 'value' ? encodeKvCommandValueField(storedOperand(comparison)) : `${comparison.operand} `;
   return `${signOf(TARGETS, target)} ${signOf(RESULTS, result)} ${key.length} ${key}${value}`;
 }
 
 function operationText(operation: TransactionOperation): string {
   switch (operation.type) {
     case 'put':
-      return `p ${operation.lease ?? '-'} ${operation.key.length} ${operation.key}${encodeKvCommandValueField(operation.value)}`;
+      return `p ${operation.lease ?? '-'} ${operation.key.length} ${operation.key}${encodeKvCommandValueField(storedValue(operation))}`;
     case 'delete':
       return `d ${operation.start.length} ${operation.end?.length ?? '-'} ${operation.start}${operation.end ?? ''}`;
     case 'range': {
@@ -104,7 +105,9 @@ function readComparison(fields: KvCommandFieldReader): TransactionKeyComparison 
   const key = fields.key(fields.number());
   if (target === null || result === null || key === null) return null;
   const comparison: TransactionKeyComparison =
-    target === 'value' ? { key, result, target, operand: fields.value() } : { key, result, target, operand: fields.number() };
+    target === 'value'
+      ? withValue({ key, result, target }, 'operand', fields.value())
+      : { key, result, target, operand: fields.number() };
   return fields.hasFailed ? null : comparison;
 }
 
@@ -119,7 +122,7 @@ function readPut(fields: KvCommandFieldReader): TransactionOperation | null {
   const lease = fields.numberOrDash();
   const key = fields.key(fields.number());
   const value = fields.value();
-  return key === null ? null : { type: 'put', key: createFlatKeyString(key), value, lease };
+  return key === null ? null : withValue({ type: 'put', key: createFlatKeyString(key), lease }, 'value', value);
 }
 
 function readDelete(fields: KvCommandFieldReader): TransactionOperation | null {

@@ -3,38 +3,36 @@
  */
 
 import type { Revision } from '../../base/brand.ts';
-import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type {
   KeyValue,
   KvCommandRefusalReason,
   RangeQuery,
-  RangeResult,
   TransactionCommand,
   TransactionKeyComparison,
   TransactionOperation,
   TransactionOperationResult,
 } from './commands.ts';
-import { compareKeys } from './key-order.ts';
+import { replaceValue } from './commands.ts';
+import { compareKeys, singleKeyRange } from './key-order.ts';
 import type { Lease } from './leases.ts';
+import { bytesOf, type StoredValue, storedOperand, storedValue } from './memory/value-bytes.ts';
 import {
+  isInRange,
   type KeyRangeBounds,
-  maxKeyValueJsonBytes,
-  type RangeLimits,
-  readCurrentRange,
-  readRangeWithOverlay,
+  maxJsonStringBytes,
+  maxRangeRows,
+  type RankSpan,
+  ranksOf,
   resolveKeyRange,
-  type SkipListOverlayEntry,
 } from './range.ts';
-import type { ReadonlySkipList } from './skip-list.ts';
-import { createKeyValueAfterPut } from './versions.ts';
+import { createKeyValueAfterPut, type VersionedKeyStore } from './versions.ts';
 
 type TransactionPut = Extract<TransactionOperation, { type: 'put' }>;
 
 /** The store's state before the transaction, on which it is evaluated. */
 export interface StoreStateBeforeTransaction {
-  readonly get: (key: string) => KeyValue | null;
-  readonly list: ReadonlySkipList<KeyValue>;
+  readonly versions: VersionedKeyStore;
   readonly leases: ReadonlyMap<number, Lease>;
   /** The revision that the transaction's changes will have. */
   readonly next: Revision;
@@ -43,8 +41,8 @@ export interface StoreStateBeforeTransaction {
 export interface EvaluatedTransaction {
   readonly succeeded: boolean;
   readonly results: readonly TransactionOperationResult[];
-  /** Keys that the transaction changes, with their new versions, in the order of the changes. */
-  readonly changed: ReadonlyMap<string, SkipListOverlayEntry>;
+  /** Keys that the transaction changes, with their new versions or null, in the order of the changes. */
+  readonly changed: ReadonlyMap<string, KeyValue | null>;
 }
 
 /**
@@ -56,7 +54,9 @@ export function evaluateTransaction(
 ): EvaluatedTransaction | KvCommandRefusalReason {
   // Both branches of the transaction are checked, so that a refusal does not depend on the store's content.
   if (changesKeyTwice(success) || changesKeyTwice(failure)) return 'duplicate-key';
-  const succeeded = compares.every((comparison) => holds(comparison, state.get(comparison.key)));
+  const succeeded = compares.every((comparison) =>
+    holds(comparison, state.versions.get(comparison.key, comparison.target !== 'value')),
+  );
   const evaluation = new TransactionEvaluation(state);
   const results: TransactionOperationResult[] = [];
   for (const operation of succeeded ? success : failure) {
@@ -76,10 +76,6 @@ export function changesKeyTwice(operations: readonly TransactionOperation[]): bo
   const deletes = operations.filter((operation) => operation.type === 'delete');
   if (new Set(puts.map(({ key }) => key)).size < puts.length) return true;
   return deletes.some((range) => puts.some(({ key }) => isInRange(key, range)));
-}
-
-function isInRange(key: string, { start, end }: KeyRangeBounds): boolean {
-  return compareKeys(key, start) >= 0 && (end === null || compareKeys(key, end) < 0);
 }
 
 function holds(comparison: TransactionKeyComparison, kv: KeyValue | null): boolean {
@@ -104,7 +100,7 @@ function holds(comparison: TransactionKeyComparison, kv: KeyValue | null): boole
 function orderOf(comparison: TransactionKeyComparison, kv: KeyValue | null): number | null {
   switch (comparison.target) {
     case 'value':
-      return kv === null ? null : compareValues(kv.value, comparison.operand);
+      return kv === null ? null : compareValues(storedValue(kv), storedOperand(comparison));
     case 'version':
       return (kv?.version ?? 0) - comparison.operand;
     case 'create-revision':
@@ -117,20 +113,26 @@ function orderOf(comparison: TransactionKeyComparison, kv: KeyValue | null): num
 }
 
 /** Compares two values by their bytes. */
-function compareValues(a: string, b: string): number {
-  return isNonUtf8ByteText(a) || isNonUtf8ByteText(b) ? Buffer.compare(textToBytes(a), textToBytes(b)) : compareKeys(a, b);
+function compareValues(a: StoredValue, b: StoredValue): number {
+  return a === b ? 0 : Buffer.compare(bytesOf(a), bytesOf(b));
 }
 
 class TransactionEvaluation {
   readonly #state: StoreStateBeforeTransaction;
-  readonly changed = new Map<string, SkipListOverlayEntry>();
+  readonly changed = new Map<string, KeyValue | null>();
   /** Number of keys that the transaction attaches to each lease. */
   readonly #attached = new Map<number, number>();
+  readonly #written: KeyValue[] = [];
+  /** The store's keys that the transaction has not changed. Operations visit only these, however much their ranges overlap. */
+  #unchanged: readonly RankSpan[];
+  /** How many of `#written` are taken out of `#unchanged`. A transaction that only writes needs no ranks. */
+  #excluded = 0;
   #rowsLeft: number = LIMITS.transactionRows;
   #bytesLeft: number = LIMITS.transactionReadBytes;
 
   constructor(state: StoreStateBeforeTransaction) {
     this.#state = state;
+    this.#unchanged = [[0, state.versions.newest.size]];
   }
 
   run(operation: TransactionOperation): TransactionOperationResult | KvCommandRefusalReason {
@@ -139,8 +141,9 @@ class TransactionEvaluation {
     return this.changed.size > LIMITS.changesPerRevision ? 'too-many-changes' : result;
   }
 
-  #put({ key, value, lease }: TransactionPut): TransactionOperationResult | KvCommandRefusalReason {
-    const { get, leases, next } = this.#state;
+  #put(put: TransactionPut): TransactionOperationResult | KvCommandRefusalReason {
+    const { key, lease } = put;
+    const { versions, leases, next } = this.#state;
     if (lease !== null) {
       const held = leases.get(lease);
       if (held === undefined) return 'lease-not-found';
@@ -148,22 +151,25 @@ class TransactionEvaluation {
       if (held.keys.size + attached > LIMITS.changesPerRevision) return 'too-many-changes';
       this.#attached.set(lease, attached);
     }
-    const before = get(key);
-    this.changed.set(key, { kv: createKeyValueAfterPut(before, key, value, next, lease ?? 0), isListed: before !== null });
+    const kv = createKeyValueAfterPut(versions.get(key, true), key, storedValue(put), next, lease ?? 0);
+    this.changed.set(key, kv);
+    this.#written.push(kv);
     return { type: 'put' };
   }
 
   #delete(range: KeyRangeBounds): TransactionOperationResult {
-    const { list } = this.#state;
-    let deleted = 0;
-    for (let place = list.seek(range.start); place !== 0; place = list.next(place)) {
-      const key = list.keyAt(place);
-      if (!isInRange(key, range) || this.changed.size > LIMITS.changesPerRevision) break;
-      if (this.changed.has(key)) continue;
-      this.changed.set(key, { kv: null, isListed: true });
-      deleted += 1;
+    const list = this.#state.versions.newest;
+    const span = ranksOf(list, range);
+    const before = this.changed.size;
+    for (const [from, to] of this.#unchangedIn(span)) {
+      let place = list.placeOf(from);
+      for (let rank = from; rank < to && this.changed.size <= LIMITS.changesPerRevision; rank += 1) {
+        this.changed.set(list.keyAt(place), null);
+        place = list.next(place);
+      }
     }
-    return { type: 'delete', deleted };
+    this.#exclude(span);
+    return { type: 'delete', deleted: this.changed.size - before };
   }
 
   /**
@@ -171,19 +177,42 @@ class TransactionEvaluation {
    * keys that the client has not read.
    */
   #range(query: RangeQuery): TransactionOperationResult | KvCommandRefusalReason {
-    const limits = { rows: this.#rowsLeft, bytes: Math.max(0, this.#bytesLeft) };
-    const { kvs, count, more } = this.#read(query, limits);
-    const wanted = query.countOnly ? 0 : Math.min(count, query.limit === 0 ? count : query.limit);
-    this.#rowsLeft -= kvs.length;
-    for (const kv of kvs) this.#bytesLeft -= maxKeyValueJsonBytes(kv);
-    return kvs.length < wanted || this.#bytesLeft < 0 ? 'reads-too-large' : { type: 'range', kvs, count, more };
+    const list = this.#state.versions.newest;
+    for (const { key } of this.#written.slice(this.#excluded)) this.#exclude(ranksOf(list, singleKeyRange(key)));
+    this.#excluded = this.#written.length;
+    const range = resolveKeyRange(query);
+    const spans = this.#unchangedIn(ranksOf(list, range));
+    const written = this.#written.filter(({ key }) => isInRange(key, range));
+    const count = spans.reduce((sum, [from, to]) => sum + to - from, written.length);
+    const wanted = maxRangeRows(count, query, { rows: count });
+    this.#rowsLeft -= wanted;
+    if (this.#rowsLeft < 0) return 'reads-too-large';
+    const kvs = this.#read(spans, written, wanted, query);
+    for (const { key, value } of kvs) {
+      // Every release must refuse the same transactions, so this measure cannot change.
+      this.#bytesLeft -= maxJsonStringBytes(key) + maxJsonStringBytes(value);
+      if (this.#bytesLeft < 0) return 'reads-too-large';
+    }
+    return { type: 'range', kvs, count, more: !query.countOnly && wanted < count };
   }
 
-  #read(query: RangeQuery, limits: RangeLimits): RangeResult {
-    const { list, next } = this.#state;
-    if (this.changed.size === 0) return readCurrentRange(list, query, limits, next);
-    const range = resolveKeyRange(query);
-    const overlay = new Map([...this.changed].filter(([key]) => isInRange(key, range)));
-    return readRangeWithOverlay(list, overlay, query, limits, next);
+  #read(spans: readonly RankSpan[], written: readonly KeyValue[], wanted: number, query: RangeQuery): readonly KeyValue[] {
+    const rows: KeyValue[] = [];
+    for (const [from, to] of query.reverse ? spans.toReversed() : spans) {
+      if (rows.length < wanted) rows.push(...this.#state.versions.slice(from, to, wanted - rows.length, query));
+    }
+    if (written.length === 0) return rows;
+    rows.push(...written.map((kv) => (query.keysOnly ? replaceValue(kv, '') : kv)));
+    return rows.sort((a, b) => (query.reverse ? -1 : 1) * compareKeys(a.key, b.key)).slice(0, wanted);
+  }
+
+  #unchangedIn([start, end]: RankSpan): readonly RankSpan[] {
+    return this.#unchanged
+      .map(([from, to]): RankSpan => [Math.max(from, start), Math.min(to, end)])
+      .filter(([from, to]) => from < to);
+  }
+
+  #exclude([from, to]: RankSpan): void {
+    this.#unchanged = [...this.#unchangedIn([0, from]), ...this.#unchangedIn([to, Number.POSITIVE_INFINITY])];
   }
 }

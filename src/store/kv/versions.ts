@@ -9,16 +9,25 @@ import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import { attachLeaseToKeyValue, type KeyValue } from './commands.ts';
+import { createKeyValue, type KeyValue, type RangeQuery } from './commands.ts';
 import { compareKeys, smallestKeyAfter } from './key-order.ts';
 import type { OffHeapMemoryPage } from './memory/blocks.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
 import { PackedValueStore } from './memory/packed-values.ts';
+import { type StoredValue, storedValue, toStoredValue } from './memory/value-bytes.ts';
 import { KeyPositionCache } from './position-cache.ts';
-import type { KeyRankIndex } from './prefix-usage.ts';
 import { type ReadonlySkipList, SkipList } from './skip-list.ts';
 import type { SnapshotKeyRecord } from './snapshot-records.ts';
 import { StateHashSum } from './state-hash.ts';
+
+/** The store's sorted keys, accessible by their rank. Each call takes O(log n) steps. */
+export interface KeyRankIndex {
+  readonly size: number;
+  /** Returns the number of keys in the store before `key`. */
+  rank(key: string): number;
+  /** Returns the key that has `rank` keys before it, with the size of its value in bytes. */
+  at(rank: number): { readonly key: string; readonly valueBytes: number };
+}
 
 /** An old version of a key, which readers see at revisions in [kv.modRevision, until). */
 interface PastVersion {
@@ -75,13 +84,18 @@ const SEED = 0x5eed;
 export function createKeyValueAfterPut(
   before: KeyValue | null,
   key: string,
-  value: string,
+  value: StoredValue,
   at: Revision,
   lease: number,
 ): KeyValue {
-  if (before === null) return attachLeaseToKeyValue({ key, value, createRevision: at, modRevision: at, version: 1 }, lease);
-  const { createRevision, version } = before;
-  return attachLeaseToKeyValue({ key: before.key, value, createRevision, modRevision: at, version: version + 1 }, lease);
+  return createKeyValue(
+    before?.key ?? key,
+    toStoredValue(value),
+    before?.createRevision ?? at,
+    at,
+    (before?.version ?? 0) + 1,
+    lease,
+  );
 }
 
 export class VersionedKeyStore {
@@ -138,13 +152,25 @@ export class VersionedKeyStore {
     return this.#pastVersions;
   }
 
-  get(key: string): KeyValue | null {
+  /** With `keysOnly` the value is not read, and is empty in the result. */
+  get(key: string, keysOnly = false): KeyValue | null {
     const slot = this.#find(key);
-    return slot === null ? null : this.#newest.payloadInSlot(slot);
+    return slot === null ? null : this.#values.get(slot, this.#newest.keyInSlot(slot), keysOnly);
+  }
+
+  /** Reads at most `limit` of the keys with the ranks [from, to). */
+  slice(from: number, to: number, limit: number, { reverse, keysOnly }: Pick<RangeQuery, 'reverse' | 'keysOnly'>): KeyValue[] {
+    const list = this.#newest;
+    const rows: KeyValue[] = [];
+    let place = list.placeOf(reverse ? to - 1 : from);
+    for (; rows.length < Math.min(limit, to - from); place = reverse ? list.previous(place) : list.next(place)) {
+      rows.push(this.#values.get(list.slotAt(place), list.keyAt(place), keysOnly));
+    }
+    return rows;
   }
 
   /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 stands for none. */
-  put(key: string, value: string, at: Revision, lease = 0): { readonly kv: KeyValue; readonly previous: KeyValue | null } {
+  put(key: string, value: StoredValue, at: Revision, lease = 0): { readonly kv: KeyValue; readonly previous: KeyValue | null } {
     const place = this.#places.find(key);
     if (place === 0) return this.#putUnplaced(key, value, at, lease);
     const previous = this.#newest.payloadInSlot(place - 1);
@@ -157,13 +183,13 @@ export class VersionedKeyStore {
   /** Writes a key that is new, or whose position the cache does not have. */
   #putUnplaced(
     key: string,
-    value: string,
+    value: StoredValue,
     at: Revision,
     lease: number,
   ): { readonly kv: KeyValue; readonly previous: KeyValue | null } {
     let kv = createKeyValueAfterPut(null, key, value, at, lease);
     const previous = this.#newest.update(key, (before) => {
-      if (before !== null) kv = createKeyValueAfterPut(before, key, value, at, lease);
+      if (before !== null) kv = createKeyValueAfterPut(before, key, storedValue(kv), at, lease);
       return kv;
     });
     this.#remember(key, this.#newest.slotAt(this.#newest.touched));

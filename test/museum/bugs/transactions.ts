@@ -57,7 +57,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
       {
         file: 'store/kv/transaction.ts',
         find: "if (held === undefined) return 'lease-not-found';",
-        replace: "if (held === undefined) return this.#put({ type: 'put', key, value, lease: null });",
+        replace: 'if (held === undefined) return this.#put({ ...put, lease: null });',
       },
     ],
     caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 1, transactions: true },

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
-import { bytesToText } from '../../../src/base/byte-text.ts';
+import { bytesToText, textToBytes } from '../../../src/base/byte-text.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { getChangedKey, type KeyChange } from '../../../src/store/kv/change.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
@@ -173,16 +173,20 @@ describe('a store with transactions, leases and values of any bytes', () => {
           expect(history.countOf(at)).toBe(made.get(at)?.length);
           changes += history.countOf(at);
           for (const { kv, previous } of history.changesOf(at).map((change) => ({ kv: null, ...change }))) {
-            for (const version of [kv, previous]) units += version === null ? 0 : version.key.length + version.value.length;
+            for (const version of [kv, previous])
+              units +=
+                version === null
+                  ? 0
+                  : version.key.length + (version.value.isWellFormed() ? version.value : textToBytes(version.value)).length;
           }
         }
         expect(history.changesOf(history.compactedBelow)).toEqual([]);
         const isOneRevision = history.newest - history.compactedBelow === 1;
         expect(changes <= historyLimits.changes || isOneRevision).toBe(true);
         expect(history.units).toBe(units);
-        const listed = [...history.changesSince(history.compactedBelow, (key) => key !== 'a')];
+        const listed = [...history.recentChanges()].map((change) => [getChangedKey(change), change.origin]);
         const all = [...made].filter(([at]) => at > history.compactedBelow).flatMap(([, each]) => each);
-        expect(listed).toEqual(all.filter((change) => getChangedKey(change) !== 'a').reverse());
+        expect(listed).toEqual(all.map((change) => [getChangedKey(change), change.origin]).reverse());
       }),
       { numRuns: 400 },
     );

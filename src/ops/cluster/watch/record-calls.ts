@@ -43,7 +43,7 @@ export function recordCalls<Id>(kv: KvClient, log: CallLog<Id>, onWritten?: (wri
       {
         'kv.put': async (params, options) => {
           const { key, lease } = params;
-          const put = { key, value: decodeRequestValue(params), ...(lease !== undefined && { lease: String(lease) }) };
+          const put = { key, value: decodeRequestValue(params).toString(), ...(lease !== undefined && { lease: String(lease) }) };
           const send = () => call('kv.put', params, options);
           const written = await record(log, { op: 'put', ...put }, send, ({ revision }) => ({ revision }));
           onWritten?.(written);

@@ -9,7 +9,7 @@
  *     88 kind u8   89 key, value, previous value
  *
  * If the written or the previous version has a lease, `kind` has a flag for it, and the ids of both leases follow the texts, f64
- * each; 0 stands for none.
+ * each; 0 stands for none. Large and binary values are not copied into the record: `#values` refers to them.
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asRevision, asWallClockTime, type Revision } from '../../../base/brand.ts';
@@ -22,7 +22,8 @@ import {
   writeTextToPackedRecord,
 } from '../../../base/byte-rows.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../change.ts';
-import { attachLeaseToKeyValue, type KeyValue } from '../commands.ts';
+import { createKeyValue, type KeyValue } from '../commands.ts';
+import { type StoredValue, storedValue } from './value-bytes.ts';
 
 const TIME_AT = 8;
 const SESSION_AT = 16;
@@ -47,6 +48,9 @@ const LEASES_BYTES = 16;
 
 export class PackedKeyChanges {
   readonly #rows = new PackedRecordQueue();
+  /** By the number of the record since the start. */
+  readonly #values = new Map<number, readonly [value: StoredValue, former: StoredValue]>();
+  #dropped = 0;
 
   get length(): number {
     return this.#rows.length;
@@ -56,12 +60,14 @@ export class PackedKeyChanges {
   push(change: KeyChange): void {
     const [kv, key] = change.type === 'put' ? [change.kv, change.kv.key] : [null, change.key];
     const { origin, previous } = change;
-    const [value, former] = [kv?.value ?? '', previous?.value ?? ''];
-    const [keySize, valueSize, formerSize] = [
-      packTextSizeAndEncoding(key),
-      packTextSizeAndEncoding(value),
-      packTextSizeAndEncoding(former),
-    ];
+    const values = [kv === null ? '' : storedValue(kv), previous === null ? '' : storedValue(previous)] as const;
+    const isShared = typeof values[0] !== 'string' || typeof values[1] !== 'string';
+    if (isShared) this.#values.set(this.#dropped + this.length, values);
+    const value = isShared ? '' : values[0].toString();
+    const former = isShared ? '' : values[1].toString();
+    const keySize = packTextSizeAndEncoding(key);
+    const valueSize = packTextSizeAndEncoding(value);
+    const formerSize = packTextSizeAndEncoding(former);
     const [lease, formerLease] = [kv?.lease ?? 0, previous?.lease ?? 0];
     const leasesAt =
       TEXTS_AT +
@@ -96,26 +102,26 @@ export class PackedKeyChanges {
     writeTextToPackedRecord(spot, valueAt + byteLengthFromPackedTextSize(valueSize), former, formerSize);
   }
 
-  /** Returns the key's change at index `place`, which belongs to revision `at`. */
-  get(place: number, at: Revision): KeyChange {
+  /** Returns the key's change at index `place`, which belongs to revision `at`. With `keysOnly` its values are empty. */
+  get(place: number, at: Revision, keysOnly = false): KeyChange {
     const spot = this.#rows.spot(place);
     const { view, at: from } = spot;
     const number = (offset: number): number => view.getFloat64(from + offset, true);
     const orNull = (offset: number): number | null => (number(offset) === NULL ? null : number(offset));
     const origin = { index: asLogIndex(number(0)), time: asWallClockTime(number(TIME_AT)), session: orNull(SESSION_AT) };
     const key = keyOf(spot);
-    const previous = previousOf(spot, key);
+    const [value, former] = keysOnly ? ['', ''] : (this.#values.get(this.#dropped + place) ?? [written(spot), formerOf(spot)]);
+    const previous = previousOf(spot, key, former);
     if (isDeletion(spot)) {
       assert(previous !== null, 'what was deleted was there', () => at);
       return { type: 'delete', revision: at, origin, key, previous };
     }
     const [createRevision, deletedAt] = [asRevision(number(CREATED_AT)), orNull(DELETED_AT)];
-    const kv = { key, value: written(spot), createRevision, modRevision: at, version: number(VERSION_AT) };
     return {
       type: 'put',
       revision: at,
       origin,
-      kv: attachLeaseToKeyValue(kv, leaseIn(spot, 0)),
+      kv: createKeyValue(key, value, createRevision, at, number(VERSION_AT), leaseIn(spot, 0)),
       previous,
       deletedAt: deletedAt === null ? null : asRevision(deletedAt),
     };
@@ -123,6 +129,14 @@ export class PackedKeyChanges {
 
   keyAt(place: number): string {
     return keyOf(this.#rows.spot(place));
+  }
+
+  /** The revision of the same key's change before this one; null if none is known. */
+  earlierAt(place: number): number | null {
+    const { view, at } = this.#rows.spot(place);
+    const isNew = view.getFloat64(at + PREVIOUS_CREATED_AT, true) === NULL;
+    const revision = view.getFloat64(at + (isNew ? DELETED_AT : PREVIOUS_CHANGED_AT), true);
+    return revision === NULL ? null : revision;
   }
 
   isDelete(place: number): boolean {
@@ -136,6 +150,8 @@ export class PackedKeyChanges {
   }
 
   dropFirst(): void {
+    if (this.#values.size > 0) this.#values.delete(this.#dropped);
+    this.#dropped += 1;
     this.#rows.drop(1);
   }
 }
@@ -173,16 +189,11 @@ function formerOf(spot: PackedRecordLocation): string {
   return readPackedRecordText(spot, at + TEXTS_AT + before, view.getUint32(at + FORMER_SIZE_AT, true));
 }
 
-function previousOf(spot: PackedRecordLocation, key: string): KeyValue | null {
+function previousOf(spot: PackedRecordLocation, key: string, value: StoredValue): KeyValue | null {
   const { view, at } = spot;
   const createRevision = view.getFloat64(at + PREVIOUS_CREATED_AT, true);
   if (createRevision === NULL) return null;
-  const previous = {
-    key,
-    value: formerOf(spot),
-    createRevision: asRevision(createRevision),
-    modRevision: asRevision(view.getFloat64(at + PREVIOUS_CHANGED_AT, true)),
-    version: view.getFloat64(at + PREVIOUS_VERSION_AT, true),
-  };
-  return attachLeaseToKeyValue(previous, leaseIn(spot, 1));
+  const modRevision = asRevision(view.getFloat64(at + PREVIOUS_CHANGED_AT, true));
+  const version = view.getFloat64(at + PREVIOUS_VERSION_AT, true);
+  return createKeyValue(key, value, asRevision(createRevision), modRevision, version, leaseIn(spot, 1));
 }

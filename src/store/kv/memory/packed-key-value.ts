@@ -1,6 +1,5 @@
-/** Keys whose value is given as a byte range of a buffer, for example of a snapshot's chunk. */
-import { isNonUtf8ByteText, textToBytes } from '../../../base/byte-text.ts';
 import type { KeyValue } from '../commands.ts';
+import { bytesOf, isBinary, storedValue } from './value-bytes.ts';
 
 /** Metadata of a key, and the offset and length of its value in a buffer, such as a snapshot's chunk. */
 export interface PackedValueMetadata {
@@ -21,8 +20,10 @@ export interface PackedKeyValue extends PackedValueMetadata {
   readonly bytes: Buffer;
 }
 
-export function packKeyValue({ key, value, createRevision, modRevision, version, lease = 0 }: KeyValue): PackedKeyValue {
-  const bytes = textToBytes(value);
-  const place = { bytes, valueAt: 0, valueBytes: bytes.length, isText: !isNonUtf8ByteText(value) };
+export function packKeyValue(kv: KeyValue): PackedKeyValue {
+  const { key, createRevision, modRevision, version, lease = 0 } = kv;
+  const value = storedValue(kv);
+  const bytes = bytesOf(value);
+  const place = { bytes, valueAt: 0, valueBytes: bytes.length, isText: !isBinary(value) };
   return { key, createRevision, modRevision, version, lease, ...place };
 }

@@ -7,19 +7,19 @@
  *     32 checksum of the key's part of the state hash, two i32   40 value
  *
  * The two highest bits of the size are flags: one for a value that is not UTF-8, and one for a key with a lease, whose
- * id is before the value as f64.
+ * id is before the value as f64. A value above MAX_COPIED_BYTES is not in its block, but in a buffer of its own.
  */
 
 import { asRevision } from '../../../base/brand.ts';
-import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
-import { attachLeaseToKeyValue, type KeyValue } from '../commands.ts';
+import { createKeyValue, type KeyValue } from '../commands.ts';
 import type { SnapshotKeyRecord } from '../snapshot-records.ts';
 import type { StateHasher, StateHashSum } from '../state-hash.ts';
 import { type HashedKeyMetadata, hashKeyWithPackedValue, hashPackedKeyValue } from '../state-parts.ts';
-import { OffHeapBlockAllocator, type OffHeapMemoryPage, offHeapBlockSizeClass } from './blocks.ts';
+import { createMemoryPageFromBuffer, OffHeapBlockAllocator, type OffHeapMemoryPage, offHeapBlockSizeClass } from './blocks.ts';
 import { growArrayBuffer } from './growing.ts';
 import type { PackedKeyValue } from './packed-key-value.ts';
 import type { SkipListPayloadStore } from './payloads.ts';
+import { MAX_COPIED_BYTES, type StoredValue, storedValue, toStoredValue, ValueBytes } from './value-bytes.ts';
 
 const BYTES_AT = 4;
 const CREATE_AT = 8;
@@ -47,6 +47,7 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
    */
   #where: Int32Array = new Int32Array(2 * FIRST_SLOTS);
   readonly #sum: StateHashSum;
+  readonly #shared = new Map<number, ValueBytes>();
   #valueBytes = 0;
 
   /**
@@ -62,40 +63,42 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     return this.#valueBytes;
   }
 
-  /** Memory in bytes that the keys' values take outside of V8's heap, for diagnostics. */
+  /** Memory in bytes that the keys' blocks take outside of V8's heap, for diagnostics. */
   get bytes(): number {
     return this.#blocks.pageBytes + this.#where.byteLength;
   }
 
-  get(slot: number, key: string): KeyValue {
+  /** With `keysOnly` the value is not read, and is empty in the result. */
+  get(slot: number, key: string, keysOnly = false): KeyValue {
     const { bytes, view } = this.#page(slot);
     const at = this.#offset(slot);
     const size = view.getUint32(at + BYTES_AT, true);
-    const valueAt = valueAfter(at, size);
-    const end = valueAt + (size & SIZE_BITS);
-    const kv = {
+    return createKeyValue(
       key,
-      value: (size & IS_BINARY) === 0 ? bytes.toString('utf8', valueAt, end) : bytesToText(bytes.subarray(valueAt, end)),
-      createRevision: asRevision(view.getFloat64(at + CREATE_AT, true)),
-      modRevision: asRevision(view.getFloat64(at + MOD_AT, true)),
-      version: view.getFloat64(at + VERSION_AT, true),
-    };
-    return attachLeaseToKeyValue(kv, leaseIn(view, at, size));
+      keysOnly ? '' : (this.#sharedIn(slot, size) ?? copyValue(bytes, at, size)),
+      asRevision(view.getFloat64(at + CREATE_AT, true)),
+      asRevision(view.getFloat64(at + MOD_AT, true)),
+      view.getFloat64(at + VERSION_AT, true),
+      leaseIn(view, at, size),
+    );
   }
 
-  set(slot: number, { key, value, createRevision, modRevision, version, lease = 0 }: KeyValue): void {
-    const textBytes = Buffer.byteLength(value);
-    // A value with as many UTF-8 bytes as UTF-16 units is ASCII, so it is not checked further.
-    const isText = textBytes === value.length || value.isWellFormed();
-    const binary = isText ? null : textToBytes(value);
-    const valueBytes = binary?.length ?? textBytes;
+  set(slot: number, kv: KeyValue): void {
+    const { key, createRevision, modRevision, version, lease = 0 } = kv;
+    const value = toStoredValue(storedValue(kv));
+    const isString = typeof value === 'string';
+    const valueBytes = isString ? Buffer.byteLength(value) : value.bytes.length;
     const { bytes, view } = this.#renew(slot, valueBytes, lease);
     const at = this.#offset(slot);
     const valueAt = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
-    if (binary === null) bytes.write(value, valueAt, valueBytes, 'utf8');
-    else binary.copy(bytes, valueAt);
     const facts = { createRevision, modRevision, version, valueBytes, lease };
-    this.#seal(view, at, facts, isText, hashKeyWithPackedValue(key, view, valueAt, facts));
+    if (isString) bytes.write(value, valueAt, valueBytes, 'utf8');
+    else if (valueBytes > MAX_COPIED_BYTES) this.#shared.set(slot, value);
+    else value.bytes.copy(bytes, valueAt);
+    const part = isString
+      ? hashKeyWithPackedValue(key, view, valueAt, facts)
+      : hashKeyWithPackedValue(key, createMemoryPageFromBuffer(value.bytes).view, 0, facts);
+    this.#seal(view, at, facts, isString || value.isText, part);
   }
 
   clear(slot: number): void {
@@ -114,11 +117,12 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     const { bytes, view } = this.#renew(slot, valueBytes, lease);
     const at = this.#offset(slot);
     const to = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
-    chunk.bytes.copy(bytes, to, valueAt, valueAt + valueBytes);
+    if (valueBytes <= MAX_COPIED_BYTES) chunk.bytes.copy(bytes, to, valueAt, valueAt + valueBytes);
+    else this.#shared.set(slot, new ValueBytes(Buffer.from(chunk.bytes.subarray(valueAt, valueAt + valueBytes)), isText));
     const part =
       keyAt === null
-        ? hashKeyWithPackedValue(key, view, to, record)
-        : hashPackedKeyValue(chunk.view, keyAt, key.length, view, to, record);
+        ? hashKeyWithPackedValue(key, chunk.view, valueAt, record)
+        : hashPackedKeyValue(chunk.view, keyAt, key.length, chunk.view, valueAt, record);
     this.#seal(view, at, record, isText, part);
   }
 
@@ -127,16 +131,21 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     const { bytes, view } = this.#page(slot);
     const at = this.#offset(slot);
     const size = view.getUint32(at + BYTES_AT, true);
+    const shared = this.#sharedIn(slot, size);
     return {
       createRevision: view.getFloat64(at + CREATE_AT, true),
       modRevision: view.getFloat64(at + MOD_AT, true),
       version: view.getFloat64(at + VERSION_AT, true),
       lease: leaseIn(view, at, size),
-      valueAt: valueAfter(at, size),
+      valueAt: shared === undefined ? valueAfter(at, size) : 0,
       valueBytes: size & SIZE_BITS,
       isText: (size & IS_BINARY) === 0,
-      bytes,
+      bytes: shared?.bytes ?? bytes,
     };
+  }
+
+  #sharedIn(slot: number, size: number): ValueBytes | undefined {
+    return (size & SIZE_BITS) > MAX_COPIED_BYTES ? this.#shared.get(slot) : undefined;
   }
 
   /**
@@ -145,7 +154,9 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
    */
   #renew(slot: number, valueBytes: number, lease: number): OffHeapMemoryPage {
     if (2 * slot >= this.#where.length) this.#grow(slot);
-    const row = offHeapBlockSizeClass(VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + valueBytes);
+    const row = offHeapBlockSizeClass(
+      VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes),
+    );
     const before = this.#row(slot);
     if (before !== NO_ROW) this.#forget(slot);
     if (before !== row) {
@@ -179,7 +190,9 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
   #forget(slot: number): void {
     const { view } = this.#page(slot);
     const at = this.#offset(slot);
-    this.#valueBytes -= view.getUint32(at + BYTES_AT, true) & SIZE_BITS;
+    const valueBytes = view.getUint32(at + BYTES_AT, true) & SIZE_BITS;
+    if (valueBytes > MAX_COPIED_BYTES) this.#shared.delete(slot);
+    this.#valueBytes -= valueBytes;
     this.#sum.minus(view.getInt32(at + LOW_AT, true), view.getInt32(at + HIGH_AT, true));
   }
 
@@ -211,6 +224,14 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
  */
 function valueAfter(at: number, size: number): number {
   return at + VALUE_AT + ((size & HAS_LEASE) === 0 ? 0 : LEASE_BYTES);
+}
+
+function copyValue(bytes: Buffer, at: number, size: number): StoredValue {
+  const from = valueAfter(at, size);
+  const end = from + (size & SIZE_BITS);
+  return (size & IS_BINARY) === 0
+    ? bytes.toString('utf8', from, end)
+    : new ValueBytes(Buffer.from(bytes.subarray(from, end)), false);
 }
 
 function leaseIn(view: DataView, at: number, size: number): number {

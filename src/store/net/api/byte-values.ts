@@ -2,8 +2,10 @@
  * Converts values between the store, where a string represents any bytes (base/byte-text.ts), and JSON-RPC, where bytes
  * that are not UTF-8 are base64.
  */
-import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../../base/byte-text.ts';
+import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { KeyValue } from '../../kv/commands.ts';
+import { replaceValue } from '../../kv/commands.ts';
+import { bytesOf, isBinary, type StoredValue, storedValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
 
 export interface EncodedResponseKeyValue extends KeyValue {
   readonly base64?: string;
@@ -16,12 +18,14 @@ export function decodeRequestValue({
 }: {
   readonly value?: string | undefined;
   readonly base64?: string | undefined;
-}): string {
-  return base64 === undefined ? value : bytesToText(Buffer.from(base64, 'base64'));
+}): StoredValue {
+  return base64 === undefined ? value : new ValueBytes(Buffer.from(base64, 'base64'));
 }
 
 export function encodeResponseKeyValue(kv: KeyValue): EncodedResponseKeyValue {
-  return isNonUtf8ByteText(kv.value) ? { ...kv, value: '', base64: toBase64(kv.value) } : kv;
+  const value = storedValue(kv);
+  if (isBinary(value)) return { ...replaceValue(kv, ''), base64: toBase64(value) };
+  return typeof value === 'string' ? kv : replaceValue(kv, value.toString());
 }
 
 /** Encodes a key's current value for the response to `kv.cas`: as text, or as base64 if it is not UTF-8. */
@@ -29,6 +33,6 @@ export function encodeCasCurrentValue(current: string): { readonly current: stri
   return isNonUtf8ByteText(current) ? { current: '', base64: toBase64(current) } : { current };
 }
 
-function toBase64(value: string): string {
-  return textToBytes(value).toString('base64');
+function toBase64(value: StoredValue): string {
+  return bytesOf(value).toString('base64');
 }

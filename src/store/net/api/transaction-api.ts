@@ -1,6 +1,5 @@
 /** RPC handlers for transactions and compaction. */
 import { asRevision } from '../../../base/brand.ts';
-import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import {
   isReadOnlyTransaction,
   type KvCommand,
@@ -11,6 +10,7 @@ import {
   type TransactionOperationResult,
 } from '../../kv/commands.ts';
 import { singleKeyRange } from '../../kv/key-order.ts';
+import { isBinary, withValue } from '../../kv/memory/value-bytes.ts';
 import { resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
@@ -48,8 +48,14 @@ export function createReplicatedPutCommand(params: RpcMethodParams<'kv.put'>): P
   const { key, lease = null } = params;
   const value = decodeRequestValue(params);
   const request = extractSessionRequestId(params);
-  if (lease === null && !isNonUtf8ByteText(value)) return { type: 'put', key, value, request };
-  return { type: 'transaction', compares: [], success: [{ type: 'put', key, value, lease }], failure: [], request };
+  if (lease === null && !isBinary(value)) return { type: 'put', key, value: value.toString(), request };
+  return {
+    type: 'transaction',
+    compares: [],
+    success: [withValue({ type: 'put', key, lease }, 'value', value)],
+    failure: [],
+    request,
+  };
 }
 
 function createReplicatedTransactionCommand(params: TransactionParams): TransactionCommand {
@@ -66,14 +72,14 @@ function createReplicatedTransactionCommand(params: TransactionParams): Transact
 function comparisonOf(comparison: TransactionParams['compare'][number]): TransactionKeyComparison {
   const { key, result } = comparison;
   return comparison.target === 'value'
-    ? { key, result, target: 'value', operand: decodeRequestValue(comparison) }
+    ? withValue({ key, result, target: 'value' }, 'operand', decodeRequestValue(comparison))
     : { key, result, target: comparison.target, operand: comparison.operand };
 }
 
 function operationOf(operation: TransactionParams['success'][number]): TransactionOperation {
   if (operation.type === 'put') {
     const { key, lease = null } = operation;
-    return { type: 'put', key, value: decodeRequestValue(operation), lease };
+    return withValue({ type: 'put', key, lease }, 'value', decodeRequestValue(operation));
   }
   const { key, start = '', end = null, prefix = null } = operation;
   const range = key === undefined ? { start, end, prefix } : { ...singleKeyRange(key), prefix: null };

@@ -1,38 +1,31 @@
 /**
- * Serves key watches. A watch stores only a revision: its events are read from the history when the connection can
- * accept more. A client that does not read costs no memory; its watch ends when the next revision is compacted.
+ * Serves key watches. An index finds the watches that a new revision concerns; the others cost nothing. Watches with events
+ * take turns, and read them from the history when their connection has room. So a client that does not read costs no buffer.
  */
 import { asRevision, type Revision } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { getChangedKey, type KeyChange } from '../../kv/change.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
-import { compareKeys } from '../../kv/key-order.ts';
-import { type KeyRangeBounds, maxJsonStringBytes, resolveKeyRange } from '../../kv/range.ts';
+import { singleKeyRange } from '../../kv/key-order.ts';
+import { type KeyRangeBounds, resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
-import { encodeResponseKeyValue } from './byte-values.ts';
+import { RangeIndex } from './range-index.ts';
 import type { NodeKvService } from './service.ts';
+import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
 type Watcher = Pick<RpcSocket, 'notify' | 'bufferedBytes' | 'whenClosed' | 'toldFeatures'>;
 type Notice = RpcMethodParams<'kv.event'>;
-type Told = Notice['events'][number];
 
-interface Watch {
+interface Watch extends KeyRangeBounds {
   readonly id: number;
   readonly connection: Watcher;
-  readonly key: string | null;
-  readonly bounds: KeyRangeBounds;
-  readonly prevKv: boolean;
+  readonly cursor: WatchCursor;
   /** Whether the watching client is of release 0.1.0, which drops all but the first event of a revision. */
   readonly takesOneEvent: boolean;
-  /** The first revision whose changes were not all examined for this watch yet. */
-  next: number;
-  /**
-   * Number of changes of revision `next` that were already examined for this watch. It is above 0 only while the events of this
-   * revision are sent in parts.
-   */
-  part: number;
+  /** Since when the watch needs compacted revisions; null if it does not. */
+  heldSince: number | null;
+  wantsProgress: boolean;
   /** Last revision up to which this watch's client was told of all events. */
   told: number;
 }
@@ -47,23 +40,23 @@ const TIMES: KeyWatchServerTimings = { tickMs: 50, leaderlessMs: 3_000 };
 
 /** Limit for unsent bytes to a client that watches keys. Above it, the client gets no further events until they are sent. */
 const FULL_BYTES = 1_048_576;
-/**
- * Number of changes after which the work for one key watch is continued in the next turn of the event loop. The last examined
- * revision may go over.
- */
-const SLICE = 2_048;
-/**
- * Number of revisions without an event for a key watch after which its client is told the current revision, so that it can resume
- * from there.
- */
-const PROGRESS_EVERY = 1_000;
-/** Maximum size in bytes of the events in one notification of a key watch, so that it fits into a frame. */
-const MAX_BYTES = LIMITS.replyFrameBytes - 65_536;
+/** A watch without events is sent the current revision this often, so that its client can resume from there. */
+const PROGRESS_MS = 1_000;
+/** A watch ends when it has needed compacted revisions for this long. */
+const MAX_HOLD_MS = 10_000;
 
 export class KeyWatchRegistry {
   readonly #service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'unfitness'>;
   readonly #times: KeyWatchServerTimings;
   readonly #watches = new Map<Watcher, Map<number, Watch>>();
+  readonly #index = new RangeIndex<Watch>();
+  /** The revisions up to this one were looked up in the index. */
+  #indexed = 0;
+  /** Watches with something to send, in the order of their turns. */
+  readonly #ready = new Set<Watch>();
+  /** Watches whose connection is full. */
+  readonly #blocked = new Set<Watch>();
+  #progress = { time: 0, revision: 0 };
   #count = 0;
   #stopListening: (() => void) | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -89,25 +82,33 @@ export class KeyWatchRegistry {
   open(connection: Watcher, params: RpcMethodParams<'kv.watch'>): RpcMethodResult<'kv.watch'> {
     const unfitness = this.#service.unfitness();
     if (unfitness !== null) throw unfitness;
-    const { newest, compactedBelow } = this.#service.changes();
+    const history = this.#service.changes();
+    const { newest, compactedBelow } = history;
     const next = params.fromRevision ?? newest + 1;
     if (next <= compactedBelow) throw compacted(next, compactedBelow);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
     if (mine.size >= LIMITS.watchesPerConnection || this.#count >= LIMITS.watches) {
-      throw new RpcError('OVERLOADED', { detail: `at most ${LIMITS.watchesPerConnection} watches a connection` });
+      throw new RpcError('OVERLOADED', {
+        detail: `at most ${LIMITS.watchesPerConnection} watches a connection, and ${LIMITS.watches} a node`,
+      });
     }
     const id = params.watch ?? freeId(mine);
     if (mine.has(id)) throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
     const { key = null, start = '', end = null, prefix = null, prevKv = false } = params;
-    const bounds = resolveKeyRange({ start, end, prefix });
+    const range = key === null ? resolveKeyRange({ start, end, prefix }) : singleKeyRange(key);
     const takesOneEvent = isOlderClient(connection, params);
-    const watch = { id, connection, key, bounds, prevKv, takesOneEvent, next, part: 0, told: next - 1 };
     // A watching client of an older release that would lose events of the first revision is refused at once. If its watch ended
     // later, the client would open it again forever.
-    if (takesOneEvent && firstSharedRevision(gather(watch, this.#service.changes(), 1).events) === next) throw lostEvents(next);
+    if (takesOneEvent && history.select(next, range).length > 1) throw lostEvents(next);
+    if (this.#count === 0) this.#listen(history);
+    const cursor = new WatchCursor(range, prevKv, next, this.#indexed);
+    const watch = { ...range, id, connection, cursor, takesOneEvent, told: next - 1, heldSince: null, wantsProgress: false };
+    this.#index.add(watch);
+    this.#ready.add(watch);
+    // A watch that begins in the past needs progress too, even if no revision follows.
+    this.#progress.revision = Math.min(this.#progress.revision, next - 1);
     mine.set(id, watch);
     this.#count += 1;
-    this.#listen();
     // The first events of a new key watch are sent in a later turn of the event loop, so that the client gets the response with
     // the watch's id first.
     this.#soon();
@@ -116,31 +117,38 @@ export class KeyWatchRegistry {
 
   /** Ends a client's key watch. Returns false if it does not exist. */
   close(connection: Watcher, id: number): boolean {
-    const found = this.#watches.get(connection)?.delete(id) ?? false;
-    if (found) this.#left(1);
-    return found;
+    const watch = this.#watches.get(connection)?.get(id);
+    if (watch === undefined) return false;
+    this.#watches.get(connection)?.delete(id);
+    this.#index.delete(watch);
+    this.#ready.delete(watch);
+    this.#blocked.delete(watch);
+    this.#count -= 1;
+    if (this.#count === 0) this.#stop();
+    return true;
   }
 
   #enter(connection: Watcher): Map<number, Watch> {
     const mine = new Map<number, Watch>();
     this.#watches.set(connection, mine);
     connection.whenClosed(() => {
+      for (const id of mine.keys()) this.close(connection, id);
       this.#watches.delete(connection);
-      this.#left(mine.size);
     });
     return mine;
   }
 
-  #listen(): void {
-    if (this.#stopListening !== null) return;
+  #listen(history: ReadonlyRevisionHistory): void {
+    this.#indexed = history.newest;
+    history.hold(history.newest);
+    this.#progress = { time: performance.now(), revision: history.newest };
     this.#leaderSeenAt = performance.now();
     this.#stopListening = this.#service.onChange(() => this.#feedAll());
     this.#timer = setInterval(() => this.#tick(), this.#times.tickMs);
   }
 
-  #left(watches: number): void {
-    this.#count -= watches;
-    if (this.#count > 0) return;
+  #stop(): void {
+    this.#service.changes().hold(null);
     this.#stopListening?.();
     this.#stopListening = null;
     if (this.#timer !== null) clearInterval(this.#timer);
@@ -160,74 +168,123 @@ export class KeyWatchRegistry {
     const now = performance.now();
     if (this.#service.leader() !== null) this.#leaderSeenAt = now;
     if (now - this.#leaderSeenAt < this.#times.leaderlessMs) {
+      for (const watch of this.#blocked) this.#ready.add(watch);
+      this.#blocked.clear();
+      this.#requestProgress(now);
       this.#feedAll();
       return;
     }
     this.#endAll('this node has not heard a leader for a while: what it knows may be old');
   }
 
-  #endAll(detail: string): void {
-    for (const mine of this.#watches.values()) {
-      for (const watch of mine.values()) this.#end(watch, { kind: 'NO_QUORUM', detail });
+  #requestProgress(now: number): void {
+    const { compactedBelow, newest } = this.#service.changes();
+    const { time, revision } = this.#progress;
+    if (newest <= revision || (now - time < PROGRESS_MS && compactedBelow <= revision)) return;
+    this.#progress = { time: now, revision: this.#indexed };
+    for (const watch of this.#all()) {
+      watch.wantsProgress = true;
+      this.#ready.add(watch);
     }
+  }
+
+  *#all(): IterableIterator<Watch> {
+    for (const mine of this.#watches.values()) yield* mine.values();
+  }
+
+  #endAll(detail: string): void {
+    for (const watch of this.#all()) this.#end(watch, { kind: 'NO_QUORUM', detail });
   }
 
   #feedAll(): void {
     const unfitness = this.#service.unfitness();
-    if (unfitness !== null) {
-      this.#endAll(unfitness.message);
-      return;
-    }
+    if (unfitness !== null) this.#endAll(unfitness.message);
+    if (this.#count === 0) return;
     const history = this.#service.changes();
-    for (const mine of this.#watches.values()) {
-      for (const watch of mine.values()) if (watch.next <= history.newest) this.#feed(watch, history);
+    this.#lookUp(history);
+    const startedAt = performance.now();
+    for (const watch of this.#ready) {
+      this.#ready.delete(watch);
+      this.#feed(watch, history, startedAt);
+      if (performance.now() - startedAt > LIMITS.turnMs) break;
+    }
+    if (this.#count === 0) return;
+    let needed = this.#indexed + 1;
+    for (const { cursor } of [...this.#ready, ...this.#blocked]) needed = Math.min(needed, cursor.next(this.#indexed));
+    history.hold(needed - 1);
+    if (this.#ready.size > 0 || this.#indexed < history.newest) this.#soon();
+  }
+
+  /** Notes each new revision in the watches that it concerns. */
+  #lookUp(history: ReadonlyRevisionHistory): void {
+    if (this.#indexed < history.heldAfter) {
+      // The changes in between are unknown, for example after a snapshot was installed.
+      for (const watch of this.#all())
+        if (watch.cursor.next(this.#indexed) <= history.heldAfter) this.#endCompacted(watch, history);
+      this.#indexed = history.heldAfter;
+    }
+    const until = performance.now() + LIMITS.turnMs;
+    while (this.#indexed < history.newest) {
+      this.#indexed += 1;
+      this.#index.search(history.keysOf(this.#indexed), this.#note);
+      if (performance.now() > until) return;
     }
   }
 
-  #feed(watch: Watch, history: ReadonlyRevisionHistory): void {
-    if (watch.next <= history.compactedBelow) {
-      const { message: detail, data } = compacted(watch.next, history.compactedBelow);
-      this.#end(watch, { kind: 'COMPACTED', detail, compactedBelow: data.compactedBelow });
-      return;
-    }
-    for (let looked = 0; looked < SLICE && watch.next <= history.newest; ) {
-      if (watch.connection.bufferedBytes > FULL_BYTES) return;
-      const found = gather(watch, history, SLICE - looked);
-      const lost = watch.takesOneEvent ? firstSharedRevision(found.events) : null;
-      if (lost !== null) {
-        this.#endBefore(watch, lost, found.events);
-        return;
-      }
-      const isNews = found.events.length > 0 || found.next - 1 - watch.told >= PROGRESS_EVERY;
-      if (isNews && !this.#tell(watch, found.events, found.next - 1)) return;
-      watch.next = found.next;
-      watch.part = found.part;
-      looked += found.looked;
-    }
-    if (watch.next <= history.newest) this.#soon();
+  readonly #note = (watch: Watch): void => {
+    watch.cursor.note(this.#indexed);
+    if (!this.#blocked.has(watch)) this.#ready.add(watch);
+  };
+
+  /** Sends at most one notification, and queues the watch again if it has more. */
+  #feed(watch: Watch, history: ReadonlyRevisionHistory, now: number): void {
+    const next = watch.cursor.next(this.#indexed);
+    watch.heldSince = next > history.compactedBelow ? null : (watch.heldSince ?? now);
+    if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS) this.#endCompacted(watch, history);
+    else if (watch.connection.bufferedBytes > FULL_BYTES || !this.#send(watch, history)) this.#blocked.add(watch);
+  }
+
+  /** Returns false if the connection did not take the notification. */
+  #send(watch: Watch, history: ReadonlyRevisionHistory): boolean {
+    const batch = watch.cursor.read(history, this.#indexed);
+    const { events, next } = batch;
+    const lost = watch.takesOneEvent ? firstSharedRevision(events) : null;
+    if (lost !== null) return this.#endBefore(watch, lost, events);
+    const isNews = events.length > 0 || (watch.wantsProgress && next - 1 > watch.told);
+    if (isNews && !this.#tell(watch, events, next - 1)) return false;
+    watch.cursor.advance(batch);
+    if (next > history.compactedBelow) watch.heldSince = null;
+    if (next <= this.#indexed) this.#ready.add(watch);
+    else watch.wantsProgress = false;
+    return true;
+  }
+
+  #endCompacted(watch: Watch, { compactedBelow }: ReadonlyRevisionHistory): void {
+    const { message: detail } = compacted(watch.cursor.next(this.#indexed), compactedBelow);
+    this.#end(watch, { kind: 'COMPACTED', detail, compactedBelow });
   }
 
   /**
    * Ends the watch of a client of an older release, which would lose events of revision `at`. Events of earlier revisions are
    * sent first.
    */
-  #endBefore(watch: Watch, at: number, events: readonly Told[]): void {
+  #endBefore(watch: Watch, at: number, events: readonly WatchEvent[]): boolean {
     const before = events.filter(({ revision }) => revision < at);
-    if (before.length > 0 && !this.#tell(watch, before, at - 1)) return;
-    watch.told = at - 1;
-    this.#end(watch, { kind: 'COMPACTED', detail: lostEvents(at).message, compactedBelow: at });
+    if (before.length > 0 && !this.#tell(watch, before, at - 1)) return false;
+    this.#end(watch, { kind: 'COMPACTED', detail: lostEvents(at).message, compactedBelow: at }, at);
+    return true;
   }
 
-  #tell(watch: Watch, events: Told[], upTo: number): boolean {
+  #tell(watch: Watch, events: WatchEvent[], upTo: number): boolean {
     const notice: Notice = { watch: watch.id, events, revision: asRevision(upTo) };
     if (!watch.connection.notify('kv.event', notice)) return false;
     watch.told = upTo;
     return true;
   }
 
-  #end(watch: Watch, ended: NonNullable<Notice['ended']>): void {
+  #end(watch: Watch, ended: NonNullable<Notice['ended']>, next: number = watch.cursor.next(this.#indexed)): void {
     this.close(watch.connection, watch.id);
-    const notice: Notice = { watch: watch.id, events: [], revision: asRevision(watch.told), ended };
+    const notice: Notice = { watch: watch.id, events: [], revision: asRevision(next - 1), ended };
     watch.connection.notify('kv.event', notice);
   }
 }
@@ -244,68 +301,8 @@ function isOlderClient({ toldFeatures }: Watcher, { watch, fromRevision }: RpcMe
  * Returns the first revision that has several events for a watch; null if there is none. Clients of an older release would lose
  * all but one.
  */
-function firstSharedRevision(events: readonly Told[]): number | null {
+function firstSharedRevision(events: readonly WatchEvent[]): number | null {
   return events.find(({ revision }, i) => i > 0 && events[i - 1]?.revision === revision)?.revision ?? null;
-}
-
-interface Gathered {
-  readonly events: Told[];
-  /** Revision from which the key watch continues after these events. */
-  readonly next: number;
-  readonly part: number;
-  readonly looked: number;
-}
-
-/**
- * Collects the next events for a key watch, as many as one notification holds. A revision whose events do not fit is left to the
- * next notification, and split only if it does not fit there either. Examines about `most` changes.
- */
-function gather(watch: Watch, history: ReadonlyRevisionHistory, most: number): Gathered {
-  const events: Told[] = [];
-  let [bytes, looked, at] = [0, 0, watch.next];
-  for (; at <= history.newest && looked < most; at += 1) {
-    const before = events.length;
-    const maxBytes = before === 0 ? MAX_BYTES : LIMITS.rangeBytes;
-    const count = history.countOf(at);
-    for (let which = at === watch.next ? watch.part : 0; which < count; which += 1) {
-      looked += 1;
-      const change = history.changeOf(at, which);
-      if (!wants(watch, getChangedKey(change))) continue;
-      const event = eventOf(change, watch.prevKv);
-      bytes += bytesOf(event);
-      if (events.length > 0 && (bytes > maxBytes || events.length === LIMITS.watchEvents)) {
-        return before > 0
-          ? { events: events.slice(0, before), next: at, part: 0, looked }
-          : { events, next: at, part: which, looked };
-      }
-      events.push(event);
-    }
-  }
-  return { events, next: at, part: 0, looked };
-}
-
-function wants({ key, bounds: { start, end } }: Watch, changed: string): boolean {
-  if (key !== null) return changed === key;
-  return compareKeys(changed, start) >= 0 && (end === null || compareKeys(changed, end) < 0);
-}
-
-function eventOf(change: KeyChange, prevKv: boolean): Told {
-  const { type, revision: at, previous } = change;
-  const plain: Told =
-    type === 'put' ? { type, revision: at, kv: encodeResponseKeyValue(change.kv) } : { type, revision: at, key: change.key };
-  if (!prevKv) return plain;
-  const whole: Told = { ...plain, prevKv: previous && encodeResponseKeyValue(previous) };
-  return bytesOf(whole) > MAX_BYTES ? plain : whole;
-}
-
-function bytesOf(event: Told): number {
-  const { prevKv } = event;
-  const own = event.type === 'put' ? keyValueBytes(event.kv) : maxJsonStringBytes(event.key);
-  return own + (prevKv === null || prevKv === undefined ? 0 : keyValueBytes(prevKv));
-}
-
-function keyValueBytes({ base64 = '', key, value }: Extract<Told, { readonly type: 'put' }>['kv']): number {
-  return maxJsonStringBytes(key) + maxJsonStringBytes(value) + base64.length;
 }
 
 function freeId(taken: ReadonlyMap<number, unknown>): number {

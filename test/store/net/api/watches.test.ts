@@ -192,6 +192,9 @@ describe('a watch', () => {
     connection.bufferedBytes = 2 ** 21;
     for (let i = 0; i < 20; i += 1) world.put('a');
     world.turn();
+    expect(connection.notices).toEqual([]);
+    vi.advanceTimersByTime(10_100);
+    expect(world.changes().heldAfter).toBe(10);
     expect(connection.notices).toMatchObject([
       { watch: 1, events: [], revision: 0, ended: { kind: 'COMPACTED', compactedBelow: 10 } },
     ]);
@@ -333,19 +336,75 @@ describe('a watch', () => {
     expect(Math.max(...connection.notices.map((notice) => JSON.stringify(notice).length))).toBeLessThan(LIMITS.replyFrameBytes);
   });
 
-  it('hears now and then how far it was told, though nothing concerns it', () => {
-    const world = new World(5_000);
+  it('is sent its progress each second and after a compaction, though nothing concerns it', () => {
+    vi.useFakeTimers();
+    const world = new World();
     const connection = new Connection();
     new KeyWatchRegistry(world).open(connection, { key: 'quiet' });
-    for (let i = 0; i < 2_500; i += 1) {
+    for (let i = 0; i < 25; i += 1) {
       world.put('noisy');
       world.turn();
+      vi.advanceTimersByTime(100);
     }
-    expect(connection.notices.map(({ events, revision }) => [events.length, revision])).toEqual([
-      [0, 1_000],
-      [0, 2_000],
-    ]);
+    world.apply({ type: 'compact', revision: world.machine.revision, request });
+    vi.advanceTimersByTime(50);
+    expect(connection.notices).toEqual([10, 20, 25].map((revision) => ({ watch: 1, events: [], revision })));
     connection.close();
+  });
+
+  it('gets a revision that is larger than the history, and costs nothing if it is for other keys', () => {
+    vi.useFakeTimers();
+    const world = new World();
+    world.machine.limitHistory({ changes: 10, units: 100 });
+    const watches = new KeyWatchRegistry(world);
+    const connection = new Connection();
+    watches.open(connection, { prefix: 'k' });
+    for (let i = 0; i < 50; i += 1) watches.open(connection, i % 2 === 0 ? { key: `idle${i}` } : { prefix: `idle${i}` });
+    vi.advanceTimersByTime(1);
+    using select = vi.spyOn(world.changes(), 'select');
+    world.put('k');
+    world.apply(transaction(Array.from({ length: 200 }, (_, i) => `k${i}`)));
+    world.put('k');
+    world.turn();
+    expect([watches.count, connection.events(1).length, select.mock.calls.length]).toEqual([51, 202, 3]);
+    expect([world.changes().compactedBelow, world.changes().heldAfter]).toEqual([2, 2]);
+  });
+
+  it('misses nothing of thousands of revisions during which its connection was full', () => {
+    vi.useFakeTimers();
+    const world = new World(10_000);
+    const connection = new Connection();
+    new KeyWatchRegistry(world).open(connection, { key: 'a' });
+    connection.bufferedBytes = 2 ** 21;
+    for (let i = 0; i < 5_000; i += 1) world.put(i % 2 === 0 ? 'b' : 'a');
+    world.turn();
+    connection.bufferedBytes = 0;
+    vi.advanceTimersByTime(50);
+    expect(connection.events(1).map(({ revision }) => revision)).toEqual(Array.from({ length: 2_500 }, (_, i) => 2 * i + 2));
+  });
+
+  it.each([
+    [
+      'it would hold too much',
+      (world: World) => {
+        for (let i = 0; i < 40; i += 1) world.put('a', 'x'.repeat(LIMITS.valueBytes));
+      },
+    ],
+    [
+      'a snapshot replaces the history',
+      (world: World) => {
+        world.put('a');
+        world.machine.limitHistory({ changes: 2, units: 1e9 });
+      },
+    ],
+  ])('ends at once when %s', (_, happen) => {
+    vi.useFakeTimers();
+    const world = new World(2);
+    const connection = new Connection();
+    new KeyWatchRegistry(world).open(connection, { key: 'a' });
+    happen(world);
+    world.turn();
+    expect(connection.notices).toMatchObject([{ events: [], revision: 0, ended: { kind: 'COMPACTED' } }]);
   });
 
   it('ends when its node has heard no leader for long', () => {

@@ -1,0 +1,119 @@
+/**
+ * Reads a range of keys at an older revision. Its keys are among those that exist and those that were deleted since. Its count
+ * follows from the ranks of its bounds, so a page does not visit the changes of other keys.
+ */
+import type { Revision } from '../../../base/brand.ts';
+import type { KeyValue, RangeQuery, RangeResult } from '../commands.ts';
+import type { ReadonlyRevisionHistory } from '../history.ts';
+import { bisect, compareKeys, rankIn, smallestKeyAfter } from '../key-order.ts';
+import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from '../range.ts';
+import type { VersionedKeyStore } from '../versions.ts';
+
+/** After this many keys in a row that did not exist at the revision, the scan searches for the end of the gap. */
+const MAX_MISSES = 64;
+
+/** Sorted keys, of which the ranks [from, to) are not scanned yet. */
+interface Run {
+  readonly keyAt: (rank: number) => string;
+  readonly rank: (key: string) => number;
+  from: number;
+  to: number;
+}
+
+/** `at` must not be below `history.compactedBelow`. */
+export function readRangeAtRevision(
+  versions: VersionedKeyStore,
+  history: ReadonlyRevisionHistory,
+  query: RangeQuery,
+  limits: RangeLimits,
+  at: Revision,
+): RangeResult {
+  const list = versions.newest;
+  const { start, end } = resolveKeyRange(query);
+  const { created, deleted } = history.keysSince(at);
+  const listRank = (key: string | null): number => (key === null ? list.size : list.rank(key));
+  const pastRank = (key: string | null): number => listRank(key) - rankInAll(created, key) + rankInAll(deleted, key);
+  const count = Math.max(0, pastRank(end) - pastRank(start));
+  const runOf = (keyAt: Run['keyAt'], rank: (key: string | null) => number): Run => ({
+    keyAt,
+    rank,
+    from: rank(start),
+    to: rank(end),
+  });
+  const runs = [
+    runOf((rank) => list.keyAt(list.placeOf(rank)), listRank),
+    ...deleted.map((keys) =>
+      runOf(
+        (rank) => keys[rank] ?? '',
+        (key) => rankIn(keys, key),
+      ),
+    ),
+  ];
+  const scan = new MergedScan(runs, query.reverse);
+  const maxRows = maxRangeRows(count, query, limits);
+  const rows: KeyValue[] = [];
+  for (let misses = 0; rows.length < maxRows; ) {
+    const key = scan.next();
+    if (key === null) break;
+    const kv = history.at(key, versions.get(key, query.keysOnly), at, query.keysOnly);
+    if (kv !== null) rows.push(kv);
+    misses = kv === null ? misses + 1 : 0;
+    if (misses > 0 && misses % MAX_MISSES === 0) scan.skipGap(pastRank);
+  }
+  return toRangeResult(rows, count, query, limits, at);
+}
+
+function rankInAll(runs: readonly (readonly string[])[], key: string | null): number {
+  return runs.reduce((sum, keys) => sum + rankIn(keys, key), 0);
+}
+
+/** Returns the keys of several runs in order, each once. */
+class MergedScan {
+  readonly #isReverse: boolean;
+  /** The runs that have keys left, in the order of their next keys. */
+  readonly #heads: { readonly key: string; readonly run: Run }[] = [];
+
+  constructor(runs: readonly Run[], isReverse: boolean) {
+    this.#isReverse = isReverse;
+    for (const run of runs) this.#enter(run);
+  }
+
+  next(): string | null {
+    const key = this.#heads[0]?.key ?? null;
+    if (key !== null) this.#moveTo(this.#isReverse ? key : smallestKeyAfter(key));
+    return key;
+  }
+
+  /** Skips keys for as long as `pastRank` stays the same: none of them existed. */
+  skipGap(pastRank: (key: string) => number): void {
+    const [head] = this.#heads;
+    if (head === undefined) return;
+    const { keyAt, from, to } = head.run;
+    const rank = pastRank(this.#isReverse ? smallestKeyAfter(head.key) : head.key);
+    const last = this.#isReverse
+      ? bisect(from, to, (each) => pastRank(keyAt(each)) < rank)
+      : bisect(from, to, (each) => pastRank(keyAt(each)) <= rank) - 1;
+    if (last < to) this.#moveTo(keyAt(last));
+  }
+
+  /** Leaves the keys from `bound` on, or in reverse those before it. */
+  #moveTo(bound: string): void {
+    const passed = bisect(0, this.#heads.length, (at) => this.#precedes(at, bound));
+    for (const { run } of this.#heads.splice(0, passed)) {
+      run[this.#isReverse ? 'to' : 'from'] = run.rank(bound);
+      this.#enter(run);
+    }
+  }
+
+  #enter(run: Run): void {
+    if (run.from >= run.to) return;
+    const key = run.keyAt(this.#isReverse ? run.to - 1 : run.from);
+    const place = bisect(0, this.#heads.length, (at) => this.#precedes(at, key));
+    this.#heads.splice(place, 0, { key, run });
+  }
+
+  #precedes(at: number, bound: string): boolean {
+    const order = compareKeys(this.#heads[at]?.key ?? '', bound);
+    return this.#isReverse ? order >= 0 : order < 0;
+  }
+}

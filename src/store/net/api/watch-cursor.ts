@@ -1,0 +1,93 @@
+import { LIMITS } from '../../../base/limits.ts';
+import type { KeyChange } from '../../kv/change.ts';
+import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
+import { bisect } from '../../kv/key-order.ts';
+import { type KeyRangeBounds, maxJsonStringBytes, responseBytes } from '../../kv/range.ts';
+import type { RpcMethodParams } from '../../wire/methods.ts';
+import { encodeResponseKeyValue } from './byte-values.ts';
+
+export type WatchEvent = RpcMethodParams<'kv.event'>['events'][number];
+
+/** The events of one notification, and the position after them. */
+export interface EventBatch {
+  readonly events: WatchEvent[];
+  readonly next: number;
+  readonly part: number;
+}
+
+/** A cursor notes this many revisions, and examines this many for one batch. */
+const MAX_REVISIONS = 1_024;
+const MAX_BYTES = LIMITS.replyFrameBytes - LIMITS.syntaxBytes;
+
+/** The position of a watch in the history. It stores revisions only, and reads their events when they can be sent. */
+export class WatchCursor {
+  readonly #range: KeyRangeBounds;
+  readonly #prevKv: boolean;
+  #next: number;
+  /** Events of revision `#next` that were sent already. */
+  #part = 0;
+  /** Each revision up to this one must be examined. After it, only those in `#noted` have events. */
+  #unknownTo: number;
+  #noted: number[] = [];
+
+  /** Each revision after `indexed` that changes a key of the range must be passed to `note`. */
+  constructor(range: KeyRangeBounds, prevKv: boolean, next: number, indexed: number) {
+    this.#range = range;
+    this.#prevKv = prevKv;
+    this.#next = next;
+    this.#unknownTo = indexed;
+  }
+
+  note(revision: number): void {
+    if (revision < this.#next || this.#noted.push(revision) <= MAX_REVISIONS) return;
+    this.#next = this.next(revision);
+    this.#unknownTo = revision;
+    this.#noted = [];
+  }
+
+  /** The first revision that may have unsent events. `indexed`: all revisions up to it were noted. */
+  next(indexed: number, from: number = this.#next): number {
+    return from <= this.#unknownTo ? from : (this.#noted[this.#notedBefore(from)] ?? Math.max(from, indexed + 1));
+  }
+
+  /** Reads the next events without moving. A revision is split only if it does not fit into a notification of its own. */
+  read(history: ReadonlyRevisionHistory, indexed: number): EventBatch {
+    const events: WatchEvent[] = [];
+    let bytes = 0;
+    let next = this.next(indexed);
+    for (let left = MAX_REVISIONS; next <= indexed && left > 0; next = this.next(indexed, next + 1)) {
+      const before = events.length;
+      const selected = history.select(next, this.#range);
+      for (let part = next === this.#next ? this.#part : 0; part < selected.length; part += 1) {
+        const change = history.changeOf(next, selected[part] ?? 0);
+        const ownBytes = change.type === 'put' ? responseBytes(change.kv) : maxJsonStringBytes(change.key);
+        const allBytes = ownBytes + (this.#prevKv && change.previous !== null ? responseBytes(change.previous) : 0);
+        const hasPrevKv = this.#prevKv && allBytes <= MAX_BYTES;
+        bytes += hasPrevKv ? allBytes : ownBytes;
+        if (events.length === LIMITS.watchEvents || bytes > (before === 0 ? MAX_BYTES : LIMITS.rangeBytes)) {
+          return before > 0 ? { events: events.slice(0, before), next, part: 0 } : { events, next, part };
+        }
+        events.push(eventOf(change, hasPrevKv));
+      }
+      left -= Math.max(1, history.countOf(next));
+    }
+    return { events, next, part: 0 };
+  }
+
+  advance({ next, part }: EventBatch): void {
+    this.#next = next;
+    this.#part = part;
+    this.#noted.splice(0, this.#notedBefore(next));
+  }
+
+  #notedBefore(revision: number): number {
+    return bisect(0, this.#noted.length, (at) => (this.#noted[at] ?? 0) < revision);
+  }
+}
+
+function eventOf(change: KeyChange, hasPrevKv: boolean): WatchEvent {
+  const { type, revision, previous } = change;
+  const event: WatchEvent =
+    type === 'put' ? { type, revision, kv: encodeResponseKeyValue(change.kv) } : { type, revision, key: change.key };
+  return hasPrevKv ? { ...event, prevKv: previous && encodeResponseKeyValue(previous) } : event;
+}

@@ -1,0 +1,97 @@
+import fc from 'fast-check';
+import { describe, expect, it, vi } from 'vitest';
+import { asRevision } from '../../../src/base/brand.ts';
+import { bytesToJson, bytesToText } from '../../../src/base/byte-text.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { MAX_COPIED_BYTES, storedValue, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
+import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
+
+const BINARY = '\udcff';
+
+describe('a snapshot', () => {
+  it.each([2 ** 48 - 2, 2 ** 48, Number.MAX_SAFE_INTEGER - 10])('carries ids, revisions and sequences from %d on', (large) => {
+    const store = new AppliedStore();
+    store.index = large;
+    store.machine = new KvStateMachine({ ...store.machine.parts(), revision: asRevision(large) });
+    store.apply({ type: 'open-session' });
+    store.apply({ type: 'grant-lease', ttlMs: 5_000, request: null });
+    store.put(['leased'], BINARY, large + 2);
+    const put = {
+      type: 'put',
+      key: 'a',
+      value: '',
+      request: { session: large + 1, sequence: large + 2, acknowledged: large },
+    } as const;
+    store.apply(put);
+    store.apply({ type: 'compact', revision: asRevision(large + 2), request: null });
+    store.restart();
+    expect(store.apply(put)).toEqual({ type: 'put', revision: large + 2 });
+    expect(store.machine.get('leased')).toMatchObject({ lease: large + 2, modRevision: large + 1 });
+  });
+
+  it('fits the largest replies of a session into frames', () => {
+    const store = new AppliedStore();
+    store.apply({ type: 'open-session' });
+    store.put(['a', 'b'], BINARY.repeat(LIMITS.valueBytes - 100));
+    const read = (sequence: number) =>
+      store.transact({ success: [{ type: 'range', query: ALL_KEYS }], request: { session: 1, sequence, acknowledged: 0 } });
+    const replies = [read(1), read(2)];
+    expect(replies.map(({ type }) => type)).toEqual(['transaction', 'transaction']);
+    store.put(['a', 'b'], '');
+    expect(store.restart()).toBeLessThanOrEqual(LIMITS.snapshotFrameBytes);
+    expect([read(1), read(2)]).toEqual(replies);
+  });
+
+  it('writes binary values as JSON.stringify does', () => {
+    const part = fc.oneof(
+      fc.uint8Array(),
+      fc.string({ unit: 'binary' }).map((text) => Buffer.from(text)),
+    );
+    fc.assert(
+      fc.property(fc.array(part), (parts) => {
+        const bytes = Buffer.concat(parts);
+        expect(bytesToJson(bytes).toString()).toBe(JSON.stringify(bytesToText(bytes)));
+      }),
+    );
+  });
+});
+
+describe.each([
+  ['text', 'x'],
+  ['binary', BINARY],
+])('a large %s value', (_, unit) => {
+  it('is neither decoded nor copied for metadata or a delete', () => {
+    const store = new AppliedStore();
+    const { machine } = store;
+    machine.limitHistory({ changes: 100, units: 1e9, loose: 0 });
+    store.put(['a', 'b'], unit.repeat(10_000));
+    const stored = storedValue(machine.get('a') ?? { value: '' });
+    using decode = vi.spyOn(ValueBytes.prototype, 'toString');
+    const keys = { ...ALL_KEYS, keysOnly: true };
+    machine.range(keys);
+    store.transact({
+      compares: [{ key: 'a', target: 'version', result: 'equal', operand: 1 }],
+      success: [
+        { type: 'range', query: keys },
+        { type: 'delete', start: '', end: null },
+      ],
+    });
+    machine.prefixUsage('', '/');
+    expect([machine.size, machine.rangeAt(keys, asRevision(1)).kvs.length]).toEqual([0, 2]);
+    expect(decode).not.toHaveBeenCalled();
+    expect(stored).toBeInstanceOf(ValueBytes);
+    expect(storedValue(machine.getAt('a', asRevision(1)) ?? { value: '' })).toBe(stored);
+  });
+
+  it('keeps its content and hash when it crosses the size from which it is shared', () => {
+    const store = new AppliedStore();
+    const values = [1, 0, 1, 2, -1, 1].map((more) => unit.repeat(MAX_COPIED_BYTES + more));
+    for (const [at, value] of values.entries()) {
+      store.put(['a'], value);
+      expect(store.machine.getAt('a', asRevision(at))?.value).toBe(values[at - 1]);
+      expect(store.machine.hash()).toBe(store.machine.recomputedHash());
+      store.restart();
+    }
+  });
+});
