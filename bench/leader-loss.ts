@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../src/base/brand.ts';
 import type { ClusterClient } from '../src/client/client.ts';
-import { withClusterFaultController } from '../src/ops/cluster/faults/fault-admin.ts';
+import { withLocalFaults } from '../src/ops/cluster/faults/local-faults.ts';
 import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../src/ops/cluster/processes/processes.ts';
 import type { MemberStatus } from '../src/store/replica/status.ts';
 
@@ -14,16 +14,13 @@ const ASK_MS = 500;
 export async function lose(how: Loss, dir: string, leader: string): Promise<void> {
   if (how === 'SIGKILL') await killNode(dir, leader);
   else if (how === 'SIGSTOP') await pauseNode(dir, leader);
-  else
-    await withClusterFaultController(dir, 'figures', (faults) =>
-      faults.set({ type: 'isolate', nodes: [asNodeId(leader)], forMs: null }),
-    );
+  else await withLocalFaults(dir, 'figures', (faults) => faults.set({ type: 'isolate', nodes: [asNodeId(leader)], forMs: null }));
 }
 
 export async function regain(how: Loss, dir: string, leader: string): Promise<void> {
   if (how === 'SIGKILL') await spawnNodeProcess(dir, leader);
   else if (how === 'SIGSTOP') await resumeNode(dir, leader);
-  else await withClusterFaultController(dir, 'figures', (faults) => faults.heal(null));
+  else await withLocalFaults(dir, 'figures', (faults) => faults.heal(null));
 }
 
 /** Whoever says first that it leads. */

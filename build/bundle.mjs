@@ -17,8 +17,7 @@ const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 const ENTRIES = {
   'cli/main': 'cli/main.js',
   'cli/proofs/seed-thread': 'cli/proofs/seed-thread.js',
-  'ops/cluster/watch/traffic-thread': 'ops/cluster/watch/traffic-thread.js',
-  'lab/torture/judge-worker': 'lab/torture/judge-worker.js',
+  'ops/cluster/watch/check-thread': 'ops/cluster/watch/check-thread.js',
   client: 'cli/client-library.js',
 };
 

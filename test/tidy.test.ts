@@ -220,10 +220,9 @@ describe('the source', () => {
       'cli/client-library.ts',
       'cli/main.ts',
       'cli/proofs/seed-thread.ts',
-      'ops/cluster/watch/traffic-thread.ts',
+      'ops/cluster/watch/check-thread.ts',
       'store/raft/invariants/invariants.ts',
       'store/wire/protocol-markdown.ts',
-      'lab/torture/judge-worker.ts',
     ]);
     const imported = new Set(files.flatMap(importedFiles));
     expect(files.map(({ path }) => path).filter((path) => !entries.has(path) && !imported.has(path))).toEqual([]);

@@ -240,7 +240,7 @@ class Watching {
   }
 }
 
-function toWatchEvent(event: WatchNotification['events'][number]): WatchEvent {
+export function toWatchEvent(event: WatchNotification['events'][number]): WatchEvent {
   const { prevKv, revision, type } = event;
   const [key, kv] = event.type === 'put' ? [event.kv.key, decodeWireKeyValue(event.kv)] : [event.key, null];
   const told = { type, key, revision, kv };

@@ -4,7 +4,8 @@ import { checkLinearizability } from '../../src/check/check.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { OperationRecorder } from '../../src/check/recorder.ts';
 import { renderOperationTimelineText } from '../../src/check/timeline.ts';
-import { TortureHistoryRecordingClient } from '../../src/lab/torture/recorded-kv.ts';
+import type { KvClient } from '../../src/client/kv-client.ts';
+import { historyLog, recordedClient } from '../../src/lab/torture/recorded-kv.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
@@ -16,7 +17,7 @@ const KEYS = ['range/a', 'range/b', 'range/c', 'range/d', 'own/1', 'own/2', 'own
 /** Short enough that the death of a leader leaves some calls without an answer. */
 const DEADLINE_MS = 60;
 
-function anyOperation(kv: TortureHistoryRecordingClient, random: RandomSource, fresh: () => string): Promise<unknown> {
+function anyOperation(kv: KvClient, random: RandomSource, fresh: () => string): Promise<unknown> {
   const key = KEYS[random.integer(0, KEYS.length)] ?? '';
   const choice = random.next();
   if (choice < 0.35) return kv.put(key, fresh());
@@ -36,11 +37,11 @@ describe('three real nodes', () => {
     let stopped = false;
     let values = 0;
     const load = clients.map(async (client, at) => {
-      const kv = new TortureHistoryRecordingClient(client, recorder, `c${at}`, DEADLINE_MS);
+      const kv = recordedClient(client, historyLog(recorder, `c${at}`), DEADLINE_MS);
       const random = createSeededRandom(at);
       while (!stopped) {
         values += 1;
-        if ((await anyOperation(kv, random, () => `v${values}`)) !== null) answered += 1;
+        if ((await anyOperation(kv, random, () => `v${values}`).catch(() => null)) !== null) answered += 1;
       }
     });
     const more = (operations: number): Promise<true> => {
@@ -61,7 +62,7 @@ describe('three real nodes', () => {
     await more(500);
     stopped = true;
     await Promise.all(load);
-    const reader = new TortureHistoryRecordingClient(observer, recorder, 'last', 5_000);
+    const reader = recordedClient(observer, historyLog(recorder, 'last'), 5_000);
     for (const key of KEYS) await reader.get(key);
     recorder.end();
 

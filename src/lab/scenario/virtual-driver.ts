@@ -10,15 +10,18 @@ import type {
   ClusterEvent,
   ClusterEventKind,
   ClusterStatus,
+  KeyStorageUsageByPrefix,
   ObservedNode,
 } from '../../ops/cluster/driver.ts';
-import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
+import { convertLedgerEntryToActiveFault } from '../../ops/cluster/faults/ledger.ts';
+import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
-import { ScenarioSimFaultController } from './virtual-faults.ts';
+import { VirtualFaultHost } from './virtual-fault-host.ts';
 import { changeSimulatedMembers } from './virtual-members.ts';
 import { VIRTUAL_CLUSTER, virtualStatus } from './virtual-server.ts';
 
@@ -47,7 +50,8 @@ export class SimulatedClusterDriver implements ClusterDriver {
   readonly kv: KvClient;
   readonly ownsNodes = true;
   readonly #cluster: SimCluster;
-  readonly #faults: ScenarioSimFaultController;
+  readonly #host: VirtualFaultHost;
+  readonly #faults: FaultController;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #onNews: () => void;
   #seq = 0;
@@ -59,7 +63,8 @@ export class SimulatedClusterDriver implements ClusterDriver {
     this.#onNews = onNews;
     this.kv = kv;
     this.#cluster = cluster;
-    this.#faults = new ScenarioSimFaultController(cluster);
+    this.#host = new VirtualFaultHost(cluster);
+    this.#faults = new FaultController(this.#host, 'scenario');
   }
 
   status(): ClusterStatus {
@@ -76,7 +81,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
       nodes,
       leader: leader?.id ?? null,
       term: asTerm(newest),
-      faults: this.#faults.active,
+      faults: this.#host.ledger.faults.map(convertLedgerEntryToActiveFault),
     };
   }
 
@@ -127,12 +132,8 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return Promise.resolve(replica.entries(from, limit).map(formatRaftLogRow));
   }
 
-  act(action: ClusterAction): Promise<ClusterActionResult> {
-    try {
-      return Promise.resolve(this.#carryOut(action));
-    } catch (error) {
-      return Promise.reject(error);
-    }
+  usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
+    return this.kv.call('kv.usage', { prefix });
   }
 
   detach(): void {}
@@ -141,11 +142,11 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return Promise.resolve();
   }
 
-  #carryOut(action: ClusterAction): ClusterActionResult | Promise<ClusterActionResult> {
-    if (isLastingFaultAction(action)) return this.#faults.set(action);
+  async act(action: ClusterAction): Promise<ClusterActionResult> {
+    if (isLastingFaultAction(action)) return this.#inject(action);
     switch (action.type) {
       case 'stall':
-        return this.#faults.stall(action.nodes, action.stallMs);
+        return this.#stall(action.nodes, action.stallMs);
       case 'restart':
         return this.#faults.restart(action.nodes);
       case 'resume':
@@ -160,7 +161,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
         this.#cluster.nodes.get(action.node)?.replica?.campaign();
         return { text: `asked ${action.node} to start an election`, fault: null };
       case 'rot':
-        return this.#faults.rot(action.nodes);
+        return this.#faults.rot(action);
       case 'refill':
         throw new Error('The data of a simulated node lie in no folder that could be put aside.');
       case 'add-member':
@@ -177,6 +178,24 @@ export class SimulatedClusterDriver implements ClusterDriver {
       default:
         return assertUnreachable(action);
     }
+  }
+
+  async #inject(action: LastingFaultAction): Promise<ClusterActionResult> {
+    const result = await this.#faults.set(action);
+    if (action.forMs === null) return result;
+    this.#cluster.queue.after(action.forMs, () => {
+      this.#onNews();
+      void this.#faults.expire(this.#host.now());
+    });
+    return result;
+  }
+
+  #stall(nodes: readonly NodeId[], ms: number): ClusterActionResult {
+    for (const node of nodes.flatMap((id) => this.#cluster.nodes.get(id) ?? [])) {
+      node.pause();
+      this.#cluster.queue.after(ms, () => node.resume());
+    }
+    return { text: `stalled ${nodes.join(', ')}`, fault: null };
   }
 
   #transfer(to: NodeId): ClusterActionResult {

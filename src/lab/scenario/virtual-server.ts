@@ -7,12 +7,14 @@ import { NodeEventPublisher } from '../../store/node/publisher.ts';
 import { ReplicaRequestService, replicaStatus } from '../../store/node/service.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
+import { parseNotificationParams } from '../../store/wire/check.ts';
+import type { RpcMethodParams } from '../../store/wire/methods.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
 export const VIRTUAL_CLUSTER = 'virtual';
 
 export class VirtualServer {
-  readonly publisher: NodeEventPublisher;
+  readonly #publisher: NodeEventPublisher;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
 
   constructor(node: SimNode, replica: KvReplica) {
@@ -22,10 +24,16 @@ export class VirtualServer {
     const forbid = (): never => {
       throw new RpcError('FORBIDDEN');
     };
-    this.publisher = new NodeEventPublisher(id, status);
+    this.#publisher = new NodeEventPublisher(id, status);
     const parts = { id, clock, replica, status, dataDir: '/data', logStore: { isFull: false }, growth: { shortage: () => null } };
-    const service = new ReplicaRequestService(parts, this.publisher, { set: forbid, stall: forbid });
+    const service = new ReplicaRequestService(parts, this.#publisher, { set: forbid, stall: forbid });
     this.#handlers = createPublicRpcHandlers({ self: id, clusterId: VIRTUAL_CLUSTER, service, admin: service, forwarder: null });
+  }
+
+  /** Takes all that the watch of `connection` has to report, so the last revision is complete. */
+  drain({ notifications }: VirtualConnection): RpcMethodParams<'kv.event'>[] {
+    for (let count = -1; count < notifications.length; this.#publisher.changed()) count = notifications.length;
+    return notifications.splice(0).map((params) => parseNotificationParams('kv.event', params));
   }
 
   async serve(method: string, params: unknown, connection: VirtualConnection): Promise<unknown> {

@@ -10,8 +10,9 @@ import { createSeededRandom } from '../../base/random.ts';
 import { type Backend, type Call, isStale, type RouteOptions, routeOf } from '../../client/call.ts';
 import { isFinal } from '../../client/caller.ts';
 import { describeRetry } from '../../client/exactly-once-writer.ts';
-import { KvClient } from '../../client/kv-client.ts';
+import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
 import { isRetryableWriteMethod } from '../../client/unknown-write.ts';
+import { toWatchEvent } from '../../client/watch.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
@@ -56,6 +57,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   #sequence = 0;
   /** Repeats the newest write of unknown outcome. */
   #retry: Backend['retryUnknown'];
+  readonly #watches = new Set<VirtualConnection>();
   readonly #servers = new WeakMap<KvReplica, VirtualServer>();
   /** Open calls that a handler is working on. Handlers await promises, which must settle before time advances. */
   readonly #serving = new Set<object>();
@@ -77,9 +79,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
     });
     const kv = new KvClient({
       call: (method, params, options) => this.#call(method, params as object, options),
-      watch: () => {
-        throw new Error('watch needs real nodes');
-      },
+      watch: (query, options) => this.#watch(query, options),
       retryUnknown: async (options) => this.#retry?.(options) ?? null,
       hasTransactions: true,
     });
@@ -116,21 +116,24 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
       ended = true;
     };
     work.then(end, end);
-    const limit = this.now + STANDSTILL_MS;
-    for (;;) {
-      await otherWork();
-      if (ended) return work;
-      const news = this.#news;
-      while (this.#news === news && this.#cluster.step(limit)) if (this.#serving.size > 0) await otherWork();
-      if (this.#news === news) throw new Error('a command waits for something that no time brings');
-    }
+    if (await this.#advance(this.now + STANDSTILL_MS, () => ended)) return work;
+    throw new Error(`a command has not ended after ${STANDSTILL_MS / 1_000} s of virtual time`);
   }
 
   async pass(ms: number): Promise<void> {
-    const end = this.now + ms;
     this.#cluster.queue.after(ms, () => {});
-    while (this.#cluster.step(end)) if (this.#serving.size > 0) await otherWork();
-    await otherWork();
+    await this.#advance(this.now + ms, () => false);
+  }
+
+  /** Runs the simulation until `isDone`, or returns false at `end`. Promises settle before time advances. */
+  async #advance(end: number, isDone: () => boolean): Promise<boolean> {
+    for (await otherWork(); !isDone(); await otherWork()) {
+      const news = this.#news;
+      do {
+        if (!this.#cluster.step(end)) return false;
+      } while (this.#news === news && this.#serving.size === 0);
+    }
+    return true;
   }
 
   async until(isSo: () => Promise<boolean>, patienceMs: number): Promise<boolean> {
@@ -146,8 +149,8 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
     return Promise.resolve();
   }
 
-  close(): Promise<void> {
-    return Promise.resolve();
+  async close(): Promise<void> {
+    for (const connection of this.#watches) connection.terminate();
   }
 
   async #call<M extends RpcMethodName>(
@@ -201,6 +204,35 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   #target(isAnyNode: boolean): NodeId | null {
     const { leader, nodes } = this.driver.status();
     return leader ?? (isAnyNode ? (nodes.find(({ state }) => state === 'up')?.id ?? null) : null);
+  }
+
+  /** Watches at the leader, and continues at the next one after the last complete revision. */
+  async *#watch({ previous = false, ...query }: WatchQuery, options: WatchOptions): AsyncGenerator<WatchEvent> {
+    let fromRevision = query.fromRevision ?? (await this.#send('kv.range', { countOnly: true }, options)).revision + 1;
+    const isWanted = (): boolean => options.signal?.aborted !== true;
+    for (; isWanted(); await this.#sleep(PAUSE_MS)) {
+      const node = this.#cluster.leader();
+      if (node === null || node.replica === null) continue;
+      const { life } = node;
+      const server = this.#serverOf(node, node.replica);
+      const connection = new VirtualConnection();
+      this.#watches.add(connection);
+      try {
+        const opened = await server.serve('kv.watch', { ...query, prevKv: previous, fromRevision }, connection);
+        options.onStart?.(node.id, parseRpcResult('kv.watch', opened).revision);
+        for (let isOpen = true; isOpen && isWanted() && node === this.#cluster.leader() && node.life === life; ) {
+          for (const { events, ended } of server.drain(connection)) {
+            yield* events.map(toWatchEvent);
+            fromRevision = (events.at(-1)?.revision ?? fromRevision - 1) + 1;
+            isOpen &&= ended === undefined;
+          }
+          await this.#sleep(PAUSE_MS);
+        }
+      } finally {
+        this.#watches.delete(connection);
+        connection.terminate();
+      }
+    }
   }
 
   #ask<M extends RpcMethodName>(

@@ -6,12 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
 import type { OperationRecorder } from '../../check/recorder.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { readOperationHistoryClockUs, type TortureHistoryRecordingClient } from './recorded-kv.ts';
+import { readOperationHistoryClockUs } from './recorded-kv.ts';
 
 export interface TortureLeaseHolderDependencies {
-  readonly client: KvClient;
   /** Client that the torture test uses for leased keys. It records its operations in the history. */
-  readonly kv: TortureHistoryRecordingClient;
+  readonly kv: KvClient;
   readonly recorder: OperationRecorder;
   /** Prefix of the keys that the torture test attaches to leases. */
   readonly prefix: string;
@@ -53,7 +52,7 @@ export class TortureLeaseHolder {
   async #work(): Promise<void> {
     while (!this.#stopped) {
       const calledAt = readOperationHistoryClockUs();
-      const lease = await this.#parts.client.grantLease(TTL_MS, { deadlineMs: CALL_MS }).catch(() => null);
+      const lease = await this.#parts.kv.grantLease(TTL_MS, { deadlineMs: CALL_MS }).catch(() => null);
       if (lease === null) await sleep(ROUND_MS);
       else await this.#hold(lease.id, calledAt);
     }
@@ -64,17 +63,17 @@ export class TortureLeaseHolder {
    * in microseconds.
    */
   async #hold(lease: number, grantedAt: number): Promise<void> {
-    const { client, kv, prefix, recorder } = this.#parts;
+    const { kv, prefix, recorder } = this.#parts;
     const key = `${prefix}${this.keys.length}`;
     this.keys.push(key);
     let renewedAt = grantedAt;
-    let isAlive = (await kv.put(key, String(lease), lease)) !== null;
+    let isAlive = (await kv.put(key, String(lease), { lease }).catch(() => null)) !== null;
     while (isAlive && !this.#stopped) {
       const calledAt = readOperationHistoryClockUs();
-      const left = await client.keepLeasesAlive([lease], { deadlineMs: CALL_MS }).catch(() => undefined);
+      const left = await kv.keepLeasesAlive([lease], { deadlineMs: CALL_MS }).catch(() => undefined);
       if (typeof left?.[0] === 'number') renewedAt = calledAt;
       isAlive = left?.[0] !== null;
-      await kv.get(key);
+      await kv.get(key).catch(() => null);
       await sleep(ROUND_MS);
     }
     const earliest = renewedAt + (TTL_MS * 1_000) / FASTEST_CLOCK;

@@ -6,9 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '../../base/random.ts';
 import type { OperationRecorder } from '../../check/recorder.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
+import { type CallLog, record } from '../../ops/cluster/watch/record-calls.ts';
 import { TortureLeaseHolder } from './lease-holder.ts';
 import type { TortureOperationRateMeter } from './meter.ts';
-import { TortureHistoryRecordingClient } from './recorded-kv.ts';
+import { historyLog, recordedClient } from './recorded-kv.ts';
 
 /**
  * Groups of keys in a torture test. Range reads and transactions stay within one group, which keeps the linearizability check
@@ -87,73 +88,79 @@ export class TortureLoad {
   #holdLeases(client: KvClient, at: number): readonly TortureLeaseHolder[] {
     if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
     const { epoch, recorder } = this.#parts;
-    const kv = new TortureHistoryRecordingClient(client, recorder, `holder ${at}`, PATIENT_MS);
-    return [new TortureLeaseHolder({ client, kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
+    const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), PATIENT_MS);
+    return [new TortureLeaseHolder({ kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
   }
 
   async #work(client: KvClient, at: number): Promise<void> {
-    const { meter, recorder, clients, perSecond, random, onWritten } = this.#parts;
+    const { meter, recorder, clients, perSecond, random } = this.#parts;
     const mine = random.fork(`client ${at}`);
     const spacingMs = (1_000 * clients.length) / perSecond;
-    const kv = new TortureHistoryRecordingClient(client, recorder, `c${at}`, at % 4 === 3 ? IMPATIENT_MS : PATIENT_MS, {
-      onOutcome: (outcome) => {
-        if (outcome === 'ok') meter.ack(performance.now());
-        else meter[outcome] += 1;
-      },
-      onWritten,
-    });
+    const log = historyLog(recorder, `c${at}`, meter);
+    const kv = recordedClient(client, log, at % 4 === 3 ? IMPATIENT_MS : PATIENT_MS);
     const seen = new Map<string, string | null>();
     let due = performance.now() + mine.next() * spacingMs;
     while (!this.#stopped) {
       const wait = due - performance.now();
       if (wait > 0) await sleep(wait);
       if (this.#stopped) return;
-      const answered = await this.#operation(kv, mine, seen);
+      const answered = await this.#operation(kv, log, mine, seen).then(
+        () => true,
+        () => false,
+      );
       // The torture test does not make up for missed operations: bursts after faults would change the load.
       due = Math.max(due + spacingMs, performance.now() + (answered ? 0 : REFUSED_PAUSE_MS));
     }
   }
 
-  async #operation(kv: TortureHistoryRecordingClient, random: RandomSource, seen: Map<string, string | null>): Promise<boolean> {
+  async #operation(kv: KvClient, log: CallLog<number>, random: RandomSource, seen: Map<string, string | null>): Promise<void> {
     const key = this.#keys[random.integer(0, this.#keys.length)] ?? '';
-    if (random.next() < 0.08) return this.#putBoth(kv, random, seen);
+    if (random.next() < 0.08) return this.#putBoth(kv, log, random, seen);
     const choice = random.next();
     if (choice < 0.3) {
       const value = this.#freshValue(random);
       seen.set(key, value);
-      return (await kv.put(key, value)) !== null;
-    }
-    if (choice < 0.65) {
-      const answer = await kv.get(key);
-      if (answer !== null) seen.set(key, answer.value ?? null);
-      return answer !== null;
-    }
-    if (choice < 0.82) {
-      const answer = await kv.cas(key, seen.get(key) ?? null, this.#freshValue(random));
-      if (answer?.current !== undefined) seen.set(key, answer.current);
-      return answer !== null;
-    }
-    if (choice < 0.9) {
+      this.#parts.onWritten(await kv.put(key, value));
+    } else if (choice < 0.65) {
+      seen.set(key, (await kv.get(key)).kv?.value ?? null);
+    } else if (choice < 0.82) {
+      seen.set(key, (await kv.cas(key, seen.get(key) ?? null, this.#freshValue(random))).current);
+    } else if (choice < 0.9) {
       seen.set(key, null);
-      return (await kv.delete(key)) !== null;
+      await kv.delete(key);
+    } else {
+      const prefix = groupPrefix(this.#parts.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
+      await kv.range({ prefix, limit: random.next() < 0.3 ? 2 : 0, reverse: random.next() < 0.3 });
     }
-    const prefix = groupPrefix(this.#parts.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
-    const limit = random.next() < 0.3 ? 2 : 0;
-    return (await kv.range({ prefix, limit, reverse: random.next() < 0.3 })) !== null;
   }
 
   /** Writes two keys of a group in one transaction, if the first still has the last value seen. */
-  async #putBoth(kv: TortureHistoryRecordingClient, random: RandomSource, seen: Map<string, string | null>): Promise<boolean> {
+  async #putBoth(kv: KvClient, log: CallLog<number>, random: RandomSource, seen: Map<string, string | null>): Promise<void> {
     const prefix = groupPrefix(this.#parts.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
     const first = random.integer(0, KEYS_OF_A_GROUP);
     const keys = [`${prefix}${first}`, `${prefix}${(first + 1) % KEYS_OF_A_GROUP}`] as const;
     const value = this.#freshValue(random);
-    const transaction = (await kv.putBoth(keys, seen.get(keys[0]) ?? null, value))?.transaction;
-    if (transaction === undefined) return false;
-    for (const [at, key] of keys.entries()) {
-      seen.set(key, transaction.succeeded ? value : (transaction.results[at]?.value ?? null));
-    }
-    return true;
+    const expected = seen.get(keys[0]) ?? null;
+    const { results, succeeded } = await record(
+      log,
+      {
+        op: 'txn',
+        compare: [{ key: keys[0], value: expected, equal: true }],
+        success: keys.map((key) => ({ op: 'put', key, value })),
+        failure: keys.map((key) => ({ op: 'get', key })),
+      },
+      () =>
+        kv.transaction({
+          compare: [expected === null ? { key: keys[0], exists: false } : { key: keys[0], value: expected }],
+          success: keys.map((key) => ({ put: key, value })),
+          failure: keys.map((key) => ({ get: key })),
+        }),
+      (result) => {
+        const steps = result.results.map((step) => (step.kv === undefined ? {} : { value: step.kv?.value ?? null }));
+        return { transaction: { succeeded: result.succeeded, results: steps }, revision: result.revision };
+      },
+    );
+    for (const [at, key] of keys.entries()) seen.set(key, succeeded ? value : (results[at]?.kv?.value ?? null));
   }
 
   /** Creates a value that is unique in the torture test. Lengths vary, so that log records end anywhere in a disk sector. */

@@ -1,6 +1,6 @@
 /** Options and result of a torture run. */
 import type { ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
-import type { TortureHistoryCheckResult } from './judge.ts';
+import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
 import type { TortureFaultKind } from './kinds.ts';
 import type { TortureEpochReport } from './progress.ts';
 
@@ -30,7 +30,7 @@ export interface TortureResult {
    * time.
    */
   readonly failed: readonly string[];
-  readonly pictures: readonly TortureHistoryCheckResult[];
+  readonly pictures: readonly HistoryVerdict[];
   readonly acked: number;
   readonly unknown: number;
   readonly refused: number;

@@ -4,6 +4,8 @@ import { pause, poll } from '../../base/wait.ts';
 import type { RecordedOperation } from '../../check/history.ts';
 import { OperationRecorder } from '../../check/recorder.ts';
 import { type ClusterAction, isMembershipChangeAction } from '../../ops/cluster/driver.ts';
+import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
+import { CheckWorker } from '../../ops/cluster/watch/check-worker.ts';
 import {
   findConvergenceObstacle,
   findStateHashMismatches,
@@ -16,12 +18,11 @@ import {
   computeAllowedFinalTortureValues,
   describeUnexpectedTortureValues,
 } from './final-values.ts';
-import { TortureHistoryChecker, type TortureHistoryCheckResult } from './judge.ts';
 import { MAX_TORTURE_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
 import { TortureOperationRateMeter } from './meter.ts';
 import type { TortureEpochReport, TortureFaultResult, TorturePhase } from './progress.ts';
-import { TortureHistoryRecordingClient } from './recorded-kv.ts';
+import { historyLog, recordedClient } from './recorded-kv.ts';
 import type { TortureResult } from './result.ts';
 import type { TortureRunContext } from './run-context.ts';
 import { generateTortureEpochs, type TortureEpochFaultPlan } from './schedule.ts';
@@ -45,7 +46,7 @@ const PREFIX = 'torture/';
 
 export class TortureRunner {
   readonly #parts: TortureRunContext;
-  readonly #judge = new TortureHistoryChecker();
+  readonly #checker = new CheckWorker();
   readonly #meter = new TortureOperationRateMeter();
   readonly #watcher: TortureClusterObserver;
   readonly #recorder: OperationRecorder;
@@ -55,7 +56,7 @@ export class TortureRunner {
   readonly #epochs: TortureEpochReport[] = [];
   readonly #broken: string[] = [];
   readonly #failed: string[] = [];
-  readonly #pictures: TortureHistoryCheckResult[] = [];
+  readonly #pictures: HistoryVerdict[] = [];
   readonly #settled: AllowedTortureKeyValues[] = [];
   readonly #verdicts: Promise<void>[] = [];
   readonly #rotten = new Set<NodeId>();
@@ -91,7 +92,7 @@ export class TortureRunner {
       await driver.act({ type: 'heal', fault: null }).catch(() => null);
       this.#enter('judging');
       await Promise.all(this.#verdicts);
-      await this.#judge.close();
+      await this.#checker.close();
       this.#takeBroken();
       this.#watcher.stop();
       this.#enter('over');
@@ -285,19 +286,19 @@ export class TortureRunner {
    * checker finds lost writes.
    */
   async #settle(epoch: number): Promise<void> {
-    const reader = new TortureHistoryRecordingClient(this.#parts.driver.kv, this.#recorder, 'reader', FINAL_READ_MS);
+    const reader = recordedClient(this.#parts.driver.kv, historyLog(this.#recorder, 'reader'), FINAL_READ_MS);
     const final = new Map<string, string | null>();
     for (const key of tortureEpochKeys(epoch)) {
       if (this.#aborted) return;
-      const answer = await reader.get(key);
+      const answer = await reader.get(key).catch(() => null);
       if (answer === null) this.#failed.push(`epoch ${epoch}: ${key} could not be read after the healing`);
-      else final.set(key, answer.value ?? null);
+      else final.set(key, answer.kv?.value ?? null);
     }
     this.#settled.push(...computeAllowedFinalTortureValues(final, this.#operations));
   }
 
   #handToJudge(operations: readonly RecordedOperation[], report: Omit<TortureEpochReport, 'verdict'>): void {
-    const verdict = this.#judge.judge(`epoch ${report.epoch}`, operations).then(
+    const verdict = this.#checker.check(`epoch ${report.epoch}`, operations).then(
       (judgement) => {
         this.#judged += 1;
         this.#epochs.push({ ...report, verdict: judgement.verdict });
@@ -366,7 +367,7 @@ export class TortureRunner {
       leftMs: Math.max(0, options.seconds * 1_000 - this.#elapsed()),
       leaderChanges: this.#watcher.leaderChanges,
       judged: this.#judged,
-      toJudge: this.#judge.open,
+      toJudge: this.#checker.open,
       violations: [...new Set([...this.#broken, ...this.#watcher.broken])],
     });
   }

@@ -20,7 +20,7 @@ import {
   isMembershipChangeAction,
   type KeyStorageUsageByPrefix,
 } from './driver.ts';
-import type { ClusterFaultController } from './faults/faults.ts';
+import type { FaultController } from './faults/fault-controller.ts';
 import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
 import type { ClusterConfig } from './files/file-schemas.ts';
 import { stopAllNodes } from './launch/lifecycle.ts';
@@ -38,7 +38,7 @@ export interface LocalClusterDriverDependencies {
   readonly dir: string;
   readonly file: ClusterConfig;
   readonly admin: ClusterClient;
-  readonly faults: ClusterFaultController;
+  readonly faults: FaultController;
   /** Owner of the faults that this driver injects: `cli`, or the id of a console. */
   readonly owner: string;
   readonly guard: ClusterCleanupGuard | null;

@@ -11,13 +11,13 @@ import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
-import { createClusterFaultController } from './faults/fault-admin.ts';
 import {
   type ClusterCleanupGuard,
   createConsoleOwnerId,
   LazyClusterCleanupGuard,
   spawnFaultCleanupGuard,
 } from './faults/guard-process.ts';
+import { localFaults } from './faults/local-faults.ts';
 import { findCluster } from './files/find-cluster.ts';
 import { operatorFolderPaths, readClusterConnectionConfig } from './files/operator-folder.ts';
 import { readPrivateFile } from './files/private-files.ts';
@@ -51,7 +51,7 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
     createLocalClusterClient(dir, file, 'client'),
     createLocalClusterClient(dir, file, 'admin'),
   ]);
-  const local = { dir, file, admin, faults: createClusterFaultController(dir, file, owner, admin), owner, guard };
+  const local = { dir, file, admin, faults: localFaults(dir, file, owner, admin), owner, guard };
   const driver = new RaftkvClusterDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
   // Reads which node processes run. Without this call, the first cluster status would not show it.
   await driver.poll();

@@ -5,7 +5,7 @@ import { asNodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { ProcessFaultAction } from '../../store/fault/process-faults.ts';
 import type { ClusterAction, ClusterActionResult, ClusterDriverCapability } from '../cluster/driver.ts';
-import { ClusterFaultController } from '../cluster/faults/faults.ts';
+import type { FaultController } from '../cluster/faults/fault-controller.ts';
 import {
   type ClusterCleanupGuard,
   createConsoleOwnerId,
@@ -14,6 +14,7 @@ import {
   spawnFaultExpiryGuard,
 } from '../cluster/faults/guard-process.ts';
 import { convertLedgerEntryToActiveFault, readActiveFaultLedger } from '../cluster/faults/ledger.ts';
+import { localFaults } from '../cluster/faults/local-faults.ts';
 import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
 import type { LocalClusterEngine } from '../cluster/launch/launch.ts';
 import { stopAllNodes } from '../cluster/launch/lifecycle.ts';
@@ -119,15 +120,13 @@ interface LocalMembersOptions {
 class LocalEtcdMembers implements LocalEtcdMemberController {
   readonly capabilities = PROCESS_CAPABILITIES;
   readonly #options: LocalMembersOptions;
-  readonly #faults: ClusterFaultController;
+  readonly #faults: FaultController;
   #ownsNodes: boolean;
 
   constructor(options: LocalMembersOptions) {
     const { dir, file, owner } = options;
     this.#options = options;
-    // etcd members accept no fault plans, so their links and disks cannot have faults.
-    const push = (): Promise<void> => Promise.resolve();
-    this.#faults = new ClusterFaultController({ dir, nodes: file.nodes.map(({ id }) => asNodeId(id)), owner, push });
+    this.#faults = localFaults(dir, file, owner, null);
     this.#ownsNodes = options.ownsNodes;
   }
 

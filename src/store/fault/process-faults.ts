@@ -1,4 +1,4 @@
-/** Describes each fault of whole processes in one place. ops/cluster/faults/faults.ts implements them. */
+/** Describes each fault of whole processes in one place. ops/cluster/faults/fault-controller.ts implements them. */
 import type { NodeId } from '../../base/brand.ts';
 import { type FaultCommandDescriptor, pickTortureFaultTarget } from './descriptor.ts';
 

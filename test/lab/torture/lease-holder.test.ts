@@ -2,39 +2,32 @@ import { describe, expect, it } from 'vitest';
 import { checkLinearizability } from '../../../src/check/check.ts';
 import type { RecordedOperation } from '../../../src/check/history.ts';
 import { OperationRecorder } from '../../../src/check/recorder.ts';
-import type { KvClient } from '../../../src/client/kv-client.ts';
+import { KvClient } from '../../../src/client/kv-client.ts';
 import { TortureLeaseHolder } from '../../../src/lab/torture/lease-holder.ts';
-import { TortureHistoryRecordingClient } from '../../../src/lab/torture/recorded-kv.ts';
+import { historyLog, recordedClient } from '../../../src/lab/torture/recorded-kv.ts';
+import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 
-const LEASE = 7;
+const LEASE = 100;
 
 /** Holds one lease on a store that loses its key at the `lostAt`-th read. */
 async function hold(
   lostAt: number,
 ): Promise<{ readonly operations: readonly RecordedOperation[]; readonly keys: readonly string[] }> {
-  const data = new Map<string, string>();
+  const store = new FakeStore();
   const { promise: hasRead, resolve } = Promise.withResolvers<void>();
   let reads = 0;
-  const client = {
-    grantLease: async () => ({ id: LEASE, ttlMs: 1_000 }),
-    keepLeasesAlive: async () => [1_000],
-    transaction: async () => ({}),
-    put: async (key: string, value: string) => {
-      data.set(key, value);
-      return { revision: 1 };
-    },
-    get: async (key: string) => {
+  const client = new KvClient(
+    fakeBackend(store, (method, key) => {
+      if (method !== 'get') return;
       reads += 1;
-      if (reads >= lostAt) data.delete(key);
+      if (reads >= lostAt) store.rows.delete(key);
       if (reads === 3) resolve();
-      const value = data.get(key);
-      return { kv: value === undefined ? null : { key, value }, revision: 1 };
-    },
-  } as unknown as KvClient;
+    }),
+  );
   const operations: RecordedOperation[] = [];
   const recorder = new OperationRecorder((operation) => operations.push(operation));
-  const kv = new TortureHistoryRecordingClient(client, recorder, 'holder', 1_000);
-  const holder = new TortureLeaseHolder({ client, kv, recorder, prefix: 'k' });
+  const kv = recordedClient(client, historyLog(recorder, 'holder'), 1_000);
+  const holder = new TortureLeaseHolder({ kv, recorder, prefix: 'k' });
   await hasRead;
   await holder.stop();
   return { operations: operations.map((operation) => ({ ...operation, revision: null })), keys: holder.keys };

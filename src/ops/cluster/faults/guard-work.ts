@@ -1,12 +1,12 @@
 /** The cleanup that a guard performs after its console has died. */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { stopAllNodes } from '../launch/lifecycle.ts';
-import { withClusterFaultController } from './fault-admin.ts';
 import { readActiveFaultLedger } from './ledger.ts';
+import { withLocalFaults } from './local-faults.ts';
 
 /** Heals the faults of a console that has ended. With `stopNodes`, stops all nodes, which also ends all faults. */
 export async function cleanUpClusterAfterConsole(dir: string, owner: string, stopNodes: boolean): Promise<void> {
-  await withClusterFaultController(dir, owner, async (faults) => {
+  await withLocalFaults(dir, owner, async (faults) => {
     // Stopping the nodes also resumes paused ones and ends all faults. Healing the faults first would restart killed
     // nodes for nothing.
     if (stopNodes) await stopAllNodes(dir);
@@ -25,7 +25,7 @@ export async function isFaultActive(dir: string, fault: number): Promise<boolean
  * rejecting.
  */
 export async function healExpiredFaults(dir: string, now: number): Promise<void> {
-  await withClusterFaultController(dir, 'guard', (faults) => faults.expire(now)).catch((error: unknown) => {
+  await withLocalFaults(dir, 'guard', (faults) => faults.expire(now)).catch((error: unknown) => {
     process.stderr.write(`${errorMessageOf(error)}\n`);
   });
 }

@@ -9,13 +9,6 @@ import { clusterFilePaths } from '../files/directory.ts';
 
 const MAX_BITS = 8;
 
-/**
- * Maximum number of nodes whose logs a fault may damage, so that a majority of `count` nodes still has all acknowledged entries.
- */
-export function maxCorruptibleNodes(count: number): number {
-  return Math.floor((count - 1) / 2);
-}
-
 /** Flips 1 to 8 bits in the used part of one log segment and describes where. Rejects with a ClusterError if the log is empty. */
 export async function corruptNodeLog(dir: string, id: string, random: RandomSource): Promise<string> {
   const folder = join(clusterFilePaths.data(dir, id), 'wal');

@@ -5,10 +5,10 @@ import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterSafetyCheckResults } from '../driver.ts';
+import { CheckWorker } from './check-worker.ts';
 import { LiveInvariantMonitor } from './live-invariants.ts';
 import { recordCalls } from './record-calls.ts';
 import { LiveLinearizabilityMonitor } from './traffic.ts';
-import { LinearizabilityCheckWorker } from './traffic-judge.ts';
 
 export interface LiveClusterChecksOptions {
   readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
@@ -18,7 +18,7 @@ export interface LiveClusterChecksOptions {
 
 export class LiveClusterChecks {
   readonly #invariants: LiveInvariantMonitor;
-  readonly #judge = new LinearizabilityCheckWorker();
+  readonly #checker = new CheckWorker();
   readonly #traffic: LiveLinearizabilityMonitor;
   readonly #onBreach: (text: string) => void;
   readonly #listeners = new Set<() => void>();
@@ -34,7 +34,7 @@ export class LiveClusterChecks {
       },
     });
     this.#traffic = new LiveLinearizabilityMonitor({
-      judge: (operations) => this.#judge.judge(operations),
+      judge: (operations) => this.#checker.checkWindows(operations).catch(() => null),
       onVerdict: () => this.#verdict(),
     });
   }
@@ -73,7 +73,7 @@ export class LiveClusterChecks {
   stop(): void {
     this.#invariants.stop();
     this.#traffic.stop();
-    this.#judge.stop();
+    void this.#checker.close();
     this.#listeners.clear();
   }
 

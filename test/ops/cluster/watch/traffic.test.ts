@@ -7,7 +7,6 @@ import { dispatch } from '../../../../src/client/call.ts';
 import type { KvClient, Written } from '../../../../src/client/kv-client.ts';
 import { recordCalls } from '../../../../src/ops/cluster/watch/record-calls.ts';
 import { LiveLinearizabilityMonitor } from '../../../../src/ops/cluster/watch/traffic.ts';
-import { LinearizabilityCheckWorker } from '../../../../src/ops/cluster/watch/traffic-judge.ts';
 import { FakeKv } from '../../../support/fake-kv.ts';
 
 beforeEach(() => {
@@ -144,17 +143,5 @@ describe('the traffic of this program', () => {
     const { checked, leftOut, waiting } = traffic.status();
     expect(leftOut).toBeGreaterThan(1_000);
     expect(checked + leftOut + waiting).toBe(7_000);
-  });
-
-  it('is judged on a thread of its own', async () => {
-    vi.useRealTimers();
-    const judge = new LinearizabilityCheckWorker();
-    const base = { process: 'c1', outcome: 'ok', stale: false, op: 'get', key: 'k' } as const;
-    const at = asRevision(3);
-    const one: RecordedOperation = { ...base, call: 0, return: 1, revision: at, result: { value: 'a' } };
-    const other: RecordedOperation = { ...base, call: 2, return: 3, revision: at, result: { value: 'b' } };
-    expect(await judge.judge([one])).toMatchObject({ linearizable: 1, culprit: null });
-    expect((await judge.judge([one, other]))?.culprit?.verdict).toBe('not-linearizable');
-    judge.stop();
   });
 });

@@ -1,9 +1,10 @@
-/** Injects and heals faults. Each fault is written to a file before it is injected, so that any process can heal it. */
+/** Injects and heals faults. Each fault is written to the ledger before it is injected, so that any process can heal it. */
 
 import { randomInt } from 'node:crypto';
-import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
-import { createSeededRandom } from '../../../base/random.ts';
+import { majority } from '../../../base/majority.ts';
+import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
 import {
   buildFaultRules,
   type ClusterFaultKind,
@@ -19,51 +20,53 @@ import {
 } from '../../../store/fault/plan.ts';
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
 import type { ClusterActionResult, NodeProcessState } from '../driver.ts';
-import { withClusterFolderLock } from '../files/control-lock.ts';
-import { readClusterConfig } from '../files/directory.ts';
-import { findMemberProcesses } from '../files/find-cluster.ts';
-import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
-import { findNodeProcess, killNode, pauseNode, resumeNode, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import {
   type ActiveFaultLedger,
   type ActiveFaultLedgerEntry,
   addFaultToLedger,
   addOrReplaceLinkFault,
   combineActiveFaultRules,
-  readActiveFaultLedger,
   removeFaultsFromLedger,
   removeNodesFromActiveFaultLedger,
   restorePreviousLinkFault,
-  writeActiveFaultLedger,
 } from './ledger.ts';
 import { MAX_ACTIVE_FAULTS } from './ledger-limits.ts';
-import { corruptNodeLog, maxCorruptibleNodes } from './log-corruption.ts';
-import { readDiskOperationLog, simulatePowerLossOnStoppedNode } from './power-loss.ts';
 
 type RuleAction = Exclude<LastingFaultAction, ProcessFaultAction | PowerLossFaultAction>;
 
 /** Kinds of fault that keep a node's process down until they are healed. */
 const DOWN_KINDS: readonly ClusterFaultKind[] = ['kill', 'power-loss'];
 
-/** Sends a fault plan to a running node; resolves once the node has applied it. */
-export type ActiveFaultRulesSender = (node: NodeId, plan: ActiveFaultRules) => Promise<void>;
-
-export interface ClusterFaultControllerOptions {
-  readonly dir: string;
-  /** Ids of the cluster's members when this fault controller is created. Later changes are read from `cluster.json`. */
-  readonly nodes: readonly NodeId[];
-  /** Owner of the faults that this controller injects: `cli`, or a console's id. */
-  readonly owner: string;
-  readonly push: ActiveFaultRulesSender;
+/** The machines of a cluster, real or simulated. They store the ledger and apply what the controller decides. */
+export interface FaultHost {
+  /** Runs `work` while no other controller changes the ledger. */
+  lock<T>(work: () => Promise<T>): Promise<T>;
+  read(): Promise<ActiveFaultLedger>;
+  write(ledger: ActiveFaultLedger): Promise<void>;
+  now(): number;
+  members(): Promise<readonly NodeId[]>;
+  state(node: NodeId): Promise<NodeProcessState>;
+  /** Resolves with the id of the process, if it has one. */
+  control(node: NodeId, verb: 'start' | 'stop' | 'kill' | 'pause' | 'resume'): Promise<number | null>;
+  /** Drops unsynced changes from the disk of a killed node, and describes them. */
+  losePower(node: NodeId, random: RandomSource): Promise<string>;
+  /** Flips bits in the log of a killed node, and describes where. */
+  corrupt(node: NodeId, random: RandomSource): Promise<string>;
+  /** Sends the rules to a running node. Absent if `write` is enough. */
+  push?(node: NodeId, rules: ActiveFaultRules): Promise<unknown>;
+  assertCanStart?(): Promise<void>;
+  assertCanLosePower?(node: NodeId): Promise<unknown>;
 }
 
-export class ClusterFaultController {
-  readonly #options: ClusterFaultControllerOptions;
-  #nodes: readonly NodeId[];
+export class FaultController {
+  readonly #host: FaultHost;
+  readonly #owner: string;
+  #nodes: readonly NodeId[] = [];
 
-  constructor(options: ClusterFaultControllerOptions) {
-    this.#options = options;
-    this.#nodes = options.nodes;
+  /** `owner` of the faults that this controller injects: `cli`, or a console's id. */
+  constructor(host: FaultHost, owner: string) {
+    this.#host = host;
+    this.#owner = owner;
   }
 
   /** Injects a fault into the cluster. Rejects with a ClusterError that gives the reason if this is not possible. */
@@ -89,12 +92,12 @@ export class ClusterFaultController {
    */
   restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
-      await refuseToJoinCopy(this.#options.dir);
-      await writeActiveFaultLedger(this.#options.dir, removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
+      await this.#host.assertCanStart?.();
+      await this.#host.write(removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
       const pids = await Promise.all(
         nodes.map(async (node) => {
-          await stopNode(this.#options.dir, node);
-          return (await spawnNodeProcess(this.#options.dir, node)).pid;
+          await this.#host.control(node, 'stop');
+          return this.#host.control(node, 'start');
         }),
       );
       return { text: `restarted ${withPids(nodes, pids)}`, fault: null };
@@ -108,8 +111,8 @@ export class ClusterFaultController {
       const paused = nodes.filter((node) => states.get(node) === 'paused');
       if (paused.length === 0) throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
       const left = removeNodesFromActiveFaultLedger(ledger, nodes, ['pause']);
-      await writeActiveFaultLedger(this.#options.dir, left);
-      await Promise.all(paused.map((node) => resumeNode(this.#options.dir, node)));
+      await this.#host.write(left);
+      await Promise.all(paused.map((node) => this.#host.control(node, 'resume')));
       await this.#pushTo(paused, left);
       return { text: `resumed ${paused.join(', ')}`, fault: null };
     });
@@ -137,9 +140,9 @@ export class ClusterFaultController {
 
   /** Restores the previous setting of a changed link fault. Returns null if there is none, or if that setting has expired. */
   async #takeBack(ledger: ActiveFaultLedger, newest: ActiveFaultLedgerEntry): Promise<ClusterActionResult | null> {
-    const former = restorePreviousLinkFault(ledger, newest, Date.now());
+    const former = restorePreviousLinkFault(ledger, newest, this.#host.now());
     if (former === null) return null;
-    await writeActiveFaultLedger(this.#options.dir, former.ledger);
+    await this.#host.write(former.ledger);
     const unreached = await this.#push(former.ledger);
     const text = `undid ${newest.command}: back to ${former.ledger.faults.at(-1)?.command}`;
     return { text: unreached === '' ? text : `${text} (${unreached})`, fault: former.id };
@@ -156,16 +159,14 @@ export class ClusterFaultController {
    */
   async expire(now: number): Promise<ClusterActionResult | null> {
     const due = (fault: ActiveFaultLedgerEntry): boolean => fault.until !== null && fault.until <= now;
-    const { faults } = await readActiveFaultLedger(this.#options.dir);
+    const { faults } = await this.#host.read();
     return faults.some(due) ? this.#changing((ledger) => this.#end(ledger, due)) : null;
   }
 
   async #changing<T>(work: (ledger: ActiveFaultLedger) => Promise<T>): Promise<T> {
-    const { dir } = this.#options;
-    return withClusterFolderLock(dir, async () => {
-      const file = await readClusterConfig(dir);
-      if (file !== null) this.#nodes = file.nodes.map(({ id }) => asNodeId(id));
-      return work(await readActiveFaultLedger(dir));
+    return this.#host.lock(async () => {
+      this.#nodes = await this.#host.members();
+      return work(await this.#host.read());
     });
   }
 
@@ -175,8 +176,8 @@ export class ClusterFaultController {
     if (alive.length === 0) throw new ClusterError(`${describe(action.nodes, states)} already.`);
     const fault = this.#record('kill', `kill ${alive.join(',')}`, alive, action.forMs);
     const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, alive, ['pause']), fault);
-    await writeActiveFaultLedger(this.#options.dir, next.ledger);
-    const pids = await Promise.all(alive.map((node) => killNode(this.#options.dir, node)));
+    await this.#host.write(next.ledger);
+    const pids = await Promise.all(alive.map((node) => this.#host.control(node, 'kill')));
     return { text: `killed ${withPids(alive, pids)}`, fault: next.id };
   }
 
@@ -185,16 +186,14 @@ export class ClusterFaultController {
    * lost power.
    */
   async #losePower(ledger: ActiveFaultLedger, { nodes, seed, forMs }: PowerLossFaultAction): Promise<ClusterActionResult> {
-    const { dir } = this.#options;
-    for (const node of nodes) await readDiskOperationLog(dir, node);
+    for (const node of nodes) await this.#host.assertCanLosePower?.(node);
     const fault = this.#record('power-loss', `power-loss ${nodes.join(',')}`, nodes, forMs);
     const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']), fault);
-    await writeActiveFaultLedger(dir, next.ledger);
-    await Promise.all(nodes.map((node) => killNode(dir, node)));
+    await this.#host.write(next.ledger);
+    await Promise.all(nodes.map((node) => this.#host.control(node, 'kill')));
     const random = createSeededRandom(seed ?? randomInt(2 ** 32));
     const words: string[] = [];
-    for (const node of nodes)
-      words.push(`${node} (${await simulatePowerLossOnStoppedNode(dir, node, random.fork(node))} changes not synced)`);
+    for (const node of nodes) words.push(`${node} (${await this.#host.losePower(node, random.fork(node))})`);
     return { text: `power lost on ${words.join(', ')}`, fault: next.id };
   }
 
@@ -204,20 +203,19 @@ export class ClusterFaultController {
    */
   rot(action: LogCorruptionFaultAction): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
-      const { dir } = this.#options;
-      await refuseToJoinCopy(dir);
+      await this.#host.assertCanStart?.();
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
       refuseMajority(rotten, this.#nodes.length, action.force);
-      await writeActiveFaultLedger(dir, {
+      await this.#host.write({
         ...removeNodesFromActiveFaultLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
         rotten,
       });
       const random = createSeededRandom(action.seed ?? randomInt(2 ** 32));
       const words: string[] = [];
       for (const node of action.nodes) {
-        await killNode(dir, node);
-        words.push(`${node} (${await corruptNodeLog(dir, node, random.fork(node))})`);
-        await spawnNodeProcess(dir, node);
+        await this.#host.control(node, 'kill');
+        words.push(`${node} (${await this.#host.corrupt(node, random.fork(node))})`);
+        await this.#host.control(node, 'start');
       }
       return { text: `damaged ${words.join(', ')}`, fault: null };
     });
@@ -228,8 +226,8 @@ export class ClusterFaultController {
     const up = action.nodes.filter((node) => states.get(node) === 'up');
     if (up.length === 0) throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
     const next = addFaultToLedger(ledger, this.#record('pause', `pause ${up.join(',')}`, up, action.forMs));
-    await writeActiveFaultLedger(this.#options.dir, next.ledger);
-    const pids = await Promise.all(up.map((node) => pauseNode(this.#options.dir, node)));
+    await this.#host.write(next.ledger);
+    const pids = await Promise.all(up.map((node) => this.#host.control(node, 'pause')));
     return { text: `paused ${withPids(up, pids)}`, fault: next.id };
   }
 
@@ -240,7 +238,7 @@ export class ClusterFaultController {
     const changes = action.type === 'link' && action.instead === true;
     const next = changes ? addOrReplaceLinkFault(ledger, whole) : addFaultToLedger(ledger, whole);
     refuseTooMany(combineActiveFaultRules(next.ledger));
-    await writeActiveFaultLedger(this.#options.dir, next.ledger);
+    await this.#host.write(next.ledger);
     const unreached = await this.#push(next.ledger);
     return { text: unreached === '' ? command : `${command} (${unreached})`, fault: next.id };
   }
@@ -251,9 +249,9 @@ export class ClusterFaultController {
     nodes: readonly NodeId[],
     forMs: number | null,
   ): Omit<ActiveFaultLedgerEntry, 'id'> {
-    const since = Date.now();
+    const since = this.#host.now();
     const until = forMs === null ? null : since + forMs;
-    return { kind, command, nodes: [...nodes], ...NO_ACTIVE_FAULT_RULES, since, until, owner: this.#options.owner };
+    return { kind, command, nodes: [...nodes], ...NO_ACTIVE_FAULT_RULES, since, until, owner: this.#owner };
   }
 
   /**
@@ -261,7 +259,6 @@ export class ClusterFaultController {
    * receive a new fault plan.
    */
   async #end(ledger: ActiveFaultLedger, ended: (fault: ActiveFaultLedgerEntry) => boolean): Promise<ClusterActionResult> {
-    const { dir } = this.#options;
     const over = ledger.faults.filter(ended);
     if (over.length === 0) return { text: 'no fault is active', fault: null };
     const left = removeFaultsFromLedger(ledger, ended);
@@ -272,16 +269,16 @@ export class ClusterFaultController {
         (node) => !still(node, holding),
       );
     const resumed = affected(['pause'], ['pause']);
-    await Promise.all(resumed.map((node) => resumeNode(dir, node)));
-    await writeActiveFaultLedger(dir, left);
+    await Promise.all(resumed.map((node) => this.#host.control(node, 'resume')));
+    await this.#host.write(left);
     const ruled = over.some(({ links, disks, clocks }) => links.length + disks.length + clocks.length > 0);
     const unreached = ruled ? await this.#push(left) : await this.#pushTo(resumed, left);
     // Healing a fault also restarts the nodes that are down because of it. Disk faults are included, since a node stops by itself
     // when its disk fails.
     const states = await this.#states(affected([...DOWN_KINDS, 'disk'], DOWN_KINDS));
     const down = [...states].flatMap(([node, state]) => (state === 'down' ? [node] : []));
-    if (down.length > 0) await refuseToJoinCopy(dir);
-    await Promise.all(down.map((node) => spawnNodeProcess(dir, node)));
+    if (down.length > 0) await this.#host.assertCanStart?.();
+    await Promise.all(down.map((node) => this.#host.control(node, 'start')));
     const text = `healed ${over.map((fault) => fault.command).join(', ')}`;
     return { text: unreached === '' ? text : `${text} (${unreached})`, fault: null };
   }
@@ -299,32 +296,23 @@ export class ClusterFaultController {
     const plan = combineActiveFaultRules(ledger);
     const results = await Promise.all(
       nodes.map((node) =>
-        this.#options.push(node, plan).then(
+        this.#host.push?.(node, plan).then(
           () => null,
           (error: unknown) => `${node} could not be told: ${errorMessageOf(error)}`,
         ),
       ),
     );
-    return results.filter((result) => result !== null).join('; ');
+    return results.filter((result) => typeof result === 'string').join('; ');
   }
 
   async #states(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, NodeProcessState>> {
-    const found = await Promise.all(nodes.map((node) => findNodeProcess(this.#options.dir, node)));
-    return new Map(nodes.map((node, place) => [node, found[place]?.state ?? 'down']));
+    const found = await Promise.all(nodes.map((node) => this.#host.state(node)));
+    return new Map(nodes.map((node, place) => [node, found[place] ?? 'down']));
   }
 }
 
-/**
- * Throws while another copy of this cluster runs: a node started from `dir` would join that copy, since both have the same ports
- * and tokens.
- */
-async function refuseToJoinCopy(dir: string): Promise<void> {
-  const file = await readClusterConfig(dir);
-  if (file !== null) await assertNoRunningClusterCopy(dir, file, await findMemberProcesses(dir, file));
-}
-
 function refuseMajority(rotten: readonly NodeId[], count: number, force: boolean): void {
-  if (force || rotten.length <= maxCorruptibleNodes(count)) return;
+  if (force || rotten.length <= count - majority(count)) return;
   throw new ClusterError(
     `With ${rotten.join(', ')} a majority of ${count} would have been damaged, and acknowledged writes could be lost. Damage a node a second time, or add --force.`,
   );

@@ -1,0 +1,88 @@
+/** Applies faults to simulated machines. */
+import type { NodeId } from '../../base/brand.ts';
+import type { NodeProcessState } from '../../ops/cluster/driver.ts';
+import type { FaultHost } from '../../ops/cluster/faults/fault-controller.ts';
+import { type ActiveFaultLedger, combineActiveFaultRules, EMPTY_ACTIVE_FAULT_LEDGER } from '../../ops/cluster/faults/ledger.ts';
+import type { SimCluster } from '../sim/machine/cluster.ts';
+import type { SimNode } from '../sim/machine/node.ts';
+
+const LOG_FILE = /\.log$/;
+
+export class VirtualFaultHost implements FaultHost {
+  ledger = EMPTY_ACTIVE_FAULT_LEDGER;
+  readonly #cluster: SimCluster;
+  /** Offset of each node's wall clock in milliseconds, as set by clock faults. */
+  readonly #offsets = new Map<NodeId, number>();
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster;
+  }
+
+  lock<T>(work: () => Promise<T>): Promise<T> {
+    const turn = this.#turn.then(work, work);
+    this.#turn = turn;
+    return turn;
+  }
+
+  now(): number {
+    return this.#cluster.queue.now;
+  }
+
+  async members(): Promise<readonly NodeId[]> {
+    return [...this.#cluster.nodes.keys()];
+  }
+
+  async state(id: NodeId): Promise<NodeProcessState> {
+    if (this.#cluster.nodes.get(id)?.isRunning !== true) return 'down';
+    // The simulator also pauses a node to stall it.
+    return this.ledger.faults.some(({ kind, nodes }) => kind === 'pause' && nodes.includes(id)) ? 'paused' : 'up';
+  }
+
+  async control(id: NodeId, verb: Parameters<FaultHost['control']>[1]): Promise<null> {
+    this.#cluster.nodes.get(id)?.[verb === 'stop' || verb === 'kill' ? 'crash' : verb]();
+    return null;
+  }
+
+  async losePower(id: NodeId): Promise<string> {
+    this.#cluster.nodes.get(id)?.losePower();
+    return 'changes that were not synced';
+  }
+
+  async corrupt(id: NodeId): Promise<string> {
+    this.#cluster.nodes.get(id)?.disk.rot(LOG_FILE, 0.5, 3);
+    return 'in the middle of its log';
+  }
+
+  async read(): Promise<ActiveFaultLedger> {
+    return this.ledger;
+  }
+
+  async write(ledger: ActiveFaultLedger): Promise<void> {
+    this.ledger = ledger;
+    const rules = combineActiveFaultRules(ledger);
+    // The ledger's times are not those of the nodes' wall clocks, so only the controller lets rules expire.
+    this.#cluster.setLinks(rules.links.map((link) => ({ ...link, until: null })));
+    for (const node of this.#cluster.nodes.values()) {
+      const mine = ({ node: id }: { readonly node: NodeId | '*' }): boolean => id === node.id;
+      const disks = rules.disks.filter(mine);
+      const slow = disks.map(({ slowMs }) => slowMs).filter(([, most]) => most > 0);
+      const sum = (pick: 0 | 1): number => slow.reduce((total, span) => total + span[pick], 0);
+      node.disk.slow(slow.length === 0 ? null : [sum(0), sum(1)]);
+      node.disk.hang(disks.some(({ hang }) => hang));
+      node.disk.fill(disks.some(({ full }) => full));
+      node.disk.failNext(disks.find(({ fail }) => fail !== null)?.fail ?? null);
+      const clocks = rules.clocks.filter(mine);
+      node.clock.setRate(clocks.reduce((rate, clock) => rate * clock.rate, 1));
+      this.#setWallClock(
+        node,
+        clocks.reduce((total, { offsetMs }) => total + offsetMs, 0),
+      );
+    }
+  }
+
+  #setWallClock({ id, clock }: SimNode, offsetMs: number): void {
+    clock.jump(offsetMs - (this.#offsets.get(id) ?? 0));
+    this.#offsets.set(id, offsetMs);
+  }
+}

@@ -1,0 +1,64 @@
+/** Applies faults to the processes and files of a cluster on this machine. */
+import { asNodeId } from '../../../base/brand.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
+import { readClusterConfig } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { findMemberProcesses } from '../files/find-cluster.ts';
+import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
+import { createLocalClusterClient } from '../local-client.ts';
+import { findNodeProcess, killNode, pauseNode, resumeNode, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import { FaultController, type FaultHost } from './fault-controller.ts';
+import { readActiveFaultLedger, writeActiveFaultLedger } from './ledger.ts';
+import { corruptNodeLog } from './log-corruption.ts';
+import { readDiskOperationLog, simulatePowerLossOnStoppedNode } from './power-loss.ts';
+
+/**
+ * Timeout in milliseconds for sending a fault plan to a node. After it, the node gets the plan with the next change, or
+ * from a file when it starts.
+ */
+const PUSH_MS = 1_500;
+
+/** `admin` is null for etcd, whose members accept no fault rules. */
+export function localFaults(dir: string, file: ClusterConfig, owner: string, admin: ClusterClient | null): FaultController {
+  const host: FaultHost = {
+    lock: (work) => withClusterFolderLock(dir, work),
+    read: () => readActiveFaultLedger(dir),
+    write: (ledger) => writeActiveFaultLedger(dir, ledger),
+    now: () => Date.now(),
+    members: async () => ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
+    state: async (node) => (await findNodeProcess(dir, node)).state,
+    control: async (node, verb) => {
+      if (verb === 'start') return (await spawnNodeProcess(dir, node)).pid;
+      if (verb === 'stop') return stopNode(dir, node).then(() => null);
+      return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
+    },
+    losePower: async (node, random) => `${await simulatePowerLossOnStoppedNode(dir, node, random)} changes not synced`,
+    corrupt: (node, random) => corruptNodeLog(dir, node, random),
+    push: async (node, plan) => admin?.admin(node, 'fault.set', { plan }, { deadlineMs: PUSH_MS }),
+    // A node would join a running copy of this cluster, since both have the same ports and tokens.
+    assertCanStart: async () => {
+      const config = await readClusterConfig(dir);
+      if (config !== null) await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
+    },
+    assertCanLosePower: (node) => readDiskOperationLog(dir, node),
+  };
+  return new FaultController(host, owner);
+}
+
+/** Runs `work` with a fault controller, for programs that have no cluster driver. */
+export async function withLocalFaults<T>(
+  dir: string,
+  owner: string,
+  work: (faults: FaultController, file: ClusterConfig) => Promise<T>,
+): Promise<T> {
+  const file = await readClusterConfig(dir);
+  if (file === null) throw new ClusterError(`There is no cluster in ${dir} any more.`);
+  const admin = await createLocalClusterClient(dir, file, 'admin');
+  try {
+    return await work(localFaults(dir, file, owner, file.engine === undefined ? admin : null), file);
+  } finally {
+    admin.close();
+  }
+}

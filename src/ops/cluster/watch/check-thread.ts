@@ -1,0 +1,48 @@
+/** The thread of `CheckWorker`. It answers requests in the order of their arrival. */
+import { parentPort } from 'node:worker_threads';
+import { LinearizabilityChecker } from '../../../check/check.ts';
+import type { RecordedOperation } from '../../../check/history.ts';
+import { renderOperationTimelineText } from '../../../check/timeline.ts';
+import { renderOperationTimelineHtml } from '../../../check/timeline-html.ts';
+import { checkWindowedLinearizability } from '../../../check/windows.ts';
+
+/** The search of a window gives up after this many configurations, in well under a second. */
+const WINDOW_BUDGET = 500_000;
+const TIMELINE_WIDTH = 100;
+
+export type CheckRequest = { readonly operations: readonly RecordedOperation[] } & (
+  | { readonly type: 'history'; readonly title: string }
+  | { readonly type: 'windows' }
+);
+
+export interface HistoryVerdict {
+  readonly verdict: 'linearizable' | 'not-linearizable' | 'gave-up';
+  readonly violations: readonly string[];
+  readonly states: number;
+  /** The timeline of a violation: `picture` for a terminal, `page` as HTML. Without a violation, empty and null. */
+  readonly picture: readonly string[];
+  readonly page: string | null;
+}
+
+function checkHistory(title: string, operations: readonly RecordedOperation[]): HistoryVerdict {
+  const check = new LinearizabilityChecker(operations);
+  while (check.advance());
+  const report = check.report();
+  const violations = report.violations.map(({ rule, text }) => `${rule}: ${text}`);
+  const broken = report.verdict === 'not-linearizable';
+  return {
+    verdict: report.verdict,
+    violations,
+    states: report.states,
+    picture: broken ? renderOperationTimelineText(report, { width: TIMELINE_WIDTH, ascii: false }) : [],
+    page: broken ? renderOperationTimelineHtml(report, { title, lines: violations }) : null,
+  };
+}
+
+parentPort?.on('message', ({ operations, ...request }: CheckRequest) => {
+  parentPort?.postMessage(
+    request.type === 'history'
+      ? checkHistory(request.title, operations)
+      : checkWindowedLinearizability(operations, WINDOW_BUDGET),
+  );
+});
