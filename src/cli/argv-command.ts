@@ -17,7 +17,7 @@ export interface CliOnlyCommandSpec {
   readonly hidden?: boolean;
   /**
    * Which existing clusters the command can act on: `here` for those on this machine, `any` also for remote ones
-   * (`--url`). Undefined: the command needs no existing cluster.
+   * (`--url`), `folder` for the folder of `init`. Undefined: the command needs no existing cluster.
    */
-  readonly cluster?: 'here' | 'any';
+  readonly cluster?: 'here' | 'any' | 'folder';
 }

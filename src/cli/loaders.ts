@@ -6,6 +6,8 @@ export type CliCommandHandler = (invocation: CliCommandInvocation) => Promise<nu
 export const CLI_COMMAND_LOADERS: Readonly<Record<string, () => Promise<CliCommandHandler>>> = {
   start: async () => (await import('./clusters/start.ts')).runStartClusterCommand,
   init: async () => (await import('../ops/manage/init.ts')).runInitCommand,
+  sync: async () => (await import('../ops/manage/sync.ts')).runSync,
+  renew: async () => (await import('../ops/manage/sync.ts')).runRenew,
   attach: async () => (await import('./clusters/attach.ts')).runAttachCommand,
   node: async () => (await import('./node.ts')).runNodeServerCommand,
   guard: async () => (await import('./node.ts')).runFaultCleanupGuardCommand,

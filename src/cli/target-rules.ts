@@ -23,7 +23,8 @@ export function assertCliCommandSupportsCluster(
 ): void {
   const { cluster, urls, tokenFile, caFile, unclear } = globals;
   const option = urls.length > 0 ? '--url' : isPathRatherThanClusterName(cluster) ? `--cluster ${cluster}` : null;
-  if (option !== null && !canRunOnRemoteCluster(command)) {
+  const takesFolder = urls.length === 0 && 'cluster' in command && command.cluster === 'folder';
+  if (option !== null && !takesFolder && !canRunOnRemoteCluster(command)) {
     throw new UsageError(`${formatFullCliCommandName(command)} cannot be used with ${option}: it works only on this machine`, {
       next: `by url work: ${namesByUrl().join(', ')}`,
     });

@@ -45,7 +45,7 @@ it('without a failed call', async () => {
     home.atEnd(() => client.close());
     return client;
   };
-  const client = clientWith(oldToken);
+  let client = clientWith(oldToken);
   await client.put('first', '0', { deadlineMs: 20_000 });
   const load = { stop: false, written: 0 };
   const writing = (async () => {
@@ -73,6 +73,9 @@ it('without a failed call', async () => {
     await until(async () => ((await servedSerial(port, ca)) === before[place] ? null : true));
   const renewed = clientWith(fresh);
   await Promise.all(members.map(({ id }) => until(() => renewed.status(asNodeId(id)).catch(() => null))));
+  client = renewed;
+  const lastOld = load.written;
+  await until(async () => load.written > lastOld || null);
   await reload(({ folder }) => writeFile(join(folder, 'client.token'), `${fresh} new\n`, { mode: 0o600 }));
   await until(() =>
     clientWith(oldToken)

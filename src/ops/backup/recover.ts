@@ -6,12 +6,10 @@ import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wordin
 import { UsageError } from '../../base/usage-error.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import {
-  type ClusterRecoveryResult,
-  planLocalClusterRecovery,
-  planSingleNodeClusterRecovery,
+  type RecoveryResult,
   readNodeConfigFromFolder,
-  recoverAsSingleNodeCluster,
-  recoverClusterFromSurvivor,
+  recoverCluster,
+  recoverNode,
 } from '../cluster/recovery/recover-cluster.ts';
 import type { ClusterRecoveryPlan } from '../cluster/recovery/survivors.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
@@ -23,21 +21,20 @@ import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 
 export async function runRecoverCommand(invocation: CliCommandInvocation): Promise<number> {
   const folder = invocation.args[0];
-  if (folder !== undefined) return recoverNode(invocation, folder);
+  if (folder !== undefined) return recoverOne(invocation, folder);
   assertClusterNotReadOnly(invocation.io.env, invocation.globals.cluster);
   const { dir, file } = await findCluster(clusterSelectionFromOptions(invocation.globals));
-  const plan = await planLocalClusterRecovery(dir, file);
-  if (!(await isConfirmed(invocation, plan, file.name))) return 1;
-  const result = await recoverClusterFromSurvivor(dir, file, plan);
-  return report(invocation, plan, result, `start it: raftkv-tui start${formatClusterSelectionFlags(invocation)}`);
+  const result = await recoverCluster(dir, file, (plan) => isConfirmed(invocation, plan, file.name));
+  return report(invocation, result, [`start it: raftkv-tui start${formatClusterSelectionFlags(invocation)}`]);
 }
 
-async function recoverNode(invocation: CliCommandInvocation, path: string): Promise<number> {
+async function recoverOne(invocation: CliCommandInvocation, path: string): Promise<number> {
   const folder = await readNodeConfigFromFolder(path);
-  const plan = await planSingleNodeClusterRecovery(folder);
-  if (!(await isConfirmed(invocation, plan, folder.config.id))) return 1;
-  const result = await recoverAsSingleNodeCluster(folder, plan);
-  return report(invocation, plan, result, `start it: raftkv-tui node --config ${quoteWordIfNeeded(folder.path)}`);
+  const { id } = folder.config;
+  return report(invocation, await recoverNode(folder, (plan) => isConfirmed(invocation, plan, id)), [
+    `start it: raftkv-tui node --config ${quoteWordIfNeeded(folder.path)}`,
+    `then update the folder of init: raftkv-tui sync ${id} --cluster DIR`,
+  ]);
 }
 
 async function isConfirmed({ io, globals }: CliCommandInvocation, plan: ClusterRecoveryPlan, name: string): Promise<boolean> {
@@ -70,17 +67,15 @@ function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRe
 
 async function report(
   { io, globals }: CliCommandInvocation,
-  { best, losesNothing, nodes }: ClusterRecoveryPlan,
-  result: ClusterRecoveryResult,
-  next: string,
+  result: RecoveryResult | null,
+  next: readonly string[],
 ): Promise<number> {
-  const { keys, revision, kept, clusterId } = result;
+  if (result === null) return 1;
   const lines = [
-    `recovered ${formatCountWithNoun(keys, 'key')} from ${best.owner.nodeId}; the revision is ${revision}`,
-    ...kept.map((path) => `  the old data: ${path}`),
-    `  ${next}`,
+    `recovered ${formatCountWithNoun(result.keys, 'key')} from ${result.from}; the revision is ${result.revision}`,
+    ...result.kept.map((path) => `  the old data: ${path}`),
+    ...next.map((step) => `  ${step}`),
   ];
-  const from = { from: best.owner.nodeId, lastIndex: best.last.index, lastTerm: best.last.term };
-  await printLinesOrJson(io, globals, lines, { ...from, losesNothing, nodes, keys, revision, clusterId, kept });
+  await printLinesOrJson(io, globals, lines, result);
   return 0;
 }

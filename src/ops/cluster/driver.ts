@@ -326,6 +326,8 @@ export interface ClusterDriver {
    * driver's own writes.
    */
   noteAcknowledged(written: Written): void;
+  /** Whether the operator's folder knows this node. After an interrupted `member remove`, the cluster does not. */
+  hasFolderOf?(node: string): boolean;
   act(action: ClusterAction): Promise<ClusterActionResult>;
   /** Makes the driver leave the nodes running when it closes, even if this program launched them. */
   detach(): void;

@@ -1,6 +1,7 @@
 /**
  * The driver for clusters of real node processes. The console and the commands control such a cluster through this one object.
  */
+import { existsSync } from 'node:fs';
 import { assertUnreachable } from '../../base/assert.ts';
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
@@ -23,6 +24,7 @@ import {
 import type { FaultController } from './faults/fault-controller.ts';
 import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
 import type { ClusterConfig } from './files/file-schemas.ts';
+import { operatorFolderPaths } from './files/operator-folder.ts';
 import { stopAllNodes } from './launch/lifecycle.ts';
 import { refillNodeFromLeader } from './launch/refill.ts';
 import { changeLocalClusterMembers } from './members/local-members.ts';
@@ -197,10 +199,16 @@ export class RaftkvClusterDriver implements ClusterDriver {
     const local = this.#local;
     const known = new Set(this.#keeper.status.nodes.map(({ id }) => id));
     const stranger = nodesNamed(action).find((node) => !known.has(node));
-    if (stranger !== undefined) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
+    const mayBeGone = action.type === 'remove-member' && this.hasFolderOf(action.node);
+    if (stranger !== undefined && !mayBeGone) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
     const result = await (local === null ? this.#actRemotely(action) : this.#carryOut(local, action));
     await this.#watch.poll();
     return result;
+  }
+
+  hasFolderOf(node: string): boolean {
+    const dir = this.#remote?.operatorDir ?? null;
+    return dir !== null && existsSync(operatorFolderPaths.config(dir, node));
   }
 
   detach(): void {

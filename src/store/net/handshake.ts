@@ -90,9 +90,14 @@ export class HandshakeAuthenticator {
     this.replaceTokens(rules.tokens);
   }
 
-  /** Replaces the access tokens that this node accepts in new handshakes. Open connections stay open. */
+  /** Replaces the access tokens that this node accepts. */
   replaceTokens(tokens: readonly AccessToken[]): void {
     this.#digests = tokens.map((token) => ({ token, digest: digestOf(token.token) }));
+  }
+
+  /** The role of the token in an Authorization header; null if this node does not accept it. */
+  roleOf(authorization: string | undefined): AccessToken['role'] | null {
+    return this.#tokenOf(authorization)?.role ?? null;
   }
 
   /** Replaces the peers and host names that this node accepts in new handshakes. Open connections stay open. */
@@ -126,7 +131,7 @@ export class HandshakeAuthenticator {
     if (!this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
       return refuse(403, 'not called by a name of this node');
     if (isAskedByOtherPage(headers)) return refuse(403, 'pages of another origin are not welcome here');
-    return { ok: true, role: this.#tokenOf(headers.authorization)?.role ?? null };
+    return { ok: true, role: this.roleOf(headers.authorization) };
   }
 
   /**

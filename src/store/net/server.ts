@@ -102,7 +102,7 @@ export class NodeWebSocketServer {
     clientTracking: false,
     ...webSocketLimitOptions(LIMITS.peerFrameBytes),
   });
-  readonly #open = new Set<WebSocket>();
+  readonly #open = new Map<WebSocket, { readonly identity: AuthenticatedCaller; readonly authorization: string | undefined }>();
   /**
    * Unauthenticated sockets in order of arrival, by remote address and port. The socket is not the key: under TLS, the
    * accepted socket differs from that of the request.
@@ -154,7 +154,8 @@ export class NodeWebSocketServer {
     return new Promise((resolve, reject) => {
       this.#http.once('error', reject);
       const { host, port } = this.#options;
-      this.#http.listen({ host, port, backlog: BACKLOG }, () => {
+      // Without a host, Node listens on `::`, or on 0.0.0.0 where the machine has no IPv6.
+      this.#http.listen({ ...(host === '::' ? {} : { host }), port, backlog: BACKLOG }, () => {
         this.#http.off('error', reject);
         this.#port = (this.#http.address() as AddressInfo).port;
         this.#http.on('error', (error) => this.#options.log('error', 'server error', { error: error.message }));
@@ -168,9 +169,15 @@ export class NodeWebSocketServer {
     this.#handshake.replaceMembers(members, [...hostNames, this.#listenName]);
   }
 
-  /** Replaces the access tokens and certificates of this node for later handshakes. Open connections stay open. */
+  /** Replaces the access tokens and certificates of this node, and ends the connections of tokens that have lost their role. */
   replaceCredentials(tokens: readonly AccessToken[], tls: TlsCredentials | null): void {
     this.#handshake.replaceTokens(tokens);
+    for (const [socket, { identity, authorization }] of this.#open) {
+      if (this.#handshake.roleOf(authorization) === identity.role) continue;
+      this.#options.log('info', 'connection closed: its token was removed', { ...identity });
+      // During a closing handshake, the other end could still send calls.
+      socket.terminate();
+    }
     if (tls !== null && 'setSecureContext' in this.#http)
       (this.#http as HttpsServer).setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
   }
@@ -184,9 +191,9 @@ export class NodeWebSocketServer {
     const closed = new Promise<void>((resolve) => this.#http.close(() => resolve()));
     for (const { socket } of [...this.#strangers.values()]) socket.destroy();
     flushQueuedWebSocketFrames();
-    for (const socket of this.#open) socket.close(GOING_AWAY, 'the node is shutting down');
+    for (const socket of this.#open.keys()) socket.close(GOING_AWAY, 'the node is shutting down');
     const cut = setTimeout(() => {
-      for (const socket of this.#open) socket.terminate();
+      for (const socket of this.#open.keys()) socket.terminate();
       this.#http.closeAllConnections();
     }, CLOSE_MS);
     await closed;
@@ -274,7 +281,7 @@ export class NodeWebSocketServer {
     server.handleUpgrade(request, socket, head, (webSocket) => {
       this.#known(addressOf(request.socket));
       rememberConnectionFeatures(webSocket, socket, request.headers);
-      this.#admit(webSocket, verdict.identity);
+      this.#admit(webSocket, verdict.identity, request.headers.authorization);
     });
   }
 
@@ -306,9 +313,9 @@ export class NodeWebSocketServer {
     this.#options.log('info', 'handshake refused', { status, hint, address, ...name });
   }
 
-  #admit(webSocket: WebSocket, identity: AuthenticatedCaller): void {
+  #admit(webSocket: WebSocket, identity: AuthenticatedCaller, authorization: string | undefined): void {
     const counts = identity.role === 'peer' ? 0 : 1;
-    this.#open.add(webSocket);
+    this.#open.set(webSocket, { identity, authorization });
     this.#clientCount += counts;
     webSocket.once('close', () => {
       this.#open.delete(webSocket);

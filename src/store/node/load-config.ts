@@ -154,7 +154,7 @@ function readTls(value: unknown, at: ResolvePath, files: ConfigFileReader): Load
 }
 
 /** Whether a TLS certificate and a private key, both PEM, belong together. */
-function belongTogether(cert: string, key: string): boolean {
+export function belongTogether(cert: string, key: string): boolean {
   try {
     return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
   } catch {

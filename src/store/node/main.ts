@@ -13,6 +13,7 @@ const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;
 export async function runNodeUntilSignal(configFile: string, confirmed: NodeStartConfirmations = {}): Promise<number> {
   ignoreStreamErrors(process.stdout);
   const stopped = Promise.withResolvers<number>();
+  const running = Promise.withResolvers<RunningNode>();
   let node: RunningNode | null = null;
   const log = createNodeLogger(configFile);
   const fatal = (error: Error): void => {
@@ -36,13 +37,15 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   process.on('SIGHUP', () => {
     const keep = (error: Error): void =>
       log('error', 'cannot read tokens and certificates again: the old ones stay in use', { error: error.message });
-    loadNodeConfig(configFile).then((loaded) => node?.replaceCredentials(loaded), keep);
+    // A node that is still reading its store has read the old tokens.
+    running.promise.then(async (started) => started.replaceCredentials(await loadNodeConfig(configFile))).catch(keep);
   });
   try {
     const onServing = createSupervisorReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
     const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }).then((started) => {
       node = started;
+      running.resolve(started);
       notifySystemd('ready', log);
     });
     await Promise.race([starting, stopped.promise]);

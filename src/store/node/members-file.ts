@@ -72,7 +72,7 @@ export class MembersFileWriter {
     );
     this.#configured = configured;
     const known = readMembersFile(folder);
-    this.#text = known === null ? '' : format(known);
+    this.#text = known === null ? '' : formatMembersFile(known);
   }
 
   get written(): Promise<void> {
@@ -80,13 +80,13 @@ export class MembersFileWriter {
   }
 
   update(present: ReadonlyMap<NodeId, string>): void {
-    const text = format({ members: [...present].map(([id, url]) => ({ id, url })), configured: this.#configured });
+    const text = formatMembersFile({ members: [...present].map(([id, url]) => ({ id, url })), configured: this.#configured });
     if (text !== this.#text) this.#file.set(text);
     this.#text = text;
   }
 }
 
-const format = (known: MembersFileContents): string => `${JSON.stringify(known, null, 2)}\n`;
+export const formatMembersFile = (known: MembersFileContents): string => `${JSON.stringify(known, null, 2)}\n`;
 
 function hasSameNames(one: Members, other: Members): boolean {
   return one.length === other.length && one.every(({ id }) => other.some((each) => each.id === id));

@@ -142,14 +142,16 @@ describe('one node alone', () => {
 });
 
 describe('tokens that are replaced', () => {
-  it('open new connections, while those that are open go on', async () => {
+  it('lose their connections, while those of other tokens stay open', async () => {
     const file = await configFile(false);
     const node = await start(file);
     const early = await dial(node);
+    const admin = await dial(node, tokenOf('admin'));
     const fresh = 'fresh'.padEnd(40, '-');
     writeFileSync(join(folder, 'client.token'), `${fresh} dashboard`);
     node.replaceCredentials(await loadNodeConfig(file));
-    expect(await early.request('kv.put', { key: 'a', value: '1' })).toMatchObject({ revision: 1 });
+    await expect(early.request('kv.put', { key: 'a', value: '0' })).rejects.toThrow();
+    expect(await admin.request('kv.put', { key: 'a', value: '1' })).toMatchObject({ revision: 1 });
     expect(await (await dial(node, fresh)).request('kv.get', { key: 'a' })).toMatchObject({ revision: 1 });
     await expect(dial(node)).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });
   });

@@ -1,6 +1,6 @@
-/** Creates node certificates and the cluster's own authority. Loaded only by `init` and `member add`. */
+/** Creates node certificates and the cluster's own authority. */
 import 'reflect-metadata';
-import type { webcrypto } from 'node:crypto';
+import { X509Certificate as ParsedCertificate, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
   AuthorityKeyIdentifierExtension,
@@ -16,6 +16,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
+import { belongTogether } from '../../../store/node/load-config.ts';
 
 /** A certificate and its private key, each as PEM text. */
 export interface CertificateWithKey {
@@ -46,6 +47,34 @@ export async function createCertificateAuthority(clusterName: string): Promise<C
     ],
   });
   return { certificate: certificate.toString('pem'), key: await exportKey(keys.privateKey) };
+}
+
+/** Extends the authority's certificate. Name and key stay, so the old and the new one vouch for the same nodes. */
+export async function renewAuthority(authority: CertificateWithKey): Promise<string> {
+  const { subjectName, publicKey, extensions } = new X509Certificate(authority.certificate);
+  const certificate = await X509CertificateGenerator.create({
+    subject: subjectName,
+    issuer: subjectName,
+    publicKey,
+    signingKey: await importKey(authority.key),
+    signingAlgorithm: ALGORITHM,
+    ...validity(),
+    extensions,
+  });
+  return certificate.toString('pem');
+}
+
+export function isSignedBy(certificate: string | null, authority: string): boolean {
+  return certificate !== null && new ParsedCertificate(certificate).verify(new ParsedCertificate(authority).publicKey);
+}
+
+/** Whether a node can serve at `host` with this certificate. */
+export function isUsable({ certificate, key }: CertificateWithKey, host: string): boolean {
+  if (!belongTogether(certificate, key)) return false;
+  const parsed = new ParsedCertificate(certificate);
+  return (
+    parsed.validToDate.getTime() > Date.now() && (isIP(host) === 0 ? parsed.checkHost(host) : parsed.checkIP(host)) !== undefined
+  );
 }
 
 /** Issues a certificate for client and server use. It names the node, which peers check, and `host`, which clients check. */

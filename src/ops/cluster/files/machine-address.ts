@@ -32,6 +32,11 @@ export function formatHostAndPort({ host, port }: Omit<MachineAddress, 'id'>): s
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 }
 
+export function machineOf({ id, url }: { readonly id: string; readonly url: string }): MachineAddress {
+  const { hostname, port, protocol } = new URL(url);
+  return { id, host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'wss:' ? 443 : 80)) };
+}
+
 /** Parses a node's name and address, `NAME=HOST:PORT`. Returns an error text if this fails. */
 function parseMachineAddress(text: string): MachineAddress | string {
   const [, id = '', bracketed, plain = '', digits = ''] = /^([^=]*)=(?:\[(.*)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Writes one folder for each machine of a cluster, with everything its node needs, including a certificate. Only
- * `init`, `restore` and `member` load this module.
+ * Writes one folder for each machine of a cluster, with everything its node needs, including a certificate.
+ * folder-update.ts keeps them up to date.
  *
  *     prod/n1/node.json  prod/n1/{client,admin,peer}.token  prod/n1/{ca.crt,node.crt,node.key}  prod/n1/data/
  */
@@ -17,12 +17,10 @@ import {
   type ClusterConnectionConfig,
   encodeClusterConnectionConfig,
   operatorFolderPaths,
-  readClusterConnectionConfig,
   type SharedNodeSettings,
+  TOKEN_ROLES,
 } from './operator-folder.ts';
-import { createPrivateDir, createPrivateFile, fsyncDir, readPrivateFile } from './private-files.ts';
-
-const MAX_SECRET_BYTES = 65_536;
+import { createPrivateDir, createPrivateFile, fsyncDir } from './private-files.ts';
 
 export interface NodeDeploymentFoldersOptions {
   /** Path of the operator's folder to create for a cluster on several machines. The folder may exist if it is empty. */
@@ -84,61 +82,6 @@ export async function createNodeDeploymentFolders(options: NodeDeploymentFolders
   return { ...access, dir };
 }
 
-/**
- * Creates the folder of a machine that joins a running cluster, inside the operator's folder `dir`. `members` includes
- * the new machine. Resolves with the path of the new folder. Rejects with a ClusterError if that exists.
- */
-export async function addNodeDeploymentFolder(
-  dir: string,
-  machine: MachineAddress,
-  members: ClusterConnectionConfig['members'],
-): Promise<string> {
-  const [secrets, access] = [await readSecrets(dir), await readClusterConnectionConfig(dir)];
-  const config = { ...nodeConfigOf(machine, { ...access, members: [...members] }), joins: true };
-  const folder = resolve(operatorFolderPaths.node(dir, machine.id));
-  try {
-    await writeNodeFolder(dir, machine, secrets, config);
-  } catch (error) {
-    if (systemErrorCodeOf(error) === 'EEXIST') throw new ClusterError(`${folder} exists already, and nothing is overwritten.`);
-    await deleteNodeDeploymentFolder(dir, machine.id);
-    throw error;
-  }
-  return folder;
-}
-
-export async function deleteNodeDeploymentFolder(dir: string, id: string): Promise<void> {
-  await rm(operatorFolderPaths.node(dir, id), { recursive: true, force: true });
-}
-
-/**
- * Replaces the folder of a member that moves to another machine by one with its new address and certificate. The old folder is
- * kept beside it.
- */
-export async function replaceNodeDeploymentFolder(
-  dir: string,
-  machine: MachineAddress,
-  members: ClusterConnectionConfig['members'],
-): Promise<string> {
-  const folder = operatorFolderPaths.node(dir, machine.id);
-  const former = `${folder}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
-  await rename(folder, former).catch((error: unknown) => {
-    if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
-  });
-  return addNodeDeploymentFolder(dir, machine, members);
-}
-
-async function readSecrets(dir: string): Promise<ClusterSecrets> {
-  const read = async (path: string): Promise<string> => {
-    const text = await readPrivateFile(path, MAX_SECRET_BYTES);
-    if (text !== null) return text;
-    throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init has written: --out DIR`);
-  };
-  const [certificate, key] = [await read(operatorFolderPaths.authority(dir)), await read(operatorFolderPaths.authorityKey(dir))];
-  const token = (role: AccessTokenRole): Promise<string> => read(operatorFolderPaths.token(dir, role));
-  const tokens = { client: await token('client'), admin: await token('admin'), peer: await token('peer') };
-  return { authority: { certificate, key }, tokens };
-}
-
 async function fillDraft(draft: string, access: ClusterConnectionConfig, options: NodeDeploymentFoldersOptions): Promise<void> {
   const authority = await createCertificateAuthority(access.clusterName);
   const secrets: ClusterSecrets = {
@@ -173,12 +116,12 @@ async function writeNodeFolder(
 
 async function writeSecrets(folder: string, { authority, tokens }: ClusterSecrets): Promise<void> {
   await createPrivateFile(operatorFolderPaths.authority(folder), authority.certificate);
-  for (const role of ['client', 'admin', 'peer'] as const) {
+  for (const role of TOKEN_ROLES) {
     await createPrivateFile(operatorFolderPaths.token(folder, role), tokens[role]);
   }
 }
 
-function nodeConfigOf(machine: MachineAddress, access: ClusterConnectionConfig): NodeConfig {
+export function nodeConfigOf(machine: MachineAddress, access: ClusterConnectionConfig): NodeConfig {
   return {
     id: machine.id,
     clusterId: access.clusterId,
@@ -202,7 +145,8 @@ export const remoteNodeWebSocketUrl = (machine: MachineAddress): string => `wss:
 function listenHostFor(host: string): string {
   const isLoopback = host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
   if (isLoopback) return host;
-  return isIP(host) === 6 ? '::' : '0.0.0.0';
+  // A name may have addresses of either family, and `::` accepts both.
+  return isIP(host) === 4 ? '0.0.0.0' : '::';
 }
 
 async function refuseUsedFolder(dir: string): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Reads and updates the operator's folder: what `init` writes for a cluster on several machines. `--cluster ./prod`
+ * Reads the operator's folder: what `init` writes for a cluster on several machines. `--cluster ./prod`
  * selects it.
  *
  *     prod/access.json  prod/{client,admin,peer}.token  prod/ca.crt  prod/ca.key
@@ -11,7 +11,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { AccessTokenRole } from './directory.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
-import { readPrivateFile, replacePrivateFile } from './private-files.ts';
+import { readPrivateFile } from './private-files.ts';
 
 /** Settings that all nodes of a cluster share; each has a default. */
 const SharedNodeSettings = z.strictObject({
@@ -36,6 +36,7 @@ const ClusterConnectionConfig = z.strictObject({
 });
 export type ClusterConnectionConfig = z.infer<typeof ClusterConnectionConfig>;
 
+export const TOKEN_ROLES: readonly AccessTokenRole[] = ['client', 'admin', 'peer'];
 const FILE_BYTES = 65_536;
 
 /** Paths of the files in the operator's folder. */
@@ -52,20 +53,14 @@ export const operatorFolderPaths = {
 /** Reads `access.json` from the operator's folder `dir`. Rejects with a ClusterError if `init` has not written this folder. */
 export async function readClusterConnectionConfig(dir: string): Promise<ClusterConnectionConfig> {
   const path = operatorFolderPaths.access(resolve(dir));
-  const text = await readPrivateFile(path, FILE_BYTES);
-  if (text === null) throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init has written.`);
+  const text = await readOperatorFile(path);
   return parseJsonFileOrThrow(ClusterConnectionConfig, text, path, 'Correct it, or name the nodes with --url.');
 }
 
 export const encodeClusterConnectionConfig = (access: ClusterConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
 
-/** Updates `access.json` in the operator's folder after a membership change, or after `recover` has created a new cluster. */
-export async function updateClusterConnectionFile(
-  dir: string,
-  change: Partial<Pick<ClusterConnectionConfig, 'clusterId' | 'members'>>,
-): Promise<void> {
-  const access = await readClusterConnectionConfig(dir);
-  await replacePrivateFile(operatorFolderPaths.access(dir), encodeClusterConnectionConfig({ ...access, ...change }), {
-    durable: true,
-  });
+export async function readOperatorFile(path: string): Promise<string> {
+  const text = await readPrivateFile(path, FILE_BYTES);
+  if (text === null) throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init has written.`);
+  return text;
 }

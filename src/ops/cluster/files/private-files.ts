@@ -5,7 +5,7 @@
  * already.
  */
 import { randomBytes } from 'node:crypto';
-import { constants } from 'node:fs';
+import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, mkdir, open, readdir, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -99,14 +99,21 @@ export async function createPrivateFile(path: string, text: string): Promise<voi
 
 /**
  * Replaces a file atomically: readers see the old or the new text. With `durable`, the new text survives a power
- * failure; data that a restart of the machine invalidates do not need that.
+ * failure; data that a restart of the machine invalidates do not need that. `like` gives the file another one's mode and owner.
  */
-export async function replacePrivateFile(path: string, text: string, options: { readonly durable: boolean }): Promise<void> {
+export async function replacePrivateFile(
+  path: string,
+  text: string,
+  options: { readonly durable: boolean; readonly like?: Stats },
+): Promise<void> {
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
   try {
     const file = await open(temporary, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o600);
     try {
       await file.writeFile(text);
+      const { like } = options;
+      if (like !== undefined) await file.chmod(like.mode & 0o777);
+      if (like !== undefined && process.getuid?.() === 0) await file.chown(like.uid, like.gid);
       if (options.durable) await file.sync();
     } finally {
       await file.close();
@@ -118,6 +125,9 @@ export async function replacePrivateFile(path: string, text: string, options: { 
   }
   if (options.durable) await fsyncDir(dirname(path));
 }
+
+/** The present time, as part of a file name. */
+export const fileStamp = (): string => new Date().toISOString().replace(/[:.]/g, '-');
 
 /** Syncs a folder, which makes new file names in it durable. */
 export const fsyncDir = (path: string): Promise<void> => fsyncFile(path);

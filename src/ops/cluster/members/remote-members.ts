@@ -2,17 +2,18 @@
  * Adds, removes and moves members on other machines. The folder for such a machine is created here, and the operator
  * copies it there.
  */
-import { dirname } from 'node:path';
+import { resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
-import { RpcError } from '../../../base/errors.ts';
+import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
 import { formatHostAndPort } from '../files/machine-address.ts';
-import { readClusterConnectionConfig, updateClusterConnectionFile } from '../files/operator-folder.ts';
+import { type ClusterConnectionConfig, readClusterConnectionConfig } from '../files/operator-folder.ts';
+import { readLiveAccess } from './live-access.ts';
 import { requestMembershipChange } from './request-change.ts';
 
-const ASK_MS = 1_000;
+const ASK_MS = 3_000;
 
 export interface RemoteMemberChangeDependencies {
   readonly admin: ClusterClient;
@@ -23,93 +24,138 @@ export interface RemoteMemberChangeDependencies {
 
 type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
 
+type Members = ClusterConnectionConfig['members'];
+
 export async function changeRemoteClusterMembers(
   control: RemoteMemberChangeDependencies,
   action: MembershipChangeAction,
 ): Promise<ClusterActionResult> {
-  const text = await carryOut(control, action);
-  return { text, fault: null };
+  const dir = ('out' in action ? action.out : null) ?? control.operatorDir;
+  return { text: await carryOut({ ...control, operatorDir: dir }, action), fault: null };
 }
 
 async function carryOut(control: RemoteMemberChangeDependencies, action: MembershipChangeAction): Promise<string> {
-  const { node, force } = action;
-  const requester = { admin: control.admin, nodes: () => control.nodes().map(({ id }) => id) };
   switch (action.type) {
     case 'add-member':
-      return addRemoteMember(control, action);
+      return add(control, action);
     case 'remove-member':
-      await requestMembershipChange(requester, 'cluster.removeMember', { id: action.node, force });
-      await noteMembers(control, control.operatorDir, (members) => members.filter(({ id }) => id !== node));
-      return `${node} is no member: stop it on its machine, and delete its data there when you like`;
+      return remove(control, action);
     case 'promote-member':
-      await requestMembershipChange(requester, 'cluster.promoteMember', { id: action.node, force });
-      return `${node} has a vote`;
+      await request(control, 'cluster.promoteMember', { id: action.node, force: action.force });
+      return `${action.node} has a vote`;
     case 'update-member':
-      return moveRemoteMember(control, action);
+      return move(control, action);
   }
 }
 
-async function addRemoteMember(control: RemoteMemberChangeDependencies, action: Change<'add-member'>): Promise<string> {
-  const { address, force, staysLearner } = action;
-  if (action.node === null || address === null)
-    throw new ClusterError('Name the node and where it will run: member add n4=host4:7000');
-  const id = action.node;
+async function add(control: RemoteMemberChangeDependencies, action: Change<'add-member'>): Promise<string> {
+  const { address, force, node: id, staysLearner } = action;
+  if (id === null || address === null) throw new ClusterError('Name the node and where it will run: member add n4=host4:7000');
   const url = urlOf(control, address);
-  const present = control.nodes().map((member) => ({ id: member.id, url: member.url }));
-  const requester = { admin: control.admin, nodes: () => present.map((member) => member.id) };
-  const dir = action.out ?? control.operatorDir;
-  if (dir !== null) await noteClusterId(control, dir);
-  const { addNodeDeploymentFolder, deleteNodeDeploymentFolder } = await import('../files/machine-folders.ts');
-  const folder = dir === null ? null : await addNodeDeploymentFolder(dir, { id, ...address }, [...present, { id, url }]);
-  try {
-    await requestMembershipChange(requester, 'cluster.addMember', { id, url, learner: staysLearner, force });
-  } catch (error) {
-    const isDefinite = !(error instanceof RpcError) || error.outcome === 'definite';
-    if (folder !== null && isDefinite) await deleteNodeDeploymentFolder(dirname(folder), id);
-    throw error;
-  }
-  await noteMembers(control, dir, (members) => [...members, { id, url }]);
+  const members = await change(control, id, (present) => {
+    assertFree(present, id, url);
+    const same = present.find((member) => member.id === id);
+    if (same?.url === url) return { members: present, send: null };
+    const send = (): Promise<void> => request(control, 'cluster.addMember', { id, url, learner: staysLearner, force });
+    // The leader refuses a name that is taken.
+    return { members: same === undefined ? [...present, { id, url }] : present, send };
+  });
   const then = staysLearner ? 'It stays a learner without a vote.' : 'It gets its vote once it has caught up.';
-  if (folder === null) {
-    const names = [...present.map((member) => member.id), id].join(', ');
+  if (control.operatorDir === null) {
+    const names = members.map((member) => member.id).join(', ');
     return `${id} may join. Start it with a node.json that has "joins": true and the members ${names}. ${then}`;
   }
+  const folder = resolve(control.operatorDir, id);
   return `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${then}`;
 }
 
-async function moveRemoteMember(control: RemoteMemberChangeDependencies, action: Change<'update-member'>): Promise<string> {
+async function remove(control: RemoteMemberChangeDependencies, { node: id, force }: Change<'remove-member'>): Promise<string> {
+  const listed = control.operatorDir === null ? [] : (await readClusterConnectionConfig(control.operatorDir)).members;
+  await change(control, null, (present) => {
+    const members = present.filter((member) => member.id !== id);
+    if (members.length < present.length) return { members, send: () => request(control, 'cluster.removeMember', { id, force }) };
+    if (listed.some((member) => member.id === id)) return { members, send: null };
+    throw new UsageError(`${id} is not a member`, { next: `the members are ${members.map((member) => member.id).join(', ')}` });
+  });
+  return `${id} is not a member: stop it on its machine, and delete its data there when you like`;
+}
+
+async function move(control: RemoteMemberChangeDependencies, action: Change<'update-member'>): Promise<string> {
   const { address, force, node: id } = action;
   if (address === null) throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
   const url = urlOf(control, address);
-  const requester = { admin: control.admin, nodes: () => control.nodes().map((member) => member.id) };
-  await requestMembershipChange(requester, 'cluster.updateMember', { id, url, force });
-  const dir = action.out ?? control.operatorDir;
-  const moved = control.nodes().map((member) => (member.id === id ? { id, url } : { id: member.id, url: member.url }));
-  await noteMembers(control, dir, () => moved);
-  if (dir === null) return `the others look for ${id} at ${url}: set listen in its node.json, and start it again`;
-  await noteClusterId(control, dir);
-  const { replaceNodeDeploymentFolder } = await import('../files/machine-folders.ts');
-  const folder = await replaceNodeDeploymentFolder(dir, { id, ...address }, moved);
-  return `the others look for ${id} at ${url}: copy ${folder} over its folder on ${address.host}, and start it again`;
+  await change(control, id, (present) => {
+    assertFree(present, id, url);
+    const members = present.map((member) => (member.id === id ? { id, url } : member));
+    return { members, send: () => request(control, 'cluster.updateMember', { id, url, force }) };
+  });
+  const next =
+    control.operatorDir === null
+      ? 'set listen in its node.json'
+      : `copy ${resolve(control.operatorDir, id)} over its folder on ${address.host}`;
+  return `the others look for ${id} at ${url}: ${next}, and start it again`;
 }
 
-async function noteMembers(
-  { nodes }: RemoteMemberChangeDependencies,
-  dir: string | null,
-  change: (members: readonly { id: string; url: string }[]) => readonly { id: string; url: string }[],
-): Promise<void> {
-  if (dir !== null) await updateClusterConnectionFile(dir, { members: [...change(nodes().map(({ id, url }) => ({ id, url })))] });
+/**
+ * Checks the folder, changes the cluster, then writes the folder. `plan` gives the members after the change. Its `send` is null
+ * if an interrupted command has changed the cluster already.
+ */
+async function change(
+  control: RemoteMemberChangeDependencies,
+  target: string | null,
+  plan: (present: Members) => { readonly members: Members; readonly send: (() => Promise<void>) | null },
+): Promise<Members> {
+  const dir = control.operatorDir;
+  if (dir === null) {
+    const { members, send } = plan(control.nodes().map(({ id, url }) => ({ id, url })));
+    await send?.();
+    return members;
+  }
+  const { planFolderUpdate } = await import('../files/folder-update.ts');
+  const access = await readLiveAccess(dir, await findContact(control, dir));
+  const { members, send } = plan(access.members);
+  const write = await planFolderUpdate(dir, { ...access, members }, target === null ? {} : { target });
+  await send?.();
+  await write();
+  return members;
 }
 
-/** Updates the cluster id in the operator's folder: recovering a cluster gives it a new id. */
-async function noteClusterId({ admin, nodes }: RemoteMemberChangeDependencies, dir: string): Promise<void> {
-  const options = { deadlineMs: ASK_MS, retry: false };
-  const answers = await Promise.all(
-    nodes().map(({ id }) => admin.admin(id, 'cluster.members', {}, options).catch((): { clusterId?: string } => ({}))),
+/** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */
+async function findContact({ admin, nodes }: RemoteMemberChangeDependencies, dir: string): Promise<Members[number]> {
+  const ask = async ({ id, url }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string }> => ({
+    ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: ASK_MS, retry: false })),
+    id,
+    url,
+  });
+  const access = await readClusterConnectionConfig(dir);
+  const {
+    id,
+    url,
+    clusterId = access.clusterId,
+  } = await Promise.any(nodes().map(ask)).catch(() => {
+    throw new ClusterError('No node answers, so nothing was changed. See status.');
+  });
+  // After `recover`, a node of the folder answers with a new id.
+  const isRecovered = nodes().some((node) => access.members.some((member) => member.id === node.id && member.url === node.url));
+  if (clusterId === access.clusterId || isRecovered) return { id, url };
+  throw new ClusterError(`${dir} is the folder of another cluster, so nothing was changed. Name the right one with --out.`);
+}
+
+function assertFree(members: Members, id: string, url: string): void {
+  const addressOf = (text: string): string => new URL(text).host.replace(/^localhost\b/, '127.0.0.1');
+  const owner = members.find((member) => member.id !== id && addressOf(member.url) === addressOf(url));
+  if (owner === undefined) return;
+  throw new ClusterError(
+    `${new URL(url).host} is the address of ${owner.id}. Choose another, or first: member remove ${owner.id}`,
   );
-  const clusterId = answers.find((answer) => answer.clusterId !== undefined)?.clusterId;
-  if (clusterId !== undefined && clusterId !== (await readClusterConnectionConfig(dir)).clusterId)
-    await updateClusterConnectionFile(dir, { clusterId });
+}
+
+function request(
+  { admin, nodes }: RemoteMemberChangeDependencies,
+  method: Parameters<typeof requestMembershipChange>[1],
+  params: Parameters<typeof requestMembershipChange>[2],
+): Promise<void> {
+  return requestMembershipChange({ admin, nodes: () => nodes().map(({ id }) => id) }, method, params);
 }
 
 /** Builds the URL of a new or moved member. It uses TLS if the other members do. */

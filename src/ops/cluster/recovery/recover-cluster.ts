@@ -2,47 +2,71 @@
  * Recovers a cluster that has permanently lost its majority, from the data of one surviving disk. The old data folders are kept.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdir, readFile, rename, rm } from 'node:fs/promises';
+import { constants, existsSync } from 'node:fs';
+import { access, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
+import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
 import { clearActiveFaultLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths, fsyncClusterDir, writeClusterConfig, writeNodeConfigs } from '../files/directory.ts';
 import { type ClusterConfig, parseJsonFileOrThrow } from '../files/file-schemas.ts';
-import { createPrivateFile, fsyncDir, replacePrivateFile } from '../files/private-files.ts';
+import { fileStamp, replacePrivateFile } from '../files/private-files.ts';
 import { withNodeDataLocked } from '../launch/idle-data.ts';
+import {
+  createDraft,
+  deleteJournal,
+  discardDraft,
+  readJournal,
+  replaceData,
+  returnLockFiles,
+  writeJournal,
+} from './replace-data.ts';
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
 import { type ClusterRecoveryPlan, planClusterRecoveryFromSurvivor, replayLogWithUncommittedEntries } from './survivors.ts';
 
-export interface ClusterRecoveryResult {
-  readonly clusterId: string;
+/** What a recovery has decided. It is stored until the recovery is complete. */
+interface Journal extends Pick<ClusterRecoveryPlan, 'losesNothing' | 'nodes'> {
+  readonly from: string;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
   readonly keys: number;
   readonly revision: number;
-  /** Paths of the folders and files with the data and configuration from before the recovery, which are kept. */
+  readonly clusterId: string;
+  readonly stamp: string;
+}
+
+export interface RecoveryResult extends Omit<Journal, 'stamp'> {
+  /** Paths of the data and configuration from before the recovery. */
   readonly kept: readonly string[];
 }
 
-export function planLocalClusterRecovery(dir: string, { nodes }: ClusterConfig): Promise<ClusterRecoveryPlan> {
-  const ids = nodes.map(({ id }) => id);
-  return planClusterRecoveryFromSurvivor(new Map(ids.map((id) => [id, clusterFilePaths.data(dir, id)])), ids);
+/** Asked before the first change. If it declines, the result of the recovery is null. */
+type Confirm = (plan: ClusterRecoveryPlan) => Promise<boolean>;
+
+interface Target {
+  /** The data folder of each member of the new cluster. */
+  readonly dataDirs: ReadonlyMap<string, string>;
+  readonly oldMembers: readonly string[];
+  /** Files that stay in place if they are inside a data folder. */
+  readonly spared: readonly string[];
+  whileLocked(work: () => Promise<RecoveryResult>): Promise<RecoveryResult>;
+  /** Writes the new configuration, and returns the paths of the old one. May be called again. */
+  configure(journal: Journal): Promise<readonly string[]>;
 }
 
-/** Restarts all members of a local cluster from one recovered state. Rejects with a ClusterError while one of them runs. */
-export function recoverClusterFromSurvivor(
-  dir: string,
-  file: ClusterConfig,
-  plan: ClusterRecoveryPlan,
-): Promise<ClusterRecoveryResult> {
+/** Gives all members of a local cluster one recovered state. Rejects with a ClusterError while one of them runs. */
+export function recoverCluster(dir: string, file: ClusterConfig, confirm: Confirm): Promise<RecoveryResult | null> {
   const ids = file.nodes.map(({ id }) => id);
-  return withClusterFolderLock(dir, () =>
-    withNodeDataLocked(dir, ids, async () => {
-      const clusterId = newClusterId();
-      const seed = seedFrom(plan);
-      const places = ids.map((id) => ({ id, dataDir: clusterFilePaths.data(dir, id) }));
-      const kept = await replaceData(places, clusterId, ids, seed);
+  return recover(confirm, {
+    dataDirs: new Map(ids.map((id) => [id, clusterFilePaths.data(dir, id)])),
+    oldMembers: ids,
+    spared: [],
+    whileLocked: (work) => withClusterFolderLock(dir, () => withNodeDataLocked(dir, ids, work)),
+    configure: async ({ clusterId }) => {
       const { dataId: _, ...others } = file;
       const renewed = { ...others, clusterId };
       await writeClusterConfig(dir, renewed);
@@ -50,9 +74,9 @@ export function recoverClusterFromSurvivor(
       await Promise.all(ids.map((id) => rm(clusterFilePaths.operations(dir, id), { force: true })));
       await clearActiveFaultLedger(dir);
       await fsyncClusterDir(dir, ids);
-      return { clusterId, keys: seed.machine.size, revision: seed.machine.revision, kept };
-    }),
-  );
+      return [];
+    },
+  });
 }
 
 export interface NodeConfigAndDataDir {
@@ -74,32 +98,56 @@ export async function readNodeConfigFromFolder(path: string): Promise<NodeConfig
   return { path: file, text, config, dataDir: resolve(dirname(file), config.dataDir) };
 }
 
-export function planSingleNodeClusterRecovery({ config, dataDir }: NodeConfigAndDataDir): Promise<ClusterRecoveryPlan> {
-  const members = config.members.map(({ id }) => id);
-  return planClusterRecoveryFromSurvivor(new Map([[config.id, dataDir]]), members);
-}
-
 /** Turns one node into the only member of a new cluster, with the same address and tokens. */
-export async function recoverAsSingleNodeCluster(
+export async function recoverNode(
   { path, text, config, dataDir }: NodeConfigAndDataDir,
-  plan: ClusterRecoveryPlan,
-): Promise<ClusterRecoveryResult> {
-  const clusterId = newClusterId();
-  const seed = seedFrom(plan);
-  const keptConfig = `${path}-${stamp()}`;
-  await createPrivateFile(keptConfig, text);
-  const kept = await replaceData([{ id: config.id, dataDir }], clusterId, [config.id], seed);
-  // The members file beside node.json lists the members of the lost cluster, so it is renamed.
-  const members = join(dirname(path), MEMBERS_FILE_NAME);
-  if (await renameIfThere(members, `${members}-${stamp()}`)) await fsyncDir(dirname(path));
-  const { dataClusterId: _, joins: _joins, ...others } = config;
-  const renewed: NodeConfig = { ...others, clusterId, members: config.members.filter(({ id }) => id === config.id) };
-  await replacePrivateFile(path, `${JSON.stringify(renewed, null, 2)}\n`, { durable: true });
-  return { clusterId, keys: seed.machine.size, revision: seed.machine.revision, kept: [...kept, keptConfig] };
+  confirm: Confirm,
+): Promise<RecoveryResult | null> {
+  const file = await realpath(path);
+  for (const folder of [dirname(file), dirname(path)]) {
+    await access(folder, constants.W_OK).catch(() => {
+      throw new ClusterError(
+        `Nothing was changed: recover rewrites ${file}, and ${folder} cannot be written. Run it as its owner.`,
+      );
+    });
+  }
+  const named = Object.values({ ...config.tokens, ...config.tls }).map((name) => resolve(dirname(path), name));
+  return recover(confirm, {
+    dataDirs: new Map([[config.id, dataDir]]),
+    oldMembers: config.members.map(({ id }) => id),
+    spared: [path, file, ...named],
+    whileLocked: async (work) => {
+      const lock = await acquireDataDirLock(dataDir);
+      try {
+        await returnLockFiles(dataDir);
+        return await work();
+      } finally {
+        await lock.release();
+        await returnLockFiles(dataDir);
+      }
+    },
+    configure: async ({ clusterId, stamp }) => {
+      const kept = `${path}-${stamp}`;
+      if (config.clusterId === clusterId) return [kept];
+      const options = { durable: true, like: await stat(file) };
+      const members = join(dirname(path), MEMBERS_FILE_NAME);
+      if (existsSync(members)) await rename(members, `${members}-${stamp}`);
+      await replacePrivateFile(kept, text, options);
+      const { dataClusterId: _, joins: _joins, ...others } = config;
+      const renewed: NodeConfig = { ...others, clusterId, members: config.members.filter(({ id }) => id === config.id) };
+      await replacePrivateFile(file, `${JSON.stringify(renewed, null, 2)}\n`, options);
+      return [kept];
+    },
+  });
 }
 
-const newClusterId = (): string => randomBytes(16).toString('hex');
-const stamp = (): string => new Date().toISOString().replace(/[:.]/g, '-');
+async function recover(confirm: Confirm, target: Target): Promise<RecoveryResult | null> {
+  const interrupted = await readJournal([...target.dataDirs.values()]);
+  if (interrupted !== null) return target.whileLocked(() => finish(target, JSON.parse(interrupted)));
+  const plan = await planClusterRecoveryFromSurvivor(target.dataDirs, target.oldMembers);
+  if (!(await confirm(plan))) return null;
+  return target.whileLocked(async () => finish(target, await writeDrafts(target, plan)));
+}
 
 /** Creates the initial state of the recovered cluster. Its term is above all terms that the survivors know. */
 function seedFrom({ best, lastTime, nodes }: ClusterRecoveryPlan): RestoredClusterInitialData {
@@ -107,39 +155,29 @@ function seedFrom({ best, lastTime, nodes }: ClusterRecoveryPlan): RestoredClust
   return createSeed({ machine: replayLogWithUncommittedEntries(best), index: best.last.index, time: lastTime, term }, Date.now());
 }
 
-/** Replaces the nodes' data folders with the recovered state. All new data are written before the first folder is replaced. */
-async function replaceData(
-  places: readonly { readonly id: string; readonly dataDir: string }[],
-  clusterId: string,
-  voters: readonly string[],
-  seed: RestoredClusterInitialData,
-): Promise<readonly string[]> {
-  const mark = stamp();
-  const drafts = places.map(({ id, dataDir }) => ({ id, dataDir: `${dataDir}-new-${mark}` }));
-  const kept: string[] = [];
+async function writeDrafts({ dataDirs }: Target, plan: ClusterRecoveryPlan): Promise<Journal> {
+  const clusterId = randomBytes(16).toString('hex');
+  const seed = seedFrom(plan);
   try {
-    for (const draft of drafts) {
-      await mkdir(draft.dataDir, { recursive: true, mode: 0o700 });
-      await writeInitialNodeData(draft, clusterId, voters, seed);
+    for (const [id, dir] of dataDirs) {
+      await writeInitialNodeData({ id, dataDir: await createDraft(dir) }, clusterId, [...dataDirs.keys()], seed);
     }
-    for (const [i, { dataDir }] of places.entries()) {
-      const old = `${dataDir}-${mark}`;
-      if (await renameIfThere(dataDir, old)) kept.push(old);
-      await rename(drafts[i]?.dataDir ?? '', dataDir);
-      await fsyncDir(dirname(dataDir));
-    }
-    return kept;
-  } finally {
-    await Promise.all(drafts.map(({ dataDir }) => rm(dataDir, { recursive: true, force: true })));
-  }
-}
-
-async function renameIfThere(from: string, to: string): Promise<boolean> {
-  try {
-    await rename(from, to);
-    return true;
   } catch (error) {
-    if (systemErrorCodeOf(error) === 'ENOENT') return false;
+    await Promise.allSettled([...dataDirs.values()].map(discardDraft));
     throw error;
   }
+  const { best, losesNothing, nodes } = plan;
+  const source = { from: best.owner.nodeId, lastIndex: best.last.index, lastTerm: best.last.term, losesNothing, nodes };
+  return { ...source, keys: seed.machine.size, revision: seed.machine.revision, clusterId, stamp: fileStamp() };
+}
+
+async function finish(target: Target, journal: Journal): Promise<RecoveryResult> {
+  const { stamp, ...result } = journal;
+  const dirs = [...target.dataDirs.values()];
+  const kept: (string | null)[] = [];
+  for (const dir of dirs) await writeJournal(dir, JSON.stringify(journal));
+  for (const dir of dirs) kept.push(await replaceData(dir, stamp, target.spared));
+  kept.push(...(await target.configure(journal)));
+  for (const dir of dirs) await deleteJournal(dir);
+  return { ...result, kept: kept.filter((path) => path !== null) };
 }

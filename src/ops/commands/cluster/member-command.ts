@@ -60,6 +60,8 @@ function memberActionOf(context: CommandContext, args: ParsedCommandArguments): 
     return { type: 'add-member', node, address, out, staysLearner: args.flags.has('learner'), force };
   }
   if (name === null) throw new UsageError(`which node?`, { next: `member ${change} n2` });
+  if (change === 'remove' && context.driver.hasFolderOf?.(name) === true)
+    return { type: 'remove-member', node: asNodeId(name), force };
   const node = parseSingleNodeId(name, nodeSelectionContextFromCommand(context));
   if (change === 'update') return { type: 'update-member', node, address, out, force };
   return { type: change === 'remove' ? 'remove-member' : 'promote-member', node, force };

@@ -4,7 +4,7 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { mkdirSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { createSeededRandom } from '../../../base/random.ts';
@@ -18,7 +18,7 @@ import type { LogSegmentSizeLimits } from '../../storage/wal/segment-writer.ts';
 import { NodeFaultInjector } from '../faults/node-faults.ts';
 import { DiskOperationLog } from '../faults/operation-log.ts';
 import { OperationRecordingDisk } from '../faults/recorded-disk.ts';
-import type { LoadedNodeConfig } from '../load-config.ts';
+import { type LoadedNodeConfig, NodeConfigError } from '../load-config.ts';
 import { type NodeLogger, STARTUP_LOG_PREFIX } from '../node-log.ts';
 import { systemClock } from '../real-clock.ts';
 import { acquireDataDirLock } from './data-lock.ts';
@@ -37,6 +37,9 @@ const RESERVE_BYTES = 256 * 1_024;
  */
 const MARK_PAUSE_MS = 50;
 const PROGRESS_EVERY_MS = 1_000;
+
+/** A data folder holds this file while `recover` replaces its contents. */
+export const RECOVERY_JOURNAL = '.recover.json';
 
 export interface NodeStorageHandles {
   readonly lock: DirectoryLock;
@@ -63,6 +66,8 @@ export async function openNodeStorage(
   log: NodeLogger,
   maxFileBytes: number | null = null,
 ): Promise<RecoveredNodeStorage> {
+  if (existsSync(`${dataDir}/${RECOVERY_JOURNAL}`))
+    throw new NodeConfigError(`raftkv-tui recover has not finished in ${dataDir}: run the same command again`);
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   const lock = await acquireDataDirLock(dataDir);
   if (!lock.coversContainers)

@@ -24,6 +24,7 @@ describe('createNodeDeploymentFolders', () => {
     for (const { id } of machines) {
       const { config, dataDir, tls, warnings } = await loadNodeConfig(join(parent, 'prod', id, 'node.json'));
       expect(config).toMatchObject({ id, members, clusterName: 'prod' });
+      expect(config.listen.host).toBe(id === 'n2' ? '0.0.0.0' : '::');
       expect(readdirSync(dataDir)).toEqual([]);
       expect(tls?.ca).toBe(readFileSync(join(parent, 'prod', 'ca.crt'), 'utf8'));
       expect(warnings).toEqual([]);

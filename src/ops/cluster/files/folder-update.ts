@@ -1,0 +1,155 @@
+/**
+ * Updates the operator's folder. `access.json`, the tokens and the authority are the source, and each node's folder follows them.
+ * An update is planned first, so that a missing file stops a command before it changes the cluster. Writing it twice is harmless.
+ */
+import { constants, existsSync } from 'node:fs';
+import { access as checkAccess, mkdir, readdir, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { NodeConfig } from '../../../store/node/config.ts';
+import { belongTogether } from '../../../store/node/load-config.ts';
+import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
+import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
+import { parseJsonFileOrThrow } from './file-schemas.ts';
+import { machineOf } from './machine-address.ts';
+import { nodeConfigOf } from './machine-folders.ts';
+import {
+  type ClusterConnectionConfig,
+  encodeClusterConnectionConfig,
+  operatorFolderPaths as paths,
+  readOperatorFile,
+  TOKEN_ROLES,
+} from './operator-folder.ts';
+import { fileStamp, fsyncDir, readPrivateFile, replacePrivateFile } from './private-files.ts';
+
+export interface UpdateOptions {
+  /** The node that is about to be set up. The update fails unless its folder can be completed. */
+  readonly target?: string;
+  /** Replaces the token files of all nodes, not only those of `target`. */
+  readonly copiesTokens?: boolean;
+  /** Renews all certificates. The cluster may never have run, so the data of `restore` stay. */
+  readonly renews?: boolean;
+}
+
+type Member = ClusterConnectionConfig['members'][number];
+type Write = () => Promise<void>;
+
+interface Source extends UpdateOptions {
+  readonly dir: string;
+  readonly access: ClusterConnectionConfig;
+  readonly ca: string;
+  readonly caKey: string | null;
+}
+
+const MAX_FILE_BYTES = 65_536;
+const read = (path: string): Promise<string | null> => readPrivateFile(path, MAX_FILE_BYTES);
+
+/** Reads and checks all that the update needs, and returns the function that writes it. Rejects with a ClusterError. */
+export async function planFolderUpdate(dir: string, access: ClusterConnectionConfig, options: UpdateOptions): Promise<Write> {
+  await assertWritable(dir);
+  const authority = { ca: await readOperatorFile(paths.authority(dir)), caKey: await read(paths.authorityKey(dir)) };
+  let source: Source = { ...options, ...authority, dir, access };
+  if (options.renews === true) source = { ...source, ca: await renewAuthority(authorityOf(source)) };
+  // A new node cannot be started before all other folders know of it.
+  const members = access.members.toSorted((a, b) => Number(a.id === options.target) - Number(b.id === options.target));
+  const writes = await Promise.all(members.map((member) => planNode(source, member)));
+  return async () => {
+    await writeIfChanged(paths.authority(dir), source.ca);
+    for (const write of writes) await write?.();
+    await writeIfChanged(paths.access(dir), encodeClusterConnectionConfig(access));
+  };
+}
+
+async function planNode(source: Source, member: Member): Promise<Write | null> {
+  const { dir, access } = source;
+  const [folder, data] = [paths.node(dir, member.id), paths.data(dir, member.id)];
+  const isTarget = member.id === source.target;
+  const found = await readConfig(source, member.id);
+  if (found === null && !isTarget && source.caKey === null) return null;
+  const config = updateConfig(found, member, access);
+  const files = await planCertificate(source, member, isTarget || found === null);
+  for (const role of TOKEN_ROLES) {
+    if (isTarget || found === null || source.copiesTokens === true)
+      files.set(`${role}.token`, await readOperatorFile(paths.token(dir, role)));
+  }
+  const isOtherHistory = found !== null && found.clusterId !== access.clusterId;
+  const hasChanged =
+    source.renews !== true && (isTarget || isOtherHistory || !isSameList(found?.members ?? [], access.members, 'url'));
+  // A node writes members.json when it starts. Data without it are those of `restore`, and contain the first members.
+  const hasOldData = isOtherHistory || (hasChanged && !existsSync(join(folder, MEMBERS_FILE_NAME)));
+  if (hasChanged) files.set(MEMBERS_FILE_NAME, formatMembersFile({ members: access.members, configured: access.members }));
+  files.set('node.json', `${JSON.stringify(config, null, 2)}\n`);
+  return async () => {
+    if (hasOldData && existsSync(data) && (await readdir(data)).length > 0) await rename(data, `${folder}-data-${fileStamp()}`);
+    await mkdir(data, { recursive: true, mode: 0o700 });
+    for (const [name, text] of files) await writeIfChanged(join(folder, name), text);
+    await fsyncDir(dir);
+  };
+}
+
+async function readConfig({ dir, access, ca }: Source, id: string): Promise<NodeConfig | null> {
+  const [folder, path] = [paths.node(dir, id), paths.config(dir, id)];
+  if (!existsSync(folder)) return null;
+  await assertWritable(folder);
+  const text = await read(path);
+  if (text === null) return null;
+  const config = parseJsonFileOrThrow(NodeConfig, text, path, 'Correct it, or move its folder away.');
+  // `recover` changes the cluster id, but not the authority.
+  const isOurs = config.clusterId === access.clusterId || isSignedBy(await read(join(folder, 'node.crt')), ca);
+  if (isOurs && config.id === id) return config;
+  throw new ClusterError(`${folder} belongs to another node or cluster, so nothing was changed. Move it away.`);
+}
+
+/** Keeps what the operator has edited, such as `logLevel`, and `listen` unless the node moves. */
+function updateConfig(found: NodeConfig | null, member: Member, access: ClusterConnectionConfig): NodeConfig {
+  const fresh = nodeConfigOf(machineOf(member), access);
+  if (found === null) return { ...fresh, joins: true };
+  const { clusterId, members, settings } = access;
+  const { quotaBytes: _, ...kept } = found;
+  const stays = found.members.some(({ id, url }) => id === member.id && url === member.url);
+  // Only the first members may begin a cluster. With `joins`, an empty disk never votes before the others have answered.
+  const isFirst = found.clusterId === clusterId && isSameList(found.members, members, 'id');
+  return {
+    ...kept,
+    ...settings,
+    clusterId,
+    members,
+    listen: stays ? found.listen : fresh.listen,
+    ...(isFirst ? {} : { joins: true }),
+  };
+}
+
+async function planCertificate(source: Source, member: Member, isNeeded: boolean): Promise<Map<string, string>> {
+  const { host, id } = machineOf(member);
+  if (source.renews !== true) {
+    const folder = paths.node(source.dir, id);
+    const [certificate, key] = [await read(join(folder, 'node.crt')), await read(join(folder, 'node.key'))];
+    if (certificate !== null && key !== null && isUsable({ certificate, key }, host)) return new Map();
+    if (!isNeeded && source.caKey === null) return new Map();
+  }
+  const { certificate, key } = await issueNodeCertificate(authorityOf(source), id, host);
+  return new Map(Object.entries({ 'ca.crt': source.ca, 'node.key': key, 'node.crt': certificate }));
+}
+
+function authorityOf({ dir, ca, caKey }: Source): CertificateWithKey {
+  const path = paths.authorityKey(dir);
+  if (caKey !== null && belongTogether(ca, caKey)) return { certificate: ca, key: caKey };
+  const problem = caKey === null ? 'is missing' : 'is not the key of ca.crt';
+  throw new ClusterError(
+    `${path} ${problem}, so nothing was changed. It signs certificates: put it back, and repeat the command.`,
+  );
+}
+
+function isSameList(one: readonly Member[], other: readonly Member[], field: keyof Member): boolean {
+  return one.length === other.length && one.every((a) => other.some((b) => a.id === b.id && a[field] === b[field]));
+}
+
+async function assertWritable(dir: string): Promise<void> {
+  await checkAccess(`${dir}/`, constants.W_OK).catch(() => {
+    throw new ClusterError(`${dir} is not a folder that can be written, so nothing was changed.`);
+  });
+}
+
+async function writeIfChanged(path: string, text: string): Promise<void> {
+  if ((await read(path).catch(() => null)) !== text) await replacePrivateFile(path, text, { durable: true });
+}

@@ -1,0 +1,123 @@
+/** Asks a running cluster what the operator's folder should say, with the folder's own tokens and authority. */
+
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { poll } from '../../../base/wait.ts';
+import type { NodeConnection } from '../../../client/connection.ts';
+import { dialNode } from '../../../client/dial.ts';
+import { isSafeTokenDestination } from '../../../client/leader-finder.ts';
+import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
+import { parseRpcResult } from '../../../store/wire/check.ts';
+import type { AccessTokenRole } from '../files/directory.ts';
+import {
+  type ClusterConnectionConfig,
+  operatorFolderPaths as paths,
+  readClusterConnectionConfig,
+  readOperatorFile,
+} from '../files/operator-folder.ts';
+
+const ASK_MS = 3_000;
+const ELECTION_WAIT_MS = 15_000;
+const RETRY_MS = 200;
+
+export interface Contact {
+  readonly id: string;
+  readonly url: string | null;
+}
+
+interface Answer extends Pick<ClusterConnectionConfig, 'clusterId' | 'members'> {
+  readonly url: string;
+  readonly status: MemberStatus;
+}
+
+/**
+ * Returns `access.json` with the cluster id, members and quota that the leader has. `from` selects the cluster of one node.
+ * Rejects with a ClusterError if two clusters answer, if none has a leader, or if a token of the folder is refused.
+ */
+export async function readLiveAccess(dir: string, from: Contact | null = null): Promise<ClusterConnectionConfig> {
+  const access = await readClusterConnectionConfig(dir);
+  const urls = [...(from?.url == null ? [] : [from.url]), ...access.members.map(({ url }) => url)];
+  const findLeader = async (): Promise<Answer | null> => {
+    const answers = selectCluster(dir, await survey(dir, urls, access), from);
+    return answers.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term)[0] ?? null;
+  };
+  const leader = await poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
+  if (leader === null) throw new ClusterError('No node leads now, so nothing was changed. See status.');
+  await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, leader)));
+  const { quotaBytes: _, ...others } = access.settings;
+  const { quotaBytes } = leader.status;
+  const settings = quotaBytes === undefined ? others : { ...others, quotaBytes };
+  return { ...access, clusterId: leader.clusterId, members: leader.members, settings };
+}
+
+/** Asks the nodes at `urls`, and the members that they report. */
+async function survey(dir: string, urls: readonly string[], access: ClusterConnectionConfig): Promise<readonly Answer[]> {
+  const asked = new Set<string>();
+  const problems: string[] = [];
+  const visit = async (url: string): Promise<readonly Answer[]> => {
+    if (asked.has(url)) return [];
+    asked.add(url);
+    try {
+      const answer = await ask(dir, url, access);
+      const others = answer.members.filter((member) => isSafeTokenDestination(member.url, url));
+      return [answer, ...(await Promise.all(others.map((member) => visit(member.url)))).flat()];
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      problems.push(errorMessageOf(error));
+      return [];
+    }
+  };
+  const answers = (await Promise.all(urls.map(visit))).flat();
+  if (answers.length === 0) throw new ClusterError(`No node of ${dir} answers, so nothing was changed: ${problems.join('; ')}`);
+  return answers;
+}
+
+async function ask(dir: string, url: string, access: ClusterConnectionConfig): Promise<Answer> {
+  const connection = await dial(dir, 'admin', url);
+  try {
+    const status = parseRpcResult('node.status', await connection.request('node.status', {}, ASK_MS));
+    const listed = parseRpcResult('cluster.members', await connection.request('cluster.members', {}, ASK_MS));
+    // Release 0.1.0 reports no cluster id, and its members never change.
+    const { clusterId, members } = listed.clusterId === undefined ? access : { ...listed, clusterId: listed.clusterId };
+    return { url, status, clusterId, members: members.map((member) => ({ id: member.id, url: member.url })) };
+  } finally {
+    connection.close();
+  }
+}
+
+function selectCluster(dir: string, answers: readonly Answer[], from: Contact | null): readonly Answer[] {
+  const node = from?.id;
+  const isContact = ({ status, url }: Answer): boolean => status.id === node && url === (from?.url ?? url);
+  const clusters = [...Map.groupBy(answers, ({ clusterId }) => clusterId).values()];
+  const [only, ...others] = clusters.filter((nodes) => from === null || nodes.some(isContact));
+  if (only === undefined)
+    throw new ClusterError(
+      `${node} does not answer. Start it, or name its address: raftkv-tui sync ${node}=HOST:PORT --cluster ${dir}`,
+    );
+  if (others.length === 0) return only;
+  const groups = clusters.map((nodes) => nodes.map(({ status }) => status.id).join(', ')).join(' | ');
+  throw new ClusterError(
+    `Nodes of different clusters answer (${groups}), so nothing was changed. ` +
+      `Name a node of the right one, such as the recovered node: raftkv-tui sync NODE[=HOST:PORT] --cluster ${dir}`,
+  );
+}
+
+async function assertAccepted(dir: string, role: AccessTokenRole, { status, url }: Answer): Promise<void> {
+  try {
+    (await dial(dir, role, url)).close();
+  } catch (error) {
+    // The node knows the peer token, and refuses only because this program is not a peer.
+    if (error instanceof RpcError && error.kind === 'FORBIDDEN') return;
+    if (!(error instanceof RpcError) || error.kind !== 'UNAUTHENTICATED') throw error;
+    throw new ClusterError(
+      `${status.id} refuses the token in ${paths.token(dir, role)}, so nothing was changed. Copy ${role}.token from its machine to ${dir}.`,
+    );
+  }
+}
+
+async function dial(dir: string, role: AccessTokenRole, url: string): Promise<NodeConnection> {
+  const token = parseFirstAccessToken(await readOperatorFile(paths.token(dir, role)));
+  const ca = await readOperatorFile(paths.authority(dir));
+  return dialNode({ url, token, ca, timeoutMs: ASK_MS, onNotification: () => {}, onClose: () => {} });
+}

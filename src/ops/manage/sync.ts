@@ -1,0 +1,51 @@
+/** `sync` and `renew` rewrite the operator's folder. They open no driver, since the folder may not reach its cluster. */
+import { resolve } from 'node:path';
+import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { planFolderUpdate } from '../cluster/files/folder-update.ts';
+import { isPathRatherThanClusterName } from '../cluster/files/home.ts';
+import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
+import { remoteNodeWebSocketUrl } from '../cluster/files/machine-folders.ts';
+import { readClusterConnectionConfig } from '../cluster/files/operator-folder.ts';
+import { type Contact, readLiveAccess } from '../cluster/members/live-access.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+
+export async function runSync({ io, globals, args }: CliCommandInvocation): Promise<number> {
+  const dir = folderOf(globals);
+  const access = await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]));
+  const write = await planFolderUpdate(dir, access, { copiesTokens: true });
+  await write();
+  const { quotaBytes } = access.settings;
+  const quota = quotaBytes === undefined ? 'no quota' : `quota ${formatByteSize(quotaBytes)}`;
+  const lines = [
+    `${dir} is up to date: cluster ${access.clusterId}, ${quota}`,
+    ...access.members.map(({ id, url }) => `  ${id}  ${url}`),
+  ];
+  await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir) });
+  return 0;
+}
+
+export async function runRenew({ io, globals }: CliCommandInvocation): Promise<number> {
+  const dir = folderOf(globals);
+  const access = await readClusterConnectionConfig(dir);
+  const write = await planFolderUpdate(dir, access, { renews: true });
+  await write();
+  const lines = [
+    `renewed the certificates of the authority and of ${access.members.map(({ id }) => id).join(', ')} in ${dir}`,
+    "Copy ca.crt, node.crt and node.key from each node's folder to its machine, and send SIGHUP to the node.",
+    'Give ca.crt to the clients before their copy expires.',
+  ];
+  await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir) });
+  return 0;
+}
+
+function folderOf({ cluster }: CliCommandInvocation['globals']): string {
+  if (isPathRatherThanClusterName(cluster)) return cluster;
+  throw new UsageError('this command updates the folder that init has written', { next: 'name it: --cluster ./prod' });
+}
+
+function parseContact(text: string): Contact {
+  const [machine] = text.includes('=') ? parseMachineAddresses([text]) : [];
+  return machine === undefined ? { id: text, url: null } : { id: machine.id, url: remoteNodeWebSocketUrl(machine) };
+}

@@ -1,0 +1,104 @@
+/** The commands that update the operator's folder, on a real node of this process. */
+import { X509Certificate } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { loadNodeConfig } from '../../src/store/node/load-config.ts';
+import { type RunningNode, startNodeInThisProcess } from '../../src/store/node/start-node.ts';
+import { freshHome } from './in-home.ts';
+import { runCommand } from './run-command.ts';
+
+const home = freshHome();
+const at = (path: string): string => join(home.path, '.site', path);
+const text = (path: string): string => fs.readFileSync(at(path), 'utf8');
+const json = (path: string) => JSON.parse(text(path));
+const edit = (path: string, change: object): void => fs.writeFileSync(at(path), JSON.stringify({ ...json(path), ...change }));
+const cli = (...args: string[]) => runCommand(args, { RAFTKV_HOME: home.path, XDG_CONFIG_HOME: home.path });
+const prod = (line: string) => cli(...line.split(' '), '--yes', '--cluster', at('prod'));
+const members = async (): Promise<string[]> =>
+  JSON.parse((await prod('member --json')).out).nodes.map(({ url }: { url: string }) => url);
+const refusal = (words: string) => ({ exit: 1, err: expect.stringContaining(words) });
+const OK = { exit: 0 };
+
+let [first, second] = ['', ''];
+let node: RunningNode;
+const reload = async (): Promise<void> => node.replaceCredentials(await loadNodeConfig(at('n1/node.json')));
+
+beforeEach(async () => {
+  [first = '', second = ''] = (await findFreePorts(2)).map((port) => `127.0.0.1:${port}`);
+  // The certificates are nine years old.
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() - 9 * 365 * 86_400_000);
+  await cli('init', '--node', `n1=${first}`, '--quota', '1GiB', '--out', at('prod')).finally(() => clock.mockRestore());
+  fs.cpSync(at('prod/n1'), at('n1'), { recursive: true });
+  edit('n1/node.json', { quotaBytes: 5_000_000, logLevel: 'error' });
+  node = await startNodeInThisProcess(await loadNodeConfig(at('n1/node.json')), {
+    onFatal: (error) => expect.fail(error.message),
+  });
+  home.atEnd(() => node.stop());
+});
+
+it('gives every folder the members and the quota in force, and keeps other edits', async () => {
+  edit('prod/n1/node.json', { openMetrics: true });
+  fs.writeFileSync(at('prod/n1/data/restored'), '');
+  expect(await prod(`member add n2=${second}`)).toMatchObject(OK);
+  for (const id of ['n1', 'n2']) {
+    const { config, dataDir } = await loadNodeConfig(at(`prod/${id}/node.json`));
+    expect(config).toMatchObject({ joins: true, quotaBytes: 5_000_000, members: [{ id: 'n1' }, { id: 'n2' }] });
+    expect(fs.readdirSync(dataDir)).toEqual([]);
+  }
+  expect(json('prod/n1/node.json').openMetrics).toBe(true);
+});
+
+it('finishes a change that reached the cluster but not the folder', async () => {
+  for (const [line, count] of [
+    [`member add n2=${second}`, 2],
+    ['member remove n2', 1],
+  ] as const) {
+    fs.cpSync(at('prod'), at('before'), { recursive: true });
+    await prod(line);
+    fs.rmSync(at('prod'), { recursive: true });
+    fs.renameSync(at('before'), at('prod'));
+    expect(await prod(line)).toMatchObject(OK);
+    for (const file of ['access.json', 'n1/node.json']) expect(json(`prod/${file}`).members).toHaveLength(count);
+  }
+  expect(await prod('member remove n2')).toMatchObject({ exit: 2 });
+});
+
+it("refuses a member's address, another cluster's folder and an old peer token before any change", async () => {
+  expect(await prod(`member add n2=${first}`)).toMatchObject(refusal('is the address of n1'));
+  await cli('init', '--node', `n2=${second}`, '--out', at('other'));
+  const other = text('other/access.json');
+  expect(await prod(`member add n3=${second} --out ${at('other')}`)).toMatchObject(refusal('another cluster'));
+  expect(text('other/access.json')).toBe(other);
+  fs.renameSync(at('other/n2'), at('prod/n2'));
+  expect(await prod(`member add n2=${second}`)).toMatchObject(refusal('belongs to another'));
+  fs.writeFileSync(at('n1/peer.token'), 'new'.repeat(12));
+  await reload();
+  expect(await prod(`member add n3=${second}`)).toMatchObject(refusal('Copy peer.token'));
+  expect(await members()).toHaveLength(1);
+  fs.copyFileSync(at('n1/peer.token'), at('prod/peer.token'));
+  expect(await prod('sync')).toMatchObject(OK);
+  expect(text('prod/n1/peer.token')).toBe(text('n1/peer.token'));
+});
+
+it('moves no member without ca.key, and removes one', async () => {
+  await prod(`member add n2=${second}`);
+  fs.rmSync(at('prod/ca.key'));
+  expect(await prod(`member update n2=${second.replace('.1:', '.2:')}`)).toMatchObject(refusal('ca.key is missing'));
+  expect(await members()).toContain(`wss://${second}/`);
+  expect(await prod('member remove n2')).toMatchObject(OK);
+});
+
+it('renews certificates so that old and new ones work together', async () => {
+  const old = text('prod/ca.crt');
+  expect(await prod('renew')).toMatchObject(OK);
+  expect(await prod('put a 1')).toMatchObject(OK);
+  for (const name of ['ca.crt', 'node.crt', 'node.key']) fs.copyFileSync(at(`prod/n1/${name}`), at(`n1/${name}`));
+  for (const name of ['ca.crt', 'node.crt'])
+    expect(new X509Certificate(text(`n1/${name}`)).validToDate.getFullYear()).toBeGreaterThan(new Date().getFullYear() + 8);
+  await reload();
+  fs.writeFileSync(at('prod/ca.crt'), old);
+  expect(await prod('put a 2')).toMatchObject(OK);
+  expect(json('prod/n1/node.json').joins).toBeUndefined();
+});
