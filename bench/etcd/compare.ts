@@ -5,14 +5,11 @@
  *   [--clients 1,64,256,256/16] [--value-size 256] [--json FILE]
  * Everything lives in one folder for temporary files; only processes that it started are stopped. Linux.
  */
+
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import {
-  BENCHMARK_OPERATION_MIXES,
-  type BenchmarkOperationMix,
-  type BenchmarkOptions,
-  prefillBenchmarkKeys,
-} from '../../src/lab/bench/load.ts';
+import { type BenchmarkOperationMix, type BenchmarkOptions, prefillBenchmarkKeys } from '../../src/lab/bench/load.ts';
+import { BENCH_MIXES } from '../../src/ops/commands/program-commands.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
@@ -33,9 +30,9 @@ const mixes = values.only.split(',') as BenchmarkOperationMix[];
 const KEYS = 10_000;
 
 const missing = etcdMissing();
-const unknown = mixes.find((mix) => !BENCHMARK_OPERATION_MIXES.includes(mix));
+const unknown = mixes.find((mix) => !BENCH_MIXES.includes(mix));
 if (missing !== null || unknown !== undefined) {
-  console.error(missing ?? `There is no mix ${unknown}: ${BENCHMARK_OPERATION_MIXES.join(', ')}.`);
+  console.error(missing ?? `There is no mix ${unknown}: ${BENCH_MIXES.join(', ')}.`);
   process.exit(missing === null ? 2 : 1);
 }
 

@@ -1,8 +1,10 @@
 /** Prints the completion scripts for bash, zsh and fish, built from the same tables as the commands themselves. */
+
 import { UsageError } from '../base/usage-error.ts';
-import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { type Flags, listFlags } from '../ops/commands/flag.ts';
+import { argvName, listAvailableCommands } from '../ops/commands/registry.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
-import { CLI_ONLY_COMMANDS, formatFullCliCommandName } from './argv-commands.ts';
+import { GLOBAL_FLAGS } from './global-flags.ts';
 
 interface Entry {
   /** The words that call the command, such as `put` or `fault kill`, for the shell's completion. */
@@ -11,19 +13,10 @@ interface Entry {
   readonly flags: readonly string[];
 }
 
-const GLOBAL_FLAGS = [
-  '--home',
-  '--cluster',
-  '--url',
-  '--token-file',
-  '--ca',
-  '--json',
-  '--write-out',
-  '--no-color',
-  '--quiet',
-  '--yes',
-  '--help',
-];
+const namesOf = (flags: Flags): readonly string[] =>
+  listFlags(flags).flatMap(({ name, isPromptOnly }) => (isPromptOnly === true ? [] : `--${name}`));
+
+const GLOBALS = [...namesOf(GLOBAL_FLAGS), '--help'];
 
 const PRINTERS: Readonly<Record<string, (entries: readonly Entry[]) => string>> = { bash, zsh, fish };
 
@@ -36,28 +29,15 @@ export async function runUnixShellCompletionCommand({ io, args }: CliCommandInvo
 }
 
 export function unixShellCompletionEntries(): readonly Entry[] {
-  const specs = listAvailableCommands('argv', null).map((spec) => ({
-    path: formatFullCliCommandName(spec),
-    summary: spec.summary,
-    flags: spec.flags.filter((flag) => flag.name !== 'secret').map((flag) => `--${flag.name}`),
-  }));
-  const own = CLI_ONLY_COMMANDS.filter((command) => command.hidden !== true).map((command) => ({
-    path: command.name,
-    summary: command.summary,
-    flags: command.options.flatMap(({ flags }) => /--[a-z-]+/.exec(flags) ?? []),
-  }));
-  const names = new Set(own.map((entry) => entry.path));
+  const visible = listAvailableCommands('argv', null).filter(({ isHidden }) => isHidden !== true);
   return [
-    ...own,
     { path: 'fault', summary: 'Inject faults, list them, heal them.', flags: [] },
-    ...specs.filter((spec) => !names.has(spec.path)),
+    ...visible.map((spec) => ({ path: argvName(spec), summary: spec.summary, flags: namesOf(spec.flags) })),
   ];
 }
 
 function bash(entries: readonly Entry[]): string {
-  const cases = entries.map(
-    ({ path, flags }) => `    ${JSON.stringify(path)}) flags="${[...flags, ...GLOBAL_FLAGS].join(' ')}" ;;`,
-  );
+  const cases = entries.map(({ path, flags }) => `    ${JSON.stringify(path)}) flags="${[...flags, ...GLOBALS].join(' ')}" ;;`);
   return `# raftkv-tui completion for bash
 _raftkv_tui() {
   local cur="\${COMP_WORDS[COMP_CWORD]}" words=() word flags="" path
@@ -71,7 +51,7 @@ _raftkv_tui() {
   elif [[ $cur == -* ]]; then
     case "$path" in
 ${cases.join('\n')}
-    *) flags="${GLOBAL_FLAGS.join(' ')}" ;;
+    *) flags="${GLOBALS.join(' ')}" ;;
     esac
     COMPREPLY=($(compgen -W "$flags" -- "$cur"))
   else
@@ -87,7 +67,7 @@ function zsh(entries: readonly Entry[]): string {
     `    ${quoted(`${entry.path.replace(/^fault /, '')}:${entry.summary.replace(/:/g, ' -')}`)}`;
   const top = entries.filter((entry) => !entry.path.includes(' '));
   const nested = entries.filter((entry) => entry.path.includes(' '));
-  const cases = entries.map(({ path, flags }) => `    ${quoted(path)}) flags=(${[...flags, ...GLOBAL_FLAGS].join(' ')}) ;;`);
+  const cases = entries.map(({ path, flags }) => `    ${quoted(path)}) flags=(${[...flags, ...GLOBALS].join(' ')}) ;;`);
   return `#compdef raftkv-tui
 _raftkv_tui() {
   local -a commands faults flags words_only
@@ -104,7 +84,7 @@ ${nested.map(describe).join('\n')}
   if [[ $place == fault && $PREFIX != -* ]]; then _describe fault faults; return; fi
   case "$place" in
 ${cases.join('\n')}
-    *) flags=(${GLOBAL_FLAGS.join(' ')}) ;;
+    *) flags=(${GLOBALS.join(' ')}) ;;
   esac
   if [[ $PREFIX == -* ]]; then compadd -a flags; else _files; fi
 }
@@ -122,7 +102,7 @@ function fish(entries: readonly Entry[]): string {
       ...flags.map((flag) => `complete -c raftkv-tui -n ${quoted(within)} -l ${flag.slice(2)}`),
     ];
   });
-  const globals = GLOBAL_FLAGS.map((flag) => `complete -c raftkv-tui -l ${flag.slice(2)}`);
+  const globals = GLOBALS.map((flag) => `complete -c raftkv-tui -l ${flag.slice(2)}`);
   return `# raftkv-tui completion for fish\n${[...lines, ...globals].join('\n')}\n`;
 }
 

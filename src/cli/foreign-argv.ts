@@ -1,11 +1,17 @@
 /** Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does not understand. */
 
+import { listFlags } from '../ops/commands/flag.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { listAvailableCommands } from '../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../ops/shell/spellings.ts';
+import { GLOBAL_FLAGS } from './global-flags.ts';
 
-const GLOBALS_WITH_VALUE: readonly string[] = ['--home', '--cluster', '--url', '--token-file', '--ca', '-w', '--write-out'];
-const BARE_GLOBALS: readonly string[] = ['--json', '--no-color', '--quiet', '--yes'];
+const globalWords = (takesValue: boolean): readonly string[] =>
+  listFlags(GLOBAL_FLAGS)
+    .filter(({ kind }) => (kind !== null) === takesValue)
+    .flatMap(({ name, short }) => (short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]));
+const GLOBALS_WITH_VALUE = globalWords(true);
+const BARE_GLOBALS = globalWords(false);
 
 /**
  * Translates a redis-cli or etcdctl command line into one of this program. Null if it belongs to neither tool. Throws a

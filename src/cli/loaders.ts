@@ -1,9 +1,12 @@
 /** Loads the implementation of a command when it runs, so that no command waits for the modules of others. */
+import type { ProgramFlags } from '../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
-export type CliCommandHandler = (invocation: CliCommandInvocation) => Promise<number>;
+type Loaders = {
+  readonly [Name in keyof ProgramFlags]: () => Promise<(invocation: CliCommandInvocation<Name>) => Promise<number>>;
+};
 
-export const CLI_COMMAND_LOADERS: Readonly<Record<string, () => Promise<CliCommandHandler>>> = {
+export const LOADERS: Loaders = {
   start: async () => (await import('./clusters/start.ts')).runStartClusterCommand,
   init: async () => (await import('../ops/manage/init.ts')).runInitCommand,
   sync: async () => (await import('../ops/manage/sync.ts')).runSync,

@@ -3,7 +3,7 @@ import { RpcError } from '../base/errors.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
 import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
-import type { CommandContext, CommandSpec, ParsedCommandArguments } from '../ops/commands/command.ts';
+import type { CommandArgs, CommandContext, CommandSpec } from '../ops/commands/command.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
 import { applyOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
@@ -19,9 +19,14 @@ import { runExternalProgram } from './run-program.ts';
 
 const REFRESH_MS = 1_000;
 
-export async function runOneShotCommand(spec: CommandSpec, invocation: CliCommandInvocation): Promise<number> {
+export async function runOneShot(
+  spec: CommandSpec,
+  typed: CommandArgs,
+  invocation: CliCommandInvocation,
+  word: string,
+): Promise<number> {
   const { io, globals } = invocation;
-  const args = await argumentsOf(spec, invocation);
+  const args = await withStandardInput(spec, typed, io);
   const driver = await io.open(globals, { watch: spec.watches === true });
   const interrupt = installInterruptHandler();
   try {
@@ -51,7 +56,7 @@ export async function runOneShotCommand(spec: CommandSpec, invocation: CliComman
       io.err.write(`${escapeForTerminal(prepared.consequence?.text ?? '')}\n`);
     const answer = appendNoticeToCommandResult(
       await prepared.run(),
-      redisEtcdctlDifferenceNotice(commandLineWordsFromArgv([invocation.word, ...invocation.args])),
+      redisEtcdctlDifferenceNotice(commandLineWordsFromArgv([word, ...invocation.args])),
     );
     const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
     if (interrupt.signal.aborted && !globals.json) io.err.write('interrupted\n');
@@ -77,34 +82,12 @@ function refuseStopped(driver: ClusterDriver): void {
   throw new RpcError('NO_QUORUM', { detail: `No node of '${name}' runs; nothing was sent. Start it with: ${start}` });
 }
 
-async function argumentsOf(spec: CommandSpec, { io, args, options }: CliCommandInvocation): Promise<ParsedCommandArguments> {
-  const values = new Map<string, string>();
-  const rest: string[] = [];
-  args.forEach((word, i) => {
-    const param = spec.params[Math.min(i, spec.params.length - 1)];
-    if (param?.rest === true) rest.push(word);
-    else if (param?.isPhrase === true) values.set(param.name, [values.get(param.name) ?? [], word].flat().join(' '));
-    else if (param !== undefined) values.set(param.name, word);
-  });
-  const flags = new Map<string, string | true>();
-  for (const flag of spec.flags) {
-    const value = options[camelCase(flag.name)];
-    if (value === true || typeof value === 'string') flags.set(flag.name, value);
-  }
-  const name = writtenParam(spec, flags);
-  if (name !== null && values.get(name) === '-') values.set(name, await readValueFromStandardInput(io.input));
-  const readsTransaction = spec.name === 'txn' && (rest.length === 0 || (rest.length === 1 && rest[0] === '-'));
-  return { values, rest: readsTransaction ? await readTransactionFromStandardInput(io) : rest, flags };
-}
-
-/**
- * Name of the command's parameter that holds the value to write; null if it has none. The value `-` stands for standard input.
- */
-function writtenParam({ name }: CommandSpec, flags: ReadonlyMap<string, string | true>): string | null {
-  if (name === 'put' || name === 'claim') return 'value';
-  return name === 'cas' ? (flags.has('absent') ? 'old' : 'new') : null;
-}
-
-function camelCase(name: string): string {
-  return name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+/** Reads the last value if it is `-`, and the statements of a `txn` that has none. */
+async function withStandardInput(spec: CommandSpec, args: CommandArgs, io: CliIo): Promise<CommandArgs> {
+  const { values, rest } = args;
+  if (spec.name === 'txn' && (rest.length === 0 || rest.join() === '-'))
+    return { ...args, rest: await readTransactionFromStandardInput(io) };
+  const last = spec.params[values.size - 1];
+  if (last?.kind !== 'value' || values.get(last.name) !== '-') return args;
+  return { ...args, values: new Map(values).set(last.name, await readValueFromStandardInput(io.input)) };
 }

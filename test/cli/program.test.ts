@@ -3,11 +3,8 @@ import { dirname, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { CLI_ONLY_COMMANDS, formatFullCliCommandName } from '../../src/cli/argv-commands.ts';
 import { unixShellCompletionEntries } from '../../src/cli/completion.ts';
-import { CLI_COMMAND_LOADERS } from '../../src/cli/loaders.ts';
-import { namesOfCliCommand } from '../../src/cli/program.ts';
-import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import { argvName, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
 import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
@@ -28,10 +25,6 @@ describe('help', () => {
     expect(run.exit).toBe(0);
     expect(run.out).toContain(`Usage: raftkv-tui ${path}`);
     expect(run.out).toMatch(/Examples:\n {2}raftkv-tui /);
-  });
-
-  it('has something to run for every command', () => {
-    for (const { name } of CLI_ONLY_COMMANDS) expect(CLI_COMMAND_LOADERS[name], name).toBeTypeOf('function');
   });
 
   it('tells the version', async () => {
@@ -66,13 +59,9 @@ describe('a cluster elsewhere', () => {
     'attach backup bench cas claim compact defragment del disarm doctor elect export get history import keys lease lock locks member nodes put range refill sh status transfer txn usage watch why'.split(
       ' ',
     );
-  const commands = [
-    ...CLI_ONLY_COMMANDS.map((command) => ({ command, words: command.words.filter(([word]) => word.startsWith('<')).length })),
-    ...listAvailableCommands('argv', null).map((command) => ({
-      command,
-      words: command.params.filter(({ required }) => required).length,
-    })),
-  ].map(({ command, words }) => [formatFullCliCommandName(command), Array.from({ length: words }, () => 'n1')] as const);
+  const commands = listAvailableCommands('argv', null).map(
+    (spec) => [argvName(spec), spec.params.filter(({ required }) => required).map(() => 'n1')] as const,
+  );
 
   it.each(commands.filter(([path]) => !BY_URL.includes(path)))('%s refuses --url instead of acting here', async (path, words) => {
     const opened: (ClusterTarget & CliDriverOptions)[] = [];
@@ -107,9 +96,13 @@ describe('a cluster elsewhere', () => {
 describe('wrong words', () => {
   it.each([
     [['gte', 'k'], /unknown command 'gte' \(did you mean get\?\)/],
+    [['del'], /del needs KEY/],
+    [['retry'], /retry works in the shell/],
+    [['theme', 'dark'], /theme works in the console/],
+    [['simulate', '--given-up', 'x'], /--given-up cannot be/],
     [['put', 'k'], /missing required argument 'value'/],
     [['put', 'k', 'v', 'w'], /too many arguments/],
-    [['get', 'k', '--consistency', 'soon'], /Allowed choices are linearizable, lease, stale/],
+    [['get', 'k', '--consistency', 'soon'], /choose linearizable, lease, stale/],
     [['put', 'k', '-x'], /put -- before a value/],
     [['lock', 'jobs', 'sh', '-c', 'true'], /see raftkv-tui lock --help; put -- before/],
     [['range', '--limit', 'many'], /cannot be "many"/],
@@ -336,8 +329,7 @@ describe('completion', () => {
     const { out, exit } = await cli(['completion', shell]);
     expect(exit).toBe(0);
     for (const path of visible) expect(out).toContain(path.replace('fault ', ''));
-    for (const spec of listAvailableCommands('argv', null))
-      expect(visible).toContain(spec.group === 'faults' ? `fault ${namesOfCliCommand(spec)[0]}` : spec.name);
+    expect(out).toContain('password-file');
   });
 });
 

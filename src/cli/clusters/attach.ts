@@ -3,23 +3,19 @@ import { isClusterUrl, parseUrlList, readEtcdEndpoints } from '../../ops/termina
 import type { CliCommandInvocation, GlobalCliOptions } from '../../ops/terminal/io.ts';
 import { preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from '../interactive/open-console.ts';
 
-export async function runAttachCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, args, options } = invocation;
+export async function runAttachCommand(invocation: CliCommandInvocation<'attach'>): Promise<number> {
+  const { io, args, flags } = invocation;
   const target = targetOf(invocation, args);
-  if (options['diagnose'] === true)
-    return (await import('../../ops/manage/diagnose.ts')).runConnectionDiagnosis(invocation, target);
+  if (flags.diagnose) return (await import('../../ops/manage/diagnose.ts')).runConnectionDiagnosis(invocation, target);
   // Loads the console's modules while the cluster answers: both take about the same time.
   preloadConsole(invocation);
-  const driver = await io.open(target, { watch: true, isReadOnly: options['write'] !== true });
+  const driver = await io.open(target, { watch: true, isReadOnly: !flags.write });
   await waitForInitialClusterStatus(driver);
-  return showClusterUntilExit(invocation, driver, { writable: options['write'] === true });
+  return showClusterUntilExit(invocation, driver, { writable: flags.write });
 }
 
-function targetOf({ globals, io, options }: CliCommandInvocation, words: readonly string[]): GlobalCliOptions {
-  if (options['engine'] !== undefined && options['engine'] !== 'etcd')
-    throw new UsageError(`there is no engine "${String(options['engine'])}"`, { next: 'attach --engine etcd, or attach NAME' });
-  if (options['engine'] === 'etcd' && words.length + globals.urls.length === 0)
-    return { ...globals, urls: readEtcdEndpoints(io.env) };
+function targetOf({ globals, io, flags }: CliCommandInvocation<'attach'>, words: readonly string[]): GlobalCliOptions {
+  if (flags.engine === 'etcd' && words.length + globals.urls.length === 0) return { ...globals, urls: readEtcdEndpoints(io.env) };
   const urls = words.filter(isClusterUrl);
   const names = words.filter((word) => !urls.includes(word));
   const [name, ...others] = names;

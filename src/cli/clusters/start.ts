@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { parseByteSize } from '../../base/text/byte-size.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -13,7 +12,8 @@ import {
   type StartedCluster,
   startCluster,
 } from '../../ops/cluster/launch/lifecycle.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { parseIntegerInRange } from '../../ops/commands/flag.ts';
+import { nodeSettings } from '../../ops/commands/program-commands.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
 import { clusterSelectionFromOptions } from '../../ops/manage/stop.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
@@ -27,11 +27,11 @@ const INTERRUPTED = 130;
 const ANSWER_PATIENCE_MS = 3_000;
 const ANSWER_RETRY_MS = 20;
 
-export async function runStartClusterCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, options } = invocation;
+export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
+  const { io, globals, flags } = invocation;
   const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
   const line = new StderrStatusLine(io.err, globals.quiet);
-  const detach = options['detach'] === true;
+  const detach = flags.detach;
   const interrupt = installInterruptHandler();
   let started: StartedCluster;
   try {
@@ -65,7 +65,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation): 
 const looking = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('../interactive/open-console.ts')]);
 
 /** Loads the modules that `start` needs once the nodes run. A failed load is reported when the modules are used. */
-async function preload(invocation: CliCommandInvocation, detach: boolean): Promise<void> {
+async function preload(invocation: CliCommandInvocation<'start'>, detach: boolean): Promise<void> {
   if (!detach) (await looking())[1].preloadConsole(invocation);
   else if (invocation.globals.json) await import('../../ops/cluster/open-driver.ts');
 }
@@ -74,41 +74,27 @@ async function preload(invocation: CliCommandInvocation, detach: boolean): Promi
 const OWN_OPTIONS = ['leaseReads', 'history', 'operationLog'] as const;
 
 /** Selects etcd as the engine if `--engine etcd` is given, or if the existing cluster runs etcd. */
-async function engineOption({ globals, options }: CliCommandInvocation): Promise<Pick<StartClusterOptions, 'engine'>> {
-  const wanted = options['engine'];
-  if (wanted !== undefined && wanted !== 'etcd')
-    throw new UsageError(`there is no engine "${String(wanted)}"`, {
-      next: 'leave it out for this store, or write --engine etcd',
-    });
+async function engineOption({ globals, flags }: CliCommandInvocation<'start'>): Promise<Pick<StartClusterOptions, 'engine'>> {
+  const wanted = flags.engine;
   const found = wanted === 'etcd' ? null : await readClusterConfig(resolveClusterDir(clusterSelectionFromOptions(globals)));
   if (wanted !== 'etcd' && found?.engine !== 'etcd') return {};
-  const foreign = OWN_OPTIONS.find((name) => options[name] !== undefined);
+  const foreign = OWN_OPTIONS.find((name) => flags[name] !== null && flags[name] !== false);
   if (foreign !== undefined) throw new UsageError(`etcd has no such option: ${foreign}`, { next: 'start --engine etcd --help' });
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
   assertEtcdInstalled();
   return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
 }
 
-function startOptions({ globals, args, options }: CliCommandInvocation): StartClusterOptions {
-  const number = (value: unknown, name: string, least: number, most: number): number | undefined =>
-    typeof value === 'string' ? parseIntegerInRange(value, name, least, most) : undefined;
-  const count = number(args[0], 'COUNT', 1, LIMITS.maxNodes);
-  const basePort = number(options['basePort'], '--base-port', 1, 65_535);
-  const heartbeatMs = number(options['heartbeatMs'], '--heartbeat-ms', LIMITS.minHeartbeatMs, LIMITS.maxHeartbeatMs);
-  const electionMs = number(options['electionMs'], '--election-ms', LIMITS.minElectionMs, LIMITS.maxElectionMs);
-  const snapshotEntries = number(options['snapshotEntries'], '--snapshot-entries', 1, 1_000_000_000);
-  const historyChanges = number(options['history'], '--history', 0, LIMITS.maxHistoryChanges);
+function startOptions({ globals, args: [count], flags }: CliCommandInvocation<'start'>): StartClusterOptions {
+  const { basePort, snapshotEntries, history, operationLog } = flags;
   return {
     ...clusterSelectionFromOptions(globals),
-    ...(count === undefined ? {} : { count }),
-    ...(basePort === undefined ? {} : { basePort }),
-    ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
-    ...(electionMs === undefined ? {} : { electionMs }),
-    ...(options['leaseReads'] === true ? { leaseReads: true } : {}),
-    ...(snapshotEntries === undefined ? {} : { snapshotEntries }),
-    ...(historyChanges === undefined ? {} : { historyChanges }),
-    ...(typeof options['quota'] === 'string' ? { quotaBytes: parseByteSize(options['quota']) } : {}),
-    ...(options['operationLog'] === true ? { operationLog: true } : {}),
+    ...nodeSettings(flags),
+    ...(count !== undefined && { count: parseIntegerInRange(count, 'COUNT', 1, LIMITS.maxNodes) }),
+    ...(basePort !== null && { basePort }),
+    ...(snapshotEntries !== null && { snapshotEntries }),
+    ...(history !== null && { historyChanges: history }),
+    ...(operationLog && { operationLog }),
   };
 }
 
@@ -138,7 +124,7 @@ function progressTeller(line: StderrStatusLine, onSpawned: () => void): (progres
   };
 }
 
-async function summarise(invocation: CliCommandInvocation, started: StartedCluster): Promise<number> {
+async function summarise(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<number> {
   const { io, globals } = invocation;
   const { file, leader, term, created, launched, problems, tookMs } = started;
   const flag = formatClusterSelectionFlags(invocation);

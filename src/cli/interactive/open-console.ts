@@ -1,24 +1,27 @@
 /** Opens the console. Only this file loads the console and Ink, its UI library, so all other commands start without them. */
+
 import { z } from 'zod';
-import { UsageError } from '../../base/usage-error.ts';
 import { importConsoleModule } from '../../console/terminal/load-console.ts';
 import type { ConsoleOptions } from '../../console/terminal/options.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
-import { isThemeName, THEME_NAMES, type ThemeName } from '../../ops/commands/command.ts';
+import { THEME_NAMES } from '../../ops/commands/command.ts';
+import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { ConsoleLessonController } from '../learn/lesson-controller.ts';
 import { printClusterEventsUntilSignal } from './event-stream.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
 
+type ConsoleInvocation = CliCommandInvocation & { readonly flags: Partial<ConsoleFlags> };
+
 export function hasInteractiveTerminal({ io }: CliCommandInvocation): boolean {
   return io.out.isTTY === true && io.input.isTTY === true && io.env['TERM'] !== 'dumb';
 }
 
 /** Whether the user works with a screen reader: the option --screen-reader or Ink's variable INK_SCREEN_READER is set. */
-function isSpoken({ io, options }: CliCommandInvocation): boolean {
-  return options['screenReader'] === true || io.env['INK_SCREEN_READER'] === 'true';
+function isSpoken({ io, flags }: ConsoleInvocation): boolean {
+  return flags.screenReader === true || io.env['INK_SCREEN_READER'] === 'true';
 }
 
 /** Loads the console's modules early. A failed load is reported when the console opens. */
@@ -59,14 +62,14 @@ function hasTold(driver: ClusterDriver): boolean {
  * with the exit code.
  */
 export async function showClusterUntilExit(
-  invocation: CliCommandInvocation,
+  invocation: ConsoleInvocation,
   driver: ClusterDriver,
   more: Special = {},
 ): Promise<number> {
-  const { io, globals, options } = invocation;
+  const { io, globals, flags } = invocation;
   try {
     if (!hasInteractiveTerminal(invocation) || globals.json)
-      return await printClusterEventsUntilSignal(io, driver, options['plain'] === true);
+      return await printClusterEventsUntilSignal(io, driver, flags.plain === true);
     if (isSpoken(invocation)) {
       const { runScreenReaderConsole } = await import('./spoken-console.ts');
       return await runScreenReaderConsole(invocation, driver, more.writable !== false);
@@ -99,7 +102,7 @@ async function showWithLessons(invocation: CliCommandInvocation, driver: Cluster
 
 /** Shows the full-screen console until the user leaves it. Resolves with the exit code. */
 export async function runFullScreenConsole(
-  { io, globals, options }: CliCommandInvocation,
+  { io, globals, flags }: ConsoleInvocation,
   driver: ClusterDriver,
   more: Special,
 ): Promise<number> {
@@ -112,8 +115,8 @@ export async function runFullScreenConsole(
   // Moves the cursor to the first column: keys that the terminal echoed would otherwise shift the first row of the console.
   io.out.write('\r');
   const { exitCode, reason } = await runConsole(driver, {
-    ascii: options['ascii'] === true || (settings.ascii ?? needsAscii(io.env)),
-    theme: themeOf(options['theme'], settings.theme),
+    ascii: flags.ascii === true || (settings.ascii ?? needsAscii(io.env)),
+    theme: flags.theme ?? THEME_NAMES.find((name) => name === settings.theme) ?? 'auto',
     noColor: !globals.color,
     keys: buildConsoleKeymap(settings.keys),
     historyFile: shellCommandHistoryPath(io.env),
@@ -121,15 +124,6 @@ export async function runFullScreenConsole(
   });
   if (reason !== '') io.err.write(`${reason}\n`);
   return exitCode;
-}
-
-/** Selects the colour theme of the console. An invalid theme in the preferences is ignored; an invalid flag is an error. */
-function themeOf(flag: unknown, preferred: string | undefined): ThemeName {
-  if (typeof flag === 'string') {
-    if (isThemeName(flag)) return flag;
-    throw new UsageError(`there is no theme "${flag}"`, { next: `choose ${THEME_NAMES.join(', ')}` });
-  }
-  return preferred !== undefined && isThemeName(preferred) ? preferred : 'auto';
 }
 
 /**

@@ -11,8 +11,8 @@ import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/term
 import { formatStreamedClusterEvent } from './event-stream.ts';
 import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
 
-export async function runReplayRecordingCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, args, options } = invocation;
+export async function runReplayRecordingCommand(invocation: CliCommandInvocation<'replay'>): Promise<number> {
+  const { io, globals, args, flags } = invocation;
   const file = args[0] ?? '';
   let metrics = EMPTY_METRICS_HISTORY;
   let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
@@ -22,8 +22,7 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   });
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {
-    for (const event of events)
-      await writeWithBackpressure(io.out, `${formatStreamedClusterEvent(event, options['plain'] === true)}\n`);
+    for (const event of events) await writeWithBackpressure(io.out, `${formatStreamedClusterEvent(event, flags.plain)}\n`);
     return 0;
   }
   const end = recording.span?.to ?? 0;

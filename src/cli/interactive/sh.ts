@@ -13,10 +13,10 @@ import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts'
 import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { readLines } from '../../ops/terminal/standard-input.ts';
 
-export async function runClusterShellCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, options } = invocation;
-  const line = options['command'];
-  const interactive = line === undefined && io.input.isTTY === true && io.out.isTTY === true && io.env['TERM'] !== 'dumb';
+export async function runClusterShellCommand(invocation: CliCommandInvocation<'sh'>): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const line = flags.command;
+  const interactive = line === null && io.input.isTTY === true && io.out.isTTY === true && io.env['TERM'] !== 'dumb';
   const driver = await io.open(globals, { watch: interactive });
   try {
     await driver.refresh(1_000);
@@ -25,7 +25,7 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation): 
       return await new InteractiveShell(io, globals, driver, shellCommandHistoryPath(io.env)).run();
     }
     const before = new Set(driver.status().faults.map(({ id }) => id));
-    const exit = await runScript(invocation, driver, typeof line === 'string' ? line : null);
+    const exit = await runScript(invocation, driver, line);
     const left = driver.status().faults.filter(({ id, until }) => until === null && !before.has(id));
     if (left.length > 0 && !globals.quiet)
       io.err.write(`${escapeForTerminal(leftBehind(left, formatClusterSelectionFlags(invocation)))}\n`);
@@ -48,7 +48,11 @@ function leftBehind(faults: readonly ActiveFault[], flags: string): string {
  * Runs the command line `only`, or all lines of standard input if it is null. Resolves with the exit code of the first command
  * that failed. With --json, prints one document per line.
  */
-async function runScript({ io, globals }: CliCommandInvocation, driver: ClusterDriver, only: string | null): Promise<number> {
+async function runScript(
+  { io, globals }: CliCommandInvocation<'sh'>,
+  driver: ClusterDriver,
+  only: string | null,
+): Promise<number> {
   const interrupt = installInterruptHandler();
   const output = createOutputFormatSetting(globals);
   let lastFailure: LastFailedConsoleCommand | null = null;

@@ -33,17 +33,20 @@ type Answer = (page: LessonPage) => Promise<LessonUserInput | null>;
  * Runs a lesson as plain text. Resolves with the exit code: 130 if the user left early, 5 if a step failed and could not be
  * repeated.
  */
-export async function runPlainTextLesson(invocation: CliCommandInvocation, plain: PlainTextLessonOptions): Promise<number> {
-  const { io, globals, options } = invocation;
+export async function runPlainTextLesson(
+  invocation: CliCommandInvocation<'learn'>,
+  plain: PlainTextLessonOptions,
+): Promise<number> {
+  const { io, globals, flags } = invocation;
   const { lesson, world, language } = plain;
-  const list = typeof options['answers'] === 'string' ? options['answers'].split(',') : null;
+  const list = flags.answers !== null ? flags.answers.split(',') : null;
   const isAlone = globals.json || list !== null;
   const lines = isAlone ? null : new Lines(createInterface({ input: io.input }));
   const pages = new Map<number, LessonPage>();
   const printer = new LessonPagePrinter((text) => (globals.json ? Promise.resolve() : printLinesOrJson(io, globals, text, null)));
   try {
     const exit = await goThrough(plain, {
-      anew: options['restart'] === true || isAlone,
+      anew: flags.restart || isAlone,
       answer: lines === null ? fromList(list ?? []) : (page) => lines.answer(page),
       onShown: (page) => {
         pages.set(page.page, page);

@@ -17,7 +17,7 @@ import { LessonProgressStore } from './lesson-progress.ts';
 
 const INTERRUPTED = 130;
 
-export async function runLessonCommand(invocation: CliCommandInvocation): Promise<number> {
+export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>): Promise<number> {
   const { args } = invocation;
   const language = resolveLessonLanguage(invocation);
   const progress = new LessonProgressStore(invocation.io.env);
@@ -32,7 +32,7 @@ export async function runLessonCommand(invocation: CliCommandInvocation): Promis
 }
 
 async function list(
-  { io, globals }: CliCommandInvocation,
+  { io, globals }: CliCommandInvocation<'learn'>,
   progress: LessonProgressStore,
   language: LessonLanguage,
 ): Promise<number> {
@@ -45,7 +45,7 @@ async function list(
 
 /** Lists the lessons and asks the user to choose one. Null without a terminal, or if the user chose none. */
 async function choose(
-  invocation: CliCommandInvocation,
+  invocation: CliCommandInvocation<'learn'>,
   progress: LessonProgressStore,
   language: LessonLanguage,
 ): Promise<Lesson | null> {
@@ -63,13 +63,13 @@ async function choose(
 }
 
 async function teach(
-  invocation: CliCommandInvocation,
+  invocation: CliCommandInvocation<'learn'>,
   lesson: Lesson,
   progress: LessonProgressStore,
   language: LessonLanguage,
 ): Promise<number> {
-  const { io, globals, options } = invocation;
-  const isPlain = options['plain'] === true || globals.json;
+  const { io, globals, flags } = invocation;
+  const isPlain = flags.plain || globals.json;
   if (!isPlain && !hasInteractiveTerminal(invocation)) {
     throw new UsageError('a lesson in the console needs a terminal', {
       next: `as text: raftkv-tui learn ${lesson.name} --plain; without questions: --json --answers LIST`,
@@ -101,13 +101,13 @@ async function teach(
 
 /** Starts a cluster for the lesson, or uses the existing one that --cluster names. */
 async function worldFor(
-  { io, globals, options }: CliCommandInvocation,
+  { io, globals }: CliCommandInvocation<'learn'>,
   lesson: Lesson,
   signal: AbortSignal,
 ): Promise<LiveScenarioEnvironment> {
   const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
   const shape = { nodes: lesson.nodes, snapshotEntries: null };
-  if (options['cluster'] === undefined) return startScenarioCluster(shape, signal);
+  if (globals.named?.cluster == null) return startScenarioCluster(shape, signal);
   const driver = await io.open(globals, { watch: true });
   const nodes = lesson.anySize === true ? driver.status().nodes.length : lesson.nodes;
   return adoptClusterForScenario(driver, { ...shape, nodes }, signal);

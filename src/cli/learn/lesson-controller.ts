@@ -9,6 +9,7 @@ import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
 import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings } from '../../ops/terminal/settings-file.ts';
 import type { ConsoleScenarioPlayer } from '../interactive/scenario-player.ts';
@@ -30,7 +31,7 @@ export interface ConsoleLessonControllerOptions {
 }
 
 export class ConsoleLessonController implements LessonController {
-  readonly #invocation: CliCommandInvocation;
+  readonly #invocation: LessonInvocation;
   readonly #driver: ClusterDriver;
   readonly #onOver: (lesson: Lesson, error: Error | null) => void;
   readonly #scenarios: ConsoleScenarioPlayer | null;
@@ -39,7 +40,7 @@ export class ConsoleLessonController implements LessonController {
   #class: Class | null = null;
 
   constructor(
-    invocation: CliCommandInvocation,
+    invocation: LessonInvocation,
     driver: ClusterDriver,
     { onOver = () => {}, scenarios = null }: ConsoleLessonControllerOptions = {},
   ) {
@@ -101,7 +102,7 @@ export class ConsoleLessonController implements LessonController {
       lesson,
       world,
       language,
-      progress: this.#invocation.options['restart'] === true ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
+      progress: this.#invocation.flags.restart ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
       signal: leaving.signal,
       onShown: (shown) => this.#tell(shown),
       onProgress: (now) => progress.keep(lesson.name, now),
@@ -148,12 +149,10 @@ export class ConsoleLessonController implements LessonController {
   }
 }
 
+type LessonInvocation = CliCommandInvocation & { readonly flags: Partial<ProgramFlags['learn']> };
 type ProgressStore = typeof import('./lesson-progress.ts').LessonProgressStore;
 
 /** Selects the language of lessons: from --lang, else the preferences, else the locale in the environment. */
-export function resolveLessonLanguage({ io, options }: CliCommandInvocation): LessonLanguage {
-  const asked = options['lang'];
-  if (asked !== undefined && asked !== 'en' && asked !== 'zh')
-    throw new UsageError(`--lang cannot be "${String(asked)}"`, { next: 'en or zh' });
-  return detectUserLanguage(asked ?? readUserSettings(io.env).lang, io.env);
+export function resolveLessonLanguage({ io, flags }: LessonInvocation): LessonLanguage {
+  return detectUserLanguage(flags.lang ?? readUserSettings(io.env).lang, io.env);
 }

@@ -1,21 +1,13 @@
 /** `bench`: reads the options, runs the benchmark and prints its report. */
 
 import { writeFileSync } from 'node:fs';
-import { LIMITS } from '../../base/limits.ts';
-import { UsageError } from '../../base/usage-error.ts';
-import type { LeaderOrAnyNodeReadRouting } from '../../client/kv-client.ts';
 import {
   assertSameBenchmarkLoad,
   computeBenchmarkRatios,
   formatBenchmarkComparison,
   readBenchmarkBaseline,
 } from '../../lab/bench/compare.ts';
-import {
-  BENCHMARK_OPERATION_MIXES,
-  type BenchmarkOptions,
-  prefillBenchmarkKeys,
-  runBenchmarkLoad,
-} from '../../lab/bench/load.ts';
+import { type BenchmarkOptions, prefillBenchmarkKeys, runBenchmarkLoad } from '../../lab/bench/load.ts';
 import { formatBenchmarkReport } from '../../lab/bench/report.ts';
 import { BenchmarkResourceUsageMeter, type BenchmarkResourceUsageReport } from '../../lab/bench/resource-usage.ts';
 import {
@@ -26,22 +18,20 @@ import {
 } from '../../lab/bench/result.ts';
 import type { BenchmarkMeasurements } from '../../lab/bench/tally.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { ProgressBar } from '../../ops/terminal/progress.ts';
 
-export async function runBenchmarkCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, options } = invocation;
+export async function runBenchmarkCommand(invocation: CliCommandInvocation<'bench'>): Promise<number> {
+  const { io, globals, flags } = invocation;
   const interrupt = installInterruptHandler();
   const drivers: ClusterDriver[] = [];
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
-    const load = loadOptions(options, interrupt.signal);
-    const connections = number(options['connections'], '--connections', 1, 64) ?? 1;
-    const baselineFile = text(options['compare']);
+    const { connections, compare: baselineFile, out, warmUp, valueSize, ...rest } = flags;
+    const load = { ...rest, warmUpSeconds: warmUp, valueBytes: valueSize, signal: interrupt.signal };
     const baseline = baselineFile === null ? null : readBenchmarkBaseline(baselineFile);
     const first = await io.open(globals, { watch: false });
     drivers.push(first);
@@ -52,7 +42,6 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation): Pro
     progress.end();
     const result = resultOf(asked, measured, usage);
     const compared = baseline === null ? {} : { comparedWith: baselineFile, ratios: computeBenchmarkRatios(result, baseline) };
-    const out = text(options['out']);
     if (out !== null) writeFileSync(out, `${stringifyTerminalSafeJson(result)}\n`);
     const lines = formatBenchmarkReport(result, measured, isAscii(io.env));
     const ratioLines =
@@ -89,37 +78,6 @@ async function measure(
     },
   );
   return { measured, usage: meter.report() };
-}
-
-function number(value: unknown, name: string, least: number, most: number): number | null {
-  return typeof value === 'string' ? parseIntegerInRange(value, name, least, most) : null;
-}
-
-function text(value: unknown): string | null {
-  return typeof value === 'string' ? value : null;
-}
-
-function loadOptions(options: CliCommandInvocation['options'], signal: AbortSignal): BenchmarkOptions {
-  const wanted = options['mix'] ?? 'put';
-  const mix = BENCHMARK_OPERATION_MIXES.find((each) => each === wanted);
-  if (mix === undefined)
-    throw new UsageError(`--mix cannot be "${String(wanted)}"`, { next: BENCHMARK_OPERATION_MIXES.join(', ') });
-  return {
-    mix,
-    signal,
-    clients: number(options['clients'], '--clients', 1, 4_096) ?? 16,
-    seconds: number(options['seconds'], '--seconds', 1, 3_600) ?? 10,
-    warmUpSeconds: number(options['warmUp'], '--warm-up', 0, 600) ?? 1,
-    rate: number(options['rate'], '--rate', 1, 1_000_000),
-    valueBytes: number(options['valueSize'], '--value-size', 0, LIMITS.valueBytes) ?? 100,
-    keys: number(options['keys'], '--keys', 1, 10_000_000) ?? 10_000,
-    readFrom: readFromOf(options['readFrom']),
-  };
-}
-
-function readFromOf(wanted: unknown): LeaderOrAnyNodeReadRouting {
-  if (wanted === undefined || wanted === 'leader' || wanted === 'any') return wanted ?? 'leader';
-  throw new UsageError(`--read-from cannot be "${String(wanted)}"`, { next: 'leader or any' });
 }
 
 function askedLoad(

@@ -12,22 +12,20 @@ import { OperationHistoryParser } from '../../check/parse-history.ts';
 import { renderOperationTimelineText } from '../../check/timeline.ts';
 import { renderOperationTimelineHtml } from '../../check/timeline-html.ts';
 import { keysTouchedByOperation } from '../../check/transactions.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import type { CliCommandInvocation, CliIo } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { ProgressBar } from '../../ops/terminal/progress.ts';
 
-const MAX_BUDGET = 1_000_000_000_000;
 const PLAIN_WIDTH = 100;
 const MAX_NAMED = 5;
 
 const EXIT = { linearizable: 0, 'not-linearizable': 5, 'gave-up': 1 } as const;
 
-export async function runCheckHistoryCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, args, options } = invocation;
+export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'check'>): Promise<number> {
+  const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
-  const budget = parseIntegerInRange(String(options['budget'] ?? MAX_LINEARIZABILITY_SEARCH_STATES), '--budget', 1, MAX_BUDGET);
-  const page = typeof options['html'] === 'string' ? options['html'] : null;
+  const budget = flags.budget ?? MAX_LINEARIZABILITY_SEARCH_STATES;
+  const page = flags.html;
   // The HTML file is opened before the check, so that the check's result is not lost when the file cannot be written.
   const pageFile = page === null ? null : await openPage(page);
   const progress = new ProgressBar(io.err, globals.quiet);
@@ -166,6 +164,6 @@ function reportJson({ verdict, violations, culprit, states, revisions, givenUp }
   };
 }
 
-function asciiWanted({ io: { env }, options }: CliCommandInvocation): boolean {
-  return options['ascii'] === true || !/utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
+function asciiWanted({ io: { env }, flags }: CliCommandInvocation<'check'>): boolean {
+  return flags.ascii || !/utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

@@ -1,14 +1,11 @@
 /** `scenario`: plays scenarios in a simulator with virtual time, or on real processes. */
 import { writeFileSync } from 'node:fs';
-import { LIMITS } from '../../base/limits.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { UsageError } from '../../base/usage-error.ts';
 import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
 import { replaceExpectedScenarioOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
 import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
 import { SimulatedScenarioEnvironment } from '../../lab/scenario/virtual-world.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
@@ -39,17 +36,17 @@ interface Stagecraft {
   readonly signal: AbortSignal;
 }
 
-export async function runScenarioCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, args, options } = invocation;
+export async function runScenarioCommand(invocation: CliCommandInvocation<'scenario'>): Promise<number> {
+  const { io, args, flags } = invocation;
   if (args.length === 1 && args[0] === 'ls') return list(invocation);
-  const stepping = options['step'] === true ? createEnterKeyNarrationPacer(io) : null;
+  const stepping = flags.step ? createEnterKeyNarrationPacer(io) : null;
   const interrupt = installInterruptHandler();
   try {
     if (isForConsole(invocation)) {
       const leaving = new AbortController();
-      const { script } = readScenarioScript(resolveScenarioPath(args[0] ?? ''), nodesOf(invocation));
+      const { script } = readScenarioScript(resolveScenarioPath(args[0] ?? ''), flags.nodes);
       const open = await openerOf(invocation, AbortSignal.any([interrupt.signal, leaving.signal]));
-      const result = await runScenarioInConsole(invocation, script, { open, speed: speedOf(options['speed'] ?? 1), leaving });
+      const result = await runScenarioInConsole(invocation, script, { open, speed: flags.speed ?? 1, leaving });
       return exitCodeOf([{ result }]);
     }
     const open = await openerOf(invocation, interrupt.signal);
@@ -64,10 +61,10 @@ export async function runScenarioCommand(invocation: CliCommandInvocation): Prom
   }
 }
 
-async function tellAll(invocation: CliCommandInvocation, craft: Stagecraft): Promise<number> {
-  const { io, globals, args, options } = invocation;
-  const update = options['update'] === true;
-  const read = args.map((name) => readScenarioScript(resolveScenarioPath(name), nodesOf(invocation)));
+async function tellAll(invocation: CliCommandInvocation<'scenario'>, craft: Stagecraft): Promise<number> {
+  const { io, globals, args, flags } = invocation;
+  const update = flags.update;
+  const read = args.map((name) => readScenarioScript(resolveScenarioPath(name), flags.nodes));
   const told: Told[] = [];
   for (const { script, text } of read) {
     const startedAt = performance.now();
@@ -83,45 +80,39 @@ async function tellAll(invocation: CliCommandInvocation, craft: Stagecraft): Pro
   return exitCodeOf(told);
 }
 
-function nodesOf({ options }: CliCommandInvocation): number | null {
-  return typeof options['nodes'] === 'string' ? parseIntegerInRange(options['nodes'], '--nodes', 1, LIMITS.maxNodes) : null;
-}
-
 /** Whether to play the scenario in the console: one scenario with --live, on a terminal, without an option for text output. */
-function isForConsole(invocation: CliCommandInvocation): boolean {
-  const { globals, args, options } = invocation;
-  const plainly = options['step'] === true || options['plain'] === true || options['update'] === true || globals.json;
-  return options['live'] === true && args.length === 1 && !plainly && hasInteractiveTerminal(invocation);
+function isForConsole(invocation: CliCommandInvocation<'scenario'>): boolean {
+  const { globals, args, flags } = invocation;
+  const plainly = flags.step || flags.plain || flags.update || globals.json;
+  return flags.live && args.length === 1 && !plainly && hasInteractiveTerminal(invocation);
 }
 
 /**
  * Selects the cluster for scenarios: a simulated one, with --live new processes, or with --live --cluster an existing cluster.
  */
 async function openerOf(
-  { io, globals, options }: CliCommandInvocation,
+  { io, globals, flags }: CliCommandInvocation<'scenario'>,
   signal: AbortSignal,
 ): Promise<ScenarioEnvironmentFactory> {
-  if (options['live'] !== true) return (shape) => SimulatedScenarioEnvironment.open(shape);
+  if (!flags.live) return (shape) => SimulatedScenarioEnvironment.open(shape);
   const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
-  if (options['cluster'] === undefined) return (shape) => startScenarioCluster(shape, signal);
+  if (globals.named?.cluster == null) return (shape) => startScenarioCluster(shape, signal);
   return async (shape) => adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);
 }
 
 /**
  * Selects the pauses between a scenario's sentences: by `--speed`, else at reading speed for `--live` on a terminal, else none.
  */
-function paceOf({ io, options }: CliCommandInvocation): ScenarioNarrationPacer {
-  if (options['speed'] !== undefined) return createScenarioReadingPacer(speedOf(options['speed']));
-  return options['live'] === true && io.out.isTTY === true ? createScenarioReadingPacer(1) : NO_NARRATION_DELAY;
+function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): ScenarioNarrationPacer {
+  if (flags.speed !== null) return createScenarioReadingPacer(flags.speed);
+  return flags.live && io.out.isTTY === true ? createScenarioReadingPacer(1) : NO_NARRATION_DELAY;
 }
 
-function speedOf(text: unknown): number {
-  const speed = Number(text);
-  if (Number.isFinite(speed) && speed >= 0.1 && speed <= 100) return speed;
-  throw new UsageError(`--speed cannot be "${text}"`, { next: 'write a number from 0.1 to 100; 2 is twice as fast' });
-}
-
-function audienceOf({ io, globals }: CliCommandInvocation, { pace, signal }: Stagecraft, prints: boolean): ScenarioCallbacks {
+function audienceOf(
+  { io, globals }: CliCommandInvocation<'scenario'>,
+  { pace, signal }: Stagecraft,
+  prints: boolean,
+): ScenarioCallbacks {
   return {
     onSentence: async (sentence) => {
       signal.throwIfAborted();
@@ -136,7 +127,7 @@ function audienceOf({ io, globals }: CliCommandInvocation, { pace, signal }: Sta
   };
 }
 
-async function list({ io, globals }: CliCommandInvocation): Promise<number> {
+async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<number> {
   const scripts = loadBundledScenarios();
   const width = Math.max(0, ...scripts.map(({ file }) => scenarioNameFromPath(file).length));
   const lines = scripts.map(({ file, title }) => `${scenarioNameFromPath(file).padEnd(width)}  ${title}`);

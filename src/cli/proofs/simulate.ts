@@ -1,4 +1,5 @@
 /** `simulate`: simulates seeds on all cores until all have passed or one has violated an invariant. */
+
 import { randomInt } from 'node:crypto';
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -6,7 +7,7 @@ import { generateSimOptions, type SimOptionOverrides } from '../../lab/sim/optio
 import { type SimResult, type SimRunOptions, simulateCluster } from '../../lab/sim/run.ts';
 import { shrinkFaultSchedule } from '../../lab/sim/shrink.ts';
 import type { SimTraceLine } from '../../lab/sim/trace.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
@@ -28,7 +29,6 @@ import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './
 const NOT_PASSED = 1;
 const BROKEN = 5;
 const INTERRUPTED = 130;
-const MAX_JOBS = 64;
 
 interface Wanted {
   readonly seed: number;
@@ -40,8 +40,8 @@ interface Wanted {
   readonly trace: string | null;
 }
 
-export async function runSimulationCommand({ io, globals, options }: CliCommandInvocation): Promise<number> {
-  const wanted = wantedOf(options);
+export async function runSimulationCommand({ io, globals, flags }: CliCommandInvocation<'simulate'>): Promise<number> {
+  const wanted = wantedOf(flags);
   if (wanted.seeds === 1 && !globals.json)
     await printLinesOrJson(io, globals, formatSimulationOptions(generateSimOptions(wanted.seed, wanted.overrides)), null);
   const startedAt = performance.now();
@@ -82,26 +82,20 @@ async function runAll(
   }
 }
 
-function wantedOf(options: CliCommandInvocation['options']): Wanted {
-  const number = (name: string, least: number, most: number): number | null => {
-    const value = options[name];
-    return typeof value === 'string' ? parseIntegerInRange(value, `--${name}`, least, most) : null;
-  };
-  const nodes = number('nodes', 1, 9);
-  const seconds = number('seconds', 1, 3_600);
-  const seeds = number('seeds', 1, 10_000_000) ?? 1;
+function wantedOf(flags: ProgramFlags['simulate']): Wanted {
+  const { nodes, seconds, seeds } = flags;
   return {
-    seed: number('seed', 0, 2 ** 32 - 1) ?? randomInt(2 ** 32),
+    seed: flags.seed ?? randomInt(2 ** 32),
     seeds,
-    jobs: Math.min(seeds, number('jobs', 1, MAX_JOBS) ?? availableParallelism()),
-    givenUp: number('givenUp', 0, 1_000_000) ?? 0,
+    jobs: Math.min(seeds, flags.jobs ?? availableParallelism()),
+    givenUp: flags.givenUp,
     overrides: {
       ...(nodes === null ? {} : { nodes }),
       ...(seconds === null ? {} : { seconds }),
-      ...(options['changeMembers'] === true ? { changeMembers: true } : {}),
-      ...(options['transactions'] === true ? { transactions: true } : {}),
+      ...(flags.changeMembers ? { changeMembers: true } : {}),
+      ...(flags.transactions ? { transactions: true } : {}),
     },
-    trace: typeof options['trace'] === 'string' ? options['trace'] : null,
+    trace: flags.trace,
   };
 }
 

@@ -1,4 +1,5 @@
 /** `torture`: puts a fresh cluster of real processes under load and faults, and prints a verdict. */
+
 import { randomInt } from 'node:crypto';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,7 +16,7 @@ import { createTortureReport, type TortureReport, tortureReportRows } from '../.
 import type { TortureOptions, TortureResult } from '../../lab/torture/result.ts';
 import { TortureRunner } from '../../lab/torture/run.ts';
 import type { TortureRunContext } from '../../lab/torture/run-context.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
@@ -34,10 +35,10 @@ const SHOWN_PROBLEMS = 12;
 /** Interval in milliseconds between the progress lines of `torture` when the output is not a terminal. */
 const PLAIN_EVERY_MS = 2_000;
 
-export async function runTortureTestCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, options } = invocation;
-  const wanted = wantedOf(options);
-  const inConsole = options['console'] === true;
+export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const wanted = wantedOf(flags);
+  const inConsole = flags.console;
   if (inConsole && !hasInteractiveTerminal(invocation))
     throw new UsageError('--console needs a terminal for input and output', {
       next: 'run it without --console: progress is printed in lines',
@@ -88,27 +89,23 @@ async function runRecorded(
   return { report, lines, folder };
 }
 
-function wantedOf(options: CliCommandInvocation['options']): Wanted {
-  const number = (name: string, least: number, most: number, usual: number): number => {
-    const value = options[name];
-    return typeof value === 'string' ? parseIntegerInRange(value, `--${name}`, least, most) : usual;
-  };
-  const minPerSecond = number('least', 0, 100_000, 200);
+function wantedOf(flags: ProgramFlags['torture']): Wanted {
+  const minPerSecond = flags.least;
   return {
-    seed: number('seed', 0, 2 ** 32 - 1, randomInt(2 ** 32)),
-    seconds: number('seconds', 1, 86_400, 60),
-    nodes: number('nodes', 1, 9, 5),
-    clients: number('clients', 1, 256, 32),
-    perSecond: number('rate', 1, 100_000, 2 * Math.max(200, minPerSecond)),
+    seed: flags.seed ?? randomInt(2 ** 32),
+    seconds: flags.seconds,
+    nodes: flags.nodes,
+    clients: flags.clients,
+    perSecond: flags.rate ?? 2 * Math.max(200, minPerSecond),
     minPerSecond,
-    kinds: kindsOf(options['faults']),
-    keep: options['keep'] === true,
-    out: typeof options['out'] === 'string' ? resolve(options['out']) : null,
+    kinds: kindsOf(flags.faults),
+    keep: flags.keep,
+    out: flags.out !== null ? resolve(flags.out) : null,
   };
 }
 
-function kindsOf(text: unknown): readonly TortureFaultKind[] {
-  if (typeof text !== 'string') return TORTURE_FAULT_KINDS;
+function kindsOf(text: string | null): readonly TortureFaultKind[] {
+  if (text === null) return TORTURE_FAULT_KINDS;
   const found = parseTortureFaultKinds(text);
   if ('kinds' in found) return found.kinds;
   throw new UsageError(`there is no kind of fault "${found.unknown}"`, {

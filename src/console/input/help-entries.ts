@@ -39,7 +39,7 @@ export function listConsoleHelpEntries(state: ConsoleState, filter: string, pale
     (spec): ConsoleHelpEntry => ({
       type: 'command',
       group: `commands: ${spec.group}`,
-      left: `:${formatCommandUsage({ ...spec, flags: [] })}`,
+      left: `:${formatCommandUsage({ ...spec, flags: {} })}`,
       right: spec.summary,
       line: spec.params.length === 0 ? spec.name : `${spec.name} `,
     }),

@@ -9,7 +9,7 @@ import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import type { CommandContext, CommandResult, ConsoleFunctionsForCommands } from '../../ops/commands/command.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
-import { executeAndDescribeClusterAction } from '../../ops/commands/run-action.ts';
+import { runAction } from '../../ops/commands/run-action.ts';
 import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
 import type { ShellCommandHistory } from '../../ops/shell/line-history.ts';
@@ -229,9 +229,7 @@ export class ConsoleEffectRunner {
   }
 
   async #act({ id, line, action, where }: ConsoleEffect & { type: 'act' }): Promise<void> {
-    const result = await executeAndDescribeClusterAction(this.#world.driver, action).catch((error: unknown) =>
-      commandResultFromError(error, true),
-    );
+    const result = await runAction(this.#world.driver, action).catch((error: unknown) => commandResultFromError(error, true));
     this.#world.dispatch({ type: 'finished', id, line, result, where, change: line });
   }
 

@@ -1,14 +1,15 @@
 /** Generates a benchmark load: many clients that each wait for a response before the next request, or a fixed request rate. */
+
 import { RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
 import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions } from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
+import type { BENCH_MIXES } from '../../ops/commands/program-commands.ts';
 import { createClosedLoopPacer, createOpenLoopBenchmarkPacer } from './pace.ts';
 import { type BenchmarkMeasurements, BenchmarkRecorder } from './tally.ts';
 
 /** Kinds of benchmark load. `lease` reads under a leader lease; `keep-alive` renews leases of keys. */
-export const BENCHMARK_OPERATION_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
-export type BenchmarkOperationMix = (typeof BENCHMARK_OPERATION_MIXES)[number];
+export type BenchmarkOperationMix = (typeof BENCH_MIXES)[number];
 
 /** The store operations that a benchmark calls. */
 export interface BenchmarkTarget {

@@ -1,13 +1,14 @@
 /** The JSON document of one benchmark: its options, the machine and the results. */
+
 import { cpus } from 'node:os';
 import { z } from 'zod';
-import { BENCHMARK_OPERATION_MIXES } from './load.ts';
+import { BENCH_MIXES } from '../../ops/commands/program-commands.ts';
 
 const amount = z.number().min(0);
 
 /** The options of a benchmark. The results of two benchmarks are compared only when all options are equal. */
 const BenchmarkLoadSettings = z.object({
-  mix: z.enum(BENCHMARK_OPERATION_MIXES),
+  mix: z.enum(BENCH_MIXES),
   clients: z.int(),
   connections: z.int(),
   rate: z.int().nullable(),

@@ -1,8 +1,7 @@
 /** Conditions that a scenario waits for or asserts. */
-
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
+import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 
 export const SCENARIO_NODE_STATES = ['up', 'down', 'paused', 'leader', 'follower', 'leaderless'] as const;
 /** State of a node that a scenario can expect. `leaderless`: the node runs, does not lead and knows no leader. */

@@ -4,9 +4,9 @@ import { splitCommandLine } from '../../base/text/command-line-words.ts';
 import { parseDuration } from '../../base/text/duration.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { parseIntegerInRange } from '../../ops/commands/flags.ts';
-import { parseCommandArguments } from '../../ops/commands/parse-arguments.ts';
-import { COMMAND_REGISTRY, commandNamesAndAliases, findCommand } from '../../ops/commands/registry.ts';
+import { parseIntegerInRange } from '../../ops/commands/flag.ts';
+import { splitArguments } from '../../ops/commands/parse-arguments.ts';
+import { assertNotElsewhere, commandNamesAndAliases, findCommand, listAvailableCommands } from '../../ops/commands/registry.ts';
 import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
@@ -194,13 +194,17 @@ function parseCommand(text: string): ScenarioCommand {
   if (first === undefined) throw new UsageError('the line is empty');
   const spec = findCommand(first.text);
   if (spec === null) {
-    const near = didYouMean(first.text, [...SCENARIO_VERBS.map(({ name }) => name), ...commandNamesAndAliases(COMMAND_REGISTRY)]);
+    assertNotElsewhere(first.text, line);
+    const near = didYouMean(first.text, [
+      ...SCENARIO_VERBS.map(({ name }) => name),
+      ...commandNamesAndAliases(listAvailableCommands('shell', null)),
+    ]);
     throw new UsageError(`there is no verb "${first.text}"`, { next: near ?? 'docs/scenarios.md lists them' });
   }
   if (at !== null && spec.group !== 'keys and values')
     throw new UsageError(`${spec.name} is not asked of one node`, { next: `write ${line}` });
   if (spec.group !== 'keys and values' && rest.some(({ text: word }) => word.split(',').includes('random')))
     throw new UsageError('a scenario is the same every time: random has no place in it', { next: 'name a node' });
-  parseCommandArguments(spec, rest);
+  splitArguments(spec, rest);
   return { type: 'command', line, at };
 }

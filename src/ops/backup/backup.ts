@@ -20,11 +20,11 @@ import { verifyBackupFile } from './backup-file.ts';
 
 const PAGE_DEADLINE_MS = 30_000;
 
-export async function runBackupCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, args, options } = invocation;
+export async function runBackupCommand(invocation: CliCommandInvocation<'backup'>): Promise<number> {
+  const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
-  if (options['verify'] === true) return verify(invocation, path);
-  const revision = revisionFrom(options['rev']);
+  if (flags.verify) return verify(invocation, path);
+  const revision = flags.rev;
   const toOutput = isStandardOutputPath(path);
   if (toOutput && (globals.json || io.out.isTTY === true)) {
     const what = globals.json ? '--json and the backup cannot share standard output' : 'a backup is no text for a terminal';
@@ -45,12 +45,6 @@ export async function runBackupCommand(invocation: CliCommandInvocation): Promis
     interrupt.done();
     await driver.close();
   }
-}
-
-function revisionFrom(text: unknown): number | null {
-  if (text === undefined) return null;
-  if (typeof text === 'string' && /^\d{1,15}$/.test(text)) return Number(text);
-  throw new UsageError(`--rev cannot be "${String(text)}"`, { next: 'a revision, such as 1200' });
 }
 
 interface BackupSummary {

@@ -7,19 +7,13 @@ import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
 import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
-import { parseIntegerInRange } from '../commands/flags.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 
-const DEFAULT_ENTRIES = 5;
-const MAX_ENTRIES = 1_000_000;
-
 /** Inspects a stopped node's disk and prints what is on it. Resolves with exit code 5 if anything is damaged, else 0. */
-export async function runInspectCommand({ io, globals, args, options }: CliCommandInvocation): Promise<number> {
-  const wanted = options['entries'];
-  const count = typeof wanted === 'string' ? parseIntegerInRange(wanted, '--entries', 0, MAX_ENTRIES) : DEFAULT_ENTRIES;
+export async function runInspectCommand({ io, globals, args, flags }: CliCommandInvocation<'inspect'>): Promise<number> {
   const found = await readStoppedNodeData(args[0] ?? '.');
-  const newest = newestEntries(found, count);
+  const newest = newestEntries(found, flags.entries);
   await printLinesOrJson(io, globals, linesOf(found, newest), jsonOf(found, newest));
   return found.damage.length === 0 ? 0 : 5;
 }

@@ -7,7 +7,7 @@ import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createNodeDeploymentFolders } from '../cluster/files/machine-folders.ts';
 import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
-import { parseIntegerInRange } from '../commands/flags.ts';
+import { parseIntegerInRange } from '../commands/flag.ts';
 import { describeNodeDeploymentFolders } from '../manage/init.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -17,16 +17,16 @@ import { loadBackupFile } from './backup-file.ts';
 
 const DEFAULT_NODES = 5;
 
-export async function runRestoreCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { node, out } = invocation.options;
-  if (node === undefined && out === undefined) return restoreHere(invocation);
-  if (!Array.isArray(node) || typeof out !== 'string') {
+export async function runRestoreCommand(invocation: CliCommandInvocation<'restore'>): Promise<number> {
+  const { node, out } = invocation.flags;
+  if (node.length === 0 && out === null) return restoreHere(invocation);
+  if (node.length === 0 || out === null) {
     throw new UsageError('--node and --out belong together', { next: 'leave both out for a cluster on this machine' });
   }
-  return restoreForMachines(invocation, node.map(String), out);
+  return restoreForMachines(invocation, node, out);
 }
 
-async function restoreHere(invocation: CliCommandInvocation): Promise<number> {
+async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise<number> {
   const { io, globals, args } = invocation;
   const count = args[1] === undefined ? DEFAULT_NODES : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
   const which = clusterSelectionFromOptions(globals);
@@ -39,7 +39,11 @@ async function restoreHere(invocation: CliCommandInvocation): Promise<number> {
   return 0;
 }
 
-async function restoreForMachines(invocation: CliCommandInvocation, nodes: readonly string[], out: string): Promise<number> {
+async function restoreForMachines(
+  invocation: CliCommandInvocation<'restore'>,
+  nodes: readonly string[],
+  out: string,
+): Promise<number> {
   const { io, globals, args } = invocation;
   if (args[1] !== undefined) throw new UsageError('the number of nodes is that of --node', { next: `leave out "${args[1]}"` });
   const machines = parseMachineAddresses(nodes);
@@ -61,7 +65,7 @@ interface LoadedBackup {
   readonly seed: RestoredClusterInitialData;
 }
 
-async function load({ io, args }: CliCommandInvocation): Promise<LoadedBackup> {
+async function load({ io, args }: CliCommandInvocation<'restore'>): Promise<LoadedBackup> {
   const { machine, description } = await loadBackupFile(args[0] ?? '-', io.input);
   return { description, seed: createSeed({ machine, index: description.last.index, time: description.time }, Date.now()) };
 }

@@ -1,34 +1,31 @@
-/**
- * Defines the type of a command. One registry of commands serves the console's key bindings, footer, help and palette, the shell,
- * and the command line.
- */
+/** The one description of a command. The command line, the shell, the console, help and completion all read it. */
+
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterAction, ClusterDriver, ClusterDriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import type { Flags, FlagValues, ValueKind } from './flag.ts';
 
-/**
- * Where a command is available. `argv` is the command line, `key` a key of the full-screen console. `console` is for commands
- * that control the full-screen console; the console also accepts all `shell` commands.
- */
-export type CommandSurface = 'argv' | 'shell' | 'console' | 'key';
-export type CommandGroup = 'keys and values' | 'faults' | 'cluster' | 'views' | 'shell';
+/** `argv` is the command line. The console and scenarios also accept all commands of the shell. */
+export type CommandSurface = 'argv' | 'shell' | 'console';
+export type CommandGroup =
+  | 'keys and values'
+  | 'faults'
+  | 'clusters'
+  | 'views'
+  | 'shell'
+  | 'data'
+  | 'backup and recovery'
+  | 'lessons'
+  | 'proofs'
+  | 'this program';
 
-export type CommandParamKind =
-  | 'key'
-  | 'value'
-  | 'node'
-  | 'node-set'
-  | 'groups'
-  | 'number'
-  | 'duration'
-  | 'file'
-  | 'text'
-  | 'choice';
+/** What a call does to the selected cluster. gate.ts enforces what follows from it. */
+export type Effect = 'reads' | 'changes' | 'irreversible';
 
 export interface CommandParamSpec {
   readonly name: string;
-  readonly kind: CommandParamKind;
+  readonly kind: ValueKind;
   readonly summary: string;
   readonly required: boolean;
   /** Flags that can replace this parameter of a command; with one of them the parameter is optional. */
@@ -42,19 +39,11 @@ export interface CommandParamSpec {
   readonly also?: ReadonlyMap<string, string>;
 }
 
-/** Describes a flag of a command. A flag with `value` null takes no value: it is a switch. */
-export interface CommandFlagSpec {
-  readonly name: string;
-  readonly value: CommandParamKind | null;
-  readonly summary: string;
-  readonly choices?: readonly string[];
-}
-
-/** The typed arguments of a command as text: positional values by parameter name, flags by flag name. */
-export interface ParsedCommandArguments {
+export interface CommandArgs<F extends Flags = Flags> {
+  /** Positional values by parameter name. */
   readonly values: ReadonlyMap<string, string>;
   readonly rest: readonly string[];
-  readonly flags: ReadonlyMap<string, string | true>;
+  readonly flags: FlagValues<F>;
 }
 
 export interface CommandContext {
@@ -161,35 +150,44 @@ export interface CommandResult {
  */
 export type PartialCommandResult = Required<Pick<CommandResult, 'lines' | 'json' | 'raw'>> & Pick<CommandResult, 'notice'>;
 
-export interface CommandSpec {
+export interface CommandSpec<F extends Flags = Flags> {
   readonly name: string;
   readonly aliases: readonly string[];
   readonly group: CommandGroup;
-  /** What the command does, in one line that starts with a verb; help texts show it. */
+  /** One line that starts with a verb. */
   readonly summary: string;
   readonly params: readonly CommandParamSpec[];
-  readonly flags: readonly CommandFlagSpec[];
-  /** Examples of the command for its help: complete lines as a user types them in the shell. */
+  readonly flags: F;
+  /** Complete lines, without the name of the program. */
   readonly examples: readonly string[];
+  readonly isHidden?: boolean;
   readonly surfaces: readonly CommandSurface[];
+  /** The cluster that it acts on: `local` on this machine, `folder` that of `init`, `any` also works with `--url`. */
+  readonly cluster: 'none' | 'local' | 'folder' | 'any';
   readonly needs: ClusterDriverCapability | null;
-  /**
-   * Whether a call of the command with these arguments may write to the store. Absent for commands that never do, or do so only
-   * through `action`.
-   */
-  readonly changesStore?: (args: ParsedCommandArguments) => boolean;
-  /** Describes how the command would change the store; null if there is nothing to confirm. Never rejects. */
-  readonly preview?: (context: CommandContext, args: ParsedCommandArguments) => Promise<string | null>;
-  /** Whether the command needs only an admin token to change the cluster. It then also works on remote clusters. */
-  readonly needsOnlyToken?: boolean;
-  /** Whether the command explains past events, and therefore needs a driver that watches the cluster. */
+  /** Needs a driver that follows the cluster's events. */
   readonly watches?: boolean;
-  /**
-   * The cluster action that the command performs, so that its consequence can be confirmed first. Null: this call only
-   * reads, and `run` handles it. Throws a UsageError.
-   */
-  readonly action?: (context: CommandContext, args: ParsedCommandArguments) => ClusterAction | null;
-  readonly run: (context: CommandContext, args: ParsedCommandArguments) => Promise<CommandResult>;
+  readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
+  /** Says what the call would affect, for the question before it. Null if nothing. */
+  readonly preview?: (context: CommandContext, args: CommandArgs<F>) => Promise<string | null>;
+  /** The call as a cluster action, whose consequence can be predicted. Null: `run` handles this call. */
+  readonly action?: (context: CommandContext, args: CommandArgs<F>) => ClusterAction | null;
+  /** Absent if every call is an action, and in program-commands.ts. */
+  readonly run?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandResult>;
+}
+
+const DEFAULTS = { aliases: [], params: [], flags: {}, surfaces: ['argv', 'shell'], cluster: 'any', needs: null } as const;
+
+export type CommandDefinition<F extends Flags> = Omit<CommandSpec<F>, keyof typeof DEFAULTS> &
+  Partial<Pick<CommandSpec, Exclude<keyof typeof DEFAULTS, 'flags'>>> & { readonly flags?: F };
+
+/** Types a command's functions by its flags. The parser builds their arguments from the same flags, which makes the cast safe. */
+export function defineCommand<F extends Flags = Record<never, never>>(definition: CommandDefinition<F>): CommandSpec {
+  return { ...DEFAULTS, ...definition } as CommandSpec;
+}
+
+export function effectOf({ effect }: CommandSpec, args: CommandArgs): Effect {
+  return typeof effect === 'function' ? effect(args) : effect;
 }
 
 export const LESSON_LANGUAGES = ['en', 'zh'] as const;

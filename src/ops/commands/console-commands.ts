@@ -1,96 +1,94 @@
 /** Commands that control the full-screen console itself, such as its recording, its theme and its write access. */
-import { UsageError } from '../../base/usage-error.ts';
-import { type CommandContext, type CommandSpec, type ConsoleFunctionsForCommands, isThemeName, THEME_NAMES } from './command.ts';
-import { getRequiredArgument } from './flags.ts';
 
-const record: CommandSpec = {
+import { UsageError } from '../../base/usage-error.ts';
+import {
+  type CommandContext,
+  type CommandSpec,
+  type ConsoleFunctionsForCommands,
+  defineCommand,
+  isThemeName,
+  THEME_NAMES,
+} from './command.ts';
+import { getRequiredArgument } from './common-args.ts';
+
+const record = defineCommand({
   name: 'record',
-  aliases: [],
   group: 'views',
   summary: 'Save the recording of this console to a new file, for raftkv-tui replay or a bug report.',
   params: [
     { name: 'what', kind: 'choice', summary: 'save', required: true, choices: ['save'] },
     { name: 'file', kind: 'file', summary: 'a new file (default: a name with the time, in this folder)', required: false },
   ],
-  flags: [],
   examples: ['record save', 'record save split-vote.ndjson'],
   surfaces: ['console'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const path = await controlsOf(context).saveRecording(args.values.get('file') ?? null);
     return { lines: [`saved ${path}; raftkv-tui replay ${path} opens it`], json: { saved: path }, exit: 0 };
   },
-};
+});
 
-const write: CommandSpec = {
+const write = defineCommand({
   name: 'write',
-  aliases: [],
   group: 'views',
   summary: 'Allow changes from this console, or make it read-only, as an attached console is at first.',
   params: [{ name: 'switch', kind: 'choice', summary: 'on or off', required: true, choices: ['on', 'off'] }],
-  flags: [],
   examples: ['write on', 'write off'],
   surfaces: ['console'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const on = getRequiredArgument(args, 'switch') === 'on';
     controlsOf(context).setWritable(on);
     return { lines: [], json: { write: on }, exit: 0 };
   },
-};
+});
 
-const theme: CommandSpec = {
+const theme = defineCommand({
   name: 'theme',
-  aliases: [],
   group: 'views',
   summary: 'Change the colours of this console; config set theme keeps them.',
   params: [{ name: 'name', kind: 'choice', summary: THEME_NAMES.join(', '), required: true, choices: [...THEME_NAMES] }],
-  flags: [],
   examples: ['theme light', 'theme colour-blind'],
   surfaces: ['console'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const name = getRequiredArgument(args, 'name');
     if (isThemeName(name)) controlsOf(context).setTheme(name);
     return { lines: [], json: { theme: name }, exit: 0 };
   },
-};
+});
 
-const lesson: CommandSpec = {
+const lesson = defineCommand({
   name: 'lesson',
-  aliases: [],
   group: 'views',
   summary: 'Start a guided lesson on this cluster, or stop the current one; without a name, list them.',
   params: [{ name: 'name', kind: 'text', summary: 'the name or number of a lesson, ls or stop', required: false }],
-  flags: [],
   examples: ['lesson', 'lesson split-vote', 'lesson stop'],
   surfaces: ['console'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const name = args.values.get('name') ?? 'ls';
     if (context.readOnly !== undefined && name !== 'ls' && name !== 'stop') throw new UsageError(context.readOnly);
     const told = await controlsOf(context).openLesson(name === 'stop' ? null : name);
     return { lines: told.split('\n').filter((line) => line !== ''), json: { lesson: name }, exit: 0 };
   },
-};
+});
 
-const scenario: CommandSpec = {
+const scenario = defineCommand({
   name: 'scenario',
-  aliases: [],
   group: 'views',
   summary: 'Play a scenario on this cluster, or stop the current one; without a name, list them.',
   params: [{ name: 'name', kind: 'text', summary: 'the name of a scenario, ls or stop', required: false }],
-  flags: [],
   examples: ['scenario', 'scenario leader-killed', 'scenario stop'],
   surfaces: ['console'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const name = args.values.get('name') ?? 'ls';
     if (context.readOnly !== undefined && name !== 'ls' && name !== 'stop') throw new UsageError(context.readOnly);
     const told = await controlsOf(context).playScenario(name === 'stop' ? null : name);
     return { lines: told.split('\n').filter((line) => line !== ''), json: { scenario: name }, exit: 0 };
   },
-};
+});
 
 function controlsOf({ console: controls }: CommandContext): ConsoleFunctionsForCommands {
   if (controls === undefined) throw new UsageError('this works in the console only', { next: 'open it: raftkv-tui attach' });

@@ -3,7 +3,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import {
   type CommandContext,
   type CommandResult,
-  type CommandSpec,
+  defineCommand,
   OUTPUT_FORMATS,
   type OutputFormat,
   type OutputFormatSetting,
@@ -34,10 +34,14 @@ export function createOutputFormatSetting({
 
 /** Converts a command's result to the output format. In `table` format, results without columns stay unchanged. */
 export async function applyOutputFormat(result: CommandResult, form: OutputFormat): Promise<CommandResult> {
-  if (form === 'json' && result.json !== null) return asText(result, [stringifyTerminalSafeJson(result.json)]);
+  if (form === 'json') return asJsonLine(result);
   if (form !== 'table' || result.table === undefined || isFailedCommandResult(result)) return result;
   const { formatResultTable } = await import('./table.ts');
   return asText(result, formatResultTable(result.table));
+}
+
+export function asJsonLine(result: CommandResult): CommandResult {
+  return result.json === null ? result : asText(result, [stringifyTerminalSafeJson(result.json)]);
 }
 
 /**
@@ -58,16 +62,14 @@ export function createFormattedResultEmitter(emit: CommandContext['emit'], form:
   };
 }
 
-export const OUTPUT_FORMAT_COMMAND: CommandSpec = {
+export const OUTPUT_FORMAT_COMMAND = defineCommand({
   name: 'output',
-  aliases: [],
   group: 'shell',
   summary: 'Set the output format: simple text, tables or JSON; -w FORM after a command applies to it alone.',
   params: [{ name: 'form', kind: 'choice', summary: OUTPUT_FORMATS.join(', '), required: false, choices: [...OUTPUT_FORMATS] }],
-  flags: [],
   examples: ['output table', 'output json', 'output simple'],
   surfaces: ['shell'],
-  needs: null,
+  effect: 'reads',
   run: async ({ output }, args) => {
     const form = args.values.get('form');
     if (output === undefined)
@@ -75,4 +77,4 @@ export const OUTPUT_FORMAT_COMMAND: CommandSpec = {
     if (isOutputFormat(form)) output.set(form);
     return { lines: [output.form()], json: { output: output.form() }, exit: 0 };
   },
-};
+});

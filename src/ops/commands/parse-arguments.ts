@@ -1,12 +1,13 @@
-/** Assigns the words of a command line to the parameters and flags of a command's spec. Values are not interpreted here. */
+/** Assigns the words of a command line to the parameters and flags of a command's spec. */
 
 import type { CommandLineWord } from '../../base/text/command-line-words.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { CommandFlagSpec, CommandSpec, ParsedCommandArguments } from './command.ts';
+import type { CommandArgs, CommandParamSpec, CommandSpec } from './command.ts';
+import { atColumn, type Flag, type Flags, type GivenFlag, listFlags, type NamedFlag, parseChoice, parseFlags } from './flag.ts';
 
 /** The parts of a command's spec that the argument parser needs. */
-export type CommandSyntax = Pick<CommandSpec, 'name' | 'params' | 'flags'>;
+export type CommandSyntax<F extends Flags = Flags> = Pick<CommandSpec, 'name' | 'params'> & { readonly flags: F };
 
 /** Formats how a command is typed, for help and error texts, for example `put KEY VALUE [--deadline DURATION]`. */
 export function formatCommandUsage(spec: CommandSyntax): string {
@@ -14,14 +15,15 @@ export function formatCommandUsage(spec: CommandSyntax): string {
     const name = param.rest === true ? `${param.name.toUpperCase()}...` : param.name.toUpperCase();
     return param.required ? name : `[${name}]`;
   });
-  const flags = spec.flags.map((flag) => `[--${flag.name}${flag.value === null ? '' : ` ${flagValuePlaceholder(flag)}`}]`);
+  const flags = listFlags(spec.flags).map((flag) => `[${formatFlag(flag)}]`);
   return [spec.name, ...params, ...flags].join(' ');
 }
 
-/** Placeholder of a flag's value in help texts: its choices, or its kind in capitals, such as `DURATION`. */
-export function flagValuePlaceholder(flag: CommandFlagSpec): string {
-  return flag.choices === undefined ? (flag.value ?? '').toUpperCase() : flag.choices.join('|');
+export function flagValuePlaceholder({ choices, placeholder, kind }: Flag): string {
+  return choices?.join('|') ?? (placeholder ?? kind ?? '').toUpperCase();
 }
+
+export const formatFlag = (flag: NamedFlag): string => `--${flag.name} ${flagValuePlaceholder(flag)}`.trimEnd();
 
 /**
  * Converts an argument list to words with columns, as if the arguments were typed on one line. Errors can then point to a word.
@@ -35,81 +37,89 @@ export function commandLineWordsFromArgv(texts: readonly string[]): readonly Com
   });
 }
 
-/**
- * Parses the words after a command's name to positional values, remaining words and flags. Throws a UsageError with the column of
- * the first invalid word.
- */
-export function parseCommandArguments(spec: CommandSyntax, words: readonly CommandLineWord[]): ParsedCommandArguments {
-  const values = new Map<string, string>();
-  const flags = new Map<string, string | true>();
-  const rest: string[] = [];
-  let position = 0;
+/** Parses the words after a command's name. Throws a UsageError with the column of the invalid word. */
+export function parseCommandArguments<F extends Flags>(
+  spec: CommandSyntax<F>,
+  words: readonly CommandLineWord[],
+): CommandArgs<F> {
+  const { positional, given } = splitArguments(spec, words);
+  return bindArguments(spec, positional, given);
+}
+
+/** Tells flags from positional words and checks the syntax, but not the values of the flags. */
+export function splitArguments(
+  spec: CommandSyntax,
+  words: readonly CommandLineWord[],
+): { readonly positional: readonly string[]; readonly given: readonly GivenFlag[] } {
+  const positional: string[] = [];
+  const given: GivenFlag[] = [];
+  const queue = words.values();
   let flagsEnded = false;
-  for (let i = 0; i < words.length; i += 1) {
-    const word = words[i];
-    if (word === undefined) continue;
-    if (!flagsEnded && !word.quoted && word.text === '--') {
-      flagsEnded = true;
-    } else if (!flagsEnded && !word.quoted && word.text.startsWith('--')) {
-      if (takeFlag(spec, flags, word, words[i + 1])) i += 1;
-    } else {
-      const param = spec.params[position];
+  for (const word of queue) {
+    const isFlag: boolean = !flagsEnded && !word.quoted && word.text.startsWith('--');
+    if (isFlag && word.text === '--') flagsEnded = true;
+    else if (isFlag) given.push(takeFlag(spec, word, () => queue.next().value));
+    else {
+      const param = paramAt(spec, positional.length);
       if (param === undefined) throw tooMany(spec, word);
-      if (param.rest === true) rest.push(word.text);
-      else {
-        checkChoice(param.name, param.choices, word.text, word.start);
-        const before = param.isPhrase === true ? values.get(param.name) : undefined;
-        values.set(param.name, before === undefined ? word.text : `${before} ${word.text}`);
-        if (param.isPhrase !== true) position += 1;
-      }
+      const { name, choices } = param;
+      positional.push(choices === undefined ? word.text : atColumn(word.start, () => parseChoice(word.text, name, choices)));
     }
   }
-  const missing = spec.params.find(
-    ({ name, replacedBy = [], required, rest: takesRest }) =>
-      required && (takesRest === true ? rest.length === 0 : !values.has(name)) && !replacedBy.some((flag) => flags.has(flag)),
-  );
-  if (missing !== undefined) {
-    const column = words.at(-1)?.end ?? null;
-    throw new UsageError(`${spec.name} needs ${missing.name.toUpperCase()}: ${missing.summary}`, { column, next: hintOf(spec) });
-  }
-  return { values, rest, flags };
+  assertComplete(spec, positional, given, words.at(-1)?.end ?? null);
+  return { positional, given };
 }
 
-/** Stores one flag of a command. Returns true if the flag took the following word as its value. */
-function takeFlag(
+export function assertComplete(
   spec: CommandSyntax,
-  flags: Map<string, string | true>,
-  word: CommandLineWord,
-  following: CommandLineWord | undefined,
-): boolean {
+  positional: readonly string[],
+  given: readonly GivenFlag[],
+  column: number | null = null,
+): void {
+  const missing = spec.params
+    .slice(positional.length)
+    .find(({ required, replacedBy = [] }) => required && !given.some(({ key }) => replacedBy.includes(key)));
+  if (missing === undefined) return;
+  throw new UsageError(`${spec.name} needs ${missing.name.toUpperCase()}: ${missing.summary}`, { column, next: hintOf(spec) });
+}
+
+export function bindArguments<F extends Flags>(
+  spec: CommandSyntax<F>,
+  positional: readonly string[],
+  given: readonly GivenFlag[],
+): CommandArgs<F> {
+  const values = new Map<string, string>();
+  for (const [i, { name, rest, isPhrase }] of spec.params.slice(0, positional.length).entries()) {
+    if (rest !== true) values.set(name, positional.slice(i, isPhrase === true ? undefined : i + 1).join(' '));
+  }
+  const rest = spec.params.at(-1)?.rest === true ? positional.slice(spec.params.length - 1) : [];
+  return { values, rest, flags: parseFlags(spec.flags, given) };
+}
+
+function paramAt({ params }: CommandSyntax, position: number): CommandParamSpec | undefined {
+  return params[position] ?? params.find(({ rest, isPhrase }) => rest === true || isPhrase === true);
+}
+
+function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => CommandLineWord | undefined): GivenFlag {
   const equals = word.text.indexOf('=');
   const name = word.text.slice(2, equals < 0 ? undefined : equals);
-  const flag = spec.flags.find((candidate) => candidate.name === name);
+  const flags = listFlags(spec.flags);
+  const flag = flags.find((each) => each.name === name);
   if (flag === undefined) {
-    const near = didYouMean(
-      name,
-      spec.flags.map((candidate) => candidate.name),
-      '--',
-    );
-    throw new UsageError(`${spec.name} has no flag --${name}`, { column: word.start, next: near ?? hintOf(spec) });
+    const names = flags.map((each) => each.name);
+    throw new UsageError(`${spec.name} has no flag --${name}`, {
+      column: word.start,
+      next: didYouMean(name, names, '--') ?? hintOf(spec),
+    });
   }
-  if (flag.value === null) {
+  if (flag.kind === null) {
     if (equals >= 0) throw new UsageError(`--${name} takes no value`, { column: word.start, next: `write --${name} alone` });
-    flags.set(name, true);
-    return false;
+    return { key: flag.key, text: '' };
   }
-  const value = equals >= 0 ? word.text.slice(equals + 1) : following?.text;
-  if (value === undefined) {
-    throw new UsageError(`--${name} needs a value`, { column: word.end, next: `write --${name} ${flagValuePlaceholder(flag)}` });
-  }
-  checkChoice(`--${name}`, flag.choices, value, equals >= 0 ? word.start : (following?.start ?? word.start));
-  flags.set(name, value);
-  return equals < 0;
-}
-
-function checkChoice(name: string, choices: readonly string[] | undefined, value: string, column: number): void {
-  if (choices === undefined || choices.includes(value)) return;
-  throw new UsageError(`${name} cannot be "${value}"`, { column, next: `choose ${choices.join(' or ')}` });
+  const value = equals >= 0 ? { ...word, text: word.text.slice(equals + 1) } : takeNext();
+  if (value === undefined)
+    throw new UsageError(`--${name} needs a value`, { column: word.end, next: `write ${formatFlag(flag)}` });
+  return { key: flag.key, text: value.text, column: value.start };
 }
 
 function tooMany(spec: CommandSyntax, word: CommandLineWord): UsageError {

@@ -1,7 +1,4 @@
-/**
- * The registry of all commands that act on a cluster. The console's keys, the shell, the command line, help and completion read
- * this list.
- */
+/** All commands. A name is unique on each surface. */
 
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -18,10 +15,12 @@ import { FAULT_COMMANDS } from './faults/fault-commands.ts';
 import { KEY_HISTORY_COMMANDS } from './keys/history-commands.ts';
 import { KEY_VALUE_COMMAND_SPECS } from './keys/kv-commands.ts';
 import { OUTPUT_FORMAT_COMMAND } from './output.ts';
+import { PROGRAM_COMMANDS } from './program-commands.ts';
 
 export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   ...KEY_VALUE_COMMAND_SPECS,
   ...KEY_HISTORY_COMMANDS,
+  ...PROGRAM_COMMANDS,
   ...FAULT_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...ETCD_MAINTENANCE_COMMANDS,
@@ -48,7 +47,10 @@ export function listAvailableCommands(
   );
 }
 
-export function findCommand(name: string, among: readonly CommandSpec[] = COMMAND_REGISTRY): CommandSpec | null {
+export function findCommand(
+  name: string,
+  among: readonly CommandSpec[] = listAvailableCommands('shell', null),
+): CommandSpec | null {
   const wanted = name.toLowerCase();
   return among.find((spec) => spec.name === wanted || spec.aliases.includes(wanted)) ?? null;
 }
@@ -69,4 +71,21 @@ export function unknownCommandError(
 ): UsageError {
   const next = didYouMean(name, [...commandNamesAndAliases(among), ...others, 'help', 'fault']) ?? 'help lists all commands';
   return new UsageError(`there is no command "${name}"`, { column, next });
+}
+
+/** The words that call a command on the command line: `put`, `fault kill`. */
+export function argvName({ name, group }: CommandSpec): string {
+  return group === 'faults' ? `fault ${name === 'faults' ? 'ls' : name}` : name;
+}
+
+/** For a name that a surface does not know: throws a UsageError that says where `line` works, if it does anywhere. */
+export function assertNotElsewhere(name: string, line: string, onCommandLine = `raftkv-tui ${line}`): void {
+  const spec = findCommand(name, COMMAND_REGISTRY);
+  if (spec === null || spec.isHidden === true) return;
+  const [place, next] = {
+    argv: ['on the command line', spec.cluster === 'none' ? `raftkv-tui ${line}` : onCommandLine],
+    shell: ['in the shell and in the console', `open raftkv-tui sh, then type: ${line}`],
+    console: ['in the console', `open raftkv-tui attach, then type :${line}`],
+  }[spec.surfaces[0] ?? 'argv'];
+  throw new UsageError(`${spec.name} works ${place}, not here`, { next: next ?? null });
 }

@@ -3,7 +3,7 @@ import type { ClusterAction, ClusterDriver } from '../cluster/driver.ts';
 import type { CommandResult } from './command.ts';
 
 /** Carries out a cluster action, such as a fault or a member change. The result says in a line what was done. */
-export async function executeAndDescribeClusterAction(driver: ClusterDriver, action: ClusterAction): Promise<CommandResult> {
+export async function runAction(driver: ClusterDriver, action: ClusterAction): Promise<CommandResult> {
   const done = await driver.act(action);
   const changed = action.type === 'link' && action.instead === true;
   const end = changed

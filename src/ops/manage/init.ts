@@ -1,31 +1,30 @@
 /** `init`: creates the configuration of a cluster that spans several machines, as one folder to copy to each machine. */
+
 import { relative } from 'node:path';
 import { LIMITS } from '../../base/limits.ts';
-import { parseByteSize } from '../../base/text/byte-size.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type MachineAddress, parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { type CreatedNodeDeploymentFolders, createNodeDeploymentFolders } from '../cluster/files/machine-folders.ts';
-import type { SharedNodeSettings } from '../cluster/files/operator-folder.ts';
-import { parseIntegerInRange } from '../commands/flags.ts';
+import { nodeSettings } from '../commands/program-commands.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 
 const EXAMPLE = 'raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod';
 
-export async function runInitCommand({ io, globals, options }: CliCommandInvocation): Promise<number> {
-  const { node: nodes, out, name } = options;
-  if (!Array.isArray(nodes) || typeof out !== 'string') {
-    throw new UsageError(Array.isArray(nodes) ? 'init needs --out DIR' : 'init needs a --node for each machine', {
+export async function runInitCommand({ io, globals, flags }: CliCommandInvocation<'init'>): Promise<number> {
+  const { node: nodes, out, name } = flags;
+  if (nodes.length === 0 || out === null) {
+    throw new UsageError(nodes.length > 0 ? 'init needs --out DIR' : 'init needs a --node for each machine', {
       next: EXAMPLE,
     });
   }
-  const machines = parseMachineAddresses(nodes.map(String));
+  const machines = parseMachineAddresses(nodes);
   if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
   const created = await createNodeDeploymentFolders({
     out,
     machines,
-    settings: sharedSettings(options),
+    settings: nodeSettings(flags),
     ...(typeof name === 'string' ? { clusterName: name } : {}),
   });
   if (machines.length % 2 === 0 && !globals.quiet) {
@@ -50,20 +49,4 @@ export function describeNodeDeploymentFolders(
     ...machines.map(({ id, host }) => `  ${host}: raftkv-tui node --config ${id}/node.json`),
     `Keep the rest of ${shown} here: ca.key signs the certificates of further nodes.`,
   ];
-}
-
-/** Options of `init` that apply to all nodes. `start` has the same options for a local cluster. */
-function sharedSettings(options: CliCommandInvocation['options']): SharedNodeSettings {
-  const number = (name: string, flag: string, least: number, most: number): number | undefined => {
-    const value = options[name];
-    return typeof value === 'string' ? parseIntegerInRange(value, flag, least, most) : undefined;
-  };
-  const heartbeatMs = number('heartbeatMs', '--heartbeat-ms', LIMITS.minHeartbeatMs, LIMITS.maxHeartbeatMs);
-  const electionMs = number('electionMs', '--election-ms', LIMITS.minElectionMs, LIMITS.maxElectionMs);
-  return {
-    ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
-    ...(electionMs === undefined ? {} : { electionMs }),
-    ...(typeof options['quota'] === 'string' ? { quotaBytes: parseByteSize(options['quota']) } : {}),
-    ...(options['leaseReads'] === true ? { leaseReads: true } : {}),
-  };
 }

@@ -4,13 +4,8 @@ import { type CommandLineWord, splitCommandLine } from '../../base/text/command-
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
-import {
-  type CommandParamKind,
-  type CommandParamSpec,
-  type CommandSpec,
-  type CommandSurface,
-  OUTPUT_FORMATS,
-} from '../commands/command.ts';
+import { type CommandParamSpec, type CommandSpec, type CommandSurface, OUTPUT_FORMATS } from '../commands/command.ts';
+import { listFlags, type ValueKind } from '../commands/flag.ts';
 import { NODE_SELECTOR_KEYWORDS, PARTITION_LAYOUT_KEYWORDS } from '../commands/node-set.ts';
 import { flagValuePlaceholder } from '../commands/parse-arguments.ts';
 import { listAvailableCommands } from '../commands/registry.ts';
@@ -95,7 +90,7 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
   if (place === null) return '';
   if (place.spec === null) return place.repeated && place.words.length === 0 ? 'COMMAND, as often as that' : '';
   if (place.flag !== null) {
-    const flag = place.spec.flags.find((candidate) => candidate.name === place.flag);
+    const flag = listFlags(place.spec.flags).find((candidate) => candidate.name === place.flag);
     if (place.flag === FORM) return OUTPUT_FORMATS.join('|');
     return flag === undefined ? '' : flagValuePlaceholder(flag);
   }
@@ -104,7 +99,9 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
     return param.required ? name : `[${name}]`;
   });
   const used = new Set(place.words.filter((word) => !word.quoted).map((word) => word.text.split('=')[0]));
-  const flags = place.spec.flags.filter((flag) => !used.has(`--${flag.name}`)).map((flag) => `[--${flag.name}]`);
+  const flags = listFlags(place.spec.flags)
+    .filter((flag) => !used.has(`--${flag.name}`))
+    .map((flag) => `[--${flag.name}]`);
   return [...params, ...flags].join(' ');
 }
 
@@ -167,8 +164,8 @@ function progress(spec: CommandSpec, words: readonly CommandLineWord[]): Pick<Pl
     else if (!flagsEnded && !word.quoted && FORM_FLAGS.includes(word.text)) flag = FORM;
     else if (!flagsEnded && !word.quoted && word.text === '--') flagsEnded = true;
     else if (!flagsEnded && !word.quoted && word.text.startsWith('--')) {
-      const found = spec.flags.find((candidate) => `--${candidate.name}` === word.text);
-      flag = found !== undefined && found.value !== null ? found.name : null;
+      const found = listFlags(spec.flags).find((candidate) => `--${candidate.name}` === word.text);
+      flag = found !== undefined && found.kind !== null ? found.name : null;
     } else if (spec.params[position]?.rest !== true) position += 1;
   }
   return { flag, position, flagsEnded };
@@ -182,12 +179,12 @@ function candidatesAt(
   const { spec, typed } = place;
   if (spec === null) return Promise.resolve(verbs(place, among));
   if (place.flag !== null) {
-    const flag = spec.flags.find((candidate) => candidate.name === place.flag);
-    return valuesOf(flag?.value ?? 'text', place.flag === FORM ? OUTPUT_FORMATS : flag?.choices, typed, driver);
+    const flag = listFlags(spec.flags).find((candidate) => candidate.name === place.flag);
+    return valuesOf(flag?.kind ?? 'text', place.flag === FORM ? OUTPUT_FORMATS : flag?.choices, typed, driver);
   }
   if (typed.startsWith('-') && !place.flagsEnded) {
     const used = new Set(place.words.map((word) => word.text));
-    const flags = spec.flags.filter((flag) => !used.has(`--${flag.name}`));
+    const flags = listFlags(spec.flags).filter((flag) => !used.has(`--${flag.name}`));
     return Promise.resolve(
       beginning(
         [
@@ -237,7 +234,7 @@ function beginning(candidates: readonly CompletionCandidate[], typed: string): r
 }
 
 async function valuesOf(
-  kind: CommandParamKind,
+  kind: ValueKind,
   choices: readonly string[] | undefined,
   typed: string,
   driver: ClusterDriver,

@@ -1,6 +1,8 @@
 /** Formats help texts from the registry of commands. */
+
 import type { CommandGroup, CommandSpec } from '../commands/command.ts';
-import { flagValuePlaceholder, formatCommandUsage } from '../commands/parse-arguments.ts';
+import { listFlags } from '../commands/flag.ts';
+import { formatCommandUsage, formatFlag } from '../commands/parse-arguments.ts';
 
 /** Formats the list of all commands for `help`: by group, one line each. */
 export function formatCommandList(among: readonly CommandSpec[]): readonly string[] {
@@ -23,9 +25,7 @@ export function formatCommandList(among: readonly CommandSpec[]): readonly strin
 export function formatCommandHelp(spec: CommandSpec): readonly string[] {
   const rows = [
     ...spec.params.map((param) => [param.name.toUpperCase(), param.summary] as const),
-    ...spec.flags.map(
-      (flag) => [`--${flag.name}${flag.value === null ? '' : ` ${flagValuePlaceholder(flag)}`}`, flag.summary] as const,
-    ),
+    ...listFlags(spec.flags).map((flag) => [formatFlag(flag), flag.summary] as const),
   ];
   const width = Math.max(0, ...rows.map(([left]) => left.length)) + 2;
   const aliases = spec.aliases.length === 0 ? [] : [`also: ${spec.aliases.join(', ')}`];

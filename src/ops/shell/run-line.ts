@@ -1,14 +1,22 @@
 /** Runs a command line typed in the shell and returns its result. Never throws: errors become results. */
 
+import { assert } from '../../base/assert.ts';
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterAction } from '../cluster/driver.ts';
-import type { CommandContext, CommandResult, CommandSpec, CommandSurface, ParsedCommandArguments } from '../commands/command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  type CommandSpec,
+  type CommandSurface,
+  effectOf,
+} from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
-import { applyOutputFormat, createFormattedResultEmitter, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
+import { applyOutputFormat, asJsonLine, createFormattedResultEmitter, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { parseCommandArguments } from '../commands/parse-arguments.ts';
 import { findCommand, listAvailableCommands, unknownCommandError } from '../commands/registry.ts';
-import { executeAndDescribeClusterAction } from '../commands/run-action.ts';
+import { runAction } from '../commands/run-action.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { extractOutputFormatFlag } from './output-flag.ts';
@@ -47,25 +55,28 @@ export function parseShellLineToCommand(
   context: CommandContext,
   surface: CommandSurface = 'shell',
 ): CommandPreparationResult {
+  let form = context.output?.form();
   try {
     const words = splitCommandLine(line);
     const [first] = words;
     if (first === undefined || first.text.startsWith('#')) return inert({ lines: [], json: null, exit: 0 });
     const among = listAvailableCommands(surface, context.driver.capabilities);
     if (first.text === 'help' || first.text === '?') return inert(help(words, among));
-    return { ok: true, line: prepareWords(words, among, context, surface) };
+    const typed = extractOutputFormatFlag(words, context);
+    form = typed.form;
+    return { ok: true, line: prepareWords(typed, among, context, surface) };
   } catch (error) {
-    return { ok: false, problem: pointAt(line, error) };
+    const problem = pointAt(line, error);
+    return { ok: false, problem: form === 'json' ? asJsonLine(problem) : problem };
   }
 }
 
 function prepareWords(
-  all: readonly CommandLineWord[],
+  { words, form }: ReturnType<typeof extractOutputFormatFlag>,
   among: readonly CommandSpec[],
   given: CommandContext,
   surface: CommandSurface,
 ): PreparedCommand {
-  const { words, form } = extractOutputFormatFlag(all, given);
   const repeated = parseRepeatCount(words);
   const typed = repeated?.rest ?? words;
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, among), among);
@@ -87,13 +98,15 @@ function prepareWords(
 }
 
 /** Determines what a command with these arguments will do, without running it. Throws a UsageError. */
-export function prepareCommand(spec: CommandSpec, args: ParsedCommandArguments, context: CommandContext): PreparedCommand {
+export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
   const action = spec.action?.(context, args) ?? null;
-  if (context.readOnly !== undefined && (action !== null || spec.changesStore?.(args) === true))
-    return refused(spec, context.readOnly);
+  if (context.readOnly !== undefined && effectOf(spec, args) !== 'reads') return refused(spec, context.readOnly);
   const consequence = action === null ? null : predictActionConsequence(context.driver.status(), action);
-  const start = (): Promise<CommandResult> =>
-    action === null ? spec.run(context, args) : executeAndDescribeClusterAction(context.driver, action);
+  const start = (): Promise<CommandResult> => {
+    if (action !== null) return runAction(context.driver, action);
+    assert(spec.run !== undefined, 'a command has an action or runs');
+    return spec.run(context, args);
+  };
   const run = async (): Promise<CommandResult> => {
     try {
       return await start();
@@ -107,7 +120,7 @@ export function prepareCommand(spec: CommandSpec, args: ParsedCommandArguments, 
 }
 
 /** Makes a command ask the user before it changes something, even if the change is harmless. */
-function requireConfirmation(command: PreparedCommand, args: ParsedCommandArguments, context: CommandContext): PreparedCommand {
+function requireConfirmation(command: PreparedCommand, args: CommandArgs, context: CommandContext): PreparedCommand {
   const { consequence, spec } = command;
   if (consequence?.level === 0) return { ...command, consequence: { ...consequence, level: 1 } };
   const preview = spec?.preview;
@@ -139,9 +152,8 @@ export async function runShellLine(
  * Whether a command may change the cluster or the store with these arguments. Without `args`: whether it may do so with any
  * arguments.
  */
-export function isMutatingCommand(spec: CommandSpec, args: ParsedCommandArguments | null = null): boolean {
-  if (spec.action !== undefined) return true;
-  return spec.changesStore !== undefined && (args === null || spec.changesStore(args));
+export function isMutatingCommand(spec: CommandSpec, args: CommandArgs | null = null): boolean {
+  return (args === null ? spec.effect : effectOf(spec, args)) !== 'reads';
 }
 
 /**

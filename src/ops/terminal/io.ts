@@ -1,6 +1,8 @@
 /** The streams, the environment and the clusters that a command uses. Tests pass their own. */
+
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { isPathRatherThanClusterName } from '../cluster/files/home.ts';
+import type { ProgramFlags } from '../commands/program-commands.ts';
 import { type EtcdLoginOptions, isEtcdUrl, readEtcdCredentials } from './etcd-target.ts';
 
 export interface TextSink {
@@ -49,19 +51,22 @@ export interface GlobalCliOptions extends ClusterTarget {
   readonly color: boolean;
   readonly quiet: boolean;
   readonly yes: boolean;
+  /** `--cluster` and `--home` as they were typed, without preferences and defaults. */
+  readonly named?: { readonly cluster: string | null; readonly home: string | null };
   /** The error of a preferences file that may select a cluster but cannot be read; null if there is none. */
   readonly unclear?: string | null;
 }
 
-/** One call of a command from the command line, with its arguments and options. */
-export interface CliCommandInvocation {
+/** One call from the command line. `Name` types its flags. */
+export type CliCommandInvocation<Name extends keyof ProgramFlags = never> = Invocation<
+  [Name] extends [never] ? object : ProgramFlags[Name]
+>;
+
+interface Invocation<Flags> {
   readonly io: CliIo;
   readonly globals: GlobalCliOptions;
   readonly args: readonly string[];
-  /** The command's name as the user typed it: its own name or an alias. */
-  readonly word: string;
-  /** Values of the command's options by camel-cased option name; `true` for a switch. */
-  readonly options: Readonly<Record<string, unknown>>;
+  readonly flags: Flags;
 }
 
 export function createProcessIo(): CliIo {

@@ -7,9 +7,9 @@ import { formatTsvRow } from '../../base/text/tsv.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
+import type { EXPORT_FORMATS } from '../commands/program-commands.ts';
 import { CSV_ESCAPED_CELLS_COLUMN_NAME } from './import-columns.ts';
 
-export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json'] as const;
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
 export interface ExportFileSyntax {

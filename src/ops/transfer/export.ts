@@ -1,4 +1,5 @@
 /** `export FILE`: writes all keys in the order of their bytes, as they were at one revision. */
+
 import { RpcError } from '../../base/errors.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
@@ -6,12 +7,12 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
 import type { RangeResult } from '../../store/kv/commands.ts';
+import { EXPORT_FORMATS } from '../commands/program-commands.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress.ts';
 import {
-  EXPORT_FORMATS,
   type ExportFormat,
   needsAllKeysBeforeExport,
   needsEscapingInExportFormat,
@@ -22,10 +23,10 @@ import { byteOrderMarkIfNeeded } from './import-text.ts';
 
 const PAGE_DEADLINE_MS = 30_000;
 
-export async function runExportCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, args, options } = invocation;
+export async function runExportCommand(invocation: CliCommandInvocation<'export'>): Promise<number> {
+  const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
-  const format = formatFor(path, options['format']);
+  const format = flags.format ?? formatFor(path);
   const toOutput = isStandardOutputPath(path);
   if (toOutput && globals.json) {
     throw new UsageError('--json and the data cannot share standard output', { next: 'name a file' });
@@ -64,10 +65,7 @@ export async function runExportCommand(invocation: CliCommandInvocation): Promis
   }
 }
 
-function formatFor(path: string, wanted: unknown): ExportFormat {
-  const format = EXPORT_FORMATS.find((known) => known === wanted);
-  if (format !== undefined) return format;
-  if (wanted !== undefined) throw new UsageError(`--format cannot be "${String(wanted)}"`, { next: EXPORT_FORMATS.join(', ') });
+function formatFor(path: string): ExportFormat {
   const ending = /\.([a-z]+)$/i.exec(path)?.[1]?.toLowerCase();
   return ending === 'tab' ? 'tsv' : (EXPORT_FORMATS.find((known) => known === ending) ?? 'ndjson');
 }
@@ -87,7 +85,7 @@ interface Exported {
   readonly revision: number | null;
 }
 
-async function copy(invocation: CliCommandInvocation, work: Export): Promise<Exported> {
+async function copy(invocation: CliCommandInvocation<'export'>, work: Export): Promise<Exported> {
   const { target } = work;
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
   try {
@@ -121,12 +119,12 @@ function incomplete(error: RpcError): Error {
 }
 
 async function writePages(
-  { options }: CliCommandInvocation,
+  { flags }: CliCommandInvocation<'export'>,
   { kv, format, target, signal }: Export,
   progress: ProgressBar,
 ): Promise<Exported> {
-  const prefix = typeof options['prefix'] === 'string' ? options['prefix'] : null;
-  const isPinned = options['anyRevision'] !== true;
+  const prefix = flags.prefix;
+  const isPinned = !flags.anyRevision;
   const pages = (revision: number | null): AsyncGenerator<RangeResult> => {
     const reading = { deadlineMs: PAGE_DEADLINE_MS, signal, ...(revision === null ? {} : { revision }) };
     return readRangePages(kv, { prefix }, reading, undefined, isPinned);

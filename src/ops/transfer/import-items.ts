@@ -1,10 +1,11 @@
 /** What the parsers of all import formats return: records and problems, each with its position in the file. */
+
 import { isUtf8 } from 'node:buffer';
 import { bytesToText } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { findKeyProblem, findValueProblem } from '../../store/kv/key-order.ts';
+import type { IMPORT_FORMATS } from '../commands/program-commands.ts';
 
-export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'etcd', 'consul'] as const;
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
 /**

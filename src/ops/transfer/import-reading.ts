@@ -1,9 +1,11 @@
 /** Converts the bytes of an import file to records: detects encoding and format, and applies options and start position. */
+
 import { UsageError } from '../../base/usage-error.ts';
+import type { ProgramFlags } from '../commands/program-commands.ts';
 import type { ImportPosition } from './checkpoint.ts';
 import { hasExplicitImportColumns, type ImportColumnNames } from './import-columns.ts';
 import { detectImportFormat } from './import-detect.ts';
-import { createFatalImportProblem, IMPORT_FORMATS, type ImportFormat, type LocatedImportRecord } from './import-items.ts';
+import { createFatalImportProblem, type ImportFormat, type LocatedImportRecord } from './import-items.ts';
 import { readJsonImportRecords } from './import-json.ts';
 import { readImportRecordsByLine } from './import-lines.ts';
 import type { ImportByteSource } from './import-source.ts';
@@ -38,18 +40,13 @@ export interface ImportRecordReader {
   items(start: ImportPosition): AsyncIterable<readonly LocatedImportRecord[]>;
 }
 
-export function parseImportReaderOptions(options: Readonly<Record<string, unknown>>): ImportReaderOptions {
-  const text = (name: string): string | null => (typeof options[name] === 'string' ? options[name] : null);
-  const format = IMPORT_FORMATS.find((known) => known === text('format')) ?? null;
-  if (text('format') !== null && format === null) {
-    throw new UsageError(`--format cannot be "${text('format')}"`, { next: IMPORT_FORMATS.join(', ') });
-  }
-  const separator = text('separator')?.replace(/^(\\t|tab)$/i, '\t') ?? null;
+export function parseImportReaderOptions(flags: ProgramFlags['import']): ImportReaderOptions {
+  const separator = flags.separator?.replace(/^(\\t|tab)$/i, '\t') ?? null;
   if (separator !== null && !/^[^"\r\n]$/u.test(separator)) {
     throw new UsageError(`--separator cannot be "${separator}"`, { next: 'write one character, or tab' });
   }
-  const columns = { key: text('keyColumn'), value: text('valueColumn') };
-  return { format, raw: options['raw'] === true, columns, separator };
+  const columns = { key: flags.keyColumn, value: flags.valueColumn };
+  return { format: flags.format, raw: flags.raw, columns, separator };
 }
 
 /**

@@ -1,10 +1,8 @@
 /** `import FILE`: reads records from a file, writes them to the cluster, saves a checkpoint and prints a summary. */
 import { join } from 'node:path';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { parseDuration } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
-import { parseIntegerInRange } from '../commands/flags.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { ProgressBar } from '../terminal/progress.ts';
@@ -22,15 +20,13 @@ import { type ImportByteSource, openImportSource, statImportFile } from './impor
 import { ImportProblemCounter, printImportSummary } from './import-summary.ts';
 import { KeyValueImporter } from './importer.ts';
 
-const MAX_IN_FLIGHT = 256;
 const CHECKPOINT_MS = 1_000;
 const MAX_REPORTED = 20;
 
-export async function runImportCommand(invocation: CliCommandInvocation): Promise<number> {
-  const { io, globals, options } = invocation;
-  const inFlight = parseIntegerInRange(String(options['inFlight'] ?? 64), '--in-flight', 1, MAX_IN_FLIGHT);
-  const deadlineMs = parseDuration(String(options['deadline'] ?? '60s'));
-  const wanted = parseImportReaderOptions(options);
+export async function runImportCommand(invocation: CliCommandInvocation<'import'>): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const { inFlight, deadline: deadlineMs } = flags;
+  const wanted = parseImportReaderOptions(flags);
   const path = invocation.args[0] ?? '-';
   const interrupt = installInterruptHandler();
   let source: ImportByteSource | null = null;
@@ -41,7 +37,7 @@ export async function runImportCommand(invocation: CliCommandInvocation): Promis
     const reading = createImportRecordReader(path === '-' ? 'standard input' : path, source, wanted);
     driver = await io.open(globals, { watch: false });
     const checkpoint = checkpointOf(invocation, source, driver);
-    const resume = await loadImportResumeState(driver.kv, checkpoint, reading.settings, options['restart'] === true);
+    const resume = await loadImportResumeState(driver.kv, checkpoint, reading.settings, flags.restart);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;
     const importer = new KeyValueImporter(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });
@@ -57,7 +53,11 @@ export async function runImportCommand(invocation: CliCommandInvocation): Promis
 }
 
 /** Path of the import's checkpoint file; null if the source can be read only once. */
-function checkpointOf({ io, globals }: CliCommandInvocation, { file }: ImportByteSource, driver: ClusterDriver): string | null {
+function checkpointOf(
+  { io, globals }: CliCommandInvocation<'import'>,
+  { file }: ImportByteSource,
+  driver: ClusterDriver,
+): string | null {
   if (file === null) return null;
   const { dir, name } = driver.status();
   return resolveImportCheckpointPath(
@@ -76,14 +76,14 @@ interface Work {
 }
 
 async function copy(
-  { io, globals, options }: CliCommandInvocation,
+  { io, globals, flags }: CliCommandInvocation<'import'>,
   work: Work,
   importer: KeyValueImporter,
 ): Promise<ImportProblemCounter> {
   const { source, reading, checkpoint } = work;
   const { start } = work.resume;
   const progress = new ProgressBar(io.err, globals.quiet);
-  const tally = new ImportProblemCounter(options['skipBad'] === true);
+  const tally = new ImportProblemCounter(flags.skipBad);
   const total = reading.canSeek ? (source.file?.stats.size ?? null) : null;
   let passOver = reading.canSeek ? 0 : start.records;
   let savedAt = performance.now();

@@ -4,11 +4,11 @@ import { formatDuration, parseDuration, parseDurationRange } from '../../../src/
 import { didYouMean, suggestSimilarWords } from '../../../src/base/text/suggest.ts';
 import { UsageError } from '../../../src/base/usage-error.ts';
 import { formatCommandUsage, parseCommandArguments } from '../../../src/ops/commands/parse-arguments.ts';
-import { COMMAND_REGISTRY, findCommand } from '../../../src/ops/commands/registry.ts';
+import { argvName, COMMAND_REGISTRY, findCommand, listAvailableCommands } from '../../../src/ops/commands/registry.ts';
 
 function parse(line: string): ReturnType<typeof parseCommandArguments> {
   const [verb, ...rest] = splitCommandLine(line);
-  const spec = findCommand(verb?.text ?? '');
+  const spec = findCommand(verb?.text ?? '', listAvailableCommands('console', null));
   if (spec === null) throw new Error('no such command');
   return parseCommandArguments(spec, rest);
 }
@@ -30,11 +30,14 @@ describe('parseArguments', () => {
       ['start', 'a'],
       ['end', 'b'],
     ]);
-    expect([...args.flags]).toEqual([
-      ['limit', '5'],
-      ['reverse', true],
-      ['prefix', 'x'],
-    ]);
+    expect(args.flags).toMatchObject({
+      limit: 5,
+      reverse: true,
+      prefix: 'x',
+      keysOnly: false,
+      rev: null,
+      consistency: 'linearizable',
+    });
   });
 
   it('takes quoted words and words after -- as they are', () => {
@@ -52,6 +55,7 @@ describe('parseArguments', () => {
     ['put k v w', 8, /unexpected argument "w"/],
     ['get k --consistency eventually', 20, /cannot be "eventually"/],
     ['get k --stale', 6, /has no flag --stale/],
+    ['range --limit -1', 14, /--limit cannot be "-1"/],
     ['range --limit', 13, /needs a value/],
     ['range --reverse=1', 6, /takes no value/],
   ])('refuses %j at column %i', (line, column, message) => {
@@ -100,16 +104,18 @@ describe('suggestions', () => {
 });
 
 describe('the registry', () => {
-  it('has one command for each name', () => {
-    const names = COMMAND_REGISTRY.flatMap((spec) => [spec.name, ...spec.aliases]);
+  it.each(['argv', 'console'] as const)('has one command for each name in %s', (surface) => {
+    const names = listAvailableCommands(surface, null).flatMap((spec) =>
+      surface === 'argv' && spec.group === 'faults' ? argvName(spec) : [spec.name, ...spec.aliases],
+    );
     expect(new Set(names).size).toBe(names.length);
   });
 
   it('has examples that its own grammar accepts, for every command', () => {
-    for (const spec of COMMAND_REGISTRY) {
+    for (const spec of listAvailableCommands('console', null)) {
       expect(spec.examples.length, spec.name).toBeGreaterThan(0);
       for (const example of spec.examples) {
-        expect(findCommand(splitCommandLine(example)[0]?.text ?? ''), example).toBe(spec);
+        expect(findCommand(splitCommandLine(example)[0]?.text ?? '', listAvailableCommands('console', null)), example).toBe(spec);
         parse(example);
       }
     }

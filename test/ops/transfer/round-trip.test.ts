@@ -1,11 +1,12 @@
 /** What is exported and imported again is the same store, byte for byte, in every format, from a file and through a pipe. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
-import { EXPORT_FORMATS } from '../../../src/ops/transfer/export-formats.ts';
+import { EXPORT_FORMATS } from '../../../src/ops/commands/program-commands.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
 

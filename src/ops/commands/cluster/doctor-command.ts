@@ -1,22 +1,18 @@
 /** The `doctor` command: lists the problems of a cluster, the worst first, each with its remedy. */
 import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
 import { findClusterProblems } from '../../explain/doctor.ts';
-import type { CommandSpec } from '../command.ts';
+import { defineCommand } from '../command.ts';
 
 const REFRESH_MS = 1_000;
 /** Exit code of `doctor` if the cluster has no quorum, the same as for `status`. */
 const EXIT_NO_QUORUM = 4;
 
-export const DOCTOR_COMMAND: CommandSpec = {
+export const DOCTOR_COMMAND = defineCommand({
   name: 'doctor',
-  aliases: [],
-  group: 'cluster',
+  group: 'clusters',
   summary: 'List the problems of the cluster, the most serious first, each with the command that repairs it.',
-  params: [],
-  flags: [],
   examples: ['doctor'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
+  effect: 'reads',
   watches: true,
   run: async ({ driver, wall }) => {
     await driver.refresh(REFRESH_MS);
@@ -34,7 +30,7 @@ export const DOCTOR_COMMAND: CommandSpec = {
     const exit = troubles.some(({ id }) => id === 'quorum') ? EXIT_NO_QUORUM : 0;
     return { lines: lines.length === 0 ? ['No trouble found.'] : lines, json: { troubles }, exit };
   },
-};
+});
 
 /** Returns the cluster events recorded so far. `onEvent` passes them to a new listener at once. */
 function readRecordedEvents(driver: ClusterDriver): readonly ClusterEvent[] {

@@ -1,4 +1,5 @@
 /** The `member` command: lists the members of the running cluster, adds, removes, promotes and moves them. */
+
 import { asNodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
@@ -8,18 +9,28 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterStatus, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
 import { listVoters } from '../../explain/connectivity.ts';
-import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
-import { getTextFlag, nodeSelectionContextFromCommand } from '../flags.ts';
+import { type CommandArgs, type CommandContext, type CommandResult, defineCommand, type Effect } from '../command.ts';
+import { nodeScope } from '../common-args.ts';
+import { flag } from '../flag.ts';
 import { parseSingleNodeId } from '../node-set.ts';
 
 const REFRESH_MS = 1_000;
 const CHANGES = ['ls', 'add', 'remove', 'promote', 'update'] as const;
 type Change = (typeof CHANGES)[number];
 
-export const MEMBER_COMMAND: CommandSpec = {
+const EFFECTS: Partial<Record<Change, Effect>> = { ls: 'reads', remove: 'irreversible' };
+
+const FLAGS = {
+  out: flag.file('the folder that init has written, for the folder of the new machine'),
+  learner: flag.switch('the new node never votes'),
+  force: flag.switch('even if writes stop'),
+};
+type Args = CommandArgs<typeof FLAGS>;
+
+export const MEMBER_COMMAND = defineCommand({
   name: 'member',
   aliases: ['members'],
-  group: 'cluster',
+  group: 'clusters',
   summary: 'List the members, or change them while the cluster runs.',
   params: [
     {
@@ -31,40 +42,40 @@ export const MEMBER_COMMAND: CommandSpec = {
     },
     { name: 'node', kind: 'text', summary: 'a node: n4; on another machine n4=host4:7000', required: false },
   ],
-  flags: [
-    { name: 'out', value: 'file', summary: 'the folder that init has written, for the folder of the new machine' },
-    { name: 'learner', value: null, summary: 'the new node never votes' },
-    { name: 'force', value: null, summary: 'even if writes stop' },
-  ],
+  flags: FLAGS,
   examples: ['member', 'member add', 'member add n4=host4:7000 --out prod', 'member remove n1', 'member update n2=host9:7000'],
-  surfaces: ['argv', 'shell', 'key'],
+  effect: (args) => EFFECTS[changeOf(args)] ?? 'changes',
   needs: 'member-changes',
-  needsOnlyToken: true,
   action: memberActionOf,
   run: ({ driver }) => listMembers(driver),
-};
+});
 
 /** The member change that the arguments of `member` ask for; null for `ls`, which changes nothing. */
-function memberActionOf(context: CommandContext, args: ParsedCommandArguments): MembershipChangeAction | null {
+function memberActionOf(context: CommandContext, args: Args): MembershipChangeAction | null {
+  const change = changeOf(args);
+  if (change === 'ls') return null;
+  const [name, address] = parseNode(args.values.get('node') ?? null, change);
+  const force = args.flags.force;
+  const out = args.flags.out;
+  if (change === 'add') {
+    const node = name === null ? null : asNodeId(name);
+    return { type: 'add-member', node, address, out, staysLearner: args.flags.learner, force };
+  }
+  if (name === null) throw new UsageError(`which node?`, { next: `member ${change} n2` });
+  if (change === 'remove' && context.driver.hasFolderOf?.(name) === true)
+    return { type: 'remove-member', node: asNodeId(name), force };
+  const node = parseSingleNodeId(name, nodeScope(context));
+  if (change === 'update') return { type: 'update-member', node, address, out, force };
+  return { type: change === 'remove' ? 'remove-member' : 'promote-member', node, force };
+}
+
+function changeOf(args: Args): Change {
   const typed = args.values.get('change') ?? 'ls';
   // The word `list` is accepted for `ls`, since etcdctl uses it.
   const change = typed === 'list' ? 'ls' : typed;
   if (!isChange(change))
     throw new UsageError(`member cannot "${change}"`, { next: didYouMean(change, CHANGES) ?? CHANGES.join(', ') });
-  if (change === 'ls') return null;
-  const [name, address] = parseNode(args.values.get('node') ?? null, change);
-  const force = args.flags.has('force');
-  const out = getTextFlag(args, 'out');
-  if (change === 'add') {
-    const node = name === null ? null : asNodeId(name);
-    return { type: 'add-member', node, address, out, staysLearner: args.flags.has('learner'), force };
-  }
-  if (name === null) throw new UsageError(`which node?`, { next: `member ${change} n2` });
-  if (change === 'remove' && context.driver.hasFolderOf?.(name) === true)
-    return { type: 'remove-member', node: asNodeId(name), force };
-  const node = parseSingleNodeId(name, nodeSelectionContextFromCommand(context));
-  if (change === 'update') return { type: 'update-member', node, address, out, force };
-  return { type: change === 'remove' ? 'remove-member' : 'promote-member', node, force };
+  return change;
 }
 
 const isChange = (text: string): text is Change => CHANGES.some((change) => change === text);

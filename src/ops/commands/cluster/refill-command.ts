@@ -2,13 +2,15 @@
  * The `refill` command: copies all data of a node anew from the leader. Shows first what only this node has, and keeps the node's
  * old data.
  */
+
 import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { predictActionConsequence } from '../../explain/consequence.ts';
-import type { CommandContext, CommandResult, CommandSpec } from '../command.ts';
-import { getRequiredArgument, nodeSelectionContextFromCommand } from '../flags.ts';
+import { type CommandContext, type CommandResult, defineCommand } from '../command.ts';
+import { getRequiredArgument, nodeScope } from '../common-args.ts';
+import { flag } from '../flag.ts';
 import { parseSingleNodeId } from '../node-set.ts';
 import { compareDataWithLeader, type DivergentKey, type NodeDataDifference } from './own-data.ts';
 
@@ -16,21 +18,18 @@ const REFRESH_MS = 1_000;
 const MAX_LISTED = 10;
 const MAX_UNITS = 60;
 
-export const REFILL_NODE_COMMAND: CommandSpec = {
+export const REFILL_NODE_COMMAND = defineCommand({
   name: 'refill',
-  aliases: [],
-  group: 'cluster',
+  group: 'clusters',
   summary: 'Copy all data of a node again from the leader: shows what only this node has, asks, keeps its old data.',
   params: [{ name: 'node', kind: 'node', summary: 'a node: n2', required: true }],
-  flags: [{ name: 'yes', value: null, summary: 'do not ask' }],
+  flags: { yes: flag.switch('do not ask') },
   examples: ['refill n2', 'refill n2 --yes'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
-  changesStore: () => true,
+  effect: 'changes',
   run: async (context, args) => {
     const { driver } = context;
     await driver.refresh(REFRESH_MS);
-    const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeSelectionContextFromCommand(context));
+    const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context));
     const { leader, nodes } = driver.status();
     if (leader === null) throw new UsageError('there is no leader to copy the data from', { next: 'see status' });
     if (leader === node)
@@ -43,9 +42,9 @@ export const REFILL_NODE_COMMAND: CommandSpec = {
       own === null ? [`${node} is not running: what only ${node} has cannot be shown.`] : ownLines(node, leader, own);
     const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null };
     if (!driver.capabilities.has('process-faults')) return elsewhere(node, report, json);
-    return fill(context, node, report, json, args.flags.has('yes'));
+    return fill(context, node, report, json, args.flags.yes);
   },
-};
+});
 
 async function fill(
   context: CommandContext,

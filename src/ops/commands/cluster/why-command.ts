@@ -2,15 +2,14 @@
 
 import { toLegacyJsonWording } from '../../../base/text/released-wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
-import type { CommandSpec } from '../command.ts';
+import { defineCommand } from '../command.ts';
 import { answerWhyQuestion } from './why-question.ts';
 
 const REFRESH_MS = 1_000;
 
-export const WHY_COMMAND: CommandSpec = {
+export const WHY_COMMAND = defineCommand({
   name: 'why',
-  aliases: [],
-  group: 'cluster',
+  group: 'clusters',
   summary: 'Explain why a node leads, what a node or an entry waits for, or why a request was refused.',
   params: [
     {
@@ -22,10 +21,8 @@ export const WHY_COMMAND: CommandSpec = {
       also: new Map([['refused', 'the latest request that was refused here']]),
     },
   ],
-  flags: [],
   examples: ['why', 'why leader', 'why n3', 'why 1286', 'why refused', 'why old leader'],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
+  effect: 'reads',
   watches: true,
   run: async (context, args) => {
     const { driver, marked, cursor, lastFailure = null } = context;
@@ -39,7 +36,7 @@ export const WHY_COMMAND: CommandSpec = {
     const lines = answerWhyQuestion(explanation, args.values.get('about') ?? null, { marked, cursor });
     return { lines, json: { why: lines.map(toLegacyJsonWording) }, exit: 0, prose: true };
   },
-};
+});
 
 /** Returns the cluster events recorded so far, for `why` to explain. `onEvent` passes them to a new listener at once. */
 function pastOf(driver: ClusterDriver): readonly ClusterEvent[] {

@@ -2,65 +2,96 @@
  * Commands that inject and heal faults. Each performs a cluster action, so its effect can be predicted before it is confirmed.
  */
 
-import { formatElapsedTime, parseDurationRange } from '../../../base/text/duration.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { formatElapsedTime, parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { type DiskOrClockFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
+import { parseDiskOrClockFaultFlags } from '../../../store/fault/node-fault-effect.ts';
+import {
+  DISK_AND_CLOCK_FAULT_KINDS,
+  DISK_AND_CLOCK_FAULTS,
+  type DiskOrClockFaultCommandDescriptor,
+  type DiskOrClockFaultOption,
+} from '../../../store/fault/node-faults.ts';
 import type { ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
-import type { CommandContext, CommandParamSpec, CommandSpec, ParsedCommandArguments } from '../command.ts';
-import {
-  FAULT_DURATION_FLAG,
-  getDurationFlagMs,
-  getProbabilityFlag,
-  getRequiredArgument,
-  getTextFlag,
-  nodeSelectionContextFromCommand,
-  parseIntegerInRange,
-} from '../flags.ts';
-import { parsePartitionGroups, parseSingleNodeId } from '../node-set.ts';
-import {
-  createBaseFaultCommandSpec,
-  createFaultCommandSpec,
-  createNodeSetFaultCommandSpec,
-  NODES_PARAM,
-  parseTargetNodes,
-} from './fault-command.ts';
-import { NODE_FAULT_COMMANDS } from './node-fault-commands.ts';
+import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
+import { FAULT_FLAGS, getRequiredArgument, nodeScope } from '../common-args.ts';
+import { type Flag, type Flags, flag, parseIntegerInRange, type ValueKind } from '../flag.ts';
+import { parseNodeSet, parsePartitionGroups, parseSingleNodeId } from '../node-set.ts';
+
+const NODES_PARAM: CommandParamSpec = {
+  name: 'nodes',
+  kind: 'node-set',
+  summary: 'n2, n1,n3, leader, followers, random, minority, all, !leader (in the console: the selected ones)',
+  required: false,
+};
+
+function defineFault<F extends Flags = Record<never, never>>(
+  base: Pick<CommandSpec, 'name' | 'summary' | 'examples'> &
+    Partial<Pick<CommandSpec, 'params' | 'needs'>> & { readonly flags?: F },
+  action: (context: CommandContext, args: CommandArgs<F>) => ClusterAction,
+): CommandSpec {
+  return defineCommand({ ...base, group: 'faults', cluster: 'local', effect: 'changes', action });
+}
+
+/** Name, summary, examples and required capability of a fault's command, from its descriptor. */
+function describeFault(kind: keyof typeof PROCESS_AND_LINK_FAULTS): Pick<CommandSpec, 'name' | 'summary' | 'examples' | 'needs'> {
+  const { examples, needs, summary } = PROCESS_AND_LINK_FAULTS[kind];
+  return { name: kind, summary, examples, needs };
+}
+
+/** Creates a fault command whose only parameter is a set of nodes. */
+function defineNodeSetFault(kind: 'kill' | 'pause' | 'isolate'): CommandSpec {
+  return defineFault({ ...describeFault(kind), params: [NODES_PARAM], flags: FAULT_FLAGS }, (context, args) => ({
+    type: kind,
+    nodes: parseTargetNodes(context, args),
+    forMs: args.flags.for,
+  }));
+}
+
+function parseTargetNodes(context: CommandContext, args: CommandArgs): ReturnType<typeof parseNodeSet> {
+  const text = args.values.get('nodes');
+  if (text !== undefined) return parseNodeSet(text, nodeScope(context));
+  if (context.marked.length === 0 && context.cursor === null) {
+    throw new UsageError('which nodes?', { next: 'name them: n2, n1,n3, leader, followers, random, minority, all' });
+  }
+  return parseNodeSet('marked', nodeScope(context));
+}
 
 const FROM: CommandParamSpec = { name: 'from', kind: 'node', summary: 'the node that sends', required: true };
 const TO: CommandParamSpec = { name: 'to', kind: 'node', summary: 'the node that receives', required: true };
 
-const kill = createNodeSetFaultCommandSpec('kill');
+const kill = defineNodeSetFault('kill');
 
-const restart = createFaultCommandSpec(
+const restart = defineFault(
   {
     name: 'restart',
     summary: 'Start killed nodes again; running nodes are stopped first.',
     params: [NODES_PARAM],
-    flags: [],
     examples: ['restart n2', 'restart all'],
     needs: 'process-faults',
   },
   (context, args) => ({ type: 'restart', nodes: parseTargetNodes(context, args) }),
 );
 
-const pause = createNodeSetFaultCommandSpec('pause');
+const pause = defineNodeSetFault('pause');
 
-const resume = createFaultCommandSpec(
+const resume = defineFault(
   {
     name: 'resume',
     summary: 'Resume paused nodes (SIGCONT).',
     params: [NODES_PARAM],
-    flags: [],
     examples: ['resume n3', 'resume all'],
     needs: 'process-faults',
   },
   (context, args) => ({ type: 'resume', nodes: parseTargetNodes(context, args) }),
 );
 
-const isolate = createNodeSetFaultCommandSpec('isolate');
+const isolate = defineNodeSetFault('isolate');
 
-const partition = createFaultCommandSpec(
+const partition = defineFault(
   {
-    ...createBaseFaultCommandSpec('partition'),
+    ...describeFault('partition'),
     params: [
       {
         name: 'groups',
@@ -70,87 +101,159 @@ const partition = createFaultCommandSpec(
         rest: true,
       },
     ],
-    flags: [FAULT_DURATION_FLAG],
+    flags: FAULT_FLAGS,
   },
   (context, args) => ({
     type: 'partition',
-    groups: parsePartitionGroups(args.rest.join(' '), nodeSelectionContextFromCommand(context)),
-    forMs: getDurationFlagMs(args, 'for'),
+    groups: parsePartitionGroups(args.rest.join(' '), nodeScope(context)),
+    forMs: args.flags.for,
   }),
 );
 
-const BOTH = { name: 'both', value: null, summary: 'in both directions' } as const;
+const LINK_FLAGS = { both: flag.switch('in both directions'), ...FAULT_FLAGS };
 
-const link = createFaultCommandSpec(
+const link = defineFault(
   {
-    ...createBaseFaultCommandSpec('link'),
+    ...describeFault('link'),
     params: [FROM, TO],
-    flags: [
-      { name: 'drop', value: 'number', summary: 'probability that a message is lost: 0.3 or 30%' },
-      { name: 'delay', value: 'duration', summary: 'extra latency, random for each message: 80ms..120ms' },
-      { name: 'duplicate', value: 'number', summary: 'probability that a message arrives twice' },
-      BOTH,
-      { name: 'instead', value: null, summary: 'replace the fault on this link; undo restores it' },
-      FAULT_DURATION_FLAG,
-    ],
+    flags: {
+      drop: flag.probability('probability that a message is lost: 0.3 or 30%'),
+      delay: flag.custom(
+        { kind: 'duration', summary: 'extra latency, random for each message: 80ms..120ms' },
+        parseDurationRange,
+      ),
+      duplicate: flag.probability('probability that a message arrives twice'),
+      instead: flag.switch('replace the fault on this link; undo restores it'),
+      ...LINK_FLAGS,
+    },
   },
   (context, args) => {
-    const drop = getProbabilityFlag(args, 'drop');
-    const delay = getTextFlag(args, 'delay');
-    const duplicate = getProbabilityFlag(args, 'duplicate');
+    const { drop, delay, duplicate, instead } = args.flags;
     if (drop === null && delay === null && duplicate === null) {
       throw new UsageError('what should happen on the link?', { next: 'add --drop 0.3, --delay 80ms..120ms or --duplicate 0.1' });
     }
-    return linkAction(context, args, drop ?? 0, delay === null ? [0, 0] : parseDurationRange(delay), duplicate ?? 0);
+    return { ...linkAction(context, args, drop ?? 0, delay ?? [0, 0], duplicate ?? 0), ...(instead && { instead }) };
   },
 );
 
-const cut = createFaultCommandSpec(
+const cut = defineFault(
   {
     name: 'cut',
     summary: 'Drop every message from one node to another.',
     params: [FROM, TO],
-    flags: [BOTH, FAULT_DURATION_FLAG],
+    flags: LINK_FLAGS,
     examples: ['cut n1 n5', 'cut leader n3 --both --for 10s'],
     needs: 'link-faults',
   },
   (context, args) => linkAction(context, args, 1, [0, 0], 0),
 );
 
-const heal = createFaultCommandSpec(
+/** Value kind of each option type of a node fault, for completion and `--help`; null for a switch. */
+const VALUE_KINDS: Readonly<Record<DiskOrClockFaultOption['type'], ValueKind | null>> = {
+  delay: 'duration',
+  switch: null,
+  choice: 'choice',
+  factor: 'number',
+  offset: 'duration',
+};
+
+/** The value stays text: the fault's descriptor parses it. */
+function toFlag(option: DiskOrClockFaultOption): Flag<string | null> {
+  const { summary, type } = option;
+  return type === 'choice' ? flag.choice(summary, option.choices) : flag.custom({ kind: VALUE_KINDS[type], summary }, String);
+}
+
+/** Commands of the node faults, such as `disk` and `clock`, created from the faults' descriptors. */
+const DESCRIBED_COMMANDS = DISK_AND_CLOCK_FAULT_KINDS.map((kind) => {
+  const { examples, options, summary }: DiskOrClockFaultCommandDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+  const flags = { ...Object.fromEntries(Object.values(options).map((option) => [option.flag, toFlag(option)])), ...FAULT_FLAGS };
+  return defineFault(
+    { name: kind, summary, params: [NODES_PARAM], flags, examples, needs: 'node-faults' },
+    (context, args) =>
+      ({
+        type: kind,
+        effect: parseDiskOrClockFaultFlags(
+          kind,
+          new Map(Object.entries(args.flags).flatMap(([name, text]) => (text === null ? [] : [[name, String(text)]]))),
+        ),
+        nodes: parseTargetNodes(context, args),
+        forMs: args.flags.for,
+      }) as DiskOrClockFaultAction,
+  );
+});
+
+const stall = defineFault(
+  {
+    ...describeFault('stall'),
+    params: [
+      { ...NODES_PARAM, required: true },
+      { name: 'time', kind: 'duration', summary: `${LIMITS.minStallMs}ms to ${LIMITS.maxStallMs / 1_000}s`, required: true },
+    ],
+  },
+  (context, args) => ({
+    type: 'stall',
+    stallMs: stallTime(getRequiredArgument(args, 'time')),
+    nodes: parseTargetNodes(context, args),
+  }),
+);
+
+const powerLoss = defineFault(
+  {
+    ...describeFault('power-loss'),
+    params: [NODES_PARAM],
+    flags: FAULT_FLAGS,
+  },
+  (context, args) => ({
+    type: 'power-loss',
+    nodes: parseTargetNodes(context, args),
+    seed: null,
+    forMs: args.flags.for,
+  }),
+);
+
+const rot = defineFault(
+  {
+    ...describeFault('rot'),
+    params: [NODES_PARAM],
+    flags: { force: flag.switch('allow a majority, which may lose acknowledged writes') },
+  },
+  (context, args) => ({ type: 'rot', nodes: parseTargetNodes(context, args), seed: null, force: args.flags.force }),
+);
+
+function stallTime(text: string): number {
+  const ms = parseDuration(text);
+  const { minStallMs, maxStallMs } = LIMITS;
+  if (ms >= minStallMs && ms <= maxStallMs) return ms;
+  throw new UsageError(`a stall cannot last "${text}"`, { next: `from ${minStallMs}ms to ${maxStallMs / 1_000}s` });
+}
+
+const heal = defineFault(
   {
     name: 'heal',
     summary: 'End one fault by its number, or all faults.',
     params: [{ name: 'id', kind: 'number', summary: 'the number of the fault; faults lists them', required: false }],
-    flags: [],
     examples: ['heal', 'heal 3'],
-    needs: null,
   },
   (context, args) => ({ type: 'heal', fault: faultId(context.driver.status(), args.values.get('id')) }),
 );
 
-const undo = createFaultCommandSpec(
+const undo = defineFault(
   {
     name: 'undo',
     summary: 'End the latest fault; a changed link goes back one step.',
-    params: [],
-    flags: [],
     examples: ['undo'],
-    needs: null,
   },
   () => ({ type: 'undo' }),
 );
 
-const faults: CommandSpec = {
+const faults = defineCommand({
   name: 'faults',
   aliases: ['ls'],
   group: 'faults',
+  cluster: 'local',
   summary: 'List the active faults.',
-  params: [],
-  flags: [],
   examples: ['faults'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
+  effect: 'reads',
   run: async ({ driver }) => {
     const active = driver.status().faults;
     const now = Date.now();
@@ -168,7 +271,7 @@ const faults: CommandSpec = {
     const table = { columns: ['ID', 'FAULT', 'FOR', 'ENDS IN', 'BY'], rows };
     return { lines: lines.length === 0 ? ['no faults are active'] : lines, json: { faults: active }, exit: 0, table };
   },
-};
+});
 
 export const FAULT_COMMANDS: readonly CommandSpec[] = [
   kill,
@@ -179,7 +282,10 @@ export const FAULT_COMMANDS: readonly CommandSpec[] = [
   partition,
   link,
   cut,
-  ...NODE_FAULT_COMMANDS,
+  ...DESCRIBED_COMMANDS,
+  stall,
+  powerLoss,
+  rot,
   heal,
   undo,
   faults,
@@ -187,18 +293,17 @@ export const FAULT_COMMANDS: readonly CommandSpec[] = [
 
 function linkAction(
   context: CommandContext,
-  args: ParsedCommandArguments,
+  args: CommandArgs<typeof LINK_FLAGS>,
   drop: number,
   delayMs: readonly [number, number],
   duplicate: number,
 ): ClusterAction {
-  const scope = nodeSelectionContextFromCommand(context);
+  const scope = nodeScope(context);
   const from = parseSingleNodeId(getRequiredArgument(args, 'from'), scope);
   const to = parseSingleNodeId(getRequiredArgument(args, 'to'), scope);
   if (from === to) throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
-  const instead = args.flags.has('instead') ? { instead: true } : {};
-  const bothWays = args.flags.has('both');
-  return { type: 'link', from, to, bothWays, drop, delayMs, duplicate, forMs: getDurationFlagMs(args, 'for'), ...instead };
+  const bothWays = args.flags.both;
+  return { type: 'link', from, to, bothWays, drop, delayMs, duplicate, forMs: args.flags.for };
 }
 
 function faultId(status: ClusterStatus, text: string | undefined): number | null {

@@ -1,4 +1,5 @@
 /** The `del` command: deletes one key, optionally with a condition, or a range of keys. */
+
 import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -9,8 +10,9 @@ import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { convertRangeQueryToKeyBounds, readRangePages } from '../../../client/range-pages.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
 import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
-import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
-import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag, getTextFlag } from '../flags.ts';
+import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
+import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import { flag } from '../flag.ts';
 import { previewKeyChange } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
@@ -20,29 +22,26 @@ import { requireTransactionalStore } from './transactional-store.ts';
  */
 const BATCH_KEYS = LIMITS.changesPerRevision / 2;
 
-export const DELETE_COMMAND: CommandSpec = {
+const FLAGS = {
+  ifRevision: flag.integer('only if the key was last changed at this revision, as get shows it'),
+  prefix: flag.key('all keys that begin with this'),
+  from: flag.key('all keys from this one on'),
+  to: flag.key('all keys before this one'),
+  all: flag.switch('all keys of the store'),
+  inBatches: flag.switch(`several revisions, for more than ${formatWithCommas(LIMITS.changesPerRevision)} keys`),
+  ...CALL_FLAGS,
+};
+type Args = CommandArgs<typeof FLAGS>;
+
+export const DELETE_COMMAND = defineCommand({
   name: 'del',
   aliases: ['delete'],
   group: 'keys and values',
   summary: 'Delete a key, or all keys of a range in one revision; exit code 3 when there was none.',
   params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix', 'from', 'to', 'all'] }],
-  flags: [
-    { name: 'if-revision', value: 'number', summary: 'only if the key was last changed at this revision, as get shows it' },
-    { name: 'prefix', value: 'key', summary: 'all keys that begin with this' },
-    { name: 'from', value: 'key', summary: 'all keys from this one on' },
-    { name: 'to', value: 'key', summary: 'all keys before this one' },
-    { name: 'all', value: null, summary: 'all keys of the store' },
-    {
-      name: 'in-batches',
-      value: null,
-      summary: `several revisions, for more than ${formatWithCommas(LIMITS.changesPerRevision)} keys`,
-    },
-    DEADLINE_FLAG,
-  ],
+  flags: FLAGS,
   examples: ['del user:42', 'del user:42 --if-revision 1287', 'del --prefix session:', 'del --from log:2024 --to log:2025'],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
-  changesStore: () => true,
+  effect: 'changes',
   preview: previewKeyChange,
   run: async (context, args) => {
     const key = args.values.get('key');
@@ -51,22 +50,22 @@ export const DELETE_COMMAND: CommandSpec = {
       throw new UsageError('del takes a key or a range', { next: 'write del KEY, del --prefix P, or del --from A --to B' });
     if (range !== null) return deleteRange(context, args, range);
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
-    if (args.flags.has('in-batches')) throw new UsageError('--in-batches is for a range', { next: `write del ${key} alone` });
-    const revision = getIntegerFlag(args, 'if-revision', 0, Number.MAX_SAFE_INTEGER);
+    if (args.flags.inBatches) throw new UsageError('--in-batches is for a range', { next: `write del ${key} alone` });
+    const revision = args.flags.ifRevision;
     return revision === null ? deleteKey(context, args, key) : deleteUnchangedKey(context, args, key, revision);
   },
-};
+});
 
 /**
  * Reads the key range of `del` from its flags; null if no flag names a range. Throws a UsageError for a range that is probably a
  * mistake.
  */
-function rangeFromFlags(args: ParsedCommandArguments): KeyRange | null {
-  const [prefix, start, end] = ['prefix', 'from', 'to'].map((name) => getTextFlag(args, name));
+function rangeFromFlags(args: Args): KeyRange | null {
+  const { prefix, from: start, to: end } = args.flags;
   const bounds = { ...(prefix == null ? {} : { prefix }), ...(start == null ? {} : { start }), ...(end == null ? {} : { end }) };
-  const isAll = args.flags.has('all');
+  const isAll = args.flags.all;
   if (!isAll && Object.keys(bounds).length === 0) return null;
-  if (args.flags.has('if-revision'))
+  if (args.flags.ifRevision !== null)
     throw new UsageError('--if-revision is for one key', { next: 'write del KEY --if-revision N' });
   if (isAll && Object.keys(bounds).length > 0)
     throw new UsageError('--all takes no bounds', { next: 'leave --all out to delete these keys only' });
@@ -76,9 +75,9 @@ function rangeFromFlags(args: ParsedCommandArguments): KeyRange | null {
   return isAll ? { prefix: '' } : bounds;
 }
 
-async function deleteKey(context: CommandContext, args: ParsedCommandArguments, key: string): Promise<CommandResult> {
+async function deleteKey(context: CommandContext, args: Args, key: string): Promise<CommandResult> {
   const started = performance.now();
-  const { deleted, revision } = await context.driver.kv.delete(key, callOptionsFromFlags(context, args));
+  const { deleted, revision } = await context.driver.kv.delete(key, callOptions(context, args));
   return {
     lines: [`(integer) ${deleted ? 1 : 0}`],
     raw: deleted ? '1\n' : '0\n',
@@ -88,15 +87,10 @@ async function deleteKey(context: CommandContext, args: ParsedCommandArguments, 
   };
 }
 
-async function deleteUnchangedKey(
-  context: CommandContext,
-  args: ParsedCommandArguments,
-  key: string,
-  modRevision: number,
-): Promise<CommandResult> {
+async function deleteUnchangedKey(context: CommandContext, args: Args, key: string, modRevision: number): Promise<CommandResult> {
   const started = performance.now();
   const request = { compare: [{ key, exists: true, modRevision }], success: [{ delete: key }], failure: [{ get: key }] };
-  const answer = await requireTransactionalStore(context).transaction(request, callOptionsFromFlags(context, args));
+  const answer = await requireTransactionalStore(context).transaction(request, callOptions(context, args));
   const changedAt = answer.succeeded ? null : (answer.results[0]?.kv?.modRevision ?? 0);
   const json = {
     deleted: answer.succeeded,
@@ -109,11 +103,11 @@ async function deleteUnchangedKey(
   return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
 }
 
-async function deleteRange(context: CommandContext, args: ParsedCommandArguments, range: KeyRange): Promise<CommandResult> {
+async function deleteRange(context: CommandContext, args: Args, range: KeyRange): Promise<CommandResult> {
   const started = performance.now();
   const store = requireTransactionalStore(context);
-  const options = callOptionsFromFlags(context, args);
-  const { deleted, revision } = await (args.flags.has('in-batches')
+  const options = callOptions(context, args);
+  const { deleted, revision } = await (args.flags.inBatches
     ? deleteInBatches(store, range, options)
     : store.deleteRange(range, options).catch(explainTooManyKeys));
   return {

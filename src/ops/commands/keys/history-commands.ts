@@ -1,4 +1,5 @@
 /** The commands `history`, `watch` and `compact`: show past changes of keys, follow new ones, and delete old revisions. */
+
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
@@ -11,66 +12,66 @@ import type {
   WatchEvent,
   WatchQuery,
 } from '../../../client/kv-client.ts';
-import type { CommandContext, CommandResult, CommandResultTable, CommandSpec, ParsedCommandArguments } from '../command.ts';
 import {
-  CONSISTENCY_FLAG,
-  callOptionsFromFlags,
-  DEADLINE_FLAG,
-  getIntegerFlag,
-  getRequiredArgument,
-  getTextFlag,
-  kvReadOptionsFromFlags,
-  parseIntegerInRange,
-} from '../flags.ts';
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  type CommandResultTable,
+  type CommandSpec,
+  defineCommand,
+} from '../command.ts';
+import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOptions } from '../common-args.ts';
+import { flag, parseIntegerInRange } from '../flag.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
 
 const DEFAULT_VERSIONS = 50;
 
-const history: CommandSpec = {
+const HISTORY_FLAGS = {
+  limit: flag.integer(`at most this many (default ${DEFAULT_VERSIONS}; 0 means all)`, 0, 1e9),
+  before: flag.integer('only versions older than this revision', 1),
+  consistency: CONSISTENCY_FLAG,
+  ...CALL_FLAGS,
+};
+
+const history = defineCommand({
   name: 'history',
   aliases: ['versions'],
   group: 'keys and values',
   summary: 'List the versions of a key and its deletions, newest first, as far back as the nodes keep them.',
   params: [{ name: 'key', kind: 'key', summary: 'the key', required: true }],
-  flags: [
-    { name: 'limit', value: 'number', summary: `at most this many (default ${DEFAULT_VERSIONS}; 0 means all)` },
-    { name: 'before', value: 'number', summary: 'only versions older than this revision' },
-    CONSISTENCY_FLAG,
-    DEADLINE_FLAG,
-  ],
+  flags: HISTORY_FLAGS,
   examples: ['history user:42', 'history user:42 --limit 5 --before 1200'],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const started = performance.now();
     const key = getRequiredArgument(args, 'key');
-    const most = getIntegerFlag(args, 'limit', 0, 1e9) ?? DEFAULT_VERSIONS;
+    const most = args.flags.limit ?? DEFAULT_VERSIONS;
     const { versions, ...last } = await versionsOf(context, args, key, most === 0 ? Number.POSITIVE_INFINITY : most);
     const json = { key, versions: versions.map(keyVersionToJson), ...last };
     const trailer = `rev ${last.revision}  ${reach(last)}  ${formatElapsedTime(performance.now() - started)}`;
     if (versions.length === 0) return { lines: ['(nothing)'], raw: '', json, exit: 3, trailer };
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
-    const isCut = last.more && !args.flags.has('limit');
+    const isCut = last.more && args.flags.limit === null;
     const notice = isCut ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` } : {};
     return { lines: versions.map(versionLine), raw, json, exit: 0, trailer, table: tableOf(versions), ...notice };
   },
-};
+});
 
 async function versionsOf(
   context: CommandContext,
-  args: ParsedCommandArguments,
+  args: CommandArgs<typeof HISTORY_FLAGS>,
   key: string,
   most: number,
 ): Promise<KeyHistoryWithOptionalOrigins> {
   const versions: KeyVersionWithOptionalOrigin[] = [];
-  let before = getIntegerFlag(args, 'before', 1, Number.MAX_SAFE_INTEGER);
+  let before = args.flags.before;
   for (;;) {
     const limit = Math.min(most - versions.length, LIMITS.historyRows);
     const page = await context.driver.kv.history(
       key,
       { limit, ...(before === null ? {} : { before }) },
-      kvReadOptionsFromFlags(context, args),
+      readOptions(context, args),
     );
     versions.push(...page.versions);
     const oldest = page.versions.at(-1);
@@ -110,33 +111,31 @@ function fieldsOf(version: KeyVersionWithOptionalOrigin): readonly string[] {
   return version.type === 'put' ? [String(version.revision), 'put', version.kv.value] : [String(version.revision), 'delete', ''];
 }
 
-const watch: CommandSpec = {
+const WATCH_FLAGS = {
+  prefix: flag.key('all keys that begin with this; "" means all keys'),
+  fromRevision: flag.integer('start at this revision, which may be an old one', 1),
+  rev: flag.integer('the same, as in etcdctl', 1),
+  previous: flag.switch('also show the previous value'),
+  limit: flag.integer('stop after this many changes', 1, 1e9),
+  ...CALL_FLAGS,
+};
+
+const watch = defineCommand({
   name: 'watch',
-  aliases: [],
   group: 'keys and values',
   summary: 'Show changes of a key, or of all keys with a prefix, as they happen, until Ctrl-C.',
   params: [{ name: 'key', kind: 'key', summary: 'the key', required: false }],
-  flags: [
-    { name: 'prefix', value: 'key', summary: 'all keys that begin with this; "" means all keys' },
-    { name: 'from-revision', value: 'number', summary: 'start at this revision, which may be an old one' },
-    { name: 'rev', value: 'number', summary: 'the same, as in etcdctl' },
-    { name: 'previous', value: null, summary: 'also show the previous value' },
-    { name: 'limit', value: 'number', summary: 'stop after this many changes' },
-    DEADLINE_FLAG,
-  ],
+  flags: WATCH_FLAGS,
   examples: ['watch user:42', 'watch --prefix user: --previous', 'watch --prefix "" --from-revision 1200'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
-    const { driver, signal, emit } = context;
+    const { driver, emit } = context;
     const query = watchQuery(args);
-    const most = getIntegerFlag(args, 'limit', 1, 1e9) ?? Number.POSITIVE_INFINITY;
-    const { deadlineMs } = kvReadOptionsFromFlags(context, args);
+    const most = args.flags.limit ?? Number.POSITIVE_INFINITY;
     let events = 0;
     let last = 0;
     const changes = driver.kv.watch(query, {
-      signal,
-      ...(deadlineMs === undefined ? {} : { deadlineMs }),
+      ...callOptions(context, args),
       onTrouble: (error, revision) =>
         void emit?.({ lines: [`(${error.message} Continuing at rev ${revision + 1})`], raw: '', json: null }),
     });
@@ -148,21 +147,20 @@ const watch: CommandSpec = {
     }
     return { lines: [], raw: '', json: null, exit: 0, trailer: seen(events, last) } satisfies CommandResult;
   },
-};
+});
 
-function watchQuery(args: ParsedCommandArguments): WatchQuery {
-  const [key, prefix] = [args.values.get('key'), getTextFlag(args, 'prefix')];
+function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
+  const [key, prefix] = [args.values.get('key'), args.flags.prefix];
   if ((key === undefined) === (prefix === null)) {
     throw new UsageError('watch takes a key or --prefix', {
       next: 'write watch KEY, or watch --prefix P; --prefix "" means all keys',
     });
   }
-  const [from, rev] = ['from-revision', 'rev'].map((name) => getIntegerFlag(args, name, 1, Number.MAX_SAFE_INTEGER));
-  const fromRevision = from ?? rev ?? null;
+  const fromRevision = args.flags.fromRevision ?? args.flags.rev;
   return {
     ...(key === undefined ? { prefix: prefix ?? '' } : { key }),
     ...(fromRevision === null ? {} : { fromRevision }),
-    ...(args.flags.has('previous') ? { previous: true } : {}),
+    ...(args.flags.previous ? { previous: true } : {}),
   };
 }
 
@@ -181,7 +179,7 @@ function seen(events: number, last: number): string {
   return events === 0 ? 'nothing changed' : `${events} ${events === 1 ? 'change' : 'changes'}, the last at rev ${last}`;
 }
 
-const compact: CommandSpec = {
+const compact = defineCommand({
   name: 'compact',
   aliases: ['compaction'],
   group: 'keys and values',
@@ -194,12 +192,9 @@ const compact: CommandSpec = {
       required: false,
     },
   ],
-  flags: [DEADLINE_FLAG],
+  flags: CALL_FLAGS,
   examples: ['compact', 'compact 1200'],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
-  needsOnlyToken: true,
-  changesStore: () => true,
+  effect: 'changes',
   // Engines with the `compaction` capability (etcd) compact through a cluster action, which also reports how much space
   // defragmenting would free.
   action: ({ driver }, args) =>
@@ -207,7 +202,7 @@ const compact: CommandSpec = {
   run: async (context, args) => {
     const started = performance.now();
     const store = requireTransactionalStore(context);
-    const options = callOptionsFromFlags(context, args);
+    const options = callOptions(context, args);
     const revision = compactionRevision(args) ?? (await store.range({ countOnly: true }, options)).revision;
     const { compactedBelow } = await store.compact(revision, options);
     return {
@@ -217,9 +212,9 @@ const compact: CommandSpec = {
       trailer: `the oldest readable revision is ${compactedBelow}  ${formatElapsedTime(performance.now() - started)}`,
     };
   },
-};
+});
 
-function compactionRevision(args: ParsedCommandArguments): number | null {
+function compactionRevision(args: CommandArgs): number | null {
   const text = args.values.get('revision');
   return text === undefined ? null : parseIntegerInRange(text, 'REVISION', 1, Number.MAX_SAFE_INTEGER);
 }

@@ -1,9 +1,10 @@
 /** Describes what `put` and `del` would do to a key, from its current value. */
+
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
-import type { CommandContext, ParsedCommandArguments } from '../command.ts';
-import { callOptionsFromFlags } from '../flags.ts';
+import type { CommandArgs, CommandContext } from '../command.ts';
+import { type CALL_FLAGS, callOptions } from '../common-args.ts';
 
 /** Maximum length of a value in a preview, in UTF-16 units. A longer value is cut. */
 const MAX_VALUE_UNITS = 64;
@@ -14,14 +15,14 @@ function shorten(value: string): string {
 }
 
 /** Returns the preview of a put, or of a delete if the arguments have no value. Null if no single existing or new key changes. */
-export async function previewKeyChange(context: CommandContext, args: ParsedCommandArguments): Promise<string | null> {
+export async function previewKeyChange(context: CommandContext, args: CommandArgs<typeof CALL_FLAGS>): Promise<string | null> {
   const [key, value] = [args.values.get('key'), args.values.get('value')];
   if (key === undefined) return null;
   const name = quoteConsoleShellWord(key);
   const describe = (current: string): string =>
     value === undefined ? `deletes ${name}, ${current}` : `sets ${name}, ${current}, to ${shorten(value)}`;
   try {
-    const { kv } = await context.driver.kv.get(key, callOptionsFromFlags(context, args));
+    const { kv } = await context.driver.kv.get(key, callOptions(context, args));
     if (kv !== null) return describe(`which holds ${shorten(kv.value)} since rev ${kv.modRevision}`);
     return value === undefined ? null : `creates ${name} with ${shorten(value)}`;
   } catch (error) {

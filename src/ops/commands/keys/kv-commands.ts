@@ -9,42 +9,36 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { RetriedWrite, Written } from '../../../client/kv-client.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import type { CommandContext, CommandParamSpec, CommandSpec, ParsedCommandArguments } from '../command.ts';
-import {
-  CONSISTENCY_FLAG,
-  callOptionsFromFlags,
-  DEADLINE_FLAG,
-  getRequiredArgument,
-  getTextFlag,
-  kvReadOptionsFromFlags,
-  READ_FROM_FLAG,
-  REVISION_FLAG,
-} from '../flags.ts';
+import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
+import { CALL_FLAGS, callOptions, getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
+import { flag } from '../flag.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
 import { previewKeyChange } from './key-preview.ts';
 import { LEASE_COMMAND } from './lease-command.ts';
 import { ELECTION_CLAIM_COMMAND, LOCK_COMMAND, LOCKS_COMMAND } from './lock-commands.ts';
 import { buildKeyValueTable, KEYS_COMMAND, RANGE_COMMAND } from './range-commands.ts';
 import { TRANSACTION_COMMAND } from './transaction-command.ts';
-import { getTimeToLiveFlagMs, parseLeaseId, requireTransactionalStore, TTL_FLAG } from './transactional-store.ts';
+import { parseLeaseId, requireTransactionalStore, ttlFlag } from './transactional-store.ts';
 import { PREFIX_USAGE_COMMAND } from './usage-command.ts';
 import { keyValueToJson } from './value-json.ts';
 
 const KEY: CommandParamSpec = { name: 'key', kind: 'key', summary: 'the key, 1 to 1,024 bytes of UTF-8', required: true };
 const VALUE: CommandParamSpec = { name: 'value', kind: 'value', summary: 'the new value, up to 1 MiB', required: true };
 
-const put: CommandSpec = {
+const PUT_FLAGS = {
+  ttl: ttlFlag('delete the key after this time: 30s, 5m, 2d; a number alone is in seconds'),
+  lease: flag.custom({ kind: 'number', summary: 'delete the key when this lease ends; lease grant makes one' }, parseLeaseId),
+  ...CALL_FLAGS,
+  secret: { ...flag.switch('keep this line out of the history'), isPromptOnly: true },
+};
+
+const put = defineCommand({
   name: 'put',
   aliases: ['set'],
   group: 'keys and values',
   summary: 'Set a key to a value; acknowledged once a majority has it on disk.',
   params: [KEY, VALUE],
-  flags: [
-    TTL_FLAG,
-    { name: 'lease', value: 'number', summary: 'delete the key when this lease ends; lease grant makes one' },
-    DEADLINE_FLAG,
-    { name: 'secret', value: null, summary: 'keep this line out of the history' },
-  ],
+  flags: PUT_FLAGS,
   examples: [
     'put user:42 ann',
     'put greeting "hello, world"',
@@ -52,9 +46,7 @@ const put: CommandSpec = {
     'put session:7 ann --ttl 30s',
     'put service/web 10.0.0.7 --lease 1287',
   ],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
-  changesStore: () => true,
+  effect: 'changes',
   preview: previewKeyChange,
   run: async (context, args) => {
     const started = performance.now();
@@ -74,7 +66,7 @@ const put: CommandSpec = {
       trailer: `rev ${written.revision}${written.index === 0 ? '' : `  index ${written.index}`}  T${written.term}${ending}  ${since(started)}`,
     };
   },
-};
+});
 
 interface PutResult {
   readonly written: Written;
@@ -84,21 +76,19 @@ interface PutResult {
 
 async function putWithLease(
   context: CommandContext,
-  args: ParsedCommandArguments,
+  args: CommandArgs<typeof PUT_FLAGS>,
   key: string,
   value: string,
 ): Promise<PutResult> {
-  const options = callOptionsFromFlags(context, args);
-  const ttlMs = getTimeToLiveFlagMs(args);
-  const given = getTextFlag(args, 'lease');
-  if (ttlMs === null && given === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
-  if (ttlMs !== null && given !== null)
+  const options = callOptions(context, args);
+  const { ttl: ttlMs, lease: id } = args.flags;
+  if (ttlMs === null) {
+    if (id === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
+    return { written: await requireTransactionalStore(context).put(key, value, { ...options, lease: id }), lease: { id, ttlMs } };
+  }
+  if (id !== null)
     throw new UsageError('--ttl and --lease exclude each other', { next: '--ttl grants a lease for this key alone' });
   const store = requireTransactionalStore(context);
-  if (ttlMs === null) {
-    const id = parseLeaseId(given ?? '');
-    return { written: await store.put(key, value, { ...options, lease: id }), lease: { id, ttlMs: null } };
-  }
   const lease = await store.grantLease(ttlMs, options);
   try {
     return { written: await store.put(key, value, { ...options, lease }), lease };
@@ -110,20 +100,18 @@ async function putWithLease(
   }
 }
 
-const get: CommandSpec = {
+const get = defineCommand({
   name: 'get',
-  aliases: [],
   group: 'keys and values',
   summary: 'Show the value of a key.',
   params: [KEY],
-  flags: [REVISION_FLAG, CONSISTENCY_FLAG, READ_FROM_FLAG, DEADLINE_FLAG],
+  flags: READ_FLAGS,
   examples: ['get user:42', 'get user:42 --rev 1200', 'get user:42 --consistency stale'],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const started = performance.now();
     const key = getRequiredArgument(args, 'key');
-    const { kv, revision } = await context.driver.kv.get(key, kvReadOptionsFromFlags(context, args));
+    const { kv, revision } = await context.driver.kv.get(key, readOptions(context, args));
     if (kv === null) {
       const json = { key, value: null, createRevision: 0, modRevision: 0, version: 0 };
       return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no such key at rev ${revision}  ${since(started)}` };
@@ -138,11 +126,10 @@ const get: CommandSpec = {
       table: buildKeyValueTable([kv], 'both'),
     };
   },
-};
+});
 
-const cas: CommandSpec = {
+const cas = defineCommand({
   name: 'cas',
-  aliases: [],
   group: 'keys and values',
   summary: 'Set a key only if its value is OLD (or, with --absent, only if it does not exist).',
   params: [
@@ -150,26 +137,19 @@ const cas: CommandSpec = {
     { name: 'old', kind: 'value', summary: 'the value it must have (with --absent: the new value)', required: true },
     { name: 'new', kind: 'value', summary: 'the new value', required: false },
   ],
-  flags: [{ name: 'absent', value: null, summary: 'the key must not exist: cas KEY NEW --absent' }, DEADLINE_FLAG],
+  flags: { absent: flag.switch('the key must not exist: cas KEY NEW --absent'), ...CALL_FLAGS },
   examples: ['cas lock free taken', 'cas lock taken --absent'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
-  changesStore: () => true,
+  effect: 'changes',
   run: async (context, args) => {
     const started = performance.now();
-    const absent = args.flags.has('absent');
+    const absent = args.flags.absent;
     const second = args.values.get('new');
     if (absent && second !== undefined) throw new UsageError('--absent takes no OLD', { next: 'write cas KEY NEW --absent' });
     if (!absent && second === undefined)
       throw new UsageError('cas needs NEW', { next: 'write cas KEY OLD NEW, or cas KEY NEW --absent' });
     const value = second ?? getRequiredArgument(args, 'old');
     const expect = absent ? null : getRequiredArgument(args, 'old');
-    const answer = await context.driver.kv.cas(
-      getRequiredArgument(args, 'key'),
-      expect,
-      value,
-      callOptionsFromFlags(context, args),
-    );
+    const answer = await context.driver.kv.cas(getRequiredArgument(args, 'key'), expect, value, callOptions(context, args));
     const current = answer.current === null ? '(nil)' : formatStoredValue(answer.current);
     const hasBytes = answer.current !== null && isNonUtf8ByteText(answer.current);
     return {
@@ -184,7 +164,7 @@ const cas: CommandSpec = {
       trailer: `rev ${answer.revision}  ${since(started)}`,
     };
   },
-};
+});
 
 /** Names of the commands whose writes `retry` can send again, by RPC method. */
 const RETRIED_WRITES: Readonly<Record<RetriedWrite['method'], string>> = {
@@ -193,20 +173,17 @@ const RETRIED_WRITES: Readonly<Record<RetriedWrite['method'], string>> = {
   'kv.cas': 'cas',
 };
 
-const retry: CommandSpec = {
+const retry = defineCommand({
   name: 'retry',
-  aliases: [],
   group: 'keys and values',
   summary: 'Retry the latest write whose result is unknown; it is never applied twice.',
-  params: [],
-  flags: [DEADLINE_FLAG],
+  flags: CALL_FLAGS,
   examples: ['retry'],
   surfaces: ['shell'],
-  needs: null,
-  changesStore: () => true,
+  effect: 'changes',
   run: async (context, args) => {
     const started = performance.now();
-    const done = await context.driver.kv.retryUnknown(callOptionsFromFlags(context, args));
+    const done = await context.driver.kv.retryUnknown(callOptions(context, args));
     if (done === null) {
       const why = 'there is no write with an unknown result to retry: there was none here, or many writes followed it';
       return { lines: [`(error) ${why}`, '  read the key instead'], json: { retried: null }, exit: 1, prose: true };
@@ -221,7 +198,7 @@ const retry: CommandSpec = {
       trailer: `rev ${done.revision}  ${since(started)}`,
     };
   },
-};
+});
 
 export const KEY_VALUE_COMMAND_SPECS: readonly CommandSpec[] = [
   put,

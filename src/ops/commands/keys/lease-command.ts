@@ -1,4 +1,5 @@
 /** The `lease` command: grants, revokes, keeps alive and lists leases. */
+
 import { RpcError } from '../../../base/errors.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
@@ -9,8 +10,9 @@ import { formatAge, formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { pause } from '../../../base/wait.ts';
 import type { KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
-import type { CommandContext, CommandResult, CommandSpec, ParsedCommandArguments } from '../command.ts';
-import { callOptionsFromFlags, DEADLINE_FLAG, getIntegerFlag } from '../flags.ts';
+import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
+import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import { flag } from '../flag.ts';
 import { fetchClusterLeases } from './read-leases.ts';
 import { parseLeaseId, parseTimeToLive, requireTransactionalStore } from './transactional-store.ts';
 
@@ -28,7 +30,15 @@ const RETRY_MS = 500;
 const DEFAULT_ROWS = 50;
 const SHOWN_KEYS = 3;
 
-export const LEASE_COMMAND: CommandSpec = {
+const FLAGS = {
+  keys: flag.switch('with ttl: also list the keys of the lease'),
+  once: flag.switch('with keep-alive: renew the lease once and end'),
+  limit: flag.integer(`with ls: at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
+  ...CALL_FLAGS,
+};
+type Args = CommandArgs<typeof FLAGS>;
+
+export const LEASE_COMMAND = defineCommand({
   name: 'lease',
   aliases: ['leases'],
   group: 'keys and values',
@@ -48,16 +58,9 @@ export const LEASE_COMMAND: CommandSpec = {
       required: false,
     },
   ],
-  flags: [
-    { name: 'keys', value: null, summary: 'with ttl: also list the keys of the lease' },
-    { name: 'once', value: null, summary: 'with keep-alive: renew the lease once and end' },
-    { name: 'limit', value: 'number', summary: `with ls: at most this many (default ${DEFAULT_ROWS}; 0 means all)` },
-    DEADLINE_FLAG,
-  ],
+  flags: FLAGS,
   examples: ['lease grant 60s', 'lease keep-alive 1287', 'lease ttl 1287 --keys', 'lease'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
-  changesStore: (args) => !['ls', 'ttl'].includes(leaseActionOf(args)),
+  effect: (args) => (!['ls', 'ttl'].includes(leaseActionOf(args)) ? 'changes' : 'reads'),
   run: async (context, args) => {
     const action = leaseActionOf(args);
     const operand = args.values.get('lease');
@@ -77,9 +80,9 @@ export const LEASE_COMMAND: CommandSpec = {
     if (action === 'revoke') return revokeLease(store, id, context, args);
     return action === 'ttl' ? showLease(store, id, context, args) : keepLeaseAlive(store, id, context, args);
   },
-};
+});
 
-function leaseActionOf(args: ParsedCommandArguments): LeaseAction {
+function leaseActionOf(args: Args): LeaseAction {
   const typed = args.values.get('action') ?? 'ls';
   const own = Object.hasOwn(ETCDCTL_LEASE_ACTION_ALIASES, typed) ? ETCDCTL_LEASE_ACTION_ALIASES[typed] : typed;
   const action = LEASE_ACTIONS.find((known) => known === own);
@@ -88,13 +91,8 @@ function leaseActionOf(args: ParsedCommandArguments): LeaseAction {
   return action;
 }
 
-async function grantLease(
-  store: KvClient,
-  ttlMs: number,
-  context: CommandContext,
-  args: ParsedCommandArguments,
-): Promise<CommandResult> {
-  const lease = await store.grantLease(ttlMs, callOptionsFromFlags(context, args));
+async function grantLease(store: KvClient, ttlMs: number, context: CommandContext, args: Args): Promise<CommandResult> {
+  const lease = await store.grantLease(ttlMs, callOptions(context, args));
   return {
     lines: [`lease ${lease.id}`],
     raw: `${lease.id}\n`,
@@ -104,26 +102,16 @@ async function grantLease(
   };
 }
 
-async function revokeLease(
-  store: KvClient,
-  id: number,
-  context: CommandContext,
-  args: ParsedCommandArguments,
-): Promise<CommandResult> {
-  const { deleted, revoked } = await store.revokeLease(id, callOptionsFromFlags(context, args));
+async function revokeLease(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {
+  const { deleted, revoked } = await store.revokeLease(id, callOptions(context, args));
   const json = { revoked, deleted };
   if (!revoked) return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: 'no such lease: it has ended, or was never granted' };
   return { lines: ['OK'], json, exit: 0, trailer: `${formatCountWithNoun(deleted, 'key')} deleted` };
 }
 
-async function showLease(
-  store: KvClient,
-  id: number,
-  context: CommandContext,
-  args: ParsedCommandArguments,
-): Promise<CommandResult> {
-  const withKeys = args.flags.has('keys');
-  const lease = await store.leaseTimeToLive(id, { ...callOptionsFromFlags(context, args), ...(withKeys ? { keys: true } : {}) });
+async function showLease(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {
+  const withKeys = args.flags.keys;
+  const lease = await store.leaseTimeToLive(id, { ...callOptions(context, args), ...(withKeys ? { keys: true } : {}) });
   const keys = lease.keys ?? [];
   const hidden = withKeys ? lease.keyCount - keys.length : 0;
   return {
@@ -138,10 +126,10 @@ async function showLease(
   };
 }
 
-async function listLeases(context: CommandContext, args: ParsedCommandArguments): Promise<CommandResult> {
-  const wanted = getIntegerFlag(args, 'limit', 0, 1e9) ?? DEFAULT_ROWS;
+async function listLeases(context: CommandContext, args: Args): Promise<CommandResult> {
+  const wanted = args.flags.limit ?? DEFAULT_ROWS;
   const most = wanted === 0 ? Number.POSITIVE_INFINITY : wanted;
-  const found = await fetchClusterLeases(context.driver, most, callOptionsFromFlags(context, args));
+  const found = await fetchClusterLeases(context.driver, most, callOptions(context, args));
   if (found === null) throw new UsageError('this cluster has no leases');
   const { count, leases } = found;
   const rows = leases.map(({ id, keyCount, keys = [], remainingMs, ttlMs }) => [
@@ -175,14 +163,9 @@ const leaseToJson = ({ id, remainingMs, ...rest }: LeaseTimeToLive): object => (
  */
 const floorToSecond = (ms: number): number => (ms < 1_000 ? Math.floor(ms) : Math.floor(ms / 1_000) * 1_000);
 
-async function keepLeaseAlive(
-  store: KvClient,
-  id: number,
-  context: CommandContext,
-  args: ParsedCommandArguments,
-): Promise<CommandResult> {
+async function keepLeaseAlive(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {
   const { emit, signal } = context;
-  const options = callOptionsFromFlags(context, args);
+  const options = callOptions(context, args);
   const json = (ttlMs: number): object => ({ lease: id, ttlMs });
   let endsAt = Number.POSITIVE_INFINITY;
   for (;;) {
@@ -192,7 +175,7 @@ async function keepLeaseAlive(
       const [ttlMs = null] = await store.keepLeasesAlive([id], options);
       if (ttlMs === null) throw new RpcError('LEASE_NOT_FOUND', { detail: `Lease ${id} has ended, or was never granted` });
       const line = `lease ${id} has ${formatDuration(ttlMs)} again`;
-      if (args.flags.has('once')) return { lines: [line], raw: `${ttlMs}\n`, json: json(ttlMs), exit: 0 };
+      if (args.flags.once) return { lines: [line], raw: `${ttlMs}\n`, json: json(ttlMs), exit: 0 };
       await emit?.({ lines: [line], raw: `${id}\t${ttlMs}\n`, json: json(ttlMs) });
       endsAt = sentAt + ttlMs;
       waitMs = ttlMs * RENEWAL_SHARE;

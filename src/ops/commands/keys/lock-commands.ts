@@ -1,4 +1,5 @@
 /** The commands `lock` and `claim`: own a name among all programs that use the cluster, until Ctrl-C or while a program runs. */
+
 import { hostname } from 'node:os';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
@@ -16,21 +17,14 @@ import {
 } from '../../../client/lock.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import type {
-  CommandContext,
-  CommandFlagSpec,
-  CommandParamSpec,
-  CommandResult,
-  CommandSpec,
-  ParsedCommandArguments,
-} from '../command.ts';
+import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandResult, defineCommand } from '../command.ts';
+import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError } from '../failure.ts';
-import { getDurationFlagMs, getRequiredArgument } from '../flags.ts';
+import { flag } from '../flag.ts';
 import { fetchClusterLeases, readHeldLocksAndElections } from './read-leases.ts';
-import { getTimeToLiveFlagMs, requireTransactionalStore } from './transactional-store.ts';
+import { requireTransactionalStore, ttlFlag } from './transactional-store.ts';
 import { keyValueToJson } from './value-json.ts';
 
-const DEFAULT_TTL_MS = 10_000;
 /** Milliseconds that `lock` and `claim` wait for a name before they print its current owner. */
 const SILENT_WAIT_MS = 500;
 
@@ -41,28 +35,24 @@ const PROGRAM: CommandParamSpec = {
   required: false,
   rest: true,
 };
-const FLAGS: readonly CommandFlagSpec[] = [
-  { name: 'ttl', value: 'duration', summary: 'the name is free this long after its owner died (default 10s)' },
-  { name: 'deadline', value: 'duration', summary: 'give up waiting after this time (default: never)' },
-];
+const FLAGS = {
+  ttl: ttlFlag('the name is free this long after its owner died').default('10s'),
+  deadline: flag.duration('give up waiting after this time (default: never)'),
+};
 
-export const LOCK_COMMAND: CommandSpec = {
+export const LOCK_COMMAND = defineCommand({
   name: 'lock',
-  aliases: [],
   group: 'keys and values',
   summary: 'Hold a lock until Ctrl-C, or while a program runs, which is ended when the lock is lost.',
   params: [{ name: 'name', kind: 'text', summary: 'the name of the lock', required: true }, PROGRAM],
   flags: FLAGS,
   examples: ['lock reports', 'lock reports -- ./write-report.sh', 'lock reports --deadline 10s -- make deploy'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
-  changesStore: () => true,
+  effect: 'changes',
   run: (context, args) => ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
-};
+});
 
-export const ELECTION_CLAIM_COMMAND: CommandSpec = {
+export const ELECTION_CLAIM_COMMAND = defineCommand({
   name: 'claim',
-  aliases: [],
   group: 'keys and values',
   summary: 'Lead a named election among programs until Ctrl-C, or while a program runs; the others can read VALUE.',
   params: [
@@ -70,24 +60,22 @@ export const ELECTION_CLAIM_COMMAND: CommandSpec = {
     { name: 'value', kind: 'value', summary: 'what the others read, such as an address', required: false },
     PROGRAM,
   ],
-  flags: [
+  flags: {
     ...FLAGS,
-    { name: 'owner', value: null, summary: 'claim nothing: show which value leads; exit code 3 when there is none' },
-    { name: 'listen', value: null, summary: 'claim nothing: show which value leads, and each later one, until Ctrl-C' },
-  ],
+    owner: flag.switch('claim nothing: show which value leads; exit code 3 when there is none'),
+    listen: flag.switch('claim nothing: show which value leads, and each later one, until Ctrl-C'),
+  },
   examples: [
     'claim scheduler http://10.0.0.7:8080',
     'claim scheduler http://10.0.0.7:8080 -- ./scheduler',
     'claim scheduler --owner',
     'claim scheduler --listen',
   ],
-  surfaces: ['argv', 'shell'],
-  needs: null,
-  changesStore: (args) => args.values.has('value'),
+  effect: (args) => (args.values.has('value') ? 'changes' : 'reads'),
   run: (context, args) => {
     const name = getRequiredArgument(args, 'name');
     const value = args.values.get('value');
-    const isReading = args.flags.has('owner') || args.flags.has('listen');
+    const isReading = args.flags.owner || args.flags.listen;
     if (isReading && value !== undefined)
       throw new UsageError('--owner and --listen claim nothing', { next: `write claim ${name} --owner` });
     if (!isReading && value === undefined)
@@ -95,13 +83,13 @@ export const ELECTION_CLAIM_COMMAND: CommandSpec = {
         next: `write claim ${name} VALUE; claim ${name} --owner shows which value leads`,
       });
     if (value !== undefined) return ownName(context, args, name, value);
-    return args.flags.has('listen') ? observeOwners(context, name) : showOwner(context, name);
+    return args.flags.listen ? observeOwners(context, name) : showOwner(context, name);
   },
-};
+});
 
 async function ownName(
   context: CommandContext,
-  args: ParsedCommandArguments,
+  args: CommandArgs<typeof FLAGS>,
   name: string,
   value: string,
 ): Promise<CommandResult> {
@@ -123,8 +111,8 @@ async function ownName(
       name,
       value,
       {
-        ttlMs: getTimeToLiveFlagMs(args) ?? DEFAULT_TTL_MS,
-        ...(args.flags.has('deadline') ? { deadlineMs: getDurationFlagMs(args, 'deadline') ?? 0 } : {}),
+        ttlMs: args.flags.ttl,
+        ...(args.flags.deadline !== null && { deadlineMs: args.flags.deadline }),
         signal: context.signal,
       },
     );
@@ -226,16 +214,13 @@ async function observeOwners(context: CommandContext, name: string): Promise<Com
   return { lines: [], raw: '', json: null, exit: 0 };
 }
 
-export const LOCKS_COMMAND: CommandSpec = {
+export const LOCKS_COMMAND = defineCommand({
   name: 'locks',
-  aliases: [],
   group: 'keys and values',
   summary: 'List the locks and elections: which program owns each name, and how many wait for it.',
   params: [{ name: 'name', kind: 'text', summary: 'list all claims on this name, in the order of their turn', required: false }],
-  flags: [],
   examples: ['locks', 'locks reports'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
     const store = requireTransactionalStore(context);
     const { signal } = context;
@@ -258,7 +243,7 @@ export const LOCKS_COMMAND: CommandSpec = {
       table: { columns, rows },
     };
   },
-};
+});
 
 function listClaimsOn(name: string, claims: readonly KeyValue[]): CommandResult {
   const rows = claims.map(({ createRevision, lease, value }, at) => [

@@ -1,4 +1,5 @@
 /** The commands `range` and `keys`: list keys in the order of their bytes. */
+
 import { asRevision } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
@@ -8,22 +9,15 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../../client/range-pages.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
-import type { CommandContext, CommandResult, CommandResultTable, CommandSpec } from '../command.ts';
-import {
-  CONSISTENCY_FLAG,
-  DEADLINE_FLAG,
-  getIntegerFlag,
-  getTextFlag,
-  kvReadOptionsFromFlags,
-  READ_FROM_FLAG,
-  REVISION_FLAG,
-} from '../flags.ts';
+import { type CommandContext, type CommandResult, type CommandResultTable, defineCommand } from '../command.ts';
+import { CALL_FLAGS, CONSISTENCY_FLAG, READ_FLAGS, readOptions } from '../common-args.ts';
+import { flag } from '../flag.ts';
 import { isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
 import { keyValueToJson } from './value-json.ts';
 
 const DEFAULT_ROWS = LIMITS.rangeRows;
 
-export const RANGE_COMMAND: CommandSpec = {
+export const RANGE_COMMAND = defineCommand({
   name: 'range',
   aliases: ['scan'],
   group: 'keys and values',
@@ -32,54 +26,48 @@ export const RANGE_COMMAND: CommandSpec = {
     { name: 'start', kind: 'key', summary: 'the first key (default: the beginning)', required: false },
     { name: 'end', kind: 'key', summary: 'the key before which to stop (default: none)', required: false },
   ],
-  flags: [
-    { name: 'prefix', value: 'key', summary: 'only keys that begin with this' },
-    { name: 'limit', value: 'number', summary: `at most this many (default ${DEFAULT_ROWS}; 0 means all)` },
-    { name: 'reverse', value: null, summary: 'from the last to the first' },
-    { name: 'keys-only', value: null, summary: 'without values' },
-    { name: 'values-only', value: null, summary: 'without keys' },
-    { name: 'count', value: null, summary: 'only the number of keys' },
-    REVISION_FLAG,
-    CONSISTENCY_FLAG,
-    READ_FROM_FLAG,
-    DEADLINE_FLAG,
-  ],
+  flags: {
+    prefix: flag.key('only keys that begin with this'),
+    limit: flag.integer(`at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
+    reverse: flag.switch('from the last to the first'),
+    keysOnly: flag.switch('without values'),
+    valuesOnly: flag.switch('without keys'),
+    count: flag.switch('only the number of keys'),
+    ...READ_FLAGS,
+  },
   examples: ['range', 'range user: user;', 'range --prefix user: --limit 10 --reverse', 'range --prefix city: --count'],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
+  effect: 'reads',
   run: (context, args) => {
     const query = {
       start: args.values.get('start') ?? '',
       end: args.values.get('end') ?? null,
-      prefix: getTextFlag(args, 'prefix'),
-      limit: getIntegerFlag(args, 'limit', 0, 1e9),
-      reverse: args.flags.has('reverse'),
-      keysOnly: args.flags.has('keys-only'),
-      countOnly: args.flags.has('count'),
+      prefix: args.flags.prefix,
+      limit: args.flags.limit,
+      reverse: args.flags.reverse,
+      keysOnly: args.flags.keysOnly,
+      countOnly: args.flags.count,
     };
-    const columns = args.flags.has('values-only') ? 'values' : query.keysOnly ? 'keys' : 'both';
-    return listRange(context, query, kvReadOptionsFromFlags(context, args), columns);
+    const columns = args.flags.valuesOnly ? 'values' : query.keysOnly ? 'keys' : 'both';
+    return listRange(context, query, readOptions(context, args), columns);
   },
-};
+});
 
-export const KEYS_COMMAND: CommandSpec = {
+export const KEYS_COMMAND = defineCommand({
   name: 'keys',
-  aliases: [],
   group: 'keys and values',
   summary: 'List the keys that begin with PREFIX, without their values.',
   params: [{ name: 'prefix', kind: 'key', summary: 'the beginning (default: all keys)', required: false }],
-  flags: [
-    { name: 'limit', value: 'number', summary: `at most this many (default ${DEFAULT_ROWS}; 0 means all)` },
-    CONSISTENCY_FLAG,
-    DEADLINE_FLAG,
-  ],
+  flags: {
+    limit: flag.integer(`at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
+    consistency: CONSISTENCY_FLAG,
+    ...CALL_FLAGS,
+  },
   examples: ['keys', 'keys user:'],
-  surfaces: ['argv', 'shell'],
-  needs: null,
+  effect: 'reads',
   run: async (context, args) => {
-    const limit = getIntegerFlag(args, 'limit', 0, 1e9);
+    const limit = args.flags.limit;
     const list = (prefix: string | null): Promise<CommandResult> =>
-      listRange(context, { prefix, limit, keysOnly: true }, kvReadOptionsFromFlags(context, args), 'keys');
+      listRange(context, { prefix, limit, keysOnly: true }, readOptions(context, args), 'keys');
     const text = args.values.get('prefix') ?? null;
     const found = await list(text);
     // `keys` uses its text first as a literal prefix, since keys may contain `*`. Only if no key matches does it read the text as
@@ -90,7 +78,7 @@ export const KEYS_COMMAND: CommandSpec = {
       throw new UsageError(`the pattern "${text}" is not understood`, { next: 'write PREFIX*, or the beginning alone' });
     return list(prefix);
   },
-};
+});
 
 type RangeColumns = 'both' | 'keys' | 'values';
 

@@ -4,16 +4,15 @@ import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import type { TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
-import type { CommandResult, CommandSpec } from '../command.ts';
-import { callOptionsFromFlags, DEADLINE_FLAG } from '../flags.ts';
+import { type CommandResult, defineCommand } from '../command.ts';
+import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { formatRangeLines } from './range-commands.ts';
 import { parseTransactionStatements } from './transaction-text.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyValueToJson } from './value-json.ts';
 
-export const TRANSACTION_COMMAND: CommandSpec = {
+export const TRANSACTION_COMMAND = defineCommand({
   name: 'txn',
-  aliases: [],
   group: 'keys and values',
   summary: 'Compare keys, then carry out one of two lists of operations as one step; exit code 3 when a comparison failed.',
   params: [
@@ -26,20 +25,18 @@ export const TRANSACTION_COMMAND: CommandSpec = {
       rest: true,
     },
   ],
-  flags: [DEADLINE_FLAG],
+  flags: CALL_FLAGS,
   examples: [
     `txn 'put from 70' 'put to 30'`,
     `txn 'version(lock) = 0' then 'put lock ann' else 'get lock'`,
     `txn 'value(stock) = 3' 'mod(order) < 1287' then 'put stock 2' 'del order'`,
   ],
-  surfaces: ['argv', 'shell'],
-  needs: null,
-  changesStore: () => true,
+  effect: 'changes',
   run: async (context, args) => {
     const started = performance.now();
     const request = parseTransactionStatements(args.rest);
     const store = requireTransactionalStore(context);
-    const { results, revision, succeeded } = await store.transaction(request, callOptionsFromFlags(context, args));
+    const { results, revision, succeeded } = await store.transaction(request, callOptions(context, args));
     const steps = (succeeded ? request.success : request.failure) ?? [];
     const verdict = succeeded ? 'SUCCESS' : 'FAILURE';
     return {
@@ -50,7 +47,7 @@ export const TRANSACTION_COMMAND: CommandSpec = {
       trailer: `${succeeded ? '' : 'a comparison did not hold  '}rev ${revision}  ${formatElapsedTime(performance.now() - started)}`,
     } satisfies CommandResult;
   },
-};
+});
 
 const isCount = (step: TransactionStep | undefined): boolean =>
   step !== undefined && 'range' in step && step.range.countOnly === true;

@@ -3,8 +3,9 @@
 import { type CommandLineWord, splitCommandLine } from '../../../base/text/command-line-words.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ExpectedOperand, TransactionRequest, TransactionStep } from '../../../client/transaction.ts';
-import type { CommandFlagSpec, ParsedCommandArguments } from '../command.ts';
-import { getIntegerFlag, getRequiredArgument, getTextFlag } from '../flags.ts';
+import type { CommandArgs } from '../command.ts';
+import { getRequiredArgument } from '../common-args.ts';
+import { type Flags, flag } from '../flag.ts';
 import { type CommandSyntax, parseCommandArguments } from '../parse-arguments.ts';
 import { parseLeaseId } from './transactional-store.ts';
 
@@ -25,58 +26,49 @@ const COMPARISON = /^(\w+)\s*\(\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^()\s]+)
 const EXAMPLE =
   'write a comparison like version(KEY) = 0 or value(KEY) = "text", or an operation: put KEY VALUE, get KEY, del KEY';
 
-const switchFlag = (name: string): CommandFlagSpec => ({ name, value: null, summary: '' });
+const SWITCH = flag.switch('');
 const key = { name: 'key', kind: 'key', summary: 'the key', required: true } as const;
 const value = { name: 'value', kind: 'value', summary: 'the new value', required: true } as const;
 const end = { name: 'end', kind: 'key', summary: 'the key before which to stop', required: false } as const;
-const limit: CommandFlagSpec = { name: 'limit', value: 'number', summary: '' };
-const lease: CommandFlagSpec = { name: 'lease', value: 'number', summary: '' };
 
-interface OperationSyntax extends CommandSyntax {
-  readonly toStep: (args: ParsedCommandArguments) => TransactionStep;
+interface Operation {
+  readonly name: string;
+  readonly parse: (words: readonly CommandLineWord[]) => TransactionStep;
 }
 
-const OPERATIONS: readonly OperationSyntax[] = [
-  {
-    name: 'put',
-    params: [key, value],
-    flags: [lease],
-    toStep: (args) => {
-      const id = getTextFlag(args, 'lease');
-      const step = { put: getRequiredArgument(args, 'key'), value: getRequiredArgument(args, 'value') };
-      return id === null ? step : { ...step, lease: parseLeaseId(id) };
-    },
-  },
-  {
-    name: 'get',
-    params: [key, end],
-    flags: [...['prefix', 'from-key', 'keys-only', 'count-only', 'reverse'].map(switchFlag), limit],
-    toStep: (args) => {
-      const start = getRequiredArgument(args, 'key');
-      const stop = args.values.get('end');
-      const has = (flag: string): boolean => args.flags.has(flag);
-      if (!has('prefix') && !has('from-key') && stop === undefined) return { get: start };
-      return {
-        range: {
-          ...(has('prefix') ? { prefix: start } : { start, end: stop ?? null }),
-          limit: getIntegerFlag(args, 'limit', 0, 1e9) ?? 0,
-          reverse: has('reverse'),
-          keysOnly: has('keys-only'),
-          countOnly: has('count-only'),
-        },
-      };
-    },
-  },
-  {
-    name: 'del',
-    params: [key],
-    flags: ['prefix', 'from-key'].map(switchFlag),
-    toStep: (args) => {
-      const start = getRequiredArgument(args, 'key');
-      if (args.flags.has('prefix')) return { delete: { prefix: start } };
-      return { delete: args.flags.has('from-key') ? { start } : start };
-    },
-  },
+function operation<F extends Flags>(
+  syntax: CommandSyntax<F>,
+  toStep: (key: string, args: CommandArgs<F>) => TransactionStep,
+): Operation {
+  const parse: Operation['parse'] = (words) => {
+    const args = parseCommandArguments(syntax, words);
+    return toStep(getRequiredArgument(args, 'key'), args);
+  };
+  return { name: syntax.name, parse };
+}
+
+const PUT_FLAGS = { lease: flag.custom({ kind: 'number', summary: '' }, parseLeaseId) };
+const DEL_FLAGS = { prefix: SWITCH, fromKey: SWITCH };
+const GET_FLAGS = {
+  ...DEL_FLAGS,
+  keysOnly: SWITCH,
+  countOnly: SWITCH,
+  reverse: SWITCH,
+  limit: flag.integer('', 0, 1e9).default(0),
+};
+
+const OPERATIONS = [
+  operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args) => {
+    const { lease } = args.flags;
+    return { put, value: getRequiredArgument(args, 'value'), ...(lease !== null && { lease }) };
+  }),
+  operation({ name: 'get', params: [key, end], flags: GET_FLAGS }, (start, { values, flags: { prefix, fromKey, ...query } }) => {
+    if (!prefix && !fromKey && !values.has('end')) return { get: start };
+    return { range: { ...(prefix ? { prefix: start } : { start, end: values.get('end') ?? null }), ...query } };
+  }),
+  operation({ name: 'del', params: [key], flags: DEL_FLAGS }, (start, { flags }) => ({
+    delete: flags.prefix ? { prefix: start } : flags.fromKey ? { start } : start,
+  })),
 ];
 
 /**
@@ -154,7 +146,7 @@ function parseOperation(statement: string): TransactionStep {
   const [name, ...rest] = words;
   const syntax = OPERATIONS.find((known) => known.name === operationName(name));
   if (syntax === undefined) throw new UsageError(`a transaction cannot do "${statement}"`, { next: EXAMPLE });
-  return syntax.toStep(parseCommandArguments(syntax, rest));
+  return syntax.parse(rest);
 }
 
 function operationName(word: CommandLineWord | undefined): string {

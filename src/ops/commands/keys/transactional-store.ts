@@ -3,14 +3,10 @@ import { LIMITS } from '../../../base/limits.ts';
 import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
-import type { CommandContext, CommandFlagSpec, ParsedCommandArguments } from '../command.ts';
-import { getTextFlag, parseIntegerInRange } from '../flags.ts';
+import type { CommandContext } from '../command.ts';
+import { flag, type OptionalFlag, parseIntegerInRange } from '../flag.ts';
 
-export const TTL_FLAG: CommandFlagSpec = {
-  name: 'ttl',
-  value: 'duration',
-  summary: 'delete the key after this time: 30s, 5m, 2d; a number alone is in seconds',
-};
+export const ttlFlag = (summary: string): OptionalFlag<number> => flag.custom({ kind: 'duration', summary }, parseTimeToLive);
 
 /** Returns the key-value client if the cluster has transactions and leases. Otherwise throws a UsageError. */
 export function requireTransactionalStore({ driver, wall }: Pick<CommandContext, 'driver' | 'wall'>): KvClient {
@@ -31,11 +27,6 @@ export function parseTimeToLive(text: string): number {
   if (ttlMs >= LIMITS.leaseTtlLeastMs) return ttlMs;
   const least = formatDuration(LIMITS.leaseTtlLeastMs);
   throw new UsageError(`a time to live cannot be "${text}"`, { next: `the shortest is ${least}` });
-}
-
-export function getTimeToLiveFlagMs(args: ParsedCommandArguments, name = 'ttl'): number | null {
-  const text = getTextFlag(args, name);
-  return text === null ? null : parseTimeToLive(text);
 }
 
 export function parseLeaseId(text: string): number {

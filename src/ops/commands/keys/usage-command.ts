@@ -6,25 +6,22 @@ import { formatByteSize } from '../../../base/text/short-numbers.ts';
 import { formatAge, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
-import type { CommandSpec } from '../command.ts';
+import { defineCommand } from '../command.ts';
 
-export const PREFIX_USAGE_COMMAND: CommandSpec = {
+export const PREFIX_USAGE_COMMAND = defineCommand({
   name: 'usage',
-  aliases: [],
   group: 'keys and values',
   summary: 'Show which prefixes hold the bytes and get the writes, and whose writes they are, the largest first.',
   params: [{ name: 'prefix', kind: 'key', summary: 'the level below this prefix (default: the first level)', required: false }],
-  flags: [],
   examples: ['usage', 'usage user:'],
-  surfaces: ['argv', 'shell', 'key'],
-  needs: null,
+  effect: 'reads',
   run: async ({ driver, wall }, args) => {
     if (driver.usage === undefined) throw new UsageError('only a running cluster knows who writes', { next: 'attach to one' });
     const prefix = args.values.get('prefix') ?? '';
     const report = await driver.usage(prefix);
     return { lines: formatUsage(report, prefix, wall ?? Date.now()), json: { prefix, ...report }, exit: 0 };
   },
-};
+});
 
 function formatUsage(
   { keys, recentWrites, rows, since }: KeyStorageUsageByPrefix,

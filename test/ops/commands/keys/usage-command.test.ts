@@ -1,7 +1,5 @@
 import { expect, it } from 'vitest';
-import { PREFIX_USAGE_COMMAND } from '../../../../src/ops/commands/keys/usage-command.ts';
-
-const args = { values: new Map(), rest: [], flags: new Map() };
+import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 
 it('names the writers of each prefix, and counts one key as one', async () => {
   const writers = [{ session: 2, name: 'billing', writes: 1 }];
@@ -11,7 +9,7 @@ it('names the writers of each prefix, and counts one key as one', async () => {
     recentWrites: 1,
     since: 0,
   });
-  const { lines } = await PREFIX_USAGE_COMMAND.run({ driver: { usage }, wall: 3_000 } as never, args);
+  const { lines } = await runShellLine('usage', { driver: { usage, capabilities: new Set() }, wall: 3_000 } as never);
   expect(lines[1]).toMatch(/^"user:" .* 100 % +100 % +billing \(session 2\)$/);
   expect(lines[2]).toMatch(/^1 key; writes: the newest 1, from the last 3s$/);
 });

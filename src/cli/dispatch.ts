@@ -1,0 +1,74 @@
+/** Runs a parsed command line on the cluster that its flags select. */
+import { UsageError } from '../base/usage-error.ts';
+import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
+import type { CommandSpec } from '../ops/commands/command.ts';
+import { type GivenFlag, parseFlags } from '../ops/commands/flag.ts';
+import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
+import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
+import { argvName, listAvailableCommands } from '../ops/commands/registry.ts';
+import { isClusterUrl, parseUrlList } from '../ops/terminal/etcd-target.ts';
+import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
+import { readUserSettings } from '../ops/terminal/settings-file.ts';
+import { GLOBAL_FLAGS } from './global-flags.ts';
+import { LOADERS } from './loaders.ts';
+
+export interface ParsedArgv {
+  readonly spec: CommandSpec;
+  /** The name or alias that was typed. */
+  readonly word: string;
+  readonly positional: readonly string[];
+  readonly given: readonly GivenFlag[];
+}
+
+export async function dispatch(io: CliIo, { spec, word, positional, given }: ParsedArgv): Promise<number> {
+  const globals = globalsOf(given, io);
+  assertSupportsCluster(spec, globals, positional);
+  assertComplete(spec, positional, given);
+  const args = bindArguments(spec, positional, given);
+  const invocation = { io, globals, args: positional, flags: args.flags };
+  const program = PROGRAM_COMMANDS.find((each) => each === spec);
+  if (program === undefined) return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
+  const run = (await LOADERS[program.name]()) as (invocation: CliCommandInvocation) => Promise<number>;
+  return run(invocation);
+}
+
+function globalsOf(given: readonly GivenFlag[], { env }: CliIo): GlobalCliOptions {
+  const flags = parseFlags(GLOBAL_FLAGS, given);
+  const settings = readUserSettings(env);
+  const home = flags.home ?? env['RAFTKV_HOME'] ?? null;
+  const json = flags.json || flags.writeOut === 'json';
+  return {
+    named: { cluster: flags.cluster, home: flags.home },
+    unclear: flags.cluster !== null && home !== null ? null : (settings.problem ?? null),
+    home: home ?? settings.home ?? null,
+    cluster: flags.cluster ?? settings.cluster ?? 'default',
+    urls: parseUrlList(flags.url),
+    tokenFile: flags.tokenFile,
+    caFile: flags.ca,
+    etcd: { certFile: flags.cert, keyFile: flags.key, user: flags.user, passwordFile: flags.passwordFile },
+    json,
+    table: flags.writeOut === 'table',
+    color: !flags.noColor && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb',
+    quiet: flags.quiet || json,
+    yes: flags.yes,
+  };
+}
+
+function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions, positional: readonly string[]): void {
+  const { cluster, urls, tokenFile, caFile, unclear } = globals;
+  const remote = urls.length > 0 ? '--url' : isPathRatherThanClusterName(cluster) ? `--cluster ${cluster}` : null;
+  if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
+    const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
+    throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
+      next: `by url work: ${others.map(argvName).join(', ')}`,
+    });
+  }
+  if (urls.length > 0 || (spec.name === 'attach' && positional.some(isClusterUrl))) return;
+  if (tokenFile !== null || caFile !== null) {
+    throw new UsageError(`${tokenFile === null ? '--ca' : '--token-file'} belongs to a --url, and there is none`, {
+      next: 'add --url ws://HOST:PORT, or leave it out for the cluster on this machine',
+    });
+  }
+  if (unclear != null && spec.cluster !== 'none')
+    throw new UsageError(unclear, { next: 'correct the line, or name both: --home DIR --cluster NAME' });
+}

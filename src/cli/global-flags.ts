@@ -1,0 +1,23 @@
+/** The flags that are valid before and after every command. */
+import { OUTPUT_FORMATS } from '../ops/commands/command.ts';
+import { flag } from '../ops/commands/flag.ts';
+
+export const GLOBAL_FLAGS = {
+  home: flag.file('the folder of the clusters (default: $RAFTKV_HOME, or your data folder)', 'dir'),
+  cluster: flag.text('the name of the cluster, or the folder that init has written, like ./prod (default: default)', 'name'),
+  url: flag.list(
+    'a cluster on other machines, by the url of a node: ws:// is this store, http:// is etcd; may be repeated',
+    'url',
+  ),
+  tokenFile: flag.file('the token for --url'),
+  ca: flag.file('the trusted certificate authorities for wss:// and https:// urls'),
+  cert: flag.file('a client certificate for etcd (default: $ETCDCTL_CERT)'),
+  key: flag.file('its key (default: $ETCDCTL_KEY)'),
+  user: flag.text('a user of etcd (default: $ETCDCTL_USER)', 'name'),
+  passwordFile: flag.file('the password of that user (default: $ETCDCTL_PASSWORD)'),
+  json: flag.switch('machine-readable standard output, errors too: {"error":{kind,outcome,message,next}}'),
+  writeOut: { ...flag.choice('the form of results; json is the same as --json', OUTPUT_FORMATS), short: 'w' },
+  noColor: flag.switch('no colours (as with NO_COLOR)'),
+  quiet: flag.switch('no progress on standard error'),
+  yes: flag.switch('do not ask for confirmation'),
+};

@@ -1,0 +1,53 @@
+/** Flags and arguments that several commands share. */
+import { UsageError } from '../../base/usage-error.ts';
+import type { CallOptions, ReadOptions } from '../../client/kv-client.ts';
+import type { CommandArgs, CommandContext } from './command.ts';
+import { type FlagValues, flag } from './flag.ts';
+import type { NodeSelectionContext } from './node-set.ts';
+
+export const CALL_FLAGS = { deadline: flag.duration('time limit (default 5s)') };
+export const CONSISTENCY_FLAG = flag
+  .choice('linearizable checks with a majority; lease skips this while the leader holds a lease; stale reads one node', [
+    'linearizable',
+    'lease',
+    'stale',
+  ])
+  .default('linearizable');
+export const READ_FLAGS = {
+  rev: flag.integer('as it was at this revision'),
+  consistency: CONSISTENCY_FLAG,
+  readFrom: flag.choice(
+    'the node that answers: the leader (default), or any node, which asks the leader only for the read index',
+    ['leader', 'any'],
+  ),
+  ...CALL_FLAGS,
+};
+export const FAULT_FLAGS = { for: flag.duration('heal automatically after this time') };
+
+export function getRequiredArgument(args: CommandArgs, name: string): string {
+  const value = args.values.get(name);
+  if (value === undefined) throw new UsageError(`${name.toUpperCase()} is missing`);
+  return value;
+}
+
+interface ReadArgs {
+  readonly flags: Partial<FlagValues<typeof READ_FLAGS>>;
+}
+
+export function callOptions({ signal }: CommandContext, { flags: { deadline } }: ReadArgs): CallOptions {
+  return deadline == null ? { signal } : { signal, deadlineMs: deadline };
+}
+
+export function readOptions(context: CommandContext, args: ReadArgs): ReadOptions {
+  const { consistency = 'linearizable', rev, readFrom } = args.flags;
+  return {
+    ...callOptions(context, args),
+    consistency,
+    ...(rev != null && { revision: rev }),
+    ...(readFrom != null && { readFrom }),
+  };
+}
+
+export function nodeScope({ driver, marked, cursor }: CommandContext): NodeSelectionContext {
+  return { status: driver.status(), marked, cursor, random: Math.random };
+}

@@ -1,0 +1,448 @@
+/** Commands that need a process of their own: its streams, its signals, or no running cluster. cli/loaders.ts loads their code. */
+
+import { LIMITS } from '../../base/limits.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { StartClusterOptions } from '../cluster/launch/lifecycle.ts';
+import {
+  type CommandDefinition,
+  type CommandParamSpec,
+  type CommandSpec,
+  defineCommand,
+  LESSON_LANGUAGES,
+  THEME_NAMES,
+} from './command.ts';
+import { type Flags, type FlagValues, flag } from './flag.ts';
+
+export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'etcd', 'consul'] as const;
+export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json'] as const;
+export const BENCH_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
+
+const SCREEN_FLAGS = { ascii: flag.switch('draw with plain characters'), theme: flag.choice('colours', THEME_NAMES) };
+const CONSOLE_FLAGS = {
+  ...SCREEN_FLAGS,
+  screenReader: flag.switch('sentences and a prompt instead of a drawn screen'),
+  plain: flag.switch('without a terminal: events as text instead of JSON lines'),
+};
+export type ConsoleFlags = FlagValues<typeof CONSOLE_FLAGS>;
+
+const NODE_FLAGS = {
+  heartbeatMs: flag.integer('heartbeat interval of a new cluster (default 50)', LIMITS.minHeartbeatMs, LIMITS.maxHeartbeatMs),
+  electionMs: flag.integer(
+    'its election timeout (default 500); longer between distant machines',
+    LIMITS.minElectionMs,
+    LIMITS.maxElectionMs,
+  ),
+  quota: flag.size('memory for the data of a new cluster, like 512MiB; beyond it, writes are refused'),
+  leaseReads: flag.switch('allow lease reads in a new cluster (--consistency lease); failover takes longer'),
+};
+
+export function nodeSettings({
+  heartbeatMs,
+  electionMs,
+  quota,
+  leaseReads,
+}: FlagValues<typeof NODE_FLAGS>): Pick<StartClusterOptions, 'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads'> {
+  return {
+    ...(heartbeatMs !== null && { heartbeatMs }),
+    ...(electionMs !== null && { electionMs }),
+    ...(quota !== null && { quotaBytes: quota }),
+    ...(leaseReads && { leaseReads }),
+  };
+}
+
+export const PROGRAM_COMMANDS = [
+  program('start', {
+    cluster: 'local',
+    params: [param('[count]', 'how many nodes, 1 to 9 (default 5, or as many as the cluster has)')],
+    group: 'clusters',
+    summary: 'Create or resume a cluster on this machine, and open the console.',
+    flags: {
+      detach: flag.switch('no console: print a summary and leave the nodes running'),
+      engine: flag.choice('etcd: run members of etcd, which must be installed, instead of nodes of this store', ['etcd']),
+      basePort: flag.integer('the first of consecutive ports (default: free ports, which the cluster then keeps)', 1, 65_535),
+      ...NODE_FLAGS,
+      snapshotEntries: flag.integer('log entries between two snapshots of a node, for a new cluster (default 100,000)', 1, 1e9),
+      history: flag.integer('old revisions that the nodes of a new cluster keep (default 50,000)', 0, LIMITS.maxHistoryChanges),
+      operationLog: flag.switch('record disk operations in a new cluster, which fault power-loss needs'),
+      ...CONSOLE_FLAGS,
+    },
+    examples: [
+      'start',
+      'start 3 --cluster demo',
+      'start 3 --cluster real --engine etcd',
+      'start 5 --detach && raftkv-tui put hello world',
+    ],
+    effect: 'reads',
+  }),
+  program('init', {
+    group: 'clusters',
+    summary: 'Write a folder for each machine of a new cluster: configuration, certificate and tokens.',
+    flags: {
+      node: flag.list('a node and where the others reach it; one for each machine', 'name=host:port'),
+      out: flag.file('the folder to make; nothing is overwritten', 'dir'),
+      name: flag.text('the name of the cluster (default: that of the folder)', 'name'),
+      ...NODE_FLAGS,
+    },
+    examples: ['init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod'],
+    effect: 'reads',
+  }),
+  program('sync', {
+    cluster: 'folder',
+    params: [param('[node]', 'a node of the right cluster, if two answer: n2, or n2=host2:7000')],
+    group: 'clusters',
+    summary: "Update the folder of init from its running cluster, and copy its tokens to each node's folder.",
+    examples: ['sync --cluster ./prod', 'sync n2 --cluster ./prod'],
+    effect: 'reads',
+  }),
+  program('renew', {
+    cluster: 'folder',
+    group: 'clusters',
+    summary: "Renew all certificates in the folder of init, the authority's too. No node has to run.",
+    examples: ['renew --cluster ./prod'],
+    effect: 'reads',
+  }),
+  program('attach', {
+    cluster: 'any',
+    params: [param('[targets...]', 'the name of a cluster here, or urls of its nodes: ws:// of this store, https:// of etcd')],
+    group: 'clusters',
+    summary: 'Open the console on a running cluster, read-only at first. The nodes keep running when it closes.',
+    flags: {
+      write: flag.switch('allow changes from the start; the key W does so later'),
+      engine: flag.choice('etcd: the cluster that $ETCDCTL_ENDPOINTS names', ['etcd']),
+      diagnose: flag.switch('check each step of the connection instead of opening the console'),
+      ...CONSOLE_FLAGS,
+    },
+    examples: [
+      'attach',
+      'attach demo',
+      'attach ws://127.0.0.1:7001 --token-file client.token',
+      'attach wss://host1:7000 --token-file client.token --ca ca.crt --diagnose',
+      'attach https://host1:2379 --ca ca.crt --cert client.crt --key client.key',
+    ],
+    effect: 'reads',
+  }),
+  program('replay', {
+    params: [param('<file>', 'a recording, as Ctrl-S in the console saves it')],
+    group: 'clusters',
+    summary: 'Open the console on a recording: step through its events, and ask why they happened.',
+    flags: {
+      ...SCREEN_FLAGS,
+      plain: CONSOLE_FLAGS.plain,
+    },
+    examples: ['replay raftkv-default-2026-01-02T12-04-31.ndjson', 'replay split-vote.ndjson --json'],
+    effect: 'reads',
+  }),
+  program('node', {
+    group: 'clusters',
+    summary: 'Run one node in the foreground, for example on a machine of its own.',
+    flags: {
+      config: flag.file('the configuration file (JSON)'),
+      newCluster: flag.switch('for the first start of a new cluster, whose data folders are empty'),
+      acceptDataLoss: flag.switch('continue with the undamaged part of a log that no other node can repair'),
+    },
+    examples: ['node --config n1/node.json', 'node --config n1/node.json --new-cluster'],
+    effect: 'reads',
+  }),
+  program('guard', {
+    group: 'clusters',
+    summary: 'Wait for another program to end, then heal its faults.',
+    flags: {
+      dir: flag.file('the folder of the cluster', 'dir'),
+      owner: flag.text('the owner of the faults to heal', 'id'),
+      stopNodes: flag.switch('stop the nodes as well'),
+      at: flag.integer('end one fault at this time'),
+      fault: flag.integer('the fault to end'),
+    },
+    examples: ['guard --dir DIR --owner ID'],
+    isHidden: true,
+    effect: 'reads',
+  }),
+  program('ls', {
+    cluster: 'local',
+    group: 'clusters',
+    summary: 'List the clusters of this machine.',
+    examples: ['ls', 'ls --json'],
+    effect: 'reads',
+  }),
+  program('stop', {
+    cluster: 'local',
+    group: 'clusters',
+    summary: 'Stop all nodes of a cluster. The data stays on disk.',
+    examples: ['stop', 'stop --cluster demo'],
+    effect: 'changes',
+  }),
+  program('rm', {
+    cluster: 'local',
+    group: 'clusters',
+    summary: 'Delete a stopped cluster with all its data. Asks first, unless --yes is given.',
+    examples: ['rm --cluster demo', 'rm --cluster demo --yes'],
+    effect: 'irreversible',
+  }),
+  program('separate', {
+    cluster: 'local',
+    group: 'clusters',
+    summary: 'Make a copied cluster independent: a new id, new ports and new tokens, with the same data.',
+    examples: ['separate --home /backup/raftkv-tui', 'separate --cluster copy'],
+    effect: 'changes',
+  }),
+  program('sh', {
+    cluster: 'any',
+    group: 'data',
+    summary: 'Open the shell, with history, completion and help. Also runs lines from a pipe, or one line with -c.',
+    flags: { command: { ...flag.text('run this line and exit', 'line'), short: 'c' } },
+    examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh < lines.txt'],
+    effect: 'reads',
+  }),
+  program('import', {
+    cluster: 'any',
+    params: [param('<file>', 'NDJSON {"key","value"}, JSON, TSV, CSV, or a dump of etcdctl or consul; - reads standard input')],
+    group: 'data',
+    summary: 'Import keys from a file. An interrupted import continues where it stopped.',
+    flags: {
+      format: flag.choice('the format (default: by name and content)', IMPORT_FORMATS),
+      keyColumn: flag.text('the column with the keys (CSV: default key; TSV: the first row is a header)', 'name'),
+      valueColumn: flag.text('the column with the values (likewise)', 'name'),
+      separator: flag.text('the separator of CSV cells, or tab (default: detected in the first rows)', 'character'),
+      raw: flag.switch('do not decode backslash escapes in TSV'),
+      inFlight: flag.integer('concurrent writes', 1, 256).default(64),
+      skipBad: flag.switch('report bad records and continue'),
+      restart: flag.switch('start from the beginning instead of continuing'),
+      deadline: flag.duration('time limit for one write, elections included').default('60s'),
+    },
+    examples: [
+      'import cities.ndjson',
+      'import data.tsv --in-flight 256',
+      'import people.csv --key-column id --value-column name',
+      'import <(zcat dump.ndjson.gz)',
+    ],
+    effect: 'changes',
+  }),
+  program('export', {
+    cluster: 'any',
+    params: [param('<file>', 'the new file; - writes to standard output')],
+    group: 'data',
+    summary: 'Export all keys to a file, in byte order, as they are at one revision.',
+    flags: {
+      format: flag.choice('the format (default: by name)', EXPORT_FORMATS),
+      prefix: flag.key('only keys that begin with this'),
+      anyRevision: flag.switch('read each page at its newest revision instead of all at one revision'),
+    },
+    examples: ['export backup.ndjson', 'export - --format tsv --prefix city:'],
+    effect: 'reads',
+  }),
+  program('backup', {
+    cluster: 'any',
+    params: [param('<file>', 'the new file; - is standard output, with --verify standard input')],
+    group: 'backup and recovery',
+    summary: 'Save all keys with their versions at one revision, while writes continue.',
+    flags: {
+      verify: flag.switch('check a backup to the last byte, without a cluster'),
+      rev: flag.integer('the keys at an older revision that the nodes still keep'),
+    },
+    examples: ['backup monday.backup', 'backup --verify monday.backup', 'backup - | gzip > monday.backup.gz'],
+    effect: 'reads',
+  }),
+  program('restore', {
+    cluster: 'local',
+    params: [
+      param('<file>', 'a backup, or a snapshot from the data folder of a node; - reads standard input'),
+      param('[count]', 'how many nodes on this machine, 1 to 9 (default 5)'),
+    ],
+    group: 'backup and recovery',
+    summary: 'Make a new cluster from a backup, on this machine or as a folder for each of several.',
+    flags: {
+      node: flag.list('a node on another machine, as init takes it; one for each machine', 'name=host:port'),
+      out: flag.file('with --node: the folder to make; nothing is overwritten', 'dir'),
+    },
+    examples: [
+      'restore monday.backup 3 --cluster monday',
+      'restore monday.backup --yes',
+      'restore monday.backup --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
+    ],
+    effect: ({ flags }) => (flags.node.length > 0 ? 'reads' : 'irreversible'),
+  }),
+  program('recover', {
+    cluster: 'local',
+    params: [param('[node]', 'the folder of a single node, which becomes a cluster of its own (default: all of --cluster)')],
+    group: 'backup and recovery',
+    summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
+    examples: ['recover --cluster demo', 'recover /var/lib/raftkv/n2', 'recover --cluster demo --yes'],
+    effect: 'irreversible',
+  }),
+  program('inspect', {
+    params: [param('<folder>', 'the folder of a node, or its data folder')],
+    group: 'backup and recovery',
+    summary: 'Show the log, snapshots, term, vote and members of a stopped node, and any damage. Changes nothing.',
+    flags: { entries: flag.integer('how many of the newest entries to print', 0, 1e6).default(5) },
+    examples: ['inspect ~/.local/share/raftkv-tui/default/n1', 'inspect /var/lib/raftkv/data --json --entries 100'],
+    effect: 'reads',
+  }),
+  program('bench', {
+    cluster: 'any',
+    group: 'data',
+    summary: 'Measure throughput, latency and the load on each node.',
+    flags: {
+      mix: flag.choice('get is linearizable, range reads 100 keys, mixed is half put and half get', BENCH_MIXES).default('put'),
+      clients: flag.integer('concurrent operations', 1, 4_096).default(16),
+      connections: flag.integer('connections for these operations', 1, 64).default(1),
+      readFrom: flag.choice('linearizable reads from the leader, or from all nodes in turn', ['leader', 'any']).default('leader'),
+      rate: flag.integer('operations per second, open loop: latency counts from the due time (default: closed loop)', 1, 1e6),
+      seconds: flag.integer('duration of the measurement', 1, 3_600).default(10),
+      warmUp: flag.integer('duration of the warm-up before it', 0, 600).default(1),
+      valueSize: flag.integer('size of each value', 0, LIMITS.valueBytes).default(100),
+      keys: flag.integer('number of different keys', 1, 1e7).default(10_000),
+      out: flag.file('save the measurement as JSON'),
+      compare: flag.file('compare with a saved measurement, which must have the same load'),
+    },
+    examples: [
+      'bench',
+      'bench --clients 64 --seconds 30',
+      'bench --mix mixed --rate 2000 --json',
+      'bench --mix get --clients 64 --read-from any',
+      'bench --mix get --clients 64 --out before.json',
+      'bench --mix get --clients 64 --compare before.json',
+    ],
+    effect: 'changes',
+  }),
+  program('learn', {
+    params: [param('[lesson]', 'the name or number of a lesson; ls lists them (default: a list to choose from)')],
+    group: 'lessons',
+    summary: 'Take a guided lesson on real nodes: predict a result, watch it happen, compare.',
+    flags: {
+      lang: flag.choice('the language (default: the preference lang, else $LC_ALL or $LANG)', LESSON_LANGUAGES),
+      restart: flag.switch('start from the beginning instead of continuing'),
+      plain: flag.switch('as text instead of in the console; each answer is one line'),
+      answers: flag.text('with --plain or --json: your predictions, separated by commas', 'list'),
+      ...SCREEN_FLAGS,
+    },
+    examples: ['learn', 'learn split-vote', 'learn cap --lang zh', 'learn ls --json', 'learn skip-list --plain --answers b,a'],
+    effect: 'irreversible',
+  }),
+  program('simulate', {
+    group: 'proofs',
+    summary: 'Run clusters in virtual time under random faults, and check every invariant.',
+    flags: {
+      seed: flag.integer('the first seed (default: a random one)', 0, 2 ** 32 - 1),
+      seeds: flag.integer('number of seeds; stops at the first violation', 1, 1e7).default(1),
+      jobs: flag.integer('seeds that run at the same time (default: one per core)', 1, 64),
+      nodes: flag.integer('number of nodes, 1 to 9 (default: chosen by the seed)', 1, LIMITS.maxNodes),
+      seconds: flag.integer('virtual time with faults (default 12)', 1, 3_600),
+      changeMembers: flag.switch('add, remove and move nodes in every seed (default: in a third of them)'),
+      transactions: flag.switch('use transactions and leases in every seed (default: in a third of them)'),
+      givenUp: flag.integer('histories that may stay undecided before the run fails', 0, 1e6).default(0),
+      trace: flag.file('write all events of the last seed to a file, one JSON line each'),
+    },
+    examples: ['simulate', 'simulate --seed 7 --trace seed-7.ndjson', 'simulate --seeds 1000 --json'],
+    effect: 'reads',
+  }),
+  program('scenario', {
+    params: [param('<file...>', 'scenario files, or names of built-in scenarios; ls lists these')],
+    group: 'proofs',
+    summary: 'Play scenarios in virtual time or on real nodes, and check each expected result (exit 5 when one differs).',
+    flags: {
+      live: flag.switch('on real processes: a fresh cluster, or the one that --cluster names'),
+      nodes: flag.integer('number of nodes, instead of the number in the scenario', 1, LIMITS.maxNodes),
+      speed: flag.custom(
+        { kind: 'number', summary: 'speed of the reading pauses; 2 is twice as fast (default with --live in a terminal: 1)' },
+        parseSpeed,
+      ),
+      plain: flag.switch('with --live: print the scenario instead of opening the console'),
+      step: flag.switch('wait for Enter after each text and each paragraph'),
+      update: flag.switch('write the printed output into the files'),
+    },
+    examples: ['scenario ls', 'scenario figure-8', 'scenario figure-8 --live --step', 'scenario scenarios/*.txt --json'],
+    effect: ({ flags }) => (flags.live ? 'irreversible' : 'reads'),
+  }),
+  program('torture', {
+    group: 'proofs',
+    summary: 'Run load and faults against a fresh cluster of real processes, and check every invariant.',
+    flags: {
+      seconds: flag.integer('duration', 1, 86_400).default(60),
+      seed: flag.integer('determines the faults and their order (default: random)', 0, 2 ** 32 - 1),
+      nodes: flag.integer('how many nodes, 1 to 9', 1, LIMITS.maxNodes).default(5),
+      faults: flag.text('only these: process, network, disk, power, clock, people, members, kill, kill-leader, rot, …', 'kinds'),
+      clients: flag.integer('concurrent clients', 1, 256).default(32),
+      rate: flag.integer('operations per second of all clients together (default 400)', 1, 100_000),
+      least: flag.integer('acknowledged operations per second required before and after each fault', 0, 100_000).default(200),
+      console: flag.switch('show the run in the console, in the view Checks; q ends the run'),
+      keep: flag.switch('keep the data and the logs of the nodes (always kept after a failure)'),
+      out: flag.file('the folder for report, history and events (default: a new temporary folder)', 'dir'),
+    },
+    examples: [
+      'torture',
+      'torture --console',
+      'torture --seconds 600 --seed 7',
+      'torture --faults kill,network --nodes 3',
+      'torture --json --out torture-report',
+    ],
+    effect: 'reads',
+  }),
+  program('check', {
+    params: [param('<file>', 'a history as docs/history-format.md has it; - reads standard input')],
+    group: 'proofs',
+    summary: 'Check whether a recorded history is linearizable: yes (exit 0), no (exit 5, with a drawing), undecided (exit 1).',
+    flags: {
+      budget: flag.integer('stop after this number of states (default 5000000)', 1, 1e12),
+      html: flag.file('also write the drawing to an HTML page'),
+      ascii: flag.switch('draw with plain characters'),
+    },
+    examples: ['check history.ndjson', 'check history.ndjson --html culprit.html', 'check - --json < history.ndjson'],
+    effect: 'reads',
+  }),
+  program('config', {
+    params: [
+      param('[action]', 'get, set, unset, path or keys (default: show all)'),
+      param('[name]', 'the setting'),
+      param('[value]', 'its value'),
+    ],
+    group: 'this program',
+    summary: 'Show or change preferences.',
+    examples: [
+      'config',
+      'config theme mono',
+      'config set cluster demo',
+      'config read-only prod',
+      'config unset theme',
+      'config keys.undo z,Ctrl-X',
+      'config keys',
+    ],
+    effect: 'reads',
+  }),
+  program('completion', {
+    params: [param('<shell>', 'bash, zsh or fish')],
+    group: 'this program',
+    summary: 'Print a script that completes commands in your shell.',
+    examples: ['completion bash >> ~/.bashrc', 'completion fish > ~/.config/fish/completions/raftkv-tui.fish'],
+    effect: 'reads',
+  }),
+  program('reset', {
+    group: 'this program',
+    summary: 'Restore the terminal after a crash of the console.',
+    examples: ['reset'],
+    effect: 'reads',
+  }),
+] as const;
+
+type ProgramCommand = (typeof PROGRAM_COMMANDS)[number];
+/** The parsed flags of each command, by its name. */
+export type ProgramFlags = { readonly [Command in ProgramCommand as Command['name']]: FlagValues<Command['flags']> };
+
+type Typed<Name, F> = Omit<CommandSpec, 'name' | 'flags'> & { readonly name: Name; readonly flags: F };
+
+function program<Name extends string, F extends Flags = Record<never, never>>(
+  name: Name,
+  definition: Omit<CommandDefinition<NoInfer<F>>, 'name' | 'flags'> & { readonly flags?: F },
+): NoInfer<Typed<Name, F>> {
+  return defineCommand<F>({ name, surfaces: ['argv'], cluster: 'none', ...definition }) as Typed<Name, F>;
+}
+
+/** `usage` is `<required>`, `[optional]` or `[several...]`. */
+function param(usage: string, summary: string): CommandParamSpec {
+  return { name: usage.replace(/\W/g, ''), kind: 'text', summary, required: usage.startsWith('<'), rest: usage.includes('...') };
+}
+
+function parseSpeed(text: string): number {
+  const speed = Number(text);
+  if (speed >= 0.1 && speed <= 100) return speed;
+  throw new UsageError(`--speed cannot be "${text}"`, { next: 'write a number from 0.1 to 100; 2 is twice as fast' });
+}
