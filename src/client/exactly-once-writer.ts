@@ -7,10 +7,10 @@ import { LIMITS } from '../base/limits.ts';
 import type { SessionRequestId } from '../store/kv/commands.ts';
 import { parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
+import type { WriteTicket } from '../store/wire/session-numbers.ts';
 import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from './caller.ts';
 import { ClientCallDeadline } from './deadline.ts';
 import type { RetriedWrite } from './kv-client.ts';
-import { isRetryableWriteMethod, UnknownOutcomeWriteHolder } from './unknown-write.ts';
 import { ClientWriteSession } from './write-session.ts';
 
 export class ExactlyOnceWriter {
@@ -109,4 +109,37 @@ export function describeRetry(method: RetriedWrite['method'], key: string, resul
  */
 function isRetryable(error: unknown): boolean {
   return error instanceof RpcError && error.outcome === 'unknown' && error.kind !== 'SESSION_EXPIRED';
+}
+
+export function isRetryableWriteMethod(method: string): method is RetriedWrite['method'] {
+  return method === 'kv.put' || method === 'kv.delete' || method === 'kv.cas';
+}
+
+interface RetryableUnknownWrite {
+  readonly method: RetriedWrite['method'];
+  /** Original request parameters of the write of unknown outcome, with its session and sequence number. */
+  readonly params: { readonly key: string } & SessionRequestId;
+  readonly ticket: WriteTicket;
+}
+
+/**
+ * Holds a client's write of unknown outcome for a retry. Its sequence number stays open, so the store keeps the response. After
+ * release, the write cannot be retried: the store may have forgotten the response.
+ */
+class UnknownOutcomeWriteHolder {
+  #held: RetryableUnknownWrite | null = null;
+
+  get newest(): RetryableUnknownWrite | null {
+    return this.#held;
+  }
+
+  hold(write: RetryableUnknownWrite): void {
+    if (this.#held?.ticket !== write.ticket) this.release();
+    this.#held = write;
+  }
+
+  release(): void {
+    this.#held?.ticket.settle();
+    this.#held = null;
+  }
 }

@@ -4,7 +4,6 @@ import type { KeyValue } from '../store/kv/commands.ts';
 import type { KeyVersion } from '../store/kv/history.ts';
 import type { HistoryResult } from '../store/kv/key-history.ts';
 import type { KeyCondition } from './transaction.ts';
-import type { RetryableWriteMethod } from './unknown-write.ts';
 
 export type ReadConsistency = 'linearizable' | 'lease' | 'stale';
 
@@ -34,7 +33,7 @@ export interface KeyHistoryWithOptionalOrigins extends Omit<HistoryResult, 'vers
  * Outcome of a write that was retried because its first outcome was unknown. `changed`: the write set, deleted or swapped a key.
  */
 export interface RetriedWrite {
-  readonly method: RetryableWriteMethod;
+  readonly method: 'kv.put' | 'kv.delete' | 'kv.cas';
   readonly key: string;
   readonly revision: number;
   readonly changed: boolean;

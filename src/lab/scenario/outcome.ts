@@ -1,4 +1,6 @@
 /** Formats a command's result for scenarios. Durations and reasons are left out, since they may differ between runs. */
+
+import { alignTextColumns } from '../../base/text/columns.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
 import { type CommandErrorJson, isFailedCommandResult } from '../../ops/commands/failure.ts';
 
@@ -7,6 +9,9 @@ export function formatScenarioCommandResult(result: CommandResult, isRead: boole
   const failure = failureIn(result);
   if (failure !== null && isRead) return ['no answer'];
   if (failure !== null) return [failure.outcome === 'unknown' ? 'unknown: it may have happened' : 'refused: it did not happen'];
+  // The columns of `history` from TIME on differ between runs.
+  const { columns = [], rows = [] } = result.table ?? {};
+  if (columns.includes('TIME')) return alignTextColumns([columns, ...rows].map((row) => row.slice(0, columns.indexOf('TIME'))));
   return isStatement(result) ? [] : result.lines;
 }
 

@@ -165,9 +165,13 @@ export class ScenarioInterpreter {
     };
   }
 
-  #runLine(line: string, driver: ClusterDriver): Promise<CommandResult> {
+  async #runLine(line: string, driver: ClusterDriver): Promise<CommandResult> {
     const context: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
-    return runShellLine(line, context);
+    const printed: string[] = [];
+    // Parts without JSON are notices, which depend on timing.
+    const emit: CommandContext['emit'] = ({ json, lines }) => void printed.push(...(json === null ? [] : lines));
+    const result = await runShellLine(line, { ...context, emit });
+    return { ...result, lines: [...printed, ...result.lines] };
   }
 
   #find(name: string): Begun {
@@ -227,6 +231,6 @@ export class ScenarioInterpreter {
   }
 }
 
-const isRead = (line: string): boolean => /^(?:get|range|scan|keys)\b/.test(line);
+const isRead = (line: string): boolean => /^(?:get|range|scan|keys|history|versions|watch|usage|locks)\b/.test(line);
 const done = (lines: readonly string[] = []): ScenarioStatementResult => ({ lines, problem: null });
 const failed = (problem: string): ScenarioStatementResult => ({ lines: [], problem });

@@ -1,6 +1,9 @@
 /** A simulated cluster behind the contract of real ones, so that every command works on it. */
 import { assertUnreachable } from '../../base/assert.ts';
 import { asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { MembershipRpcMethod } from '../../client/admin-results.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type {
   ClusterAction,
@@ -19,10 +22,10 @@ import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { LogRow } from '../../store/replica/status.ts';
+import type { RpcMethodParamsInput } from '../../store/wire/methods.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 import { VirtualFaultHost } from './virtual-fault-host.ts';
-import { changeSimulatedMembers } from './virtual-members.ts';
 import { VIRTUAL_CLUSTER, virtualStatus } from './virtual-server.ts';
 
 const CAPABILITIES: readonly ClusterDriverCapability[] = [
@@ -34,6 +37,7 @@ const CAPABILITIES: readonly ClusterDriverCapability[] = [
   'elections',
   'member-changes',
 ];
+const CHANGE_TIMEOUT_MS = 5_000;
 const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
   role: 'role',
   election: 'election',
@@ -132,8 +136,11 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return Promise.resolve(replica.entries(from, limit).map(formatRaftLogRow));
   }
 
-  usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
-    return this.kv.call('kv.usage', { prefix });
+  async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
+    const { since, ...usage } = await this.kv.call('kv.usage', { prefix });
+    // Callers compare `since` with the real clock.
+    const now = this.#cluster.leader()?.clock.wallTime();
+    return { ...usage, since: since === null || now === undefined ? null : Date.now() - (now - since) };
   }
 
   detach(): void {}
@@ -165,10 +172,16 @@ export class SimulatedClusterDriver implements ClusterDriver {
       case 'refill':
         throw new Error('The data of a simulated node lie in no folder that could be put aside.');
       case 'add-member':
+        return this.#addMember(action.node ?? this.#cluster.unusedNodeId, action.staysLearner, action.force);
       case 'remove-member':
+        await this.#change('cluster.removeMember', { id: action.node, force: action.force });
+        this.#cluster.removeNode(action.node);
+        return { text: `${action.node} is not a member and has stopped`, fault: null };
       case 'promote-member':
+        await this.#change('cluster.promoteMember', { id: action.node, force: action.force });
+        return { text: `${action.node} has a vote`, fault: null };
       case 'update-member':
-        return changeSimulatedMembers(this.#cluster, action, this.#onNews);
+        throw new Error('Simulated nodes have no addresses.');
       case 'compact':
       case 'defragment':
       case 'disarm':
@@ -196,6 +209,29 @@ export class SimulatedClusterDriver implements ClusterDriver {
       this.#cluster.queue.after(ms, () => node.resume());
     }
     return { text: `stalled ${nodes.join(', ')}`, fault: null };
+  }
+
+  async #addMember(id: NodeId, learner: boolean, force: boolean): Promise<ClusterActionResult> {
+    this.#cluster.addNode(id).start();
+    await this.#change('cluster.addMember', { id, url: `ws://${id}`, learner, force });
+    if (learner) return { text: `${id} runs; it is a learner without a vote`, fault: null };
+    for (;;) {
+      const { outgoing, voters } = (await this.kv.call('node.status', {})).configuration;
+      if (voters.includes(id) && outgoing.length === 0)
+        return { text: `${id} runs; it has caught up and has a vote`, fault: null };
+    }
+  }
+
+  /** Asks the leader for a member change, and again while another one is in progress. */
+  async #change<M extends MembershipRpcMethod>(method: M, params: RpcMethodParamsInput<M>): Promise<unknown> {
+    for (const end = this.#host.now() + CHANGE_TIMEOUT_MS; ; ) {
+      try {
+        return await this.kv.call(method, params);
+      } catch (error) {
+        if (!(error instanceof RpcError)) throw error;
+        if (error.data.reason !== 'change-under-way' || this.#host.now() >= end) throw new ClusterError(error.message);
+      }
+    }
   }
 
   #transfer(to: NodeId): ClusterActionResult {

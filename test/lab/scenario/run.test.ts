@@ -33,6 +33,42 @@ describe('a scenario', () => {
     expect(failure?.message).toContain('a.txt:3: wait for a leader in n2,n3: not so after 20 s');
   });
 
+  it.each([
+    [['kill n2', 'kill n2'], 'n2 is down already'],
+    [['resume n2'], 'nothing to resume'],
+    [['rot n2', 'rot n3'], 'add --force'],
+  ])('refuses %j, as a real cluster does', async (lines, reason) => {
+    expect((await tell(['cluster 3', ...lines])).failure?.message).toContain(reason);
+  });
+
+  it('heals a fault when its time is over', async () => {
+    const lines = [
+      'cluster 3 led by n1',
+      'kill n2 --for 1s',
+      'put x 1',
+      'wait 900ms',
+      'expect n2 is down',
+      'wait 2s',
+      'expect x = 1 on n2',
+    ];
+    expect((await tell([...lines, '----', 'OK'])).failure).toBeNull();
+  });
+
+  it('watches across a change of leader, and repeats all writes of a command under their numbers', async () => {
+    const { outputs } = await tell([
+      'cluster 3 led by n1',
+      'begin w: watch x --rev 1 --limit 2',
+      'begin p: at n1 put x first --ttl 1h',
+      'wait 1s',
+      'kill n1',
+      'wait for a leader',
+      'retry p at leader',
+      'put x second',
+      'finish w',
+    ]);
+    expect(outputs).toEqual([['p: OK', 'OK', expect.stringContaining('first'), expect.stringContaining('second')]]);
+  });
+
   it('fails where a command cannot be carried out', async () => {
     const { failure } = await tell(['cluster 3', 'kill n7']);
     expect(failure?.message).toContain('a.txt:2: kill n7: there is no node "n7"');

@@ -1,0 +1,166 @@
+/** Every store command gives the same result on every surface, on real nodes and in virtual time. */
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
+import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
+import { runScenarioScript } from '../../src/lab/scenario/run.ts';
+import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
+import { SimulatedScenarioEnvironment } from '../../src/lab/scenario/virtual-world.ts';
+import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/world.ts';
+import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../src/ops/cluster/write-gate.ts';
+import { COMMAND_REGISTRY, findCommand } from '../../src/ops/commands/registry.ts';
+import { runShellLine } from '../../src/ops/shell/run-line.ts';
+import { freshHome } from './in-home.ts';
+import { runCommand } from './run-command.ts';
+
+const home = freshHome();
+const { signal } = new AbortController();
+
+/** A line, its exit code, and a part of its JSON. Each row starts from the state that the rows above it leave. */
+const TABLE: readonly (readonly [string, number, string])[] = [
+  ['put x older', 0, '"revision":1'],
+  ['put x newest', 0, '"revision":2'],
+  ['get x', 0, 'newest'],
+  ['get x --rev 1', 0, 'older'],
+  ['get x --rev 99', 2, 'INVALID_PARAMS'],
+  ['get x --consistency stale', 0, 'newest'],
+  ['get x --consistency lease', 0, 'newest'],
+  ['get missing', 3, 'null'],
+  ['cas x older other', 3, '"current":"newest"'],
+  ['cas y first --absent', 0, '"swapped":true'],
+  [`txn 'value(y) = first' then 'put a/1 one' 'put a/2 二' 'get x'`, 0, 'newest'],
+  [`txn 'version(y) = 0' then 'del y' else 'get y'`, 3, 'first'],
+  [`txn 'put y 1' 'put y 2'`, 2, 'only once'],
+  ['range --rev 1', 0, 'older'],
+  ['range --prefix a/ --reverse --limit 1', 0, '二'],
+  ['range --count', 0, '"count":4'],
+  ['keys a/', 0, 'a/2'],
+  ['usage', 0, '"keys":4'],
+  ['del x --if-revision 1', 3, '"deleted":false'],
+  ['del x', 0, '"deleted":true'],
+  ['history x', 0, 'older'],
+  ['history x --before 2', 0, 'older'],
+  ['watch x --rev 2 --previous --limit 2', 0, 'older'],
+  ['watch --prefix a/ --rev 1 --limit 2', 0, '二'],
+  ['del --prefix a/', 0, '"deleted":2'],
+  ['compact 3', 0, '3'],
+  ['get x --rev 1', 1, 'COMPACTED'],
+  ['watch x --rev 1', 1, 'COMPACTED'],
+  ['put z 1 --lease 999', 3, 'LEASE_NOT_FOUND'],
+  ['put brief 1 --ttl 1h', 0, '"revision":7'],
+  ['get brief', 0, '"lease"'],
+  ['claim job --owner', 3, 'null'],
+  ['retry', 1, '"retried":null'],
+  ['lease grant 1h', 0, '3600000'],
+  ['put job/{hex} ann --lease {lease}', 0, '"revision":8'],
+  ['lease ttl {lease} --keys', 0, 'job/'],
+  ['lease keep-alive {lease} --once', 0, '3600000'],
+  ['lease ls', 0, '"count":2'],
+  ['locks', 0, 'ann'],
+  ['claim job --owner', 0, 'ann'],
+  ['lease revoke {lease}', 0, '"deleted":1'],
+  ['lease ttl {lease}', 3, 'LEASE_NOT_FOUND'],
+  ['lock job', 0, '"token":10'],
+  ['locks', 0, '[]'],
+];
+
+/** Times, and what depends on the number of sessions that a surface opens. */
+const VARYING = new Set(['index', 'term', 'time', 'since', 'session', 'lease', 'remainingMs', 'writers']);
+
+type Surface = (line: string) => Promise<{ readonly exit: number; readonly out: string }>;
+
+async function runTable(surface: Surface, rows = TABLE): Promise<{ line: string; exit: number; json: string }[]> {
+  const results = [];
+  let lease = 0;
+  for (const [line] of rows) {
+    const { exit, out } = await surface(line.replace('{lease}', String(lease)).replace('{hex}', lease.toString(16)));
+    const parts = out.split('\n').flatMap((part) => (part === '' ? [] : [JSON.parse(part)]));
+    if (line.startsWith('lease grant')) lease = parts[0].lease;
+    const json = JSON.stringify(parts, (name, value) => (VARYING.has(name) ? typeof value : value));
+    results.push({ line, exit, json: json.replaceAll(/job\/\w+/g, 'job/') });
+  }
+  return results;
+}
+
+/** The prompt of the console. A lock is released as soon as it is held, as by Ctrl-C. */
+async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> {
+  const stop = new AbortController();
+  const output = { form: () => 'json' as const, set: () => {} };
+  const printed: string[] = [];
+  const emit = (part: { readonly lines: readonly string[] }): void => {
+    printed.push(...part.lines);
+    if (line.startsWith('lock ')) stop.abort();
+  };
+  const { exit, lines } = await runShellLine(line, { driver, marked: [], cursor: null, signal: stop.signal, emit, output });
+  return { exit, out: [...printed, ...lines].join('\n') };
+}
+
+async function inVirtualTime(rows = TABLE): ReturnType<typeof runTable> {
+  const world = await SimulatedScenarioEnvironment.open({ nodes: 3, snapshotEntries: null });
+  home.atEnd(() => world.close());
+  return runTable((line) => world.run(prompt(world.driver, line)), rows);
+}
+
+it('has a row for every store command', () => {
+  const names = COMMAND_REGISTRY.filter(({ group }) => group === 'keys and values').map(({ name }) => name);
+  expect(new Set(TABLE.map(([line]) => findCommand(line.split(' ')[0] ?? '')?.name))).toEqual(new Set(names));
+});
+
+it('gives the results of the table in virtual time', async () => {
+  expect(await inVirtualTime()).toEqual(TABLE.map(([line, exit, part]) => ({ line, exit, json: expect.stringContaining(part) })));
+});
+
+it('gives the same at the prompt, through the recorder and an open write gate', async () => {
+  await home.start();
+  const driver = await openLocalCluster('default', { home: home.path });
+  home.atEnd(() => driver.close());
+  const gated = addWriteGateToClusterDriver(driver, createClusterDriverWriteProtection({ isOpen: true, pinned: null }));
+  expect(await runTable((line) => prompt(gated, line))).toEqual(await inVirtualTime());
+});
+
+// Only a signal to the process releases a lock here, and `retry` is a command of the shell.
+it.each([
+  ['argv', /^(lock |retry)/, (line: string) => splitCommandLine(line).map(({ text }) => text)],
+  ['sh', /^lock /, (line: string) => ['sh', '-c', line]],
+])('gives the same through %s', async (_name, leftOut, argsOf) => {
+  await home.start({ count: 1 });
+  const env = { RAFTKV_HOME: home.path, XDG_CONFIG_HOME: join(home.path, '.config'), XDG_STATE_HOME: join(home.path, '.state') };
+  const rows = TABLE.filter(([line]) => !leftOut.test(line));
+  expect(await runTable((line) => runCommand(['--yes', '--json', ...argsOf(line)], env), rows)).toEqual(
+    await inVirtualTime(rows),
+  );
+});
+
+it('prints the same in a scenario: virtual or live, through the client or at one node', async () => {
+  // A scenario cannot name a lease, has a `retry` of its own, and `usage` names sessions.
+  const all = TABLE.map(([line]) => line);
+  const lines = all.slice(0, all.indexOf('retry')).filter((line) => line !== 'usage');
+  const play = (open: ScenarioEnvironmentFactory, at: string) => {
+    const text = ['cluster 1', ...lines.map((line) => at + line)].join('\n\n');
+    return runScenarioScript(parseScenarioScript('table.txt', text), open, { update: true });
+  };
+  const virtual: ScenarioEnvironmentFactory = (shape) => SimulatedScenarioEnvironment.open(shape);
+  const live: ScenarioEnvironmentFactory = (shape) => startScenarioCluster(shape, signal);
+  const expected = await play(virtual, '');
+  expect(expected.failure).toBeNull();
+  for (const [line] of TABLE.filter(([, , part]) => part === 'older'))
+    expect(expected.outputs[lines.indexOf(line) + 1]?.join(), line).toContain('older');
+  expect(await play(virtual, 'at n1 ')).toEqual(expected);
+  expect(await play(live, '')).toEqual(expected);
+  expect(await play(live, 'at n1 ')).toEqual(expected);
+});
+
+it('shows the bytes that a failed cas found', async () => {
+  await home.start({ count: 1 });
+  const world = await SimulatedScenarioEnvironment.open({ nodes: 1, snapshotEntries: null });
+  const swap = async (kv: ClusterDriver['kv']): Promise<unknown> => {
+    await kv.put('image', Uint8Array.of(0xff, 0xd8));
+    return kv.cas('image', null, 'text');
+  };
+  const found = { swapped: false, current: '\udcff\udcd8', revision: 1 };
+  expect([await swap(await home.client()), await world.run(swap(world.driver.kv))]).toEqual([found, found]);
+  const { out } = await runCommand(['cas', 'image', 'text', '--absent', '--json', '--home', home.path], {});
+  expect(JSON.parse(out)).toEqual({ ...found, current: '', base64: '/9g=' });
+});
