@@ -75,3 +75,10 @@ const KIND_BY_CODE = new Map<number, ErrorKind>(Object.entries(RPC_ERRORS).map((
 export function errorKindFromRpcCode(code: number): ErrorKind | null {
   return KIND_BY_CODE.get(code) ?? null;
 }
+
+const TRANSIENT: readonly ErrorKind[] = ['NO_QUORUM', 'NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED', 'UNKNOWN_OUTCOME'];
+
+/** Whether the same request can succeed later, when the cluster has recovered. */
+export function isTransient({ kind }: RpcError): boolean {
+  return TRANSIENT.includes(kind);
+}

@@ -1,13 +1,27 @@
+/** Node fires longer timers at once. */
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/** A timer for any duration, Infinity included. Returns the function that cancels it. */
+export function setLongTimeout(run: () => void, ms: number): () => void {
+  let timer: NodeJS.Timeout;
+  const arm = (left: number): void => {
+    timer =
+      left > LONGEST_TIMER_MS ? setTimeout(arm, LONGEST_TIMER_MS, left - LONGEST_TIMER_MS) : setTimeout(run, Math.max(0, left));
+  };
+  arm(ms);
+  return () => clearTimeout(timer);
+}
+
 /** Resolves after `ms`, or as soon as `signal` is aborted. Unlike node:timers/promises, it follows the fake timers of tests. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   if (ms <= 0 || signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
     const end = (): void => {
-      clearTimeout(timer);
+      cancel();
       signal?.removeEventListener('abort', end);
       resolve();
     };
-    const timer = setTimeout(end, ms);
+    const cancel = setLongTimeout(end, ms);
     signal?.addEventListener('abort', end);
   });
 }

@@ -6,7 +6,7 @@ import { RpcError } from '../base/errors.ts';
 import { type ClientOptions, ClusterClient } from '../client/client.ts';
 import { LeaseLostError } from '../client/kept-leases.ts';
 import type { ReadOptions } from '../client/kv-client.ts';
-import { ClaimTimeoutError } from '../client/lock.ts';
+import { ClaimTimeoutError } from '../client/lock/locks.ts';
 import { readRangePages } from '../client/range-pages.ts';
 import { findCluster, findMemberProcesses } from '../ops/cluster/files/find-cluster.ts';
 import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
@@ -33,7 +33,8 @@ export type {
   WatchQuery,
   Written,
 } from '../client/kv-client.ts';
-export type { ClaimOptions, ElectionWinner, LockOptions, NameElection, OwnedName } from '../client/lock.ts';
+export type { ClaimOptions, LockOptions, OwnedName } from '../client/lock/locks.ts';
+export type { ElectionWinner, NameElection } from '../client/lock/name-election.ts';
 export type {
   ExpectedOperand,
   KeyCondition,

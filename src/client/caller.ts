@@ -98,6 +98,10 @@ export class RetryingCallExecutor {
     this.#finder = finder;
   }
 
+  get isClosed(): boolean {
+    return this.#pool.closed;
+  }
+
   /**
    * Sends a client's call until a node answers it. Rejects with an RpcError: a definite kind only when no attempt can have
    * changed anything, UNKNOWN_OUTCOME otherwise; or with WriteSessionExpiredError.

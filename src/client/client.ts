@@ -15,7 +15,7 @@ import { isStale, type Route, type RouteOptions, routeOf } from './call.ts';
 import { type ClientCall, RetryingCallExecutor } from './caller.ts';
 import type { NodeDialer } from './connection.ts';
 import { NodeConnectionPool, type NodeEndpoint } from './connection-pool.ts';
-import { ClientCallDeadline } from './deadline.ts';
+import { ClientCallDeadline, checkDuration } from './deadline.ts';
 import { dialNode } from './dial.ts';
 import { ExactlyOnceWriter } from './exactly-once-writer.ts';
 import { type KeptLease, LeaseRenewer } from './kept-leases.ts';
@@ -30,9 +30,9 @@ import type {
 } from './kv-client.ts';
 import { KvClient, type NodeCallOptions } from './kv-client.ts';
 import { LeaderFinder } from './leader-finder.ts';
-import { acquireLockOrElectionName, type LockOptions, NameElection, type OwnedName } from './lock.ts';
-import { type ClientKeyWatchDependencies, watchKeys } from './watch.ts';
-import { WatchNotificationRouter } from './watch-router.ts';
+import { type LockOptions, Locks, type OwnedName } from './lock/locks.ts';
+import { NameElection } from './lock/name-election.ts';
+import { Watches } from './watch/watches.ts';
 
 export interface ClientOptions {
   /** URLs of one or more nodes, `ws://` or `wss://`, with the node's id if known. Other members are discovered. */
@@ -68,7 +68,8 @@ export class ClusterClient extends KvClient {
   readonly #caller: RetryingCallExecutor;
   readonly #writer: ExactlyOnceWriter;
   readonly #defaultDeadlineMs: number;
-  readonly #watches = new WatchNotificationRouter();
+  readonly #watches: Watches;
+  readonly #locks = new Locks(this);
   readonly #readFrom: LeaderOrAnyNodeReadRouting;
   readonly #subscriptions = new Map<NodeEndpoint, Subscription>();
 
@@ -93,10 +94,11 @@ export class ClusterClient extends KvClient {
       onOpen: (endpoint, connection) => void this.#finder.learnMembers(endpoint, connection),
       onClose: (endpoint) => {
         this.#endSubscription(endpoint);
-        this.#watches.closed(endpoint);
+        this.#watches.router.closed(endpoint);
       },
     });
     this.#finder = new LeaderFinder(this.#pool, options.endpoints.map(toEndpoint));
+    this.#watches = new Watches(this, this.#pool, this.#finder);
     this.#caller = new RetryingCallExecutor(this.#pool, this.#finder);
     this.#writer = new ExactlyOnceWriter(this.#caller, () => this.#finder.troubles);
     this.#defaultDeadlineMs = options.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
@@ -113,31 +115,29 @@ export class ClusterClient extends KvClient {
    * that are put with the lease are deleted when it ends.
    */
   async lease({ ttlMs, ...options }: { readonly ttlMs: number } & CallOptions): Promise<KeptLease> {
-    const sentAt = performance.now();
-    return this.#renewer.keep(await this.grantLease(ttlMs, options), sentAt);
+    return this.#renewer.grant(ttlMs, options);
   }
 
   /** Acquires the distributed lock `name`. Resolves once this process holds it; see `OwnedName.token` before you rely on it. */
   lock(name: string, { owner = '', ...options }: LockOptions = {}): Promise<OwnedName> {
-    return acquireLockOrElectionName(this, (wanted) => this.lease(wanted), name, owner, options);
+    return this.#locks.acquire(name, owner, options);
+  }
+
+  /** Acquires the lock `name` if it is free. Resolves with null if it is not. */
+  tryLock(name: string, { owner = '', ...options }: LockOptions = {}): Promise<OwnedName | null> {
+    return this.#locks.tryAcquire(name, owner, options);
   }
 
   /** A leader election among all processes that campaign for `name` through the store. It is unrelated to Raft elections. */
   election(name: string): NameElection {
-    return new NameElection(this, (wanted) => this.lease(wanted), name);
+    return new NameElection(this, this.#locks, name);
   }
 
   #watch({ previous, ...query }: WatchQuery, options: WatchOptions): AsyncIterable<WatchEvent> {
     const params = { ...query, ...(previous === undefined ? {} : { prevKv: previous }) };
     parseRpcParams('kv.watch', params);
-    const parts: ClientKeyWatchDependencies = {
-      pool: this.#pool,
-      router: this.#watches,
-      endpoints: () => this.#finder.endpoints,
-      newest: (deadline) => this.#newest(deadline),
-      deadlineMs: this.#defaultDeadlineMs,
-    };
-    return watchKeys(parts, params, options);
+    checkDuration('maxOutageMs', options.maxOutageMs ?? 0);
+    return this.#watches.open(params, { ...options, deadlineMs: this.#deadlineMs(options) });
   }
 
   /**
@@ -201,16 +201,35 @@ export class ClusterClient extends KvClient {
     return (await this.#call(method, params, { ...options, node })) as AdminRpcMethodResults[M];
   }
 
-  /** Closes all connections of the client. Calls in flight reject with an error that tells what is known of their outcome. */
+  /** Releases the locks and closes all connections. Calls in flight reject with an error that tells what is known of their outcome. */
   close(): void {
     this.#renewer.close();
+    this.#sendRevocations(this.#locks.close());
+    this.#watches.close();
     this.#pool.close();
+  }
+
+  /** Sends without a session or a retry, so that the requests leave before the connection closes. */
+  #sendRevocations(leases: readonly number[]): void {
+    if (leases.length === 0) return;
+    const connection = [this.#finder.target, ...this.#finder.endpoints]
+      .map((node) => node && this.#pool.current(node))
+      .find(Boolean);
+    for (const lease of leases)
+      connection?.request('lease.revoke', { lease, forward: true }, LIMITS.requestDeadlineMs).catch(() => {});
   }
 
   #call<M extends RpcMethodName>(method: M, params: unknown, options: RouteOptions): Promise<RpcMethodResult<M>> {
     const route = routeOf(method);
-    if (route === 'write') return this.#writer.write(method, params as object, this.#deadline(options));
+    if (route === 'write') return this.#write(method, params as object, options);
     return this.#ask(method, params as object, route, options);
+  }
+
+  async #write<M extends RpcMethodName>(method: M, params: object, options: CallOptions): Promise<RpcMethodResult<M>> {
+    const deadline = this.#deadline(options);
+    const { starting } = this.#watches;
+    if (starting !== null) await deadline.within(starting);
+    return this.#writer.write(method, params, deadline);
   }
 
   async #ask<M extends RpcMethodName>(
@@ -234,18 +253,16 @@ export class ClusterClient extends KvClient {
     return { to, forward: !isStale(params) && to !== 'leader' };
   }
 
-  async #newest(deadline: ClientCallDeadline): Promise<number> {
-    const params = { countOnly: true, consistency: 'linearizable' };
-    const call = { method: 'kv.range', params, deadline, changes: false, to: 'leader' } as const;
-    return parseRpcResult('kv.range', await this.#caller.run(call)).revision;
+  #deadlineMs({ deadlineMs }: CallOptions): number {
+    return checkDuration('deadlineMs', deadlineMs ?? this.#defaultDeadlineMs);
   }
 
   #deadline(options: CallOptions): ClientCallDeadline {
-    return new ClientCallDeadline(options.deadlineMs ?? this.#defaultDeadlineMs, options.signal ?? null);
+    return new ClientCallDeadline(this.#deadlineMs(options), options.signal ?? null);
   }
 
   #onNotification(endpoint: NodeEndpoint, method: string, params: unknown): void {
-    if (method === 'kv.event') this.#watches.notice(endpoint, parseNotificationParams('kv.event', params));
+    if (method === 'kv.event') this.#watches.router.notice(endpoint, parseNotificationParams('kv.event', params));
     const subscription = this.#subscriptions.get(endpoint);
     if (subscription === undefined || method !== 'node.event') return;
     subscription.onEvent(parseNotificationParams('node.event', params));

@@ -1,5 +1,6 @@
-/** Deadlines of client calls. Longer timers than LONGEST_TIMER_MS are avoided, since Node fires them at once. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+/** Deadlines, timers and abort signals of client calls. */
+import { setLongTimeout } from '../base/wait.ts';
+import { invalidInput } from './strict-input.ts';
 
 /** Deadline of a client call, retries included, and its abort signal. */
 export class ClientCallDeadline {
@@ -28,14 +29,14 @@ export class ClientCallDeadline {
     return new Promise((resolve, reject) => {
       const others = this.#signal === null ? null : endedBy(this.#signal);
       const end = (): void => {
-        clearTimeout(timer);
+        cancelTimer();
         others?.delete(pass);
       };
       const pass = (): void => {
         end();
         resolve(DEADLINE_PASSED_RESULT);
       };
-      const timer = setTimeout(pass, Math.min(Math.ceil(Math.min(atMostMs, this.remainingMs)), LONGEST_TIMER_MS));
+      const cancelTimer = setLongTimeout(pass, Math.ceil(Math.min(atMostMs, this.remainingMs)));
       others?.add(pass);
       promise.then(resolve, reject).finally(end);
     });
@@ -49,6 +50,18 @@ export class ClientCallDeadline {
 
 /** Result of `ClientCallDeadline.within` when the deadline, the given timeout or a cancellation came first. */
 export const DEADLINE_PASSED_RESULT = Symbol('late');
+
+export function checkDuration(name: string, ms: number): number {
+  if (typeof ms === 'number' && !Number.isNaN(ms)) return ms;
+  throw invalidInput(`${name} must be a number of milliseconds, not '${ms}'`);
+}
+
+/** Calls `run` when `signal` aborts, or at once if it has. Returns the function that stops listening. */
+export function onAbort(signal: AbortSignal | undefined, run: () => void): () => void {
+  const all = signal ? endedBy(signal).add(run) : null;
+  if (signal?.aborted) run();
+  return () => void all?.delete(run);
+}
 
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 

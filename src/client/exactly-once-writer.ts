@@ -26,6 +26,7 @@ export class ExactlyOnceWriter {
     this.#session = new ClientWriteSession(
       () => this.#openSession(),
       () => this.#unknown.release(),
+      () => caller.isClosed,
     );
   }
 

@@ -2,8 +2,10 @@
  * Renews the leases of this process. The client counts a lease's time from the sending of its last successful keep-alive, so it
  * never treats a lease as valid longer than the store does. Leases that are due at about the same time share one call.
  */
+
 import { LIMITS } from '../base/limits.ts';
-import type { GrantedLease, KvClient } from './kv-client.ts';
+import { setLongTimeout } from '../base/wait.ts';
+import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
 
 /** Error: the lease ended or was not renewed in time. Its keys are deleted, or will be. */
 export class LeaseLostError extends Error {
@@ -16,7 +18,7 @@ const RENEWAL_SHARE = 1 / 3;
 const SHARED_CALL_SHARE = 1 / 10;
 const MIN_RETRY_MS = 50;
 
-type LeaseCalls = Pick<KvClient, 'keepLeasesAlive' | 'revokeLease'>;
+type LeaseCalls = Pick<KvClient, 'grantLease' | 'keepLeasesAlive' | 'revokeLease'>;
 
 /**
  * A lease that the client renews until it ends: with the process, when it is revoked, or when no renewal succeeds for its whole
@@ -46,8 +48,6 @@ export class KeptLease implements GrantedLease {
 
   /** Revokes the lease in the store, which deletes its keys, and stops renewing it. */
   async revoke(): Promise<void> {
-    if (this.signal.aborted) return;
-    this.end(`lease ${this.id} was revoked`);
     await this.#onRevoke(this);
   }
 
@@ -68,37 +68,57 @@ export class KeptLease implements GrantedLease {
 export class LeaseRenewer {
   readonly #client: LeaseCalls;
   readonly #leases = new Set<KeptLease>();
-  #timer: NodeJS.Timeout | null = null;
+  readonly #revoking = new Set<KeptLease>();
+  #cancelTimer: () => void = () => {};
+  #isClosed = false;
 
   constructor(client: LeaseCalls) {
     this.#client = client;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  async grant(ttlMs: number, options: CallOptions): Promise<KeptLease> {
+    const sentAt = performance.now();
+    return this.keep(await this.#client.grantLease(ttlMs, options), sentAt);
+  }
+
   /** Starts to renew a lease. `sentAt`: `performance.now()` before the lease was requested, from which its time counts. */
   keep(granted: GrantedLease, sentAt: number): KeptLease {
-    const lease = new KeptLease(granted, sentAt, async (revoked) => {
-      this.#leases.delete(revoked);
-      await this.#client.revokeLease(revoked.id);
-    });
+    const lease = new KeptLease(granted, sentAt, (revoked) => this.revoke(revoked, `lease ${revoked.id} was revoked`));
     this.#leases.add(lease);
-    this.#schedule();
+    if (this.#isClosed) this.close();
+    else this.#schedule();
     return lease;
   }
 
-  /** Stops renewing all leases of the client. The leases expire in the store after their time to live. */
-  close(): void {
-    for (const lease of this.#leases) lease.end('the client was closed');
+  /** Does nothing for a lease that has ended. */
+  async revoke(lease: KeptLease, reason: string): Promise<void> {
+    if (!this.#leases.delete(lease)) return;
+    if (this.#leases.size === 0) this.#cancelTimer();
+    this.#revoking.add(lease);
+    lease.end(reason);
+    await this.#client.revokeLease(lease.id).finally(() => this.#revoking.delete(lease));
+  }
+
+  /** Stops renewing. Returns the leases that the store may still have. */
+  close(): readonly number[] {
+    const open = [...this.#leases, ...this.#revoking];
+    this.#isClosed = true;
     this.#leases.clear();
-    this.#schedule();
+    this.#cancelTimer();
+    for (const lease of open) lease.end('the client was closed');
+    return open.map(({ id }) => id);
   }
 
   #schedule(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#timer = null;
+    this.#cancelTimer();
     if (this.#leases.size === 0) return;
     let next = Number.POSITIVE_INFINITY;
     for (const { renewAt, validUntil } of this.#leases) next = Math.min(next, renewAt, validUntil);
-    this.#timer = setTimeout(() => this.#renewDue(), Math.max(0, next - performance.now()));
+    this.#cancelTimer = setLongTimeout(() => this.#renewDue(), next - performance.now());
   }
 
   #renewDue(): void {

@@ -21,8 +21,9 @@ import type {
   WatchQuery,
   Written,
 } from './kv-types.ts';
+import { refuseIgnored } from './strict-input.ts';
 import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';
-import { createCompareAndSwapTransaction, decodeTransactionResult, encodeTransaction } from './transaction-codec.ts';
+import { createCompareAndSwapTransaction, decodeTransactionResult, encodeLease, encodeTransaction } from './transaction-codec.ts';
 import {
   convertKvValueToText,
   decodeSwap,
@@ -71,10 +72,9 @@ export class KvClient {
    * @param value well-formed Unicode, at most 1 MiB of UTF-8
    * @throws RpcError; with `outcome` `unknown` the value may have been written, or may still be
    */
-  put(key: string, value: KvValueInput, { lease, ...options }: PutOptions = {}): Promise<Written> {
-    const id = typeof lease === 'object' ? lease.id : lease;
-    const params = { key, ...encodeWireValue(value), ...(id === undefined ? {} : { lease: id }) };
-    return this.call('kv.put', params, options);
+  async put(key: string, value: KvValueInput, { lease, ...options }: PutOptions = {}): Promise<Written> {
+    refuseIgnored('put', options);
+    return this.call('kv.put', { key, ...encodeWireValue(value), ...encodeLease(lease) }, options);
   }
 
   /** Removes a key. `deleted` is false when there was none, or when it did not meet the condition `if`. */
@@ -82,8 +82,9 @@ export class KvClient {
     key: string,
     { if: condition, ...options }: DeleteOptions = {},
   ): Promise<{ readonly deleted: boolean; readonly revision: number }> {
+    refuseIgnored('delete', options);
     if (condition === undefined) return this.call('kv.delete', { key }, options);
-    const request = { compare: [{ ...condition, key }], success: [{ delete: key }] };
+    const request = { compare: [{ key, ...condition }], success: [{ delete: key }] };
     const { results, revision } = await this.transaction(request, options);
     return { deleted: results[0]?.deleted === 1, revision };
   }
@@ -96,12 +97,17 @@ export class KvClient {
     key: string,
     expect: KvValueInput | null,
     value: KvValueInput,
-    options: CallOptions = {},
+    { lease, ...options }: PutOptions = {},
   ): Promise<{ readonly swapped: boolean; readonly current: string | null; readonly revision: number }> {
+    refuseIgnored('cas', options);
     const texts = { expect: expect === null ? null : convertKvValueToText(expect), value: convertKvValueToText(value) };
     const isText = !isNonUtf8ByteText(texts.value) && (texts.expect === null || !isNonUtf8ByteText(texts.expect));
-    if (isText || !this.hasTransactions) return decodeSwap(await this.call('kv.cas', { key, ...texts }, options));
-    const { results, revision, succeeded } = await this.transaction(createCompareAndSwapTransaction(key, expect, value), options);
+    if (lease === undefined && (isText || !this.hasTransactions))
+      return decodeSwap(await this.call('kv.cas', { key, ...texts }, options));
+    const { results, revision, succeeded } = await this.transaction(
+      createCompareAndSwapTransaction(key, expect, value, lease),
+      options,
+    );
     return { swapped: succeeded, current: succeeded ? texts.value : (results[0]?.kv?.value ?? null), revision };
   }
 
@@ -154,7 +160,7 @@ export class KvClient {
 
   /**
    * Iterates over all committed changes of the selected keys, exactly once and in revision order, across failures of nodes and
-   * connections. Leaving the iteration ends the watch. Throws at once for an invalid query. The iteration throws COMPACTED if no
+   * connections. It starts at once, and leaving the iteration ends it. Throws at once for an invalid query. The iteration throws COMPACTED if no
    * reachable node has the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
    */
   watch(query: WatchQuery, options: WatchOptions = {}): AsyncIterable<WatchEvent> {
@@ -172,6 +178,7 @@ export class KvClient {
 
   /** Executes a transaction: compares keys, then carries out one of two lists of steps. All its changes have one revision. */
   async transaction(request: TransactionRequest, options: CallOptions = {}): Promise<TransactionResult> {
+    refuseIgnored('transaction', options);
     const answer = await this.call('kv.txn', encodeTransaction(request), options);
     return decodeTransactionResult(request, answer);
   }
@@ -181,6 +188,7 @@ export class KvClient {
     range: KeyRange,
     options: CallOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
+    refuseIgnored('deleteRange', options);
     const { results, revision } = await this.transaction({ success: [{ delete: range }] }, options);
     return { deleted: results[0]?.deleted ?? 0, revision };
   }

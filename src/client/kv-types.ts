@@ -63,8 +63,10 @@ export interface WatchEvent {
   readonly previous?: KeyValue | null;
 }
 
-/** Options of a watch. Its deadline applies until the first node accepts the watch; afterwards it continues without one. */
+/** Options of a watch. Its deadline applies until the first node accepts the watch. */
 export interface WatchOptions extends CallOptions {
+  /** A watch that has started throws when no node has served it for this long. Default: no limit. */
+  readonly maxOutageMs?: number;
   /** Called when a node has accepted the watch. `revision` is the newest store revision of that node. */
   readonly onStart?: (node: string, revision: number) => void;
   /**

@@ -74,6 +74,12 @@ export class LeaderFinder {
     return this.#target;
   }
 
+  /** Asks the leader for the members, however recent the last list is. */
+  refreshMembers(): void {
+    this.#learnedAt = Number.NEGATIVE_INFINITY;
+    this.#learnFromTarget();
+  }
+
   /** Reasons why the client's last search found no leader; empty if it found one. */
   get troubles(): readonly string[] {
     return this.#troubles;
@@ -89,7 +95,11 @@ export class LeaderFinder {
    * the client's token.
    */
   async locate(deadline: ClientCallDeadline): Promise<NodeEndpoint | null> {
-    for (let pauseMs = FIRST_PAUSE_MS; deadline.remainingMs > 0; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+    for (
+      let pauseMs = FIRST_PAUSE_MS;
+      deadline.remainingMs > 0 && !this.#pool.closed;
+      pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+    ) {
       if (this.#target !== null) return this.#target;
       const survey = await deadline.within(this.#ask());
       if (this.#target !== null) return this.#target;

@@ -3,6 +3,7 @@
  * them without the schemas.
  */
 import type { RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
+import { invalidInput, refuseUnknown } from './strict-input.ts';
 import type {
   ExpectedOperand,
   KeyCondition,
@@ -24,9 +25,19 @@ const NUMBER_TARGETS = {
   lease: 'lease',
 } as const;
 
-export function encodeTransaction({ compare = [], failure = [], success = [] }: TransactionRequest): WireTransaction {
+const RELATIONS = { not: 'not-equal', above: 'greater', below: 'less' } as const;
+const CONDITION_FIELDS = ['key', 'exists', 'value', ...Object.keys(NUMBER_TARGETS)];
+const STEP_FIELDS = { put: ['put', 'value', 'lease'], get: ['get'], range: ['range'], delete: ['delete'] } as const;
+
+type LeaseInput = number | { readonly id: number } | undefined;
+
+/** Throws INVALID_PARAMS for a field that the JSON-RPC form would not carry. Its schema checks the rest. */
+export function encodeTransaction(request: TransactionRequest): WireTransaction {
+  refuseUnknown('a transaction', request, ['compare', 'success', 'failure']);
+  const { compare = [], failure = [], success = [] } = request;
+  if (![compare, success, failure].every(Array.isArray)) throw invalidInput('compare, success and failure must be arrays');
   return {
-    compare: compare.flatMap(({ key, ...condition }) => encodeCondition(key, condition)),
+    compare: compare.flatMap(encodeCondition),
     success: success.map(encodeStep),
     failure: failure.map(encodeStep),
   };
@@ -40,37 +51,49 @@ export function decodeTransactionResult(
   return { succeeded, revision, results: results.map((result, at) => decodeStepResult(steps[at], result)) };
 }
 
-function encodeCondition(key: string, { exists, value, ...numbers }: KeyCondition): WireComparison[] {
+export function encodeLease(lease: LeaseInput): { readonly lease?: number } {
+  if (lease === undefined) return {};
+  const id = typeof lease === 'number' ? lease : lease?.id;
+  if (id === undefined) throw invalidInput('lease must be a lease or its id; a promise of one needs await');
+  return { lease: id };
+}
+
+function encodeCondition(condition: KeyCondition & { readonly key: string }): WireComparison[] {
+  refuseUnknown('a condition', condition, CONDITION_FIELDS);
+  const { key, exists, value } = condition;
   const comparisons: WireComparison[] = [];
-  if (exists !== undefined) comparisons.push({ key, target: 'version', operand: 0, result: exists ? 'greater' : 'equal' });
-  if (value !== undefined) {
-    const { operand, result } = splitExpectation(value);
-    comparisons.push({ key, target: 'value', result, ...encodeWireValue(operand) });
+  if (exists !== undefined) {
+    if (typeof exists !== 'boolean') throw invalidInput('exists must be true or false');
+    comparisons.push({ key, target: 'version', operand: 0, result: exists ? 'greater' : 'equal' });
   }
+  for (const { operand, result } of relationsOf('value', value))
+    comparisons.push({ key, target: 'value', result, ...encodeWireValue(operand) });
   for (const [name, target] of Object.entries(NUMBER_TARGETS)) {
-    const expected = numbers[name as keyof typeof NUMBER_TARGETS];
-    if (expected !== undefined) comparisons.push({ key, target, ...splitExpectation(expected) });
+    for (const relation of relationsOf(name, condition[name as keyof typeof NUMBER_TARGETS]))
+      comparisons.push({ key, target, ...relation });
   }
   if (comparisons.length === 0) throw new TypeError(`the condition on '${key}' compares nothing`);
   return comparisons;
 }
 
-function splitExpectation<Operand extends number | KvValueInput>(
-  expected: ExpectedOperand<Operand>,
-): { readonly operand: Operand; readonly result: WireComparison['result'] } {
-  if (typeof expected === 'object' && !(expected instanceof Uint8Array)) {
-    if ('not' in expected) return { operand: expected.not, result: 'not-equal' };
-    if ('above' in expected) return { operand: expected.above, result: 'greater' };
-    if ('below' in expected) return { operand: expected.below, result: 'less' };
-  }
-  return { operand: expected as Operand, result: 'equal' };
+function relationsOf<Operand extends number | KvValueInput>(
+  name: string,
+  expected: ExpectedOperand<Operand> | undefined,
+): readonly { readonly operand: Operand; readonly result: WireComparison['result'] }[] {
+  if (expected === undefined) return [];
+  if (typeof expected !== 'object' || ArrayBuffer.isView(expected)) return [{ operand: expected as Operand, result: 'equal' }];
+  refuseUnknown(`the comparison of ${name}`, expected, Object.keys(RELATIONS));
+  const given = Object.entries(expected) as [keyof typeof RELATIONS, Operand][];
+  if (given.length === 0 || given.some(([, operand]) => operand === undefined))
+    throw invalidInput(`the comparison of ${name} lacks an operand`);
+  return given.map(([relation, operand]) => ({ operand, result: RELATIONS[relation] }));
 }
 
 function encodeStep(step: TransactionStep): WireOperation {
-  if ('put' in step) {
-    const lease = typeof step.lease === 'object' ? step.lease.id : step.lease;
-    return { type: 'put', key: step.put, ...encodeWireValue(step.value), ...(lease === undefined ? {} : { lease }) };
-  }
+  const fields = Object.values(STEP_FIELDS).find(([verb]) => verb in Object(step));
+  if (fields === undefined) throw invalidInput(`a step needs one of the fields ${Object.keys(STEP_FIELDS).join(', ')}`);
+  refuseUnknown(`a ${fields[0]} step`, step, fields);
+  if ('put' in step) return { type: 'put', key: step.put, ...encodeWireValue(step.value), ...encodeLease(step.lease) };
   if ('get' in step) return { type: 'range', key: step.get };
   if ('range' in step) return { type: 'range', ...withoutNulls(step.range) };
   return typeof step.delete === 'string'
@@ -80,6 +103,7 @@ function encodeStep(step: TransactionStep): WireOperation {
 
 /** Removes null fields from a transaction step: `RangeQuery` uses null where JSON-RPC omits the field. */
 function withoutNulls(query: object): object {
+  if ('type' in query) throw invalidInput("a range has no field 'type'");
   return Object.fromEntries(Object.entries(query).filter(([, value]) => value !== null && value !== undefined));
 }
 
@@ -98,7 +122,8 @@ export function createCompareAndSwapTransaction(
   key: string,
   expect: KvValueInput | null,
   value: KvValueInput,
+  lease?: LeaseInput,
 ): TransactionRequest {
   const condition = expect === null ? { key, exists: false } : { key, value: convertKvValueToText(expect) };
-  return { compare: [condition], success: [{ put: key, value }], failure: [{ get: key }] };
+  return { compare: [condition], success: [{ put: key, value, ...encodeLease(lease) }], failure: [{ get: key }] };
 }

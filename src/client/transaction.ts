@@ -4,7 +4,7 @@ import type { KvValueInput } from './values.ts';
 
 /**
  * The value or number that a transaction expects: equal to, not equal to, above or below the operand. A plain operand means
- * "equal".
+ * "equal". Several relations may be combined; all must hold.
  */
 export type ExpectedOperand<Operand> =
   | Operand

@@ -13,6 +13,7 @@ import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
  */
 export class ClientWriteSession {
   readonly #open: () => Promise<number>;
+  readonly #isClosed: () => boolean;
   readonly #onFull: () => void;
   readonly #numbers = new SessionNumbers();
   #opening: Promise<void> | null = null;
@@ -23,7 +24,8 @@ export class ClientWriteSession {
    * `open` requests a new write session and resolves to its id, within a deadline of its own. `onFull` is called when too many
    * sequence numbers are open, and may settle a write that is only held for a retry.
    */
-  constructor(open: () => Promise<number>, onFull: () => void = () => {}) {
+  constructor(open: () => Promise<number>, onFull: () => void, isClosed: () => boolean) {
+    this.#isClosed = isClosed;
     this.#open = open;
     this.#onFull = onFull;
   }
@@ -68,7 +70,7 @@ export class ClientWriteSession {
       await deadline.within(this.#opening);
     } catch (error) {
       // The shared attempt to open a write session failed, but this write has time left and tries again.
-      if (error instanceof RpcError && error.kind === 'NO_QUORUM' && deadline.remainingMs > 0) return;
+      if (error instanceof RpcError && error.kind === 'NO_QUORUM' && deadline.remainingMs > 0 && !this.#isClosed()) return;
       throw error;
     }
   }

@@ -17,6 +17,10 @@ class FakeLeaseStore {
     return { id: this.#next, ttlMs };
   }
 
+  async grantLease(ttlMs: number) {
+    return this.grant(ttlMs);
+  }
+
   async keepLeasesAlive(ids: readonly number[]): Promise<readonly (number | null)[]> {
     this.calls.push(ids);
     if (!this.isReachable) throw new RpcError('NO_QUORUM');
@@ -96,6 +100,13 @@ describe('leases that are kept alive', () => {
     expect(leases[0]?.signal.aborted).toBe(true);
     await vi.advanceTimersByTimeAsync(60_000);
     expect(store.calls).toEqual([]);
+  });
+
+  it('sleeps until the renewal of the longest lease', async () => {
+    const { renewer, store } = keepMany(0);
+    await renewer.grant(LIMITS.leaseTtlMostMs, {});
+    for (let timers = 0; timers < 5; timers += 1) await vi.advanceTimersToNextTimerAsync();
+    expect(store.calls).toEqual([[1]]);
   });
 
   it('is given up when the client is closed', () => {

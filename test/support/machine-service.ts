@@ -1,7 +1,7 @@
 /** A store of one node with the real state machine behind the fake service: applies at once, and ends no lease by itself. */
-import { asLogIndex, asTerm, type Revision } from '../../src/base/brand.ts';
+import { asLogIndex, asTerm } from '../../src/base/brand.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
-import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../src/store/kv/commands.ts';
+import type { KvCommand } from '../../src/store/kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
 import { KvStateMachine } from '../../src/store/kv/machine.ts';
 import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';
@@ -27,16 +27,8 @@ export class MachineService extends FakeService {
     }));
   }
 
-  override get(key: string, at: Revision | null): KeyValue | null {
-    return at === null ? this.machine.get(key) : this.machine.getAt(key, at);
-  }
-
-  override range(query: RangeQuery, at: Revision | null): RangeResult {
-    return at === null ? this.machine.range(query) : this.machine.rangeAt(query, at);
-  }
-
-  override revision(): number {
-    return this.machine.revision;
+  override store(): KvStateMachine {
+    return this.machine;
   }
 
   override changes(): ReadonlyRevisionHistory {

@@ -11,7 +11,7 @@ import { type Backend, type Call, isStale, type RouteOptions, routeOf } from '..
 import { isFinal } from '../../client/caller.ts';
 import { describeRetry, isRetryableWriteMethod } from '../../client/exactly-once-writer.ts';
 import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
-import { toWatchEvent } from '../../client/watch.ts';
+import { toWatchEvent } from '../../client/watch/event-buffer.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';

@@ -5,16 +5,12 @@ import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { LeaseLostError, LeaseRenewer } from '../../../client/kept-leases.ts';
-import { listLockOrElectionClaims } from '../../../client/key-queue.ts';
+import { pause } from '../../../base/wait.ts';
+import { LeaseLostError } from '../../../client/kept-leases.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
-import {
-  acquireLockOrElectionName,
-  ClaimTimeoutError,
-  type ElectionWinner,
-  NameElection,
-  type OwnedName,
-} from '../../../client/lock.ts';
+import { listClaims } from '../../../client/lock/claim.ts';
+import { ClaimTimeoutError, Locks, type OwnedName } from '../../../client/lock/locks.ts';
+import { type ElectionWinner, NameElection } from '../../../client/lock/name-election.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandResult, defineCommand } from '../command.ts';
@@ -38,6 +34,7 @@ const PROGRAM: CommandParamSpec = {
 const FLAGS = {
   ttl: ttlFlag('the name is free this long after its owner died').default('10s'),
   deadline: flag.duration('give up waiting after this time (default: never)'),
+  try: flag.switch('do not wait: exit code 4 if the name is taken'),
 };
 
 export const LOCK_COMMAND = defineCommand({
@@ -46,7 +43,12 @@ export const LOCK_COMMAND = defineCommand({
   summary: 'Hold a lock until Ctrl-C, or while a program runs, which is ended when the lock is lost.',
   params: [{ name: 'name', kind: 'text', summary: 'the name of the lock', required: true }, PROGRAM],
   flags: FLAGS,
-  examples: ['lock reports', 'lock reports -- ./write-report.sh', 'lock reports --deadline 10s -- make deploy'],
+  examples: [
+    'lock reports',
+    'lock reports -- ./write-report.sh',
+    'lock reports --deadline 10s -- make deploy',
+    'lock backup --try -- ./backup.sh',
+  ],
   effect: 'changes',
   run: (context, args) => ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
 });
@@ -98,24 +100,12 @@ async function ownName(
     throw new UsageError('programs are run from the command line only', {
       next: `leave with quit, then: raftkv-tui lock ${name} -- COMMAND`,
     });
-  const renewer = new LeaseRenewer(store);
+  const locks = new Locks(store);
   const waiting = new AbortController();
   try {
     void reportOwner(context, store, name, waiting.signal);
-    const owned = await acquireLockOrElectionName(
-      store,
-      async ({ ttlMs, ...options }) => {
-        const sentAt = performance.now();
-        return renewer.keep(await store.grantLease(ttlMs, options), sentAt);
-      },
-      name,
-      value,
-      {
-        ttlMs: args.flags.ttl,
-        ...(args.flags.deadline !== null && { deadlineMs: args.flags.deadline }),
-        signal: context.signal,
-      },
-    );
+    const deadlineMs = args.flags.try ? 0 : (args.flags.deadline ?? Number.POSITIVE_INFINITY);
+    const owned = await locks.acquire(name, value, { ttlMs: args.flags.ttl, deadlineMs, signal: context.signal });
     waiting.abort();
     return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args.rest) : holdUntilStopped(context, name, owned));
   } catch (error) {
@@ -125,22 +115,16 @@ async function ownName(
     throw error;
   } finally {
     waiting.abort();
-    renewer.close();
+    locks.close();
   }
 }
 
 /** Prints which client owns the name of `lock` or `claim`, if the caller has to wait for it longer than a moment. */
 async function reportOwner({ emit }: CommandContext, store: KvClient, name: string, waiting: AbortSignal): Promise<void> {
-  await new Promise<void>((resolve) => {
-    const timer = setTimeout(resolve, SILENT_WAIT_MS);
-    waiting.addEventListener('abort', () => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
+  await pause(SILENT_WAIT_MS, waiting);
   if (waiting.aborted) return;
   try {
-    const { claims } = await listLockOrElectionClaims(store, name, waiting);
+    const { claims } = await listClaims(store, name, { signal: waiting });
     const [owner] = claims;
     if (owner === undefined || claims.length < 2) return;
     const text = `waiting for ${name}: ${formatStoredValue(owner.value)} owns it since rev ${owner.createRevision}`;
@@ -175,11 +159,14 @@ async function runWhileOwned(
   command: readonly string[],
 ): Promise<CommandResult> {
   const env = { RAFTKV_LOCK_NAME: name, RAFTKV_LOCK_KEY: owned.key, RAFTKV_LOCK_TOKEN: String(owned.token) };
-  const programExit = (await runExternalProgram?.(command, { env, signal: owned.signal })) ?? 0;
-  if (owned.signal.aborted) throw owned.signal.reason;
-  // The name is released by revoking its lease. If that fails, the lease expires by itself.
-  await owned.release().catch(() => undefined);
-  return { lines: [], raw: '', json: null, exit: 0, programExit };
+  try {
+    const programExit = (await runExternalProgram?.(command, { env, signal: owned.signal })) ?? 0;
+    owned.signal.throwIfAborted();
+    return { lines: [], raw: '', json: null, exit: 0, programExit };
+  } finally {
+    // If this fails, the lease expires by itself.
+    await owned.release().catch(() => undefined);
+  }
 }
 
 const ownerToJson = (name: string, owner: ElectionWinner | null): object => ({
@@ -191,7 +178,7 @@ const rawOwner = (owner: ElectionWinner | null): string =>
   owner === null ? '\n' : `${formatTsvRow([String(owner.token), owner.value])}\n`;
 
 function electionOf(store: KvClient, name: string): NameElection {
-  return new NameElection(store, () => Promise.reject(new Error('this election is only read')), name);
+  return new NameElection(store, new Locks(store), name);
 }
 
 async function showOwner(context: CommandContext, name: string): Promise<CommandResult> {
@@ -225,7 +212,7 @@ export const LOCKS_COMMAND = defineCommand({
     const store = requireTransactionalStore(context);
     const { signal } = context;
     const name = args.values.get('name');
-    if (name !== undefined) return listClaimsOn(name, (await listLockOrElectionClaims(store, name, signal)).claims);
+    if (name !== undefined) return listClaimsOn(name, (await listClaims(store, name, { signal })).claims);
     const leases = await fetchClusterLeases(context.driver, Number.POSITIVE_INFINITY, { signal });
     const names = leases === null ? [] : await readHeldLocksAndElections(store, leases, { signal });
     const rows = names.map(({ claims, name: owned }) => {

@@ -3,8 +3,8 @@
  * that has leases.
  */
 import { LIMITS } from '../../../base/limits.ts';
-import { listLockOrElectionClaims } from '../../../client/key-queue.ts';
 import type { CallOptions, KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
+import { listClaims } from '../../../client/lock/claim.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 
@@ -94,9 +94,7 @@ export async function readHeldLocksAndElections(
     for (const key of keys) if (key.endsWith(ending)) names.add(key.slice(0, -ending.length));
   }
   const found = await Promise.all(
-    [...names]
-      .sort()
-      .map(async (name) => ({ name, claims: (await listLockOrElectionClaims(store, name, options.signal)).claims })),
+    [...names].sort().map(async (name) => ({ name, claims: (await listClaims(store, name, options)).claims })),
   );
   return found.filter(({ claims }) => claims.length > 0);
 }

@@ -1,25 +1,11 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { ClusterClient } from '../../src/client/client.ts';
-import { LeaseLostError } from '../../src/client/kept-leases.ts';
-import { FakeNode, TOKENS } from '../support/fake-node.ts';
-import { MachineService } from '../support/machine-service.ts';
-
-const closers: (() => Promise<void> | void)[] = [];
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
-
-async function startStore(): Promise<{ service: MachineService; connect: () => ClusterClient }> {
-  const service = new MachineService();
-  const node = await FakeNode.start({ service });
-  closers.push(() => node.stop());
-  const connect = (): ClusterClient => {
-    const client = new ClusterClient({ endpoints: [node.url], token: TOKENS.client });
-    closers.push(() => client.close());
-    return client;
-  };
-  return { service, connect };
-}
+import { once } from 'node:events';
+import { describe, expect, it, vi } from 'vitest';
+import { RpcError } from '../../../src/base/errors.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import type { ClusterClient } from '../../../src/client/client.ts';
+import { LeaseLostError } from '../../../src/client/kept-leases.ts';
+import type { MachineService } from '../../support/machine-service.ts';
+import { startStore } from '../../support/start-store.ts';
 
 /** Resolves when the store has so many claims on `name`. */
 async function untilClaims(service: MachineService, name: string, count: number): Promise<void> {
@@ -109,7 +95,70 @@ describe('a lock', () => {
   });
 });
 
+describe('a lock among other keys and faults', () => {
+  it('neither fails on data below its name nor changes them', async () => {
+    const kv = (await startStore()).connect();
+    await kv.transaction({ success: Array.from({ length: 40 }, (_, i) => ({ put: `orders/${i.toString(16)}`, value: 'data' })) });
+    const { kvs } = await kv.range({});
+    await (await kv.lock('orders')).release();
+    expect((await kv.range({})).kvs).toEqual(kvs);
+  });
+
+  it.each([
+    ['deleted', (kv: ClusterClient, key: string) => kv.delete(key)],
+    ['overwritten', (kv: ClusterClient, key: string) => kv.put(key, 'data')],
+  ])('tells and fences its holder, and passes on, when the claim is %s', async (_, damage) => {
+    const { connect, service } = await startStore();
+    const kv = connect();
+    const first = await connect().lock('report');
+    const next = kv.lock('report');
+    await untilClaims(service, 'report', 2);
+    await Promise.all([once(first.signal, 'abort'), damage(kv, first.key)]);
+    expect(first.signal.reason).toBeInstanceOf(LeaseLostError);
+    expect((await kv.transaction({ compare: [first.fence] })).succeeded).toBe(false);
+    expect((await kv.transaction({ compare: [(await next).fence] })).succeeded).toBe(true);
+  });
+
+  it('is released by close(), which leaves plain leases to expire', async () => {
+    const { connect, service } = await startStore();
+    const kv = connect();
+    const lease = await kv.lease({ ttlMs: 60_000 });
+    const lock = await kv.lock('report');
+    const waiting = kv.lock('report');
+    await untilClaims(service, 'report', 2);
+    kv.close();
+    expect(lock.signal.aborted).toBe(true);
+    await expect(waiting).rejects.toThrow('closed');
+    await untilClaims(service, 'report', 0);
+    expect([...service.machine.leases.keys()]).toEqual([lease.id]);
+  });
+
+  it('goes to exactly one of those that try it at once', async () => {
+    const { connect, service } = await startStore();
+    const tried = await Promise.all([1, 2, 3].map(() => connect().tryLock('report')));
+    expect(tried.filter((lock) => lock !== null)).toHaveLength(1);
+    expect(service.machine.leases.size).toBe(1);
+  });
+
+  it.each([2 ** 31, Number.POSITIVE_INFINITY])('waits through a failed read, with a deadline of %d ms', async (deadlineMs) => {
+    const kv = (await startStore()).connect();
+    vi.spyOn(kv, 'range').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+    expect((await kv.lock('report', { deadlineMs, ttlMs: LIMITS.leaseTtlMostMs })).signal.aborted).toBe(false);
+  });
+});
+
 describe('an election', () => {
+  it('is observed through a compaction, until the client closes', async () => {
+    const kv = (await startStore()).connect();
+    const observer = kv.election('scheduler').observe();
+    await observer.next();
+    await kv.election('scheduler').campaign('a');
+    await kv.compact((await kv.put('other', '')).revision);
+    expect((await observer.next()).value?.value).toBe('a');
+    kv.close();
+    await expect(observer.next()).rejects.toThrow('closed');
+  });
+
   it('tells who leads now, and each change', async () => {
     const { connect } = await startStore();
     const election = connect().election('scheduler');

@@ -1,14 +1,16 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asWallClockTime } from '../../src/base/brand.ts';
-import { RpcError } from '../../src/base/errors.ts';
-import { LIMITS } from '../../src/base/limits.ts';
-import { ClusterClient } from '../../src/client/client.ts';
-import type { NodeConnection, NodeDialOptions } from '../../src/client/connection.ts';
-import type { WatchEvent } from '../../src/client/kv-client.ts';
-import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../../src/store/kv/machine.ts';
-import { KeyWatchRegistry } from '../../src/store/net/api/watches.ts';
-import { parseRpcParams } from '../../src/store/wire/check.ts';
+import { asLogIndex, asNodeId, asWallClockTime } from '../../../src/base/brand.ts';
+import { RpcError } from '../../../src/base/errors.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { isStale } from '../../../src/client/call.ts';
+import { ClusterClient } from '../../../src/client/client.ts';
+import type { NodeConnection, NodeDialOptions } from '../../../src/client/connection.ts';
+import type { WatchEvent, WatchOptions, WatchQuery } from '../../../src/client/kv-client.ts';
+import type { WatchNotice } from '../../../src/client/watch/watch-router.ts';
+import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
+import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KeyWatchRegistry } from '../../../src/store/net/api/watches.ts';
+import { parseRpcParams } from '../../../src/store/wire/check.ts';
 
 /** A node that has applied a part of the common log, and the watches on it. */
 class Node {
@@ -20,6 +22,10 @@ class Node {
   readonly #connections = new Set<{ close(): void }>();
   /** The node crashes after so many notifications, once. */
   noticesUntilCrash = Number.POSITIVE_INFINITY;
+  isDown = false;
+  /** As nodes of 0.2.0: 64 watches a connection, and no progress for a quiet watch. */
+  isOld = false;
+  refusal: RpcError | null = null;
   readonly watches = new KeyWatchRegistry({
     changes: () => this.machine.history,
     onChange: (listener) => {
@@ -46,11 +52,22 @@ class Node {
     this.machine.limitHistory({ changes: 1_000_000, units: 1e9 });
   }
 
+  get connections(): number {
+    return this.#connections.size;
+  }
+
+  kill(): void {
+    this.isDown = true;
+    this.crash();
+  }
+
   crash(): void {
     for (const connection of [...this.#connections]) connection.close();
   }
 
   async dial({ onNotification, onClose }: NodeDialOptions): Promise<NodeConnection> {
+    if (this.isDown) throw new RpcError('NO_QUORUM');
+    let watches = 0;
     const closers: (() => void)[] = [];
     const connection = {
       open: true,
@@ -61,12 +78,20 @@ class Node {
         for (const closer of closers) closer();
         onClose();
       },
-      request: async (method: string, params: object) => this.#answer(socket, method, params),
+      request: async (method: string, params: object) => {
+        if (method === 'kv.watch' && this.refusal !== null) throw this.refusal;
+        if (method === 'kv.watch') watches += 1;
+        if (method === 'kv.unwatch') watches -= 1;
+        if (method === 'kv.watch' && this.isOld && watches > 64) throw new RpcError('OVERLOADED');
+        return this.#answer(socket, method, params);
+      },
     };
     const socket = {
       bufferedBytes: 0,
       toldFeatures: true,
       notify: (method: string, params: object) => {
+        const { events, ended } = params as WatchNotice;
+        if (this.isOld && events.length === 0 && ended === undefined) return true;
         if (connection.open) onNotification(method, structuredClone(params));
         this.noticesUntilCrash -= 1;
         if (this.noticesUntilCrash === 0) this.crash();
@@ -82,7 +107,8 @@ class Node {
     if (method === 'kv.watch') return this.watches.open(socket, parseRpcParams('kv.watch', params));
     if (method === 'kv.unwatch') return { ended: this.watches.close(socket, parseRpcParams('kv.unwatch', params).watch) };
     if (method === 'node.status') return { id: this.id, role: this.id === 'n1' ? 'leader' : 'follower', term: 1 };
-    if (this.id !== 'n1') throw new RpcError('NOT_LEADER', { leader: 'n1', url: 'ws://127.0.0.1/n1' });
+    if (this.id !== 'n1' && !isStale(params)) throw new RpcError('NOT_LEADER', { leader: 'n1', url: 'ws://127.0.0.1/n1' });
+    if (method === 'kv.get') return { kv: this.machine.get(parseRpcParams(method, params).key), revision: this.machine.revision };
     return { kvs: [], count: 0, more: false, revision: this.machine.revision };
   }
 }
@@ -247,5 +273,83 @@ describe('watching with a client', () => {
     const world = fresh();
     expect(() => world.client.watch({ key: '' })).toThrow(RpcError);
     expect(() => world.client.watch({ key: 'a', prefix: 'a' })).toThrow(RpcError);
+  });
+});
+
+describe('a watch that lives long', () => {
+  /** Watches that have started on n3 and were not read yet. */
+  async function startOnN3(world: World, queries: readonly WatchQuery[], options: WatchOptions = {}) {
+    for (const id of ['n1', 'n2']) world.node(id).refusal = new RpcError('NO_QUORUM');
+    const start = (query: WatchQuery) =>
+      new Promise<AsyncIterator<WatchEvent>>((resolve) => {
+        const watch = world.client.watch(query, { ...options, onStart: () => resolve(watch[Symbol.asyncIterator]()) });
+      });
+    const watches = await Promise.all(queries.map(start));
+    for (const node of world.nodes) node.refusal = null;
+    return watches;
+  }
+  const outcomes = (watches: readonly AsyncIterator<WatchEvent>[]) =>
+    Promise.all(
+      watches.map((watch) =>
+        watch.next().then(
+          ({ value }) => value.kv.value,
+          (error: RpcError) => error.kind,
+        ),
+      ),
+    );
+
+  it('after a compaction and the loss of an old node, continues only if it can have missed nothing', async () => {
+    const world = fresh();
+    world.node('n3').isOld = true;
+    for (const key of ['same', 'changed']) world.put(key);
+    const [same, ...others] = await startOnN3(world, [{ key: 'same' }, { key: 'changed' }, { prefix: 'same' }]);
+    world.put('changed', 'missed', world.nodes.slice(0, 2));
+    for (const node of world.nodes) node.forget();
+    world.node('n3').kill();
+    expect(await outcomes(others)).toEqual(['COMPACTED', 'COMPACTED']);
+    await expect.poll(() => world.watches).toBe(1);
+    world.put('same', 'new');
+    expect((await same?.next())?.value.kv.value).toBe('new');
+  });
+
+  it('does not depend on the limit of a connection, and closes the connections that it added', async () => {
+    const world = fresh();
+    for (const node of world.nodes) node.isOld = true;
+    const watches = await startOnN3(world, Array(200).fill({ key: 'k' }));
+    world.node('n3').kill();
+    world.put('k', 'new');
+    expect(await outcomes(watches)).toEqual(Array(200).fill('new'));
+    for (const watch of watches) await watch.return?.();
+    expect([world.watches, ...world.nodes.map(({ connections }) => connections)]).toEqual([0, 1, 1, 0]);
+  });
+
+  it('leaves a node that stays connected and applies nothing', async () => {
+    const world = fresh();
+    const watches = await startOnN3(world, [{ key: 'k' }]);
+    world.put('k', 'new', world.nodes.slice(0, 2));
+    expect(await outcomes(watches)).toEqual(['new']);
+  });
+
+  it('continues although one address refuses its token, and ends when all that answer do', async () => {
+    const world = fresh();
+    const watches = await startOnN3(world, [{ key: 'k' }]);
+    world.node('n1').refusal = new RpcError('UNAUTHENTICATED');
+    world.node('n3').kill();
+    world.put('k', 'new');
+    expect(await outcomes(watches)).toEqual(['new']);
+    world.node('n2').kill();
+    expect(await outcomes(watches)).toEqual(['UNAUTHENTICATED']);
+  });
+
+  it('ends after the outage that its caller allows', async () => {
+    const world = fresh();
+    const watches = await startOnN3(world, [{ key: 'k' }], { maxOutageMs: 50 });
+    for (const node of world.nodes) node.kill();
+    expect(await outcomes(watches)).toEqual(['NO_QUORUM']);
+  });
+
+  it('ends with the error of its callback', async () => {
+    const watch = fresh().client.watch({ key: 'k' }, { onStart: () => expect.fail('in onStart') });
+    await expect(watch[Symbol.asyncIterator]().next()).rejects.toThrow('in onStart');
   });
 });

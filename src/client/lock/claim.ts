@@ -1,0 +1,110 @@
+/**
+ * A claim on the name of a lock or election, as in etcd's `concurrency` package: a key `NAME/<lease id in hex>` that is attached
+ * to this lease. The oldest claim owns the name. Clients of all releases share this layout, so it cannot move away from the
+ * user's keys. A claim waits only for the one before it, so a release wakes one process.
+ */
+import { isTransient, RpcError } from '../../base/errors.ts';
+import { pause } from '../../base/wait.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import { type KeptLease, LeaseLostError } from '../kept-leases.ts';
+import type { KvClient } from '../kv-client.ts';
+import type { CallOptions } from '../kv-types.ts';
+import { readRangePages, retryReadWhenCompacted } from '../range-pages.ts';
+import type { KvValueInput } from '../values.ts';
+
+export type Claim = Pick<KeyValue, 'key' | 'createRevision' | 'lease'>;
+
+const RETRY_MS = 200;
+
+const claimKey = (name: string, lease: number): string => `${name}/${lease.toString(16)}`;
+
+/** Other keys have the same prefix: the user's data, and claims on names such as `jobs/5`. */
+export function isClaimOn(name: string, { key, lease }: Claim): boolean {
+  return lease !== undefined && key === claimKey(name, lease);
+}
+
+function isIntact(claim: Claim, stored: Claim | null): boolean {
+  return stored?.createRevision === claim.createRevision && stored.lease === claim.lease;
+}
+
+/** Null if the user's data occupy the key of this lease. Safe to repeat. */
+export async function putClaim(
+  kv: KvClient,
+  name: string,
+  value: KvValueInput,
+  lease: KeptLease,
+  signal: AbortSignal,
+): Promise<Claim | null> {
+  const key = claimKey(name, lease.id);
+  const read = { range: { prefix: key, limit: 1, keysOnly: true } };
+  const request = { compare: [{ key, exists: false }], success: [{ put: key, value, lease }, read], failure: [read] };
+  const stored = (await kv.transaction(request, { signal })).results.at(-1)?.kvs?.[0];
+  return stored?.lease === lease.id ? stored : null;
+}
+
+/** The claims on a name, the owner's first. */
+export function listClaims(
+  kv: Pick<KvClient, 'range'>,
+  name: string,
+  { keysOnly = false, ...options }: CallOptions & { readonly keysOnly?: boolean } = {},
+): Promise<{ readonly claims: readonly KeyValue[]; readonly revision: number }> {
+  return retryReadWhenCompacted(async () => {
+    const claims: KeyValue[] = [];
+    let revision = 0;
+    // Only keys that continue with a hexadecimal digit can be claims.
+    for await (const page of readRangePages(kv, { start: `${name}/1`, end: `${name}/g`, keysOnly }, options)) {
+      claims.push(...page.kvs.filter((each) => isClaimOn(name, each)));
+      revision = page.revision;
+    }
+    return { claims: claims.sort((one, other) => one.createRevision - other.createRevision), revision };
+  });
+}
+
+/** The claim just before `claim`, with the revision at which it was read. Null if `claim` owns the name. */
+export async function findPrevious(
+  kv: KvClient,
+  name: string,
+  claim: Claim,
+  signal: AbortSignal,
+): Promise<{ readonly claim: Claim; readonly revision: number } | null> {
+  const { claims, revision } = await listClaims(kv, name, { keysOnly: true, signal });
+  const place = claims.findIndex((each) => isIntact(claim, each));
+  if (place < 0) throw new LeaseLostError(lossOf(claim));
+  const previous = claims[place - 1];
+  return previous === undefined ? null : { claim: previous, revision };
+}
+
+export function lossOf({ key }: Claim): string {
+  return `the claim ${key} has ended: its lease is gone, or its key was deleted or overwritten`;
+}
+
+/** Resolves when a claim that was intact at `revision` is deleted or detached from its lease. */
+export function untilGone(kv: KvClient, claim: Claim, revision: number, signal: AbortSignal): Promise<void> {
+  const { key } = claim;
+  return persist(signal, async (isRetry) => {
+    // A watch that failed may have missed the change.
+    const known = isRetry ? await kv.get(key, { signal }) : { kv: claim, revision };
+    if (!isIntact(claim, known.kv)) return;
+    for await (const event of kv.watch({ key, fromRevision: known.revision + 1 }, { signal })) {
+      if (!isIntact(claim, event.kv)) return;
+    }
+    throw new RpcError('NO_QUORUM', { detail: 'the watch has ended' });
+  });
+}
+
+/** Repeats `attempt` through outages and compactions, until `signal` aborts. */
+export async function persist<T>(signal: AbortSignal, attempt: (isRetry: boolean) => Promise<T>): Promise<T> {
+  for (let isRetry = false; ; isRetry = true) {
+    signal.throwIfAborted();
+    try {
+      return await attempt(isRetry);
+    } catch (error) {
+      if (!isRecoverable(error)) throw error;
+    }
+    await pause(RETRY_MS, signal);
+  }
+}
+
+export function isRecoverable(error: unknown): boolean {
+  return error instanceof RpcError && (isTransient(error) || error.kind === 'COMPACTED');
+}

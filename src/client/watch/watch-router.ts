@@ -1,0 +1,119 @@
+/** Opens watches on nodes and passes each its notifications. A node gets as many connections as its watches need. */
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import { parseRpcResult } from '../../store/wire/check.ts';
+import type { RpcMethodParams, RpcMethodParamsInput } from '../../store/wire/methods.ts';
+import type { NodeConnection } from '../connection.ts';
+import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
+
+export type WatchParams = RpcMethodParamsInput<'kv.watch'>;
+export type WatchNotice = RpcMethodParams<'kv.event'>;
+
+export interface WatchListener {
+  readonly onAccept: (revision: number) => void;
+  readonly onNotice: (notice: WatchNotice) => void;
+  /** The last call. `error` is null after a cancellation. */
+  readonly onEnd: (error: RpcError | null) => void;
+}
+
+/** What nodes of every release accept. */
+const WATCHES_PER_CONNECTION = 64;
+const ACCEPT_MS = 2_000;
+
+/** One connection to `node`. The pool holds one for each endpoint object, so further lanes use copies of it. */
+interface Lane {
+  readonly node: NodeEndpoint;
+  readonly endpoint: NodeEndpoint;
+  readonly listeners: Map<number, WatchListener>;
+}
+
+export const nameOf = (node: NodeEndpoint): string => node.id ?? node.url;
+
+export class WatchRouter {
+  readonly #pool: NodeConnectionPool;
+  readonly #lanes = new Map<NodeEndpoint, Lane>();
+  #lastId = 0;
+
+  constructor(pool: NodeConnectionPool) {
+    this.#pool = pool;
+  }
+
+  /** The nodes that have a watch. */
+  get nodes(): ReadonlySet<NodeEndpoint> {
+    return new Set([...this.#lanes.values()].map(({ node }) => node));
+  }
+
+  /** Returns the function that cancels the watch. */
+  open(node: NodeEndpoint, params: WatchParams, listener: WatchListener): () => void {
+    this.#lastId += 1;
+    const id = this.#lastId;
+    const lane = this.#laneTo(node);
+    lane.listeners.set(id, listener);
+    this.#request(lane, id, params).catch((error: unknown) =>
+      this.#end(lane, id, error instanceof RpcError ? error : lost(node, errorMessageOf(error))),
+    );
+    return () => this.#end(lane, id, null);
+  }
+
+  notice(endpoint: NodeEndpoint, notice: WatchNotice): void {
+    const lane = this.#lanes.get(endpoint);
+    lane?.listeners.get(notice.watch)?.onNotice(notice);
+    if (lane === undefined || notice.ended === undefined) return;
+    const { kind, detail, compactedBelow = 0 } = notice.ended;
+    this.#end(lane, notice.watch, new RpcError(kind, { detail, compactedBelow }));
+  }
+
+  closed(endpoint: NodeEndpoint): void {
+    const lane = this.#lanes.get(endpoint);
+    if (lane !== undefined) this.#endAll(lane, 'the connection was closed');
+  }
+
+  /** Ends all watches on a node. */
+  leave(node: NodeEndpoint, reason: string): void {
+    for (const lane of [...this.#lanes.values()]) if (lane.node === node) this.#endAll(lane, reason);
+  }
+
+  #laneTo(node: NodeEndpoint): Lane {
+    for (const lane of this.#lanes.values()) if (lane.node === node && lane.listeners.size < WATCHES_PER_CONNECTION) return lane;
+    const lane: Lane = { node, endpoint: this.#lanes.has(node) ? { ...node } : node, listeners: new Map() };
+    this.#lanes.set(lane.endpoint, lane);
+    return lane;
+  }
+
+  async #request(lane: Lane, id: number, params: WatchParams): Promise<void> {
+    const connection = await this.#pool.connect(lane.endpoint);
+    if (!lane.listeners.has(id)) return this.#closeIfSpare(lane);
+    const { revision } = parseRpcResult('kv.watch', await connection.request('kv.watch', { ...params, watch: id }, ACCEPT_MS));
+    lane.listeners.get(id)?.onAccept(revision);
+  }
+
+  #endAll(lane: Lane, reason: string): void {
+    for (const id of [...lane.listeners.keys()]) this.#end(lane, id, lost(lane.node, reason));
+  }
+
+  #end(lane: Lane, id: number, error: RpcError | null): void {
+    const listener = lane.listeners.get(id);
+    if (listener === undefined) return;
+    lane.listeners.delete(id);
+    if (lane.listeners.size === 0) this.#lanes.delete(lane.endpoint);
+    // Also after a timeout: the node may have started the watch.
+    unwatch(this.#pool.current(lane.endpoint), id);
+    this.#closeIfSpare(lane);
+    listener.onEnd(error);
+  }
+
+  #closeIfSpare({ endpoint, listeners, node }: Lane): void {
+    if (listeners.size === 0 && endpoint !== node) this.#pool.current(endpoint)?.close();
+  }
+}
+
+function unwatch(connection: NodeConnection | null, watch: number): void {
+  connection?.request('kv.unwatch', { watch }, ACCEPT_MS).catch((error: unknown) => {
+    // The watch would keep its place on the connection.
+    if (error instanceof RpcError && error.kind === 'OVERLOADED') setTimeout(unwatch, ACCEPT_MS, connection, watch).unref();
+  });
+}
+
+function lost(node: NodeEndpoint, reason: string): RpcError {
+  return new RpcError('NO_QUORUM', { detail: `${nameOf(node)}: ${reason}` });
+}

@@ -1,0 +1,183 @@
+/** One watch. It moves from node to node, and delivers each change once and in order or ends with an error. */
+import { isTransient, RpcError } from '../../base/errors.ts';
+import { pause } from '../../base/wait.ts';
+import type { NodeEndpoint } from '../connection-pool.ts';
+import { onAbort } from '../deadline.ts';
+import type { KvClient } from '../kv-client.ts';
+import type { CallOptions, WatchEvent, WatchOptions } from '../kv-types.ts';
+import { EventBuffer } from './event-buffer.ts';
+import { nameOf, type WatchParams, type WatchRouter } from './watch-router.ts';
+
+export interface WatchHost {
+  readonly kv: Pick<KvClient, 'get'>;
+  readonly router: WatchRouter;
+  readonly endpoints: () => readonly NodeEndpoint[];
+  /** A revision that includes every acknowledged write, and none that this client makes later. */
+  readonly startRevision: (options: CallOptions) => Promise<number>;
+}
+
+type Options = WatchOptions & { readonly deadlineMs: number };
+
+const FIRST_PAUSE_MS = 20;
+const LONGEST_PAUSE_MS = 500;
+/** Longer than a burst of calls: the nodes then have too many watches. */
+const MAX_OVERLOAD_MS = 10_000;
+const DONE = { done: true, value: undefined } as const;
+
+export class Watch implements AsyncIterableIterator<WatchEvent> {
+  /** Resolves when no further event will be received. */
+  readonly ended: Promise<void>;
+  readonly #host: WatchHost;
+  readonly #params: WatchParams;
+  readonly #options: Options;
+  readonly #buffer = new EventBuffer();
+  readonly #end = new AbortController();
+  #changed = Promise.withResolvers<void>();
+  #hasStarted = false;
+  #isCancelled = false;
+  /** When a node last served the watch, and since when nodes have answered that they have no room for it. */
+  #servedAt = performance.now();
+  #overloadedAt: number | null = null;
+  /** An error that a retry does not fix. Each other node gets one attempt to continue from revision `next`. */
+  #refusal: { readonly error: RpcError; readonly next: number; readonly tried: Set<NodeEndpoint> } | null = null;
+
+  constructor(host: WatchHost, params: WatchParams, options: Options) {
+    this.#host = host;
+    this.#params = params;
+    this.#options = options;
+    const stopListening = onAbort(options.signal, () => void this.return());
+    this.ended = this.#run()
+      .catch((error: unknown) => this.fail(error))
+      .finally(stopListening);
+  }
+
+  /** Throws the error that ended the watch after all earlier events were returned. */
+  async next(): Promise<IteratorResult<WatchEvent, undefined>> {
+    while (this.#buffer.isEmpty && !this.#end.signal.aborted) await this.#changed.promise;
+    if (this.#isCancelled || this.#options.signal?.aborted) return DONE;
+    const value = this.#buffer.take();
+    if (value === undefined) return this.throw(this.#end.signal.reason);
+    if (this.#buffer.isEmpty) this.#wake();
+    return { done: false, value };
+  }
+
+  async return(): Promise<typeof DONE> {
+    this.#isCancelled = true;
+    this.fail(null);
+    return DONE;
+  }
+
+  async throw(error: unknown): Promise<never> {
+    await this.return();
+    throw error;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  fail(error: unknown): void {
+    this.#end.abort(error);
+    this.#wake();
+  }
+
+  #wake(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  async #run(): Promise<void> {
+    const { endpoints, startRevision } = this.#host;
+    const { signal } = this.#end;
+    this.#buffer.next = this.#params.fromRevision ?? (await startRevision({ deadlineMs: this.#options.deadlineMs, signal })) + 1;
+    // A random first node spreads the watches over the cluster.
+    let turn = Math.floor(Math.random() * endpoints().length);
+    while (!signal.aborted) {
+      const node = endpoints()[turn % endpoints().length];
+      if (node === undefined) throw new RpcError('NO_QUORUM', { detail: 'the client knows no node' });
+      const error = await this.#receiveFrom(node);
+      if (error === null) {
+        while (!this.#buffer.isEmpty && !signal.aborted) await this.#changed.promise;
+        this.#servedAt = performance.now();
+        continue;
+      }
+      await this.#checkRefusal(node, error);
+      this.#checkTime(error);
+      if (!signal.aborted) this.#options.onTrouble?.(error, this.#buffer.next - 1);
+      turn += 1;
+      const pauseMs = Math.min(FIRST_PAUSE_MS + (performance.now() - this.#servedAt) / 2, LONGEST_PAUSE_MS);
+      await pause(pauseMs * (0.5 + Math.random() / 2), signal);
+    }
+  }
+
+  /** Resolves with the node's failure, or with null when the watch has ended or its buffer is full. */
+  async #receiveFrom(node: NodeEndpoint): Promise<RpcError | null> {
+    const { promise, resolve } = Promise.withResolvers<RpcError | null>();
+    let isAccepted = false;
+    const leaveIfFull = (): void => {
+      if (isAccepted && this.#buffer.isFull) cancel();
+    };
+    const params = { ...this.#params, fromRevision: this.#buffer.resume() };
+    const cancel = this.#host.router.open(node, params, {
+      onAccept: (revision) => {
+        isAccepted = true;
+        this.#started(node, revision);
+        leaveIfFull();
+      },
+      onNotice: (notice) => {
+        this.#buffer.add(notice);
+        this.#wake();
+        leaveIfFull();
+      },
+      onEnd: resolve,
+    });
+    const error = await promise.finally(onAbort(this.#end.signal, cancel));
+    if (isAccepted) this.#servedAt = performance.now();
+    return error;
+  }
+
+  #started(node: NodeEndpoint, revision: number): void {
+    this.#hasStarted = true;
+    this.#overloadedAt = null;
+    // A node that is behind accepts a revision which the others have compacted, and may never deliver it.
+    if (this.#refusal?.error.kind !== 'COMPACTED') this.#refusal = null;
+    try {
+      this.#options.onStart?.(nameOf(node), revision);
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  async #checkRefusal(node: NodeEndpoint, error: RpcError): Promise<void> {
+    const { next } = this.#buffer;
+    if (this.#refusal?.next !== next) this.#refusal = isTransient(error) ? null : { error, next, tried: new Set() };
+    if (this.#refusal === null) return;
+    const { error: refusal, tried } = this.#refusal;
+    tried.add(node);
+    if (this.#host.endpoints().every((each) => tried.has(each)) && !(await this.#skipUnchanged(refusal))) throw refusal;
+  }
+
+  /** A single key that still has the version which was last reported has missed nothing in the compacted revisions. */
+  async #skipUnchanged({ kind }: RpcError): Promise<boolean> {
+    const { key } = this.#params;
+    if (kind !== 'COMPACTED' || key === undefined || !this.#hasStarted) return false;
+    const found = await this.#host.kv.get(key, { signal: this.#end.signal }).catch(() => null);
+    if (!found?.kv || found.kv.modRevision >= this.#buffer.next || found.revision < this.#buffer.next) return false;
+    this.#buffer.next = found.revision + 1;
+    return true;
+  }
+
+  #checkTime(error: RpcError): void {
+    const { deadlineMs, maxOutageMs = Number.POSITIVE_INFINITY } = this.#options;
+    const now = performance.now();
+    if (now - this.#servedAt >= (this.#hasStarted ? maxOutageMs : deadlineMs)) throw this.#refusal?.error ?? definite(error);
+    if (error.kind !== 'OVERLOADED') return;
+    this.#overloadedAt ??= now;
+    if (now - this.#overloadedAt >= MAX_OVERLOAD_MS) throw error;
+  }
+}
+
+/** A watch changes nothing, also when its request got no response. */
+function definite(error: RpcError): RpcError {
+  return error.outcome === 'definite' ? error : new RpcError('NO_QUORUM', { detail: 'no node accepted the watch in time' });
+}

@@ -1,0 +1,100 @@
+/**
+ * The watches of one client. While it has any, it checks their nodes in the background: a node can keep its connection open
+ * and still apply nothing, and an idle client would not learn of new members before all those it knows are gone.
+ */
+import { RpcError } from '../../base/errors.ts';
+import { pause } from '../../base/wait.ts';
+import { parseRpcResult } from '../../store/wire/check.ts';
+import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
+import type { KvClient } from '../kv-client.ts';
+import type { CallOptions, WatchEvent, WatchOptions } from '../kv-types.ts';
+import type { LeaderFinder } from '../leader-finder.ts';
+import { Watch, type WatchHost } from './watch.ts';
+import { type WatchParams, WatchRouter } from './watch-router.ts';
+
+const CHECK_MS = 2_000;
+/** The cheapest read that tells the revision, on nodes of every release. */
+const REVISION_QUERY = { prefix: ' ', countOnly: true } as const;
+
+export class Watches {
+  readonly router: WatchRouter;
+  readonly #kv: Pick<KvClient, 'get' | 'range'>;
+  readonly #pool: NodeConnectionPool;
+  readonly #finder: LeaderFinder;
+  readonly #host: WatchHost;
+  readonly #open = new Set<Watch>();
+  #starting: Promise<void> | null = null;
+  #checks = new AbortController();
+
+  constructor(kv: Pick<KvClient, 'get' | 'range'>, pool: NodeConnectionPool, finder: LeaderFinder) {
+    this.router = new WatchRouter(pool);
+    this.#kv = kv;
+    this.#pool = pool;
+    this.#finder = finder;
+    this.#host = { kv, router: this.router, endpoints: () => finder.endpoints, startRevision: (options) => this.#start(options) };
+  }
+
+  /** Pending while a watch reads its first revision. A write waits for it, or the watch could begin after that write. */
+  get starting(): Promise<void> | null {
+    return this.#starting;
+  }
+
+  open(params: WatchParams, options: WatchOptions & { readonly deadlineMs: number }): AsyncIterable<WatchEvent> {
+    const watch = new Watch(this.#host, params, options);
+    if (this.#open.size === 0) {
+      this.#checks = new AbortController();
+      void this.#checkNodes(this.#checks.signal);
+    }
+    this.#open.add(watch);
+    void watch.ended.then(() => {
+      this.#open.delete(watch);
+      if (this.#open.size === 0) this.#checks.abort();
+    });
+    if (this.#pool.closed) this.close();
+    return watch;
+  }
+
+  close(): void {
+    for (const watch of this.#open) watch.fail(new RpcError('NO_QUORUM', { detail: 'the client is closed' }));
+  }
+
+  #start(options: CallOptions): Promise<number> {
+    const revision = this.#committedRevision(options);
+    const starting = Promise.allSettled([this.#starting, revision]).then(() => {
+      if (this.#starting === starting) this.#starting = null;
+    });
+    this.#starting = starting;
+    return revision;
+  }
+
+  /** Leaves each node that was behind the cluster at one check and has not advanced by the next. */
+  async #checkNodes(signal: AbortSignal): Promise<void> {
+    let behind = new Map<NodeEndpoint, number>();
+    for (await pause(CHECK_MS, signal); !signal.aborted; await pause(CHECK_MS, signal)) {
+      const committed = await this.#committedRevision({ deadlineMs: CHECK_MS, signal }).catch(() => 0);
+      this.#finder.refreshMembers();
+      const applied = await Promise.all(
+        [...this.router.nodes].map(async (node) => [node, await this.#revisionOf(node)] as const),
+      );
+      for (const [node, revision] of applied) {
+        if (behind.get(node) === revision) this.router.leave(node, 'it does not keep up with the cluster');
+      }
+      behind = new Map(applied.filter(([, revision]) => revision < committed));
+    }
+  }
+
+  async #committedRevision(options: CallOptions): Promise<number> {
+    return (await this.#kv.range(REVISION_QUERY, { ...options, readFrom: 'leader' })).revision;
+  }
+
+  /** 0 if the node does not answer. */
+  async #revisionOf(node: NodeEndpoint): Promise<number> {
+    try {
+      const connection = await this.#pool.connect(node);
+      const answer = await connection.request('kv.range', { ...REVISION_QUERY, consistency: 'stale' }, CHECK_MS);
+      return parseRpcResult('kv.range', answer).revision;
+    } catch {
+      return 0;
+    }
+  }
+}
