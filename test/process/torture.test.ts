@@ -59,6 +59,23 @@ describe('torture', () => {
     expect(readdirSync(folder).toSorted()).toEqual(['events.ndjson', 'history.ndjson', 'report.json', 'report.txt']);
   });
 
+  it('holds watches and locks through compactions and the replacement of every member', async () => {
+    const { out } = await torture([
+      '--seconds',
+      '1',
+      '--nodes',
+      '3',
+      '--seed',
+      '1',
+      '--faults',
+      'kill-leader,add-node,remove-node',
+      '--json',
+    ]);
+    const { longLived, ...report } = JSON.parse(out);
+    expect(report, out).toMatchObject({ verdict: 'kept', membersReplaced: 3 });
+    expect(Math.min(longLived.events, longLived.handovers, longLived.compactions)).toBeGreaterThan(2);
+  });
+
   it('heals, stops the nodes and says what it knows when it is interrupted', async () => {
     let told = false;
     const { exit, out } = await torture(['--nodes', '3', '--faults', 'pause', '--keep'], (line) => {
@@ -83,6 +100,7 @@ describe('torture', () => {
     try {
       const result = await new TortureRunner({
         driver: cluster.driver,
+        connect: cluster.connect,
         clients: cluster.clients.map(forgetful),
         options: { seed: 1, seconds: 1, kinds: ['transfer'], perSecond: 200, minPerSecond: 10 },
         onOperation: (operation) => records.add(operation),
@@ -108,6 +126,7 @@ describe('torture', () => {
       await cluster.driver.kv.put('canary', 'sings');
       const result = await new TortureRunner({
         driver: cluster.driver,
+        connect: cluster.connect,
         clients: cluster.clients,
         options: { seed: 1, seconds: 60, kinds: ['transfer'], perSecond: 200, minPerSecond: 10 },
         onOperation: () => {},

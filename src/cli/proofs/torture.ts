@@ -76,13 +76,13 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
 /** Runs the torture test and writes its report to the run's folder. */
 async function runRecorded(
   wanted: Wanted,
-  { driver, clients }: TortureCluster,
+  { driver, clients, connect }: TortureCluster,
   folder: string,
   looker: Pick<TortureRunContext, 'onProgress' | 'signal'>,
 ): Promise<CompletedTortureRun> {
   const records = await TortureResultWriter.open(folder);
   const onOperation = (operation: RecordedOperation): void => records.add(operation);
-  const result = await new TortureRunner({ driver, clients, options: wanted, onOperation, ...looker }).run();
+  const result = await new TortureRunner({ driver, clients, connect, options: wanted, onOperation, ...looker }).run();
   const report = createTortureReport(result);
   const lines = reportLines(report, result, wanted, folder);
   await records.finish(result, report, lines);

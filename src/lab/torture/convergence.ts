@@ -8,7 +8,11 @@ import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
  * The first reason why the cluster has not converged after a torture test's faults: a node is down, has different data, or has
  * not applied `index`. Null if all nodes have converged.
  */
-export function findConvergenceObstacle({ nodes, leader }: ClusterStatus, index: number): string | null {
+export function findConvergenceObstacle(status: ClusterStatus, index: number): string | null {
+  return findNodeBehind(status, index) ?? findOpenMemberChange(status);
+}
+
+export function findNodeBehind({ nodes, leader }: ClusterStatus, index: number): string | null {
   if (leader === null) return 'nobody leads';
   for (const { id, state, status } of nodes) {
     if (state !== 'up') return `${id} is ${state}`;
@@ -18,6 +22,10 @@ export function findConvergenceObstacle({ nodes, leader }: ClusterStatus, index:
     if (status.leader !== leader) return `${id} does not follow ${leader}`;
     if (status.appliedIndex < index) return `${id} has applied ${status.appliedIndex} of ${index}`;
   }
+  return null;
+}
+
+function findOpenMemberChange({ nodes, leader }: ClusterStatus): string | null {
   const members = nodes.find(({ id }) => id === leader)?.status?.configuration;
   if (members !== undefined && members.outgoing.length > 0) return 'a change of the members is not complete';
   const [learner] = members?.learners ?? [];

@@ -15,6 +15,8 @@ import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 export interface TortureCluster {
   readonly driver: ClusterDriver;
   readonly clients: readonly KvClient[];
+  /** A new client that knows the first members. The caller closes it. */
+  readonly connect: () => ClusterClient;
   /** Folder with the data and log files of the torture test's cluster. */
   readonly home: string;
   /** Stops the nodes of the torture test's cluster. Deletes their data unless `keep` is true. */
@@ -41,13 +43,15 @@ export async function startTortureCluster(folder: string, nodes: number, clients
   const { dir, file, hold } = await startCluster({ home, name: NAME, count: nodes, ...options });
   const driver = await openLocalCluster(NAME, { home, ...(hold ?? {}) });
   const token = await readAccessToken(dir, 'client');
+  const connect = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   // Each client of the torture test has its own connection, like a separate program, so that a waiting client does not block the
   // others.
-  const own = Array.from({ length: clients }, () => new ClusterClient({ endpoints: file.nodes, token }));
+  const own = Array.from({ length: clients }, connect);
   await driver.refresh(1_000);
   return {
     driver,
     clients: own,
+    connect,
     home,
     end: async (keep) => {
       for (const client of own) client.close();

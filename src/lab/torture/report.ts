@@ -1,6 +1,7 @@
 /** Builds the report of a torture run: requirements, measurements and verdict. */
 import type { InvariantCheckResult } from '../../ops/cluster/driver.ts';
 import { LEADER_DEPOSING_TORTURE_FAULTS, type TortureFaultKind } from './kinds.ts';
+import type { LongLivedCounts } from './long-lived.ts';
 import type { TortureEpochReport, TortureVerdict } from './progress.ts';
 import type { TortureResult } from './result.ts';
 
@@ -37,6 +38,9 @@ export interface TortureReport {
   /** Number of times that each Raft invariant was checked during the torture run. */
   readonly promises: Readonly<Partial<Record<InvariantCheckResult['id'], number>>>;
   readonly histories: number;
+  readonly longLived: Readonly<LongLivedCounts>;
+  /** How many of the first members are gone at the end. */
+  readonly membersReplaced: number;
   readonly equalState: boolean;
   readonly epochs: readonly TortureEpochReport[];
 }
@@ -81,6 +85,8 @@ export function createTortureReport(result: TortureResult): TortureReport {
     snapshots: result.snapshots,
     promises: Object.fromEntries(result.promises.map(({ id, checked }) => [id, checked])),
     histories: epochs.length,
+    longLived: result.longLived,
+    membersReplaced: result.membersReplaced,
     equalState: result.equalState,
     epochs,
   };
@@ -134,7 +140,7 @@ function sum(counts: readonly number[]): number {
 
 /** The report of a torture run as table rows of names and values. */
 export function tortureReportRows(report: TortureReport): readonly (readonly [string, string])[] {
-  const { slowestRecovery, slowestConvergence } = report;
+  const { slowestRecovery, slowestConvergence, longLived } = report;
   const kinds = Object.entries(report.faults);
   const count = sum(kinds.map(([, times]) => times));
   const counts = Object.values(report.promises);
@@ -161,6 +167,10 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
       `${report.histories} checked, ${report.epochs.filter(({ verdict }) => verdict === 'linearizable').length} linearizable`,
     ],
     ['live invariants', `${counts.filter((times) => times > 0).length} of ${counts.length} compared, ${sum(counts)} times`],
+    [
+      'watches and locks',
+      `${longLived.events} events, ${longLived.watchErrors} watches ended, ${longLived.handovers} locks handed on`,
+    ],
     ['state', report.equalState ? 'equal on all nodes' : 'not compared, or not equal'],
     ['verdict', TORTURE_VERDICT_TEXTS[report.verdict]],
   ];

@@ -2,6 +2,7 @@
 import type { ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
 import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
 import type { TortureFaultKind } from './kinds.ts';
+import type { LongLivedCounts } from './long-lived.ts';
 import type { TortureEpochReport } from './progress.ts';
 
 export interface TortureOptions {
@@ -39,6 +40,9 @@ export interface TortureResult {
   readonly snapshots: { readonly taken: number; readonly installed: number };
   /** Results of checking the Raft invariants on the status reports of all nodes throughout the torture run. */
   readonly promises: readonly InvariantCheckResult[];
+  readonly longLived: Readonly<LongLivedCounts>;
+  /** How many of the first members are gone at the end. */
+  readonly membersReplaced: number;
   readonly equalState: boolean;
   readonly events: readonly ClusterEvent[];
 }

@@ -1,4 +1,6 @@
 import type { NodeId } from '../../base/brand.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { pause, poll } from '../../base/wait.ts';
 import type { RecordedOperation } from '../../check/history.ts';
@@ -20,6 +22,7 @@ import {
 } from './final-values.ts';
 import { MAX_TORTURE_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
+import { LongLivedClients } from './long-lived.ts';
 import { TortureOperationRateMeter } from './meter.ts';
 import type { TortureEpochReport, TortureFaultResult, TorturePhase } from './progress.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
@@ -50,6 +53,8 @@ export class TortureRunner {
   readonly #meter = new TortureOperationRateMeter();
   readonly #watcher: TortureClusterObserver;
   readonly #recorder: OperationRecorder;
+  readonly #longLived: LongLivedClients;
+  readonly #firstMembers: readonly NodeId[];
   readonly #startedAt = performance.now();
   /** Time (`performance.now()`) by which all leases of the torture test's completed epochs have expired. */
   #leasesEndBy = 0;
@@ -68,6 +73,8 @@ export class TortureRunner {
 
   constructor(parts: TortureRunContext) {
     this.#parts = parts;
+    this.#longLived = new LongLivedClients(parts.connect);
+    this.#firstMembers = this.#members;
     this.#watcher = new TortureClusterObserver(parts.driver);
     this.#recorder = new OperationRecorder((operation) => {
       this.#operations.push(operation);
@@ -80,15 +87,18 @@ export class TortureRunner {
     const { options, driver } = this.#parts;
     const ticking = setInterval(() => this.#tell(), 200);
     try {
+      await this.#checkLongLived('the start');
       for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
         await this.#runEpoch(planned);
         const isLast = this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
         // The torture test ends early if an invariant was violated or the cluster did not recover: further epochs would show
         // nothing new.
-        if (isLast || this.#aborted || this.#broken.length > 0 || this.#failed.length > 0) break;
+        if (isLast || this.#isOver) break;
       }
+      if (options.kinds.includes('add-node') && options.kinds.includes('remove-node')) await this.#replaceMembers();
       if (!this.#aborted) await this.#lookAtAll();
     } finally {
+      await this.#longLived.stop();
       await driver.act({ type: 'heal', fault: null }).catch(() => null);
       this.#enter('judging');
       await Promise.all(this.#verdicts);
@@ -99,6 +109,14 @@ export class TortureRunner {
       clearInterval(ticking);
     }
     return this.#result();
+  }
+
+  get #members(): readonly NodeId[] {
+    return this.#parts.driver.status().nodes.map(({ id }) => id);
+  }
+
+  get #isOver(): boolean {
+    return this.#aborted || this.#broken.length > 0 || this.#failed.length > 0;
   }
 
   get #aborted(): boolean {
@@ -130,6 +148,7 @@ export class TortureRunner {
       epoch: planned.number,
       onWritten: (written) => this.#parts.driver.noteAcknowledged(written),
     });
+    const stopWork = this.#longLived.work();
     try {
       const rateBefore = await this.#steady();
       this.#enter('fault');
@@ -142,19 +161,42 @@ export class TortureRunner {
       const faults = await Promise.all(injected);
       this.#watcher.endExcuses();
       this.#enter('reading');
-      await load.stop();
+      await Promise.all([load.stop(), stopWork()]);
       this.#leasesEndBy = performance.now() + MAX_TORTURE_LEASE_EXPIRY_MS;
       await this.#settle(planned.number);
       this.#settled.push(...load.leasedKeys.map((key) => ({ key, allowed: [null] })));
+      await this.#checkLongLived(`epoch ${planned.number}`);
       await this.#compareStates(`epoch ${planned.number}`);
       const operations = this.#operations;
       const unknown = operations.filter(({ outcome }) => outcome === 'unknown').length;
       const report = { epoch: planned.number, atMs, faults, holdMs: planned.holdMs, rateBefore: rateBefore ?? 0, rateDuring };
       this.#handToJudge(operations, { ...report, recoveryMs, convergenceMs, operations: operations.length, unknown });
     } finally {
-      await load.stop();
+      await Promise.all([load.stop(), stopWork()]);
     }
     this.#takeBroken();
+  }
+
+  /** Clients cannot be judged in a cluster that has not recovered. */
+  async #checkLongLived(when: string): Promise<void> {
+    if (this.#isOver || this.#isViolated) return;
+    this.#broken.push(...(await this.#longLived.check(this.#parts.signal)).map((text) => `${when}: ${text}`));
+  }
+
+  /** Replaces the first members that are left, so that no address remains which the long-lived clients were given. */
+  async #replaceMembers(): Promise<void> {
+    const add: ClusterAction = { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false };
+    for (const node of this.#firstMembers.filter((id) => this.#members.includes(id))) {
+      const remove: ClusterAction = { type: 'remove-member', node, force: false };
+      for (const action of this.#members.length < LIMITS.maxNodes ? [add, remove] : [remove, add]) {
+        if (this.#isOver) return;
+        this.#enter('fault');
+        this.#excuse(action);
+        const obstacle = await this.#parts.driver.act(action).then(() => this.#becomeLevel(), errorMessageOf);
+        if (obstacle !== null && !this.#aborted) this.#failed.push(`replacing ${node}: ${obstacle}`);
+      }
+    }
+    await this.#checkLongLived('after the replacement of all members');
   }
 
   /**
@@ -389,6 +431,8 @@ export class TortureRunner {
       longestStallMs: this.#watcher.longestStallMs,
       snapshots: this.#watcher.snapshots,
       promises: this.#watcher.promises,
+      longLived: this.#longLived.counts,
+      membersReplaced: this.#firstMembers.filter((id) => !this.#members.includes(id)).length,
       equalState: this.#equalState,
       events: this.#watcher.events,
     };

@@ -136,6 +136,8 @@ const result = (changes: Partial<TortureResult>): TortureResult => ({
   longestStallMs: 41,
   snapshots: { taken: 12, installed: 1 },
   promises: fakeChecks().promises,
+  longLived: { events: 0, watchErrors: 0, handovers: 0, compactions: 0 },
+  membersReplaced: 0,
   equalState: true,
   events: [],
   ...changes,
