@@ -1,51 +1,129 @@
-/** Runs another program for a command, on the same terminal. */
-import { type ChildProcess, spawn } from 'node:child_process';
+/** Runs another program for a command, on the same terminal, and outlives all processes that it starts. */
+import { once } from 'node:events';
 import { constants } from 'node:os';
+import { isatty } from 'node:tty';
+import { errorMessageOf } from '../base/cluster-error.ts';
 import { UsageError } from '../base/usage-error.ts';
+import { pause } from '../base/wait.ts';
+import { trySignal } from '../ops/cluster/processes/process-table.ts';
+import { ProcessTree, type TreeMember } from '../ops/cluster/processes/process-tree.ts';
 
-/** Milliseconds that another program, run by a command, has to end after SIGTERM. Then it is killed. */
-const END_MS = 5_000;
-const FORWARDED: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+/** Time between SIGTERM and SIGKILL. It is shorter after an abort, when the next holder of a lock may already work. */
+const GRACE_MS = 5_000;
+const ABORT_GRACE_MS = 2_000;
+const SCAN_MS = 500;
+const ENDING_SCAN_MS = 50;
+
+/** The signals that end a process by default. Node ignores SIGPIPE and SIGXFSZ, and cannot handle faults such as SIGSEGV. */
+const FATAL: readonly NodeJS.Signals[] = [
+  ...(['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM'] as const),
+  ...(['SIGPROF', 'SIGXCPU', 'SIGABRT', 'SIGTRAP', 'SIGSYS', 'SIGIO', 'SIGPWR', 'SIGSTKFLT'] as const),
+];
+const KEYBOARD: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
 /**
- * Runs another program for a command. Resolves with its exit code as a shell reports it: 128 plus the signal number if a signal
- * ended it.
+ * Resolves when the program and its processes have ended, with its exit code as a shell reports it: 128 plus the signal number
+ * if a signal ended it. `signal` ends them all.
  */
 export async function runExternalProgram(
   [file = '', ...args]: readonly string[],
   { env, signal }: { readonly env: Readonly<Record<string, string>>; readonly signal: AbortSignal },
 ): Promise<number> {
-  const child = spawn(file, args, { stdio: 'inherit', env: { ...process.env, ...env } });
-  const stopForwarding = forwardSignals(child);
-  let timer: NodeJS.Timeout | undefined;
-  const end = (): void => {
-    child.kill('SIGTERM');
-    timer = setTimeout(() => child.kill('SIGKILL'), END_MS);
-  };
-  signal.addEventListener('abort', end, { once: true });
-  if (signal.aborted) end();
+  signal.throwIfAborted();
+  const supervisor = new Supervisor(signal);
+  // Ctrl-Z stops the whole job. Without a terminal, SIGTSTP would stop this process alone.
+  const handled: readonly NodeJS.Signals[] = isatty(0) ? FATAL : [...FATAL, 'SIGTSTP', 'SIGCONT'];
+  for (const name of handled) process.on(name, supervisor.receive);
   try {
-    return await new Promise<number>((resolve, reject) => {
-      child.once('error', (error) => reject(new UsageError(`cannot run ${file}`, { next: error.message })));
-      child.once('exit', (code, endedBy) => resolve(code ?? 128 + (endedBy === null ? 0 : constants.signals[endedBy])));
-    });
+    const tree = await start(file, args, { ...process.env, ...env });
+    await supervisor.outlive(tree);
+    const { exitCode, signalCode } = tree.root;
+    return exitCode ?? 128 + (signalCode === null ? 0 : constants.signals[signalCode]);
   } finally {
-    signal.removeEventListener('abort', end);
-    clearTimeout(timer);
-    stopForwarding();
+    for (const name of handled) process.off(name, supervisor.receive);
+  }
+}
+
+async function start(file: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<ProcessTree> {
+  try {
+    const tree = new ProcessTree(file, args, env);
+    await once(tree.root, 'spawn');
+    return tree;
+  } catch (error) {
+    throw new UsageError(`cannot run ${file}`, { next: errorMessageOf(error) });
   }
 }
 
 /**
- * Forwards signals to the child process, so that this process outlives it. Ctrl-C is not forwarded on a terminal, which
- * sends it to both.
+ * Passes signals on to a tree. The program decides what they mean: it may clean up, reload or ignore Ctrl-C. Once it has ended
+ * after a signal, what is left of the tree is ended too.
  */
-function forwardSignals(child: ChildProcess): () => void {
-  const forward = (name: NodeJS.Signals): void => {
-    if (name !== 'SIGINT' || process.stdin.isTTY !== true) child.kill(name);
+class Supervisor {
+  readonly #abort: AbortSignal;
+  readonly #received: NodeJS.Signals[] = [];
+  #wake = new AbortController();
+  #isSignalled = false;
+  #hasSentTerm = false;
+  #hasReported = false;
+  #killAt = Number.POSITIVE_INFINITY;
+
+  constructor(abort: AbortSignal) {
+    this.#abort = abort;
+    abort.addEventListener('abort', () => this.#wake.abort(), { once: true });
+  }
+
+  readonly receive = (name: NodeJS.Signals): void => {
+    this.#received.push(name);
+    this.#wake.abort();
   };
-  for (const name of FORWARDED) process.on(name, forward);
-  return () => {
-    for (const name of FORWARDED) process.off(name, forward);
-  };
+
+  async outlive(tree: ProcessTree): Promise<void> {
+    tree.root.once('exit', () => this.#wake.abort());
+    for (;;) {
+      this.#wake = new AbortController();
+      const hasExited = !tree.isRootRunning;
+      const members = await tree.members();
+      for (const name of this.#received.splice(0)) this.#forward(name, members);
+      if (this.#abort.aborted) this.#end(members, ABORT_GRACE_MS);
+      else if (hasExited && (this.#isSignalled || tree.root.signalCode !== null)) this.#end(members, GRACE_MS);
+      if (performance.now() >= this.#killAt) signalAll(members, 'SIGKILL');
+      const isEnding = Number.isFinite(this.#killAt);
+      // A program that ends by itself may leave daemons behind.
+      const awaited = members.filter(({ isDetached }) => isEnding || !isDetached);
+      if (hasExited && awaited.length === 0) return;
+      if (hasExited && !isEnding) this.#report(awaited);
+      await pause(isEnding ? ENDING_SCAN_MS : SCAN_MS, this.#wake.signal);
+    }
+  }
+
+  #forward(name: NodeJS.Signals, members: readonly TreeMember[]): void {
+    this.#isSignalled ||= FATAL.includes(name);
+    if (KEYBOARD.includes(name) && isatty(0) && members.some(({ isForeground }) => isForeground)) return;
+    if (name !== 'SIGTERM') signalAll(members, name);
+    else if (this.#hasSentTerm) this.#end(members, GRACE_MS);
+    else this.#terminate(members);
+  }
+
+  #end(members: readonly TreeMember[], graceMs: number): void {
+    if (!this.#hasSentTerm) this.#terminate(members);
+    this.#killAt = Math.min(this.#killAt, performance.now() + graceMs);
+  }
+
+  #terminate(members: readonly TreeMember[]): void {
+    this.#hasSentTerm = true;
+    signalAll(members, 'SIGTERM');
+    // A stopped process handles SIGTERM only after SIGCONT.
+    signalAll(members, 'SIGCONT');
+  }
+
+  #report(members: readonly TreeMember[]): void {
+    if (this.#hasReported) return;
+    this.#hasReported = true;
+    const pids = members.map(({ pid }) => pid).join(', ');
+    process.stderr.write(`waiting for the command's background processes (pid ${pids}); start a daemon with setsid\n`);
+  }
+}
+
+function signalAll(members: readonly TreeMember[], name: NodeJS.Signals): void {
+  for (const { pid } of members) trySignal(pid, name);
 }
