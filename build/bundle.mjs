@@ -13,12 +13,14 @@ import { notingPackages, noticesText } from './notices.mjs';
 
 const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 
-/** The program, the threads that it starts by their file names, and the client that other programs import. */
+/** The program, the threads and processes that it starts by their file names, and the libraries that other programs import. */
 const ENTRIES = {
   'cli/main': 'cli/main.js',
   'cli/proofs/seed-thread': 'cli/proofs/seed-thread.js',
   'ops/cluster/watch/check-thread': 'ops/cluster/watch/check-thread.js',
+  'cli/testing/home-guard': 'cli/testing/home-guard.js',
   client: 'cli/client-library.js',
+  testing: 'cli/testing/testing-library.js',
 };
 
 await build({
@@ -54,8 +56,14 @@ await build({
   output: { dir: DIST, format: 'es', codeSplitting: false },
 });
 
+// The types of `testing` import only those of the client, whose classes must be declared once.
+const testingTypes = readFileSync(`${DIST}cli/testing/testing-library.d.ts`, 'utf8');
+const types = {
+  client: readFileSync(`${DIST}client.d.ts`, 'utf8'),
+  testing: testingTypes.replace(/\.\.\/client-library\.[jt]s/, './client.js'),
+};
 // For `Symbol.asyncDispose`, whatever library the program is compiled against.
-const clientTypes = readFileSync(`${DIST}client.d.ts`, 'utf8');
-writeFileSync(`${DIST}client.d.ts`, `/// <reference lib="esnext.disposable" />\n${clientTypes}`);
+for (const [name, text] of Object.entries(types))
+  writeFileSync(`${DIST}${name}.d.ts`, `/// <reference lib="esnext.disposable" />\n${text}`);
 
 writeFileSync(`${DIST}NOTICES.txt`, noticesText());

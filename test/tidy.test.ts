@@ -217,7 +217,8 @@ describe('the source', () => {
   it('has no file that is never imported', () => {
     // Opened from outside the source: by the launcher, as a thread, by users' programs, by the tests of safety, by recorders of histories, by the writer of docs/protocol.md.
     const entries = new Set([
-      'cli/client-library.ts',
+      'cli/testing/home-guard.ts',
+      'cli/testing/testing-library.ts',
       'cli/main.ts',
       'cli/proofs/seed-thread.ts',
       'ops/cluster/watch/check-thread.ts',

@@ -1,8 +1,8 @@
 /** A copied home never touches its original, and can become a cluster of its own. */
 import { execFileSync } from 'node:child_process';
-import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
@@ -10,20 +10,15 @@ import { listClusters, removeCluster, startCluster } from '../../src/ops/cluster
 import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, Home } from './in-home.ts';
+import { freshHome, type Home } from './in-home.ts';
 
 const home = freshHome();
-const copy = new Home();
+const copy = freshHome();
 
 /** What `cp -a` makes of the home, beside it. */
 function copyHome(): void {
-  execFileSync('cp', ['-a', home.path, copy.path]);
-  home.atEnd(() => copy.clear());
+  execFileSync('cp', ['-a', `${home.path}/.`, copy.path]);
 }
-
-beforeEach(() => {
-  copy.path = `${home.path}-copy`;
-});
 
 async function states(path: string): Promise<readonly string[]> {
   const { dir, file } = await findCluster({ home: path });
@@ -87,8 +82,6 @@ describe.each(['running', 'stopped'])('a copy of a %s cluster', (state) => {
 it('a home that was moved, restored or linked starts as before, and is found while it runs', async () => {
   const { file } = await home.start({ count: 1 });
   await put(home, 'Oslo');
-  await mkdir(copy.path);
-  home.atEnd(() => copy.clear());
   await rename(join(home.path, 'default'), join(copy.path, 'default'));
   expect(await states(copy.path)).toEqual(['up']);
   expect(await copy.stop()).toEqual(['n1']);

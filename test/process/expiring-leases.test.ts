@@ -2,9 +2,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
-import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { freshHome, ids, testCluster, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 import { buildReleasedProgram, isReleaseInHistory } from './released-program.ts';
 
@@ -13,18 +12,18 @@ const home = freshHome();
 const TTL_MS = 2_000;
 
 it('keeps a lease through the death of the leader, and ends it with its key on all nodes', async () => {
-  const { dir } = await home.start();
-  const client = await home.client();
+  const cluster = await testCluster();
+  const client = await cluster.client();
   const { id: lease } = await client.grantLease(TTL_MS);
   await client.put('alive', 'yes', { lease });
-  await killNode(dir, await leaderOf(client, ids(3)));
+  await cluster.fault('kill leader');
   for (const end = Date.now() + 2 * TTL_MS; Date.now() < end; await sleep(TTL_MS / 4)) {
     expect(await client.keepLeasesAlive([lease])).toEqual([TTL_MS]);
     expect((await client.get('alive')).kv).toMatchObject({ value: 'yes', lease });
   }
   const keptAliveAt = Date.now();
   expect(await client.keepLeasesAlive([lease])).toEqual([TTL_MS]);
-  await home.start();
+  await cluster.heal();
   const hasKey = async (node: NodeId) => (await client.get('alive', { consistency: 'stale', node })).kv !== null;
   for (const node of ids(3)) await until(async () => ((await hasKey(node)) ? null : true));
   expect(Date.now() - keptAliveAt).toBeGreaterThanOrEqual(TTL_MS);

@@ -1,10 +1,17 @@
-/** Clusters of real processes in a folder of their own, for one test or for all tests of a file. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+/**
+ * Binds `raftkv-tui/testing` to vitest. `testCluster` is for tests that need a running cluster; a home is for those that start,
+ * stop or damage clusters themselves.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import { createTestHome, type TestHome } from '../../src/cli/testing/test-home.ts';
+import {
+  startCluster as startTestCluster,
+  type TestCluster,
+  type TestClusterOptions,
+} from '../../src/cli/testing/testing-library.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
@@ -14,9 +21,24 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 
 const NODE_START_MS = 3_000;
 
+/** A cluster that is closed at the end of the test. */
+export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  const cluster = await startTestCluster(options);
+  onTestFinished(() => cluster.close());
+  return cluster;
+}
+
 export class Home {
-  path = '';
+  #folder: TestHome | null = null;
   readonly #closers: (() => Promise<void> | void)[] = [];
+
+  get path(): string {
+    return this.#folder?.path ?? '';
+  }
+
+  async create(): Promise<void> {
+    this.#folder = await createTestHome();
+  }
 
   /** Starts a detached cluster, or those of its nodes that are down. */
   start(options: StartClusterOptions = {}): Promise<StartedCluster> {
@@ -59,8 +81,7 @@ export class Home {
 
   async clear(): Promise<void> {
     for (const close of this.#closers.splice(0)) await close();
-    for (const { name } of await listClusters(this.path)) await this.stop(name);
-    await rm(this.path, { recursive: true, force: true });
+    await this.#folder?.remove();
   }
 }
 
@@ -79,9 +100,7 @@ class SharedHome extends Home {
 /** A fresh home for each test of a file. */
 export function freshHome(): Home {
   const home = new Home();
-  beforeEach(async () => {
-    home.path = await mkdtemp(join(tmpdir(), 'raftkv-home-'));
-  });
+  beforeEach(() => home.create());
   afterEach(() => home.clear());
   return home;
 }
@@ -92,9 +111,7 @@ export function freshHome(): Home {
  */
 export function sharedHome(): Home {
   const home = new SharedHome();
-  beforeAll(async () => {
-    home.path = await mkdtemp(join(tmpdir(), 'raftkv-home-'));
-  });
+  beforeAll(() => home.create());
   afterEach(() => home.heal());
   afterAll(() => home.clear());
   return home;

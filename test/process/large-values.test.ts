@@ -1,12 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { freshHome, ids, until } from './in-home.ts';
-
-const home = freshHome();
+import { ids, testCluster, until } from './in-home.ts';
 
 describe('a value of almost 1 MiB', () => {
   it('is stored and replicated although its JSON takes far more', async () => {
-    await home.start({ count: 3 });
-    const client = await home.client();
+    const cluster = await testCluster();
+    const client = await cluster.client();
     const value = '\x1b[32mok\x1b[0m test\n'.repeat(20_000) + '\x01'.repeat(590_000);
     expect(JSON.stringify(value).length).toBeGreaterThan(1_572_864);
     await client.put('log', value);

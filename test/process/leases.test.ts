@@ -2,19 +2,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { freshHome, ids, leaderOf, testCluster, until } from './in-home.ts';
 
 const home = freshHome();
 
 describe('a cluster with leases', () => {
   it('reads by lease what was written last, before and after its leader is killed', async () => {
-    const { dir } = await home.start({ leaseReads: true });
-    const client = await home.client();
+    const cluster = await testCluster({ leaseReads: true });
+    const client = await cluster.client();
     for (let i = 0; i < 50; i += 1) {
       await client.put('k', String(i));
       expect((await client.get('k', { consistency: 'lease' })).kv?.value).toBe(String(i));
     }
-    await killNode(dir, await leaderOf(client, ids(3)));
+    await cluster.fault('kill leader');
     await client.put('k', 'later', { deadlineMs: 20_000 });
     expect((await client.get('k', { consistency: 'lease' })).kv?.value).toBe('later');
   });

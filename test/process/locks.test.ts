@@ -1,33 +1,44 @@
 /** Locks and values of any bytes as people use them: in pipes, around programs, and with owners that are killed. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
-import { beforeEach, describe, expect, it } from 'vitest';
-import { sharedHome } from './in-home.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { RaftKvClient } from '../../src/cli/client-library.ts';
+import { startCluster, type TestCluster } from '../../src/cli/testing/testing-library.ts';
+import { inspectOsProcess, trySignal } from '../../src/ops/cluster/processes/process-table.ts';
+import { PtyScreen } from '../support/pty-screen.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
-const home = sharedHome();
 
-function launch(...args: readonly string[]): ChildProcess {
-  const env = { ...process.env, RAFTKV_HOME: home.path, XDG_CONFIG_HOME: join(home.path, '.config') };
-  const child = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: ['pipe', 'pipe', 'inherit'] });
-  home.atEnd(() => void child.kill('SIGKILL'));
+let cluster: TestCluster;
+let kv: RaftKvClient;
+beforeAll(async () => {
+  cluster = await startCluster({ nodes: 1 });
+  kv = await cluster.client();
+  // Opens the connection that all tests share.
+  await kv.get('jobs');
+});
+afterAll(() => cluster.close());
+
+function launch(...args: readonly string[]): ChildProcessWithoutNullStreams {
+  const env = { ...process.env, RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') };
+  const child = spawn(process.execPath, [PROGRAM, ...args], { env, cwd: cluster.home });
+  onTestFinished(() => void child.kill('SIGKILL'));
   return child;
 }
 
 async function run(args: readonly string[], input: Uint8Array | string = ''): Promise<{ exit: number; out: Buffer }> {
   const child = launch(...args);
-  child.stdin?.end(input);
+  child.stdin.end(input);
   const ended = once(child, 'close');
-  const out = child.stdout === null ? Buffer.alloc(0) : await buffer(child.stdout);
+  const out = await buffer(child.stdout);
   const [exit] = await ended;
   return { exit: Number(exit), out };
 }
 
 describe('a cluster with locks and pictures', () => {
-  beforeEach(() => home.start());
-
   it('gives back every byte of a file that was put through a pipe', async () => {
     const file = Buffer.from(Array.from({ length: 100_000 }, (_, i) => (i * 7 + (i >> 8)) & 0xff));
     expect((await run(['put', 'file', '-'], file)).exit).toBe(0);
@@ -38,7 +49,7 @@ describe('a cluster with locks and pictures', () => {
   it('hands a lock on when its owner is killed, with a greater token', async () => {
     const script = 'process.stdout.write(process.env.RAFTKV_LOCK_TOKEN); process.exit(7)';
     const owner = launch('lock', 'jobs', '--ttl', '2s');
-    const [held = ''] = await once(owner.stdout ?? owner, 'data');
+    const [held = ''] = await once(owner.stdout, 'data');
     const [key, token] = String(held).trim().split('\t');
     expect(key).toMatch(/^jobs\/[0-9a-f]+$/);
     expect((await run(['lock', 'jobs', '--deadline', '300ms', '--', process.execPath, '-e', script])).exit).toBe(4);
@@ -46,5 +57,67 @@ describe('a cluster with locks and pictures', () => {
     const next = await run(['lock', 'jobs', '--', process.execPath, '-e', script]);
     expect(next.exit).toBe(7);
     expect(Number(next.out.toString())).toBeGreaterThan(Number(token));
+  });
+});
+
+describe.runIf(process.platform === 'linux')('a command under a lock', () => {
+  const WORKER = "sh -c 'echo $$; exec sleep 60'";
+  const isRunning = async (pid: number): Promise<boolean> => (await inspectOsProcess(pid))?.state === 'running';
+
+  async function startJob(script: string) {
+    const holder = launch('lock', 'tree', '--ttl', '1h', '--', 'sh', '-c', script);
+    const exited = once(holder, 'exit');
+    const worker = Number(await once(createInterface(holder.stdout), 'line'));
+    onTestFinished(async () => void ((await isRunning(worker)) && trySignal(worker, 'SIGKILL')));
+    return { holder, worker, exited };
+  }
+
+  it.each([
+    ['SIGTERM', 'a child', `${WORKER}; true`],
+    ['SIGQUIT', 'a background job, which ignores it', `${WORKER} & wait`],
+    ['SIGUSR2', 'an orphan in another session', `(setsid ${WORKER} &); sleep 60`],
+    ['SIGHUP', 'a child without environment', `env -i ${WORKER}; true`],
+  ] as const)('has ended after %s, with %s, when the next holder begins', async (signal, _, script) => {
+    const { holder, worker, exited } = await startJob(script);
+    holder.kill(signal);
+    await using _next = await kv.lock('tree');
+    expect(await isRunning(worker)).toBe(false);
+    await exited;
+  });
+
+  it('is killed when the lock is lost, although it ignores SIGTERM', async () => {
+    const { worker, exited } = await startJob(`trap '' TERM; ${WORKER}; true`);
+    await kv.deleteRange({ prefix: 'tree/' });
+    expect(await exited).toEqual([4, null]);
+    expect(await isRunning(worker)).toBe(false);
+  });
+
+  it('holds the lock for its background jobs', async () => {
+    const { holder, worker, exited } = await startJob(`${WORKER} & exit 7`);
+    expect(String(await once(holder.stderr, 'data'))).toContain(`pid ${worker}`);
+    expect(await run(['lock', 'tree', '--try', '--', 'echo', 'ran'])).toEqual({ exit: 4, out: Buffer.alloc(0) });
+    process.kill(worker);
+    expect(await exited).toEqual([7, null]);
+  });
+
+  it('may leave a daemon behind', async () => {
+    const { worker, exited } = await startJob(`setsid ${WORKER} &`);
+    expect(await exited).toEqual([0, null]);
+    expect(await isRunning(worker)).toBe(true);
+  });
+
+  it('releases the lock when it cannot start', async () => {
+    expect((await run(['lock', 'tree', '--ttl', '1h', '--', './missing'])).exit).toBe(2);
+    expect((await kv.range({ prefix: 'tree/' })).kvs).toEqual([]);
+  });
+
+  it('keeps its terminal, and may survive Ctrl-C', async () => {
+    const script = 'trap "echo caught" INT; echo ready; until read word </dev/tty; do :; done; exit $word';
+    const screen = new PtyScreen(['lock', 'tree', '--', 'sh', '-c', script], cluster.home);
+    onTestFinished(() => screen.close());
+    await screen.until((text) => text.includes('ready'));
+    await screen.press('\x03', (text) => text.includes('^C'));
+    await screen.press('9\r', (text) => text.includes('caught'));
+    expect(await screen.exited).toBe(9);
   });
 });

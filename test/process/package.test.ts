@@ -1,11 +1,13 @@
 /** The packed project, installed in an empty folder without a network, does there what the README says. */
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../..');
 const run = promisify(execFile);
@@ -92,6 +94,55 @@ describe('the installed package', () => {
     for (const name of ['ink', 'react', 'ws', 'zod']) expect(notices).toMatch(new RegExp(`^${name} [0-9.]+ \\(MIT\\)$`, 'm'));
     expect(packed.filter((path) => path.endsWith('.map'))).toEqual([]);
     expect(said).not.toMatch(/warn install-scripts/);
+  });
+});
+
+describe('the examples, copied out of the installed package', () => {
+  beforeAll(() => cp(installed('examples'), folder, { recursive: true }));
+
+  function start(...args: readonly string[]) {
+    const child = spawn(process.execPath, args, { cwd: folder, env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
+    const exited = once(child, 'close');
+    const stop = (): Promise<unknown> => {
+      child.kill();
+      return exited;
+    };
+    onTestFinished(async () => void (await stop()));
+    const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+    return { stop, line: async (): Promise<unknown> => (await lines.next()).value };
+  }
+
+  it('are shorter than 40 lines', async () => {
+    const examples = packed.filter((path) => path.startsWith('examples/'));
+    expect(examples).toHaveLength(5);
+    for (const path of examples) expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
+  });
+
+  it.each([
+    ['counter.mjs', '200 visits\n'],
+    ['fenced-job.mjs', '20 pages\n'],
+  ])('lose no update when %s runs twice at once', async (example, last) => {
+    expect(await Promise.all([node(example), node(example)])).toContain(last);
+  });
+
+  it('list the instances of a service', async () => {
+    const first = start('service-registry.mjs', 'a');
+    expect(await first.line()).toBe('a');
+    const second = start('service-registry.mjs', 'b');
+    expect([await first.line(), await second.line()]).toEqual(['a b', 'a b']);
+    expect(await second.stop()).toEqual([0, null]);
+    expect(await first.line()).toBe('a');
+  });
+
+  it('follow a configuration', async () => {
+    const watcher = start('config-watcher.mjs');
+    expect(await watcher.line()).toBe('(none)');
+    await raftkv('put', 'config', 'blue');
+    expect(await watcher.line()).toBe('blue');
+  });
+
+  it('pass the failover test', async () => {
+    expect(await node('--test', '--test-reporter', 'tap', 'failover.test.mjs')).toContain('# pass 1');
   });
 });
 

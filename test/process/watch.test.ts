@@ -1,15 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
-import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { freshHome, ids, testCluster, until } from './in-home.ts';
 
 const home = freshHome();
 
 describe('a watch on three real nodes', () => {
   it.runIf(RUNS_FULL_SEARCHES)('misses nothing and tells nothing twice while each node is killed and comes back', async () => {
-    const { dir } = await home.start();
-    const [writer, watcher, reader] = [await home.client(), await home.client(), await home.client()];
+    const cluster = await testCluster();
+    const [writer, watcher] = [await cluster.client(), await cluster.client()];
     const controller = new AbortController();
     const events: WatchEvent[] = [];
     const nodes: string[] = [];
@@ -29,10 +28,9 @@ describe('a watch on three real nodes', () => {
     })();
     for (const node of ids(3)) {
       const seen = events.length;
-      await killNode(dir, node);
+      await cluster.fault(`kill ${node}`);
       await until(() => (events.length > seen + 100 ? true : null));
-      await spawnNodeProcess(dir, node);
-      await leaderOf(reader, ids(3));
+      await cluster.heal();
     }
     stopped = true;
     await load;

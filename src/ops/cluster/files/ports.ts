@@ -1,5 +1,9 @@
 /** TCP ports on 127.0.0.1 for the nodes of a local cluster. */
+
+import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { LIMITS } from '../../../base/limits.ts';
 
 const HOST = '127.0.0.1';
 
@@ -9,6 +13,27 @@ export async function findFreePorts(count: number): Promise<readonly number[]> {
   const ports = servers.map(portOf);
   await Promise.all(servers.map(closed));
   return ports;
+}
+
+/** Below the ports that the system hands out by itself. */
+const BLOCKS = { first: 20_000, count: 1_000, size: LIMITS.maxNodes + 1 } as const;
+
+/**
+ * Reserves consecutive ports for one cluster, so that no other caller takes the port of a node that is down. The reservation
+ * is a listener on the port before them, which ends with this process.
+ */
+export async function reservePorts(): Promise<{ readonly basePort: number; readonly release: () => Promise<void> }> {
+  const offset = randomInt(BLOCKS.count);
+  for (let tried = 0; tried < BLOCKS.count; tried += 1) {
+    const port = BLOCKS.first + ((offset + tried) % BLOCKS.count) * BLOCKS.size;
+    const server = await listen(port).catch(() => null);
+    if (server === null) continue;
+    server.unref().on('connection', (socket) => socket.destroy());
+    const areFree = await Promise.all(Array.from({ length: LIMITS.maxNodes }, (_, at) => isPortFree(port + 1 + at)));
+    if (areFree.every(Boolean)) return { basePort: port + 1, release: () => closed(server) };
+    await closed(server);
+  }
+  throw new ClusterError(`There are no free ports on ${HOST} from ${BLOCKS.first} on.`);
 }
 
 /** True if this program could listen on the TCP port now, so that a node can use it. */

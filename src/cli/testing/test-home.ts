@@ -1,0 +1,44 @@
+/** A temporary folder for clusters. It is removed with their nodes, also when this process is killed. */
+import { mkdtemp, realpath, rm } from 'node:fs/promises';
+import { devNull, tmpdir } from 'node:os';
+import { basename, join, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { packageFileUrl } from '../../base/package-files.ts';
+import { CLEANUP_GUARD_RELEASE_MESSAGE } from '../../ops/cluster/faults/guard-messages.ts';
+import { listClusters, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
+import { commandLineOf, listProcesses, trySignal } from '../../ops/cluster/processes/process-table.ts';
+import { spawnDetachedProgram } from '../../ops/cluster/processes/program.ts';
+
+const PREFIX = 'raftkv-test-';
+const GUARD_FILE = fileURLToPath(packageFileUrl('dist/cli/testing/home-guard.js'));
+
+export interface TestHome {
+  readonly path: string;
+  remove(): Promise<void>;
+}
+
+export async function createTestHome(): Promise<TestHome> {
+  const path = await mkdtemp(join(await realpath(tmpdir()), PREFIX));
+  const { input } = await spawnDetachedProgram(process.execPath, [GUARD_FILE, path], { logFile: devNull, piped: true });
+  // An error only means that the guard has ended.
+  input?.on('error', () => {});
+  return {
+    path,
+    remove: async () => {
+      await removeTestHome(path);
+      input?.end(CLEANUP_GUARD_RELEASE_MESSAGE);
+    },
+  };
+}
+
+export async function removeTestHome(path: string): Promise<void> {
+  if (!basename(path).startsWith(PREFIX)) throw new TypeError(`${path} is not the home of a test`);
+  await Promise.allSettled((await listClusters(path)).map(({ dir }) => stopAllNodes(dir)));
+  // No pid file names a node that was just spawned, or the guard of a timed fault.
+  const own = [` node --config ${path}${sep}`, ` guard --dir ${path}${sep}`];
+  for (const { pid } of await listProcesses()) {
+    const command = await commandLineOf(pid);
+    if (own.some((words) => command.includes(words))) trySignal(pid, 'SIGKILL');
+  }
+  await rm(path, { recursive: true, force: true, maxRetries: 5 });
+}

@@ -1,0 +1,169 @@
+/** The entry point of `raftkv-tui/testing`: clusters of real processes for the tests of other programs. */
+import { ClusterError } from '../../base/cluster-error.ts';
+import { poll } from '../../base/wait.ts';
+import { findNodeBehind, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { readAccessToken } from '../../ops/cluster/files/directory.ts';
+import { cliCommandForCluster } from '../../ops/cluster/files/home.ts';
+import { reservePorts } from '../../ops/cluster/files/ports.ts';
+import { startCluster as launch } from '../../ops/cluster/launch/lifecycle.ts';
+import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
+import { runShellLine } from '../../ops/shell/run-line.ts';
+import { type LocalClientOptions, RaftKvClient } from '../client-library.ts';
+import { createTestHome } from './test-home.ts';
+
+export interface TestClusterOptions {
+  /** 1 to 9. Default 3. */
+  readonly nodes?: number;
+  readonly heartbeatMs?: number;
+  readonly electionMs?: number;
+  readonly leaseReads?: boolean;
+  readonly snapshotEntries?: number;
+  readonly historyChanges?: number;
+  readonly quotaBytes?: number;
+  /** Needed for the fault `power-loss`. */
+  readonly operationLog?: boolean;
+}
+
+export type TestClientOptions = Omit<LocalClientOptions, 'home' | 'cluster'>;
+
+export interface CommandOutput {
+  readonly text: string;
+  /** What the command prints with `--json`. */
+  readonly json: unknown;
+}
+
+export interface TestCluster extends AsyncDisposable {
+  /** The temporary folder: `RAFTKV_HOME` for programs that the test starts. */
+  readonly home: string;
+  /** The URLs of the members and the client token, for `new RaftKvClient()`. */
+  readonly endpoints: readonly string[];
+  readonly token: string;
+  /** The command line that opens the console on this cluster. */
+  readonly attachCommand: string;
+  /** A new client, which is closed with the cluster. */
+  client(options?: TestClientOptions): Promise<RaftKvClient>;
+  /** Injects a fault as `raftkv-tui fault` does: `kill leader`, `pause n2 --for 3s`. */
+  fault(line: string): Promise<CommandOutput>;
+  /** Runs a line of `raftkv-tui sh`, such as `member add`. Rejects with a ClusterError unless its exit code is 0. */
+  run(line: string): Promise<CommandOutput>;
+  /** Ends all faults, and waits until every node follows one leader and has caught up. */
+  heal(): Promise<void>;
+  /** Waits until a node leads, and returns its name. */
+  leader(): Promise<string>;
+  /** Closes the clients, stops the nodes and deletes their data. */
+  close(): Promise<void>;
+}
+
+const NAME = 'default';
+const REFRESH_MS = 2_000;
+const SETTLE_MS = 30_000;
+
+/** Starts a cluster in a temporary folder, on free ports. Resolves when all nodes serve. */
+export async function startCluster({ nodes = 3, ...options }: TestClusterOptions = {}): Promise<TestCluster> {
+  const ports = await reservePorts();
+  const closers: Closers = [ports.release];
+  try {
+    const { path: home, remove } = await createTestHome();
+    closers.push(remove);
+    const { dir } = await launch({ ...options, home, name: NAME, count: nodes, basePort: ports.basePort });
+    const driver = await openLocalCluster(NAME, { home, watch: false });
+    closers.push(() => driver.close());
+    await untilCaughtUp(driver);
+    return new RunningCluster(driver, closers, { home, dir, token: await readAccessToken(dir, 'client') });
+  } catch (error) {
+    await closeAll(closers);
+    throw error;
+  }
+}
+
+type Closers = (() => Promise<void> | void)[];
+
+async function closeAll(closers: Closers): Promise<void> {
+  for (const close of closers.toReversed()) await close();
+}
+
+class RunningCluster implements TestCluster {
+  readonly home: string;
+  readonly token: string;
+  readonly attachCommand: string;
+  readonly #driver: ClusterDriver;
+  readonly #closers: Closers;
+  readonly #closed = new AbortController();
+  #closing: Promise<void> | null = null;
+
+  constructor(driver: ClusterDriver, closers: Closers, { home, dir, token }: Record<'home' | 'dir' | 'token', string>) {
+    this.#driver = driver;
+    this.#closers = closers;
+    this.home = home;
+    this.token = token;
+    this.attachCommand = cliCommandForCluster(dir, 'attach');
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#driver.status().nodes.map(({ url }) => url);
+  }
+
+  async client(options: TestClientOptions = {}): Promise<RaftKvClient> {
+    this.#closed.signal.throwIfAborted();
+    const client = new RaftKvClient({ endpoints: this.#driver.status().nodes, token: this.token, ...options });
+    this.#closers.push(() => client.close());
+    return client;
+  }
+
+  async fault(line: string): Promise<CommandOutput> {
+    // The fault before this one may have caused an election.
+    if (/\b(leader|followers?)\b/.test(line)) await this.leader();
+    return this.run(`fault ${line}`);
+  }
+
+  async run(line: string): Promise<CommandOutput> {
+    const { signal } = this.#closed;
+    signal.throwIfAborted();
+    await this.#driver.refresh(REFRESH_MS);
+    const { exit, json, lines } = await runShellLine(line, { driver: this.#driver, marked: [], cursor: null, signal });
+    const text = lines.join('\n');
+    if (exit !== 0) throw new ClusterError(`'${line}' failed with exit code ${exit}: ${text}`);
+    return { text, json };
+  }
+
+  async heal(): Promise<void> {
+    await this.fault('heal');
+    await this.#driver.refresh(REFRESH_MS);
+    // A node whose disk failed has exited by itself.
+    for (const { id, state } of this.#driver.status().nodes) if (state === 'down') await this.fault(`restart ${id}`);
+    await untilCaughtUp(this.#driver);
+  }
+
+  async leader(): Promise<string> {
+    this.#closed.signal.throwIfAborted();
+    // A leader that is cut off still reports its role, but serves no read.
+    await this.#driver.kv.get('leader', { deadlineMs: SETTLE_MS });
+    await until(this.#driver, () => (this.#driver.status().leader === null ? 'no node leads' : null));
+    return this.#driver.status().leader ?? this.leader();
+  }
+
+  close(): Promise<void> {
+    this.#closed.abort(new ClusterError('The cluster is closed.'));
+    this.#closing ??= closeAll(this.#closers);
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+function untilCaughtUp(driver: ClusterDriver): Promise<void> {
+  let index = 0;
+  return until(driver, () => {
+    index ||= highestNodeCommitIndex(driver.status());
+    return findNodeBehind(driver.status(), Math.max(1, index));
+  });
+}
+
+async function until(driver: ClusterDriver, findObstacle: () => string | null): Promise<void> {
+  const isReady = (): Promise<boolean> => driver.refresh(REFRESH_MS).then(() => findObstacle() === null);
+  if (await poll(isReady, { timeoutMs: SETTLE_MS })) return;
+  throw new ClusterError(`The cluster is not ready after ${SETTLE_MS / 1_000} s: ${findObstacle()}.`);
+}

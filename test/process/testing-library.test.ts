@@ -1,0 +1,51 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
+import { commandLineOf, listProcesses } from '../../src/ops/cluster/processes/process-table.ts';
+import { testCluster, until } from './in-home.ts';
+import { runCommand } from './run-command.ts';
+
+const LIBRARY = new URL('../../dist/testing.js', import.meta.url).href;
+
+async function processesOf(home: string): Promise<readonly string[]> {
+  const lines = await Promise.all((await listProcesses()).map(({ pid }) => commandLineOf(pid)));
+  return lines.filter((line) => line.includes(home));
+}
+
+it('breaks, heals and removes one cluster beside another', async () => {
+  const [cluster, other] = await Promise.all([testCluster(), testCluster({ nodes: 1 })]);
+  const kv = await cluster.client({ defaultDeadlineMs: 20_000 });
+  await kv.put('k', 'v');
+  const leader = await cluster.leader();
+  await cluster.fault(`kill ${leader}`);
+  expect(await cluster.leader()).not.toBe(leader);
+  await expect(cluster.fault('kil n1')).rejects.toThrow(/exit code 2.*kill/s);
+  await cluster.heal();
+  expect((await kv.get('k', { consistency: 'stale', node: asNodeId(leader) })).kv?.value).toBe('v');
+  expect((await cluster.run('get k')).text).toContain('v');
+  expect(cluster.attachCommand).toContain(cluster.home);
+  expect((await runCommand(['get', 'k'], { RAFTKV_HOME: cluster.home })).out).toBe('v');
+  await cluster.close();
+  expect(existsSync(cluster.home)).toBe(false);
+  await expect(kv.get('k')).rejects.toThrow('closed');
+  await expect(cluster.heal()).rejects.toThrow('closed');
+  expect((await (await other.client()).get('k')).kv).toBeNull();
+});
+
+it('leaves no process and no file when the test runner is killed', async () => {
+  const script = `
+    const cluster = await (await import('${LIBRARY}')).startCluster({ nodes: 1 });
+    await cluster.fault('pause n1 --for 10m');
+    console.log(cluster.home);
+    process.stdin.resume();`;
+  const runner = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['pipe', 'pipe', 'inherit'] });
+  onTestFinished(() => void runner.kill('SIGKILL'));
+  const [home] = await once(createInterface(runner.stdout), 'line');
+  expect(await processesOf(home)).toContainEqual(expect.stringContaining('node --config'));
+  runner.kill('SIGKILL');
+  await until(async () => ((await processesOf(home)).length === 0 ? true : null), 100);
+  expect(existsSync(home)).toBe(false);
+});
