@@ -42,6 +42,8 @@ export function splitCommandLine(line: string): readonly CommandLineWord[] {
   }
 }
 
+const MAX_WORDS = 100_000;
+
 /**
  * Splits a typed command into words. `escapesBeforeSpace`: a single quote between a backslash and a space is text and does not
  * end the quoted word.
@@ -51,6 +53,7 @@ function readWords(line: string, escapesBeforeSpace: boolean): readonly CommandL
   let at = skipSpace(line, 0);
   while (at < line.length) {
     const word = readWord(line, at, escapesBeforeSpace);
+    if (words.length === MAX_WORDS) throw new UsageError(`the line has more than ${MAX_WORDS} words`, { next: 'split it' });
     words.push(word);
     at = skipSpace(line, word.end);
   }
@@ -65,6 +68,12 @@ function skipSpace(line: string, from: number): number {
 
 function isSpace(character: string | undefined): boolean {
   return character !== undefined && /\s/.test(character);
+}
+
+/** The ordinary characters from `at` on. Appending them one by one takes 32 bytes for each. */
+function plainRun(line: string, at: number, run: RegExp): string {
+  run.lastIndex = at;
+  return run.exec(line)?.[0] ?? '';
 }
 
 function readWord(line: string, start: number, escapesBeforeSpace: boolean): CommandLineWord {
@@ -84,8 +93,9 @@ function readWord(line: string, start: number, escapesBeforeSpace: boolean): Com
       at = part.end;
       quoted = true;
     } else {
-      text += character;
-      at += 1;
+      const run = plainRun(line, at, /[^\s"']+/y);
+      text += run;
+      at += run.length;
     }
   }
   return { text, start, end: at, quoted };
@@ -115,8 +125,9 @@ function readDoubleQuoted(line: string, start: number): { text: string; end: num
       text += part.text;
       at = part.end;
     } else {
-      text += character;
-      at += 1;
+      const run = plainRun(line, at, /[^"\\]+/y);
+      text += run;
+      at += run.length;
     }
   }
   throw new UsageError('this quote is never closed', { column: start, next: 'end the text with "' });

@@ -10,3 +10,8 @@ export function quoteWordIfNeeded(text: string): string {
   const plain = /^[^\s"'{[-][^\s"']*$/.test(text) && escapeForTerminal(text) === text;
   return plain ? text : quoteConsoleShellWord(text);
 }
+
+/** Formats text as one word for sh or bash, with quotes only if necessary. */
+export function quoteForPosixShell(text: string): string {
+  return /^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}

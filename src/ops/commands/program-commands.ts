@@ -13,8 +13,8 @@ import {
 } from './command.ts';
 import { type Flags, type FlagValues, flag } from './flag.ts';
 
-export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'etcd', 'consul'] as const;
-export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json'] as const;
+export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul'] as const;
+export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'spreadsheet'] as const;
 export const BENCH_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
 
 const SCREEN_FLAGS = { ascii: flag.switch('draw with plain characters'), theme: flag.choice('colours', THEME_NAMES) };
@@ -195,15 +195,24 @@ export const PROGRAM_COMMANDS = [
   }),
   program('import', {
     cluster: 'any',
-    params: [param('<file>', 'NDJSON {"key","value"}, JSON, TSV, CSV, or a dump of etcdctl or consul; - reads standard input')],
+    params: [
+      param(
+        '<file>',
+        'NDJSON {"key","value"}, JSON, TSV, CSV, .env, .properties, or a dump of etcdctl or consul; - reads standard input',
+      ),
+    ],
     group: 'data',
     summary: 'Import keys from a file. An interrupted import continues where it stopped.',
     flags: {
       format: flag.choice('the format (default: by name and content)', IMPORT_FORMATS),
+      dryRun: flag.switch('write nothing; show the format, the first records and what would change'),
+      prefix: flag.key('put this before every key'),
+      encoding: flag.text('such as gbk or windows-1252 (default: UTF-8 or UTF-16)', 'name'),
+      headerRows: flag.integer('rows of titles and headers above the data in CSV or TSV, empty ones not counted'),
       keyColumn: flag.text('the column with the keys (CSV: default key; TSV: the first row is a header)', 'name'),
       valueColumn: flag.text('the column with the values (likewise)', 'name'),
       separator: flag.text('the separator of CSV cells, or tab (default: detected in the first rows)', 'character'),
-      raw: flag.switch('do not decode backslash escapes in TSV'),
+      raw: flag.switch('keep backslashes in TSV, and quotes and comments in values of .env'),
       inFlight: flag.integer('concurrent writes', 1, 256).default(64),
       skipBad: flag.switch('report bad records and continue'),
       restart: flag.switch('start from the beginning instead of continuing'),
@@ -211,11 +220,13 @@ export const PROGRAM_COMMANDS = [
     },
     examples: [
       'import cities.ndjson',
+      'import .env --prefix app/ --dry-run',
+      'import report.csv --encoding gbk --header-rows 2',
       'import data.tsv --in-flight 256',
       'import people.csv --key-column id --value-column name',
       'import <(zcat dump.ndjson.gz)',
     ],
-    effect: 'changes',
+    effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
   }),
   program('export', {
     cluster: 'any',
@@ -223,11 +234,11 @@ export const PROGRAM_COMMANDS = [
     group: 'data',
     summary: 'Export all keys to a file, in byte order, as they are at one revision.',
     flags: {
-      format: flag.choice('the format (default: by name)', EXPORT_FORMATS),
+      format: flag.choice('the format (default: by name); spreadsheet is CSV whose cells stay text', EXPORT_FORMATS),
       prefix: flag.key('only keys that begin with this'),
       anyRevision: flag.switch('read each page at its newest revision instead of all at one revision'),
     },
-    examples: ['export backup.ndjson', 'export - --format tsv --prefix city:'],
+    examples: ['export backup.ndjson', 'export keys.csv --format spreadsheet', 'export - --format tsv --prefix city:'],
     effect: 'reads',
   }),
   program('backup', {

@@ -8,7 +8,15 @@ import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import type { EXPORT_FORMATS } from '../commands/program-commands.ts';
-import { CSV_ESCAPED_CELLS_COLUMN_NAME } from './import-columns.ts';
+import { looksLikeHeader } from './formats/header.ts';
+import {
+  againstAnyChange,
+  againstFormulas,
+  MARK_COLUMN,
+  MAX_CELL_LENGTH,
+  type Protection,
+  protect,
+} from './formats/spreadsheet.ts';
 
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
@@ -22,7 +30,14 @@ export interface ExportFileSyntax {
 const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
   ndjson: { head: '', row: (kv) => `${jsonRecordOf(kv)}\n`, between: '', tail: '' },
   tsv: { head: '', row: (kv) => `${formatTsvRow([kv.key, textOf(kv, 'TSV')])}\n`, between: '', tail: '' },
-  csv: { head: 'key,value\n', row: (kv) => `${cellOf(kv.key)},${cellOf(textOf(kv, 'CSV'))}\n`, between: '', tail: '' },
+  csv: { head: 'key,value\n', row: csvRow, between: '', tail: '' },
+  spreadsheet: {
+    // Excel reads UTF-8 only after a byte-order mark.
+    head: `\ufeffkey,value,${MARK_COLUMN}\n`,
+    row: (kv) => protectedRow(kv, againstAnyChange, MAX_CELL_LENGTH),
+    between: '',
+    tail: '',
+  },
   json: {
     head: '{',
     row: (kv) => `\n${JSON.stringify(kv.key)}: ${JSON.stringify(textOf(kv, 'such a JSON object'))}`,
@@ -58,8 +73,8 @@ function textOf({ key, value }: KeyValue, format: string): string {
  */
 const PROTECTED_CSV: ExportFileSyntax = {
   ...SHAPES.csv,
-  head: `key,value,${CSV_ESCAPED_CELLS_COLUMN_NAME}\n`,
-  row: protectedRow,
+  head: `key,value,${MARK_COLUMN}\n`,
+  row: (kv) => protectedRow(kv, againstFormulas),
 };
 
 /**
@@ -77,26 +92,33 @@ export function needsAllKeysBeforeExport(format: ExportFormat): boolean {
 }
 
 export function needsEscapingInExportFormat(format: ExportFormat, { key, value }: KeyValue): boolean {
-  if (format === 'csv') return isSpreadsheetFormula(key) || isSpreadsheetFormula(value);
+  if (format === 'csv') return againstFormulas(key) !== 'none' || againstFormulas(value) !== 'none';
   return format === 'json' && isNonUtf8ByteText(value);
 }
 
-/** Whether a spreadsheet would evaluate an exported text as a formula. Plain numbers are not formulas. */
-function isSpreadsheetFormula(text: string): boolean {
-  return /^[=+\-@\t\r\n\uff1d\uff0b\uff0d\uff20]/.test(text) && !/^[+-]\d+(?:[.,]\d+)?$/.test(text);
-}
-
-function protectedRow(kv: KeyValue): string {
-  const { key } = kv;
+function csvRow(kv: KeyValue): string {
   const value = textOf(kv, 'CSV');
-  const marked = [isSpreadsheetFormula(key) ? 'key' : '', isSpreadsheetFormula(value) ? 'value' : ''].filter(Boolean).join(' ');
-  return `${protectedCell(key)},${protectedCell(value)},${marked}\n`;
+  // The quotes tell an import that the row is not a second header.
+  return `${looksLikeHeader(kv.key, value) ? quoted(kv.key) : cellOf(kv.key)},${cellOf(value)}\n`;
 }
 
-function protectedCell(text: string): string {
-  return cellOf(isSpreadsheetFormula(text) ? `'${text}` : text);
+function protectedRow(kv: KeyValue, against: (text: string) => Protection, maxLength = Number.POSITIVE_INFINITY): string {
+  const text = textOf(kv, 'CSV');
+  const key = protect('key', kv.key, against(kv.key));
+  const value = protect('value', text, against(text));
+  if (value.cell.length > maxLength) {
+    throw new UsageError(
+      `the value of ${quoteConsoleShellWord(kv.key)} exceeds the ${maxLength} characters of a spreadsheet's cell`,
+      {
+        next: 'choose other keys with --prefix, or use --format csv',
+      },
+    );
+  }
+  return `${cellOf(key.cell)},${cellOf(value.cell)},${`${key.mark} ${value.mark}`.trim()}\n`;
 }
 
 function cellOf(text: string): string {
-  return /[",;\t\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  return /[",;\t\r\n]|^\s|\s$/.test(text) ? quoted(text) : text;
 }
+
+const quoted = (text: string): string => `"${text.replaceAll('"', '""')}"`;

@@ -2,6 +2,7 @@
 
 import { RpcError } from '../../base/errors.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -19,14 +20,14 @@ import {
   selectExportLayout,
 } from './export-formats.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from './export-target.ts';
-import { byteOrderMarkIfNeeded } from './import-text.ts';
+import { byteOrderMarkIfNeeded } from './formats/decode.ts';
 
 const PAGE_DEADLINE_MS = 30_000;
 
 export async function runExportCommand(invocation: CliCommandInvocation<'export'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
-  const format = flags.format ?? formatFor(path);
+  const format = formatFor(path, flags.format);
   const toOutput = isStandardOutputPath(path);
   if (toOutput && globals.json) {
     throw new UsageError('--json and the data cannot share standard output', { next: 'name a file' });
@@ -56,7 +57,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
       rate,
       ...(leased === 0 ? {} : { leased }),
     };
-    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}`, ...notes], json);
+    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
     else if (!globals.quiet) io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));
     return 0;
   } finally {
@@ -65,8 +66,15 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   }
 }
 
-function formatFor(path: string): ExportFormat {
+function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
   const ending = /\.([a-z]+)$/i.exec(path)?.[1]?.toLowerCase();
+  const stem = /^(.*)\.(?:xls[xmb]?|ods|numbers)$/is.exec(path)?.[1];
+  if (stem !== undefined && (wanted === null || wanted === 'spreadsheet')) {
+    throw new UsageError(`export writes no .${ending} files`, {
+      next: `for a spreadsheet: export ${quoteForPosixShell(`${stem}.csv`)} --format spreadsheet`,
+    });
+  }
+  if (wanted !== null) return wanted;
   return ending === 'tab' ? 'tsv' : (EXPORT_FORMATS.find((known) => known === ending) ?? 'ndjson');
 }
 
@@ -140,7 +148,7 @@ async function writePages(
     total ??= page.count;
     const rows = page.kvs.map((each, i) => (keys + i === 0 ? '' : shape.between) + shape.row(each)).join('');
     const text = keys === 0 ? shape.head + rows : rows;
-    if (text !== '') await target.write(keys === 0 ? byteOrderMarkIfNeeded(text) + text : text);
+    if (text !== '') await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
     keys += page.kvs.length;
     for (const { lease } of page.kvs) if (lease !== undefined) leased += 1;
     progress.update({ done: keys, total, count: keys, noun: 'keys' });

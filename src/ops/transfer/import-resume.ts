@@ -13,6 +13,7 @@ import {
   readImportCheckpoint,
   removeImportCheckpoint,
 } from './checkpoint.ts';
+import type { ImportReader } from './import-reader.ts';
 
 export interface ImportResumeState {
   readonly start: ImportPosition;
@@ -26,7 +27,7 @@ const ANEW: ImportResumeState = { start: IMPORT_START_POSITION, witness: null, r
 export async function loadImportResumeState(
   kv: KvClient,
   checkpoint: string | null,
-  settings: string,
+  { settings, isPlain }: ImportReader,
   restart: boolean,
 ): Promise<ImportResumeState> {
   if (checkpoint === null) return ANEW;
@@ -34,7 +35,7 @@ export async function loadImportResumeState(
   const found = readImportCheckpoint(checkpoint);
   if (found === null || found.records === 0) return ANEW;
   const behind = `behind line ${formatWithCommas(found.line)}`;
-  if (found.reading !== null && found.reading !== settings) {
+  if (found.reading === null ? !isPlain : found.reading !== settings) {
     return { ...ANEW, remark: `the import that stopped ${behind} read this file in another way: beginning anew` };
   }
   if (!(await hasItsWrites(kv, found))) {

@@ -1,29 +1,27 @@
-/**
- * The source of the bytes to import. A file can be read again from any position; a pipe, a device or standard input only once.
- */
+/** The bytes to import: a file, a pipe, a device or standard input. */
 import { constants, createReadStream, openSync, type Stats, statSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { MAX_IMPORT_RECORD_LENGTH } from './import-items.ts';
+import { pause } from '../../base/wait.ts';
+import { MAX_RECORD_LENGTH } from './formats/items.ts';
 
 export interface ImportByteSource {
   /** Identifies the import file so that an interrupted import can be resumed; null for pipes, devices and standard input. */
   readonly file: { readonly path: string; readonly stats: Stats } | null;
-  /**
-   * Reads all bytes of the import source, from the offset `from` on. Only files support an offset above 0; other sources can be
-   * read once.
-   */
+  /** Reads the source once, from an offset within `head`. */
   bytes(from: number): AsyncIterable<Uint8Array>;
-  /** The beginning of the import source: at least its first line, up to a maximum size. `isWhole`: it is the entire source. */
+  /** The beginning of the import source: enough for the longest record, less from a slow pipe. `isWhole`: it is the entire source. */
   readonly head: Buffer;
   readonly isWhole: boolean;
   close(): void;
 }
 
 const STANDARD_INPUT: readonly string[] = ['-', '/dev/stdin', '/dev/fd/0', '/proc/self/fd/0'];
-const PIECE_BYTES = 262_144;
+const PIECE_BYTES = 65_536;
+/** After this time, a slow pipe is judged by the lines that have arrived. */
+const HEAD_WAIT_MS = 1_000;
 
 /**
  * Returns the metadata of the import file; null for standard input. Throws a UsageError if the file does not exist or cannot be
@@ -46,7 +44,6 @@ export async function openImportSource(
   input: Readable,
   signal: AbortSignal,
 ): Promise<ImportByteSource> {
-  if (stats?.isFile() === true) return fromFile(path, stats);
   const device = (): Readable => createReadStream(path, { highWaterMark: PIECE_BYTES });
   const stream = stats === null ? input : stats.isFIFO() ? openPipe(path) : device();
   const stop = (): void => {
@@ -54,40 +51,54 @@ export async function openImportSource(
   };
   // An interrupt by the user ends the import's wait for a process that writes to the pipe.
   signal.addEventListener('abort', stop, { once: true });
-  return fromStream(untilDestroyed(stream, signal), stop);
-}
-
-async function fromFile(path: string, stats: Stats): Promise<ImportByteSource> {
-  const { head, isWhole } = await headOf(createReadStream(path, { end: MAX_IMPORT_RECORD_LENGTH })).catch((error: unknown) => {
+  const file = stats?.isFile() === true ? { path, stats } : null;
+  const chunks = untilDestroyed(stream, signal);
+  const { head, pending } = await readHead(chunks, file === null).catch((error: unknown) => {
     throw unreadable(path, error);
   });
-  const isAll = isWhole || head.length === stats.size;
-  const bytes = (start: number): AsyncIterable<Uint8Array> => createReadStream(path, { start, highWaterMark: PIECE_BYTES });
-  return { file: { path, stats }, bytes, head, isWhole: isAll, close: () => {} };
-}
-
-async function fromStream(stream: AsyncIterable<unknown>, close: () => void): Promise<ImportByteSource> {
-  const iterator = stream[Symbol.asyncIterator]();
-  const { head, isWhole } = await headOf({ [Symbol.asyncIterator]: () => ({ next: () => iterator.next() }) });
   async function* bytes(from: number): AsyncGenerator<Uint8Array> {
-    yield head.subarray(from);
-    for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) yield toBytes(next.value);
+    for (let at = from; at < head.length; at += PIECE_BYTES) yield head.subarray(at, at + PIECE_BYTES);
+    for (let next = await pending; next !== null && next.done !== true; next = await chunks.next()) yield toBytes(next.value);
   }
-  return { file: null, bytes, head, isWhole, close };
+  return { file, bytes, head, isWhole: pending === null, close: stop };
 }
 
-async function headOf(stream: AsyncIterable<unknown>): Promise<{ readonly head: Buffer; readonly isWhole: boolean }> {
+/** `pending` is the read after the head; null if the source has ended. */
+async function readHead(
+  chunks: AsyncIterator<unknown>,
+  isPipe: boolean,
+): Promise<{ readonly head: Buffer; readonly pending: Promise<IteratorResult<unknown>> | null }> {
   const pieces: Buffer[] = [];
-  let length = 0;
-  let hasLine = false;
-  for await (const chunk of stream) {
-    const piece = toBytes(chunk);
-    pieces.push(piece);
-    length += piece.length;
-    hasLine ||= piece.includes(0x0a);
-    if (hasLine || length >= MAX_IMPORT_RECORD_LENGTH) return { head: Buffer.concat(pieces), isWhole: false };
+  const done = new AbortController();
+  let timeout: Promise<null> | null = null;
+  try {
+    for (let length = 0; ; ) {
+      const pending = chunks.next();
+      // An import that is refused closes the stream and never awaits this read.
+      pending.catch(() => {});
+      const next = length > MAX_RECORD_LENGTH ? null : await Promise.race([timeout ?? pending, pending]);
+      if (next === null || next.done === true) return { head: Buffer.concat(pieces), pending: next === null ? pending : null };
+      const piece = toBytes(next.value);
+      pieces.push(piece);
+      length += piece.length;
+      if (isPipe && timeout === null && piece.includes('\n') && (length > PIECE_BYTES || hasRecordLine(Buffer.concat(pieces)))) {
+        timeout = pause(HEAD_WAIT_MS, done.signal).then(() => null);
+      }
+    }
+  } finally {
+    done.abort();
   }
-  return { head: Buffer.concat(pieces), isWhole: true };
+}
+
+/** False while only comments or the opening of a JSON document have arrived: they do not show the format. */
+function hasRecordLine(head: Buffer): boolean {
+  const line = head
+    .toString()
+    .split('\n')
+    .slice(0, -1)
+    .find((each) => /^\s*[^\s#!]/.test(each))
+    ?.trim();
+  return line !== undefined && (!/^[{[]/.test(line) || /\}$|\t/.test(line));
 }
 
 function toBytes(chunk: unknown): Buffer {

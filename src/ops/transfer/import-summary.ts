@@ -6,54 +6,15 @@ import { commandResultFromError } from '../commands/failure.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import type { ImportPosition } from './checkpoint.ts';
-import type { ImportWarningKind, LocatedImportRecord } from './import-items.ts';
-import type { ImportRecordReader } from './import-reading.ts';
+import { excerpt } from './formats/items.ts';
+import type { ImportReader } from './import-reader.ts';
 import type { KeyValueImporter } from './importer.ts';
-
-/** Texts of the warnings about imported data, shown after the line number and the number of records. */
-const REMARKS: Readonly<Record<ImportWarningKind, string>> = {
-  escape: 'backslash escapes were read as tabs, line ends and backslashes; --raw reads them literally',
-  quotes: 'quotes around a cell are read as text; --format csv takes them off',
-  spaces: 'spaces beside the separators are read as text',
-  'no-value': 'no value was given, and an empty one is stored',
-  lease: 'the key had a lease, and is imported without one: it does not expire',
-};
-
-interface RemarkCount {
-  readonly line: number;
-  records: number;
-}
-
-type Problem = LocatedImportRecord & { readonly type: 'problem' };
-
-/** Counts the invalid records of an import, and those that were imported differently from how the file has them. */
-export class ImportProblemCounter {
-  readonly #skipsBad: boolean;
-  readonly remarks = new Map<ImportWarningKind, RemarkCount>();
-  bad = 0;
-  /** The invalid record at which the import stopped reading; null if it read everything. */
-  stoppedBy: Problem | null = null;
-
-  constructor(skipsBad: boolean) {
-    this.#skipsBad = skipsBad;
-  }
-
-  add(item: LocatedImportRecord): void {
-    if (item.type === 'problem') {
-      this.bad += 1;
-      if (!this.#skipsBad || item.isLast === true) this.stoppedBy = item;
-    } else if (item.remark !== undefined) {
-      const count = this.remarks.get(item.remark);
-      if (count === undefined) this.remarks.set(item.remark, { line: item.line, records: 1 });
-      else count.records += 1;
-    }
-  }
-}
+import { describeBad, type Tally } from './tally.ts';
 
 export interface ImportSummaryInput {
   readonly importer: KeyValueImporter;
-  readonly tally: ImportProblemCounter;
-  readonly reading: ImportRecordReader;
+  readonly tally: Tally;
+  readonly reader: ImportReader;
   readonly start: ImportPosition;
   /** Whether running the same command again resumes the import. */
   readonly canResume: boolean;
@@ -61,30 +22,20 @@ export interface ImportSummaryInput {
 }
 
 export async function printImportSummary({ io, globals }: CliCommandInvocation, result: ImportSummaryInput): Promise<number> {
-  const { importer, tally, reading, start, elapsedMs } = result;
+  const { importer, tally, reader, start, elapsedMs } = result;
   const { imported, failure, position } = importer;
   const failed = failure === null ? null : commandResultFromError(failure, true);
   const complete = !importer.stopped && tally.stoppedBy === null;
   const rate = (imported / elapsedMs) * 1_000;
-  const remarks = [...tally.remarks].map(([kind, { line, records }]) => ({ kind, line, records, message: REMARKS[kind] }));
-  const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reading.format}`;
-  const lines = [
-    `${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`,
-    ...remarks.map(
-      ({ line, records, message }) =>
-        `line ${formatWithCommas(line)}${records > 1 ? ` and ${formatWithCommas(records - 1)} more` : ''}: ${message}`,
-    ),
-  ];
-  const { stoppedBy } = tally;
+  const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reader.format}`;
+  const lines = [`${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`, ...tally.lines()];
   await printLinesOrJson(io, globals, lines, {
     imported,
-    bad: tally.bad,
+    ...tally.json(),
     resumedAt: start.records,
     line: position.line,
     complete,
-    format: reading.format,
-    ...(remarks.length === 0 ? {} : { remarks }),
-    ...(stoppedBy === null ? {} : { problem: { line: stoppedBy.line, message: stoppedBy.message } }),
+    format: reader.format,
     seconds: elapsedMs / 1_000,
     rate: Math.round(rate),
     ...(failed === null ? {} : Object(failed.json)),
@@ -96,17 +47,19 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
 /**
  * The last output line of an incomplete import: where and why it stopped, how many records were imported, and how to continue.
  */
-function stopText({ importer, tally: { stoppedBy }, canResume }: ImportSummaryInput): string {
-  const { failure, imported, position } = importer;
+function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: ImportSummaryInput): string {
+  const { failure, failedRecord, imported, position } = importer;
+  const place = failedRecord === null ? '' : ` (line ${formatWithCommas(failedRecord.line)}, key ${excerpt(failedRecord.key)})`;
   const behind = `stopped behind line ${formatWithCommas(position.line)}`;
   const [cause = '', next] = failure === null ? [] : commandResultFromError(failure, true).lines;
   const why =
     failure !== null
-      ? `${behind}: ${cause.replace(/^\(error\) /, '').replace(/\.$/, '')}${next === undefined ? '' : ` (${next.trim()})`}`
+      ? `${behind}: ${cause.replace(/^\(error\) /, '').replace(/\.$/, '')}${next === undefined ? '' : ` (${next.trim()})`}${place}`
       : stoppedBy !== null
-        ? `line ${formatWithCommas(stoppedBy.line)}: ${stoppedBy.message}`
+        ? describeBad(stoppedBy)
         : `${behind}: interrupted`;
-  const again = canResume ? 'the same command goes on from there' : 'a pipe cannot be taken up again';
-  const skip = failure === null && stoppedBy !== null && stoppedBy.isLast !== true ? '; --skip-bad leaves bad records out' : '';
+  const resume = canResume ? 'the same command goes on from there' : 'a pipe cannot be taken up again';
+  const again = failure === null && position.records === 0 ? 'nothing was written' : resume;
+  const skip = failure === null && stoppedBy !== null && canSkip ? '; --skip-bad leaves bad records out' : '';
   return `raftkv-tui: ${why}; ${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} taken; ${again}${skip}`;
 }

@@ -1,32 +1,27 @@
 /** `import FILE`: reads records from a file, writes them to the cluster, saves a checkpoint and prints a summary. */
 import { join } from 'node:path';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { ProgressBar } from '../terminal/progress.ts';
 import { userStateDir } from '../terminal/settings-file.ts';
-import {
-  IMPORT_START_POSITION,
-  removeImportCheckpoint,
-  resolveImportCheckpointPath,
-  writeImportCheckpoint,
-} from './checkpoint.ts';
-import type { LocatedImportRecord } from './import-items.ts';
-import { createImportRecordReader, type ImportRecordReader, parseImportReaderOptions } from './import-reading.ts';
+import { removeImportCheckpoint, resolveImportCheckpointPath, writeImportCheckpoint } from './checkpoint.ts';
+import { dryRun } from './dry-run.ts';
+import type { Item } from './formats/items.ts';
+import { type ImportReader, openReader, readOptions } from './import-reader.ts';
 import { type ImportResumeState, loadImportResumeState } from './import-resume.ts';
 import { type ImportByteSource, openImportSource, statImportFile } from './import-source.ts';
-import { ImportProblemCounter, printImportSummary } from './import-summary.ts';
+import { printImportSummary } from './import-summary.ts';
 import { KeyValueImporter } from './importer.ts';
+import { Tally } from './tally.ts';
 
 const CHECKPOINT_MS = 1_000;
-const MAX_REPORTED = 20;
 
 export async function runImportCommand(invocation: CliCommandInvocation<'import'>): Promise<number> {
   const { io, globals, flags } = invocation;
   const { inFlight, deadline: deadlineMs } = flags;
-  const wanted = parseImportReaderOptions(flags);
+  const wanted = readOptions(flags);
   const path = invocation.args[0] ?? '-';
   const interrupt = installInterruptHandler();
   let source: ImportByteSource | null = null;
@@ -34,17 +29,19 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
   try {
     // The import file is opened first, so that its errors are reported before connecting to a cluster.
     source = await openImportSource(path, statImportFile(path), io.input, interrupt.signal);
-    const reading = createImportRecordReader(path === '-' ? 'standard input' : path, source, wanted);
+    const reader = await openReader(path, source, wanted);
     driver = await io.open(globals, { watch: false });
+    const tally = new Tally(flags.skipBad, (line) => io.err.write(`${escapeForTerminal(line)}\n`));
+    if (flags.dryRun) return await dryRun(invocation, driver.kv, reader, tally, interrupt.signal);
     const checkpoint = checkpointOf(invocation, source, driver);
-    const resume = await loadImportResumeState(driver.kv, checkpoint, reading.settings, flags.restart);
+    const resume = await loadImportResumeState(driver.kv, checkpoint, reader, flags.restart);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;
     const importer = new KeyValueImporter(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });
     const startedAt = performance.now();
-    const tally = await copy(invocation, { source, reading, resume, checkpoint }, importer);
+    await copy(invocation, { source, reader, tally, resume, checkpoint }, importer);
     const elapsedMs = performance.now() - startedAt;
-    return await printImportSummary(invocation, { importer, tally, reading, start, canResume: checkpoint !== null, elapsedMs });
+    return await printImportSummary(invocation, { importer, tally, reader, start, canResume: checkpoint !== null, elapsedMs });
   } finally {
     interrupt.done();
     source?.close();
@@ -70,50 +67,42 @@ function checkpointOf(
 
 interface Work {
   readonly source: ImportByteSource;
-  readonly reading: ImportRecordReader;
+  readonly reader: ImportReader;
+  readonly tally: Tally;
   readonly resume: ImportResumeState;
   readonly checkpoint: string | null;
 }
 
-async function copy(
-  { io, globals, flags }: CliCommandInvocation<'import'>,
-  work: Work,
-  importer: KeyValueImporter,
-): Promise<ImportProblemCounter> {
-  const { source, reading, checkpoint } = work;
+async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Work, importer: KeyValueImporter): Promise<void> {
+  const { source, reader, checkpoint, tally } = work;
   const { start } = work.resume;
   const progress = new ProgressBar(io.err, globals.quiet);
-  const tally = new ImportProblemCounter(flags.skipBad);
-  const total = reading.canSeek ? (source.file?.stats.size ?? null) : null;
-  let passOver = reading.canSeek ? 0 : start.records;
+  const size = reader.encoding === 'utf-8' ? (source.file?.stats.size ?? null) : null;
   let savedAt = performance.now();
   const save = (): void => {
     savedAt = performance.now();
     const { position, witness } = importer;
-    if (checkpoint !== null) writeImportCheckpoint(checkpoint, { ...position, witness, reading: reading.settings });
+    if (checkpoint === null || position.records === 0) return;
+    writeImportCheckpoint(checkpoint, { ...position, witness, reading: reader.settings });
   };
-  batches: for await (const batch of reading.items(passOver > 0 ? IMPORT_START_POSITION : start)) {
-    for (const item of batch) {
-      if (passOver > 0) {
-        passOver -= 1;
-        continue;
-      }
-      tally.add(item);
-      if (tally.stoppedBy !== null) break batches;
-      if (item.type === 'problem') {
-        if (tally.bad <= MAX_REPORTED) io.err.write(`line ${item.line}: ${escapeForTerminal(item.message)}\n`);
-        importer.skip(item);
-      } else await importer.put(item);
-      if (importer.stopped) break batches;
-    }
-    const last: LocatedImportRecord | undefined = batch.at(-1);
-    progress.update({ done: last?.end ?? 0, total, count: importer.imported, noun: 'records' });
+  const isStopped = (): boolean => importer.stopped || tally.stoppedBy !== null;
+  // A resumed import reads the finished part again, so that its summary covers the whole file.
+  const take = (item: Item): Promise<void> | void => {
+    const isDone = item.end > 0 && start.offset > 0 ? item.end <= start.offset : tally.read < start.records;
+    tally.add(item, isDone);
+    if (isDone || item.type === 'note' || isStopped()) return;
+    return item.type === 'record' ? importer.put(item) : importer.skip(item);
+  };
+  for await (const batch of reader.items(start.records > 0)) {
+    for (const item of batch) if (!isStopped()) await take(item);
+    if (isStopped()) break;
+    const done = importer.position.offset;
+    progress.update({ done, total: done > 0 ? size : null, count: importer.imported, noun: 'records' });
     if (performance.now() - savedAt > CHECKPOINT_MS) save();
   }
   await importer.drain();
   progress.end();
-  if (tally.bad > MAX_REPORTED) io.err.write(`and ${formatWithCommas(tally.bad - MAX_REPORTED)} more bad records\n`);
-  if (importer.stopped || tally.stoppedBy !== null) save();
+  tally.end(!isStopped());
+  if (isStopped()) save();
   else if (checkpoint !== null) removeImportCheckpoint(checkpoint);
-  return tally;
 }

@@ -1,7 +1,7 @@
 /** Writes imported records with many puts in flight, and tracks up to which position of the file all of them are acknowledged. */
 import type { KvClient } from '../../client/kv-client.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type ImportResumeVerificationKey } from './checkpoint.ts';
-import type { LocatedImportRecord } from './import-items.ts';
+import type { ImportRecord, Place } from './formats/items.ts';
 
 export interface KeyValueImportOptions {
   readonly inFlight: number;
@@ -35,6 +35,7 @@ export class KeyValueImporter {
   #witness: ImportResumeVerificationKey | null;
   #imported = 0;
   #failure: unknown = null;
+  #failedRecord: (ImportRecord & Place) | null = null;
 
   constructor(kv: KvClient, options: KeyValueImportOptions) {
     this.#kv = kv;
@@ -63,6 +64,10 @@ export class KeyValueImporter {
     return this.#failure;
   }
 
+  get failedRecord(): (ImportRecord & Place) | null {
+    return this.#failedRecord;
+  }
+
   get stopped(): boolean {
     return this.#failure !== null || this.#options.signal.aborted;
   }
@@ -71,7 +76,7 @@ export class KeyValueImporter {
    * Writes an imported record to the cluster. Waits first for a pending write of the same key, and while too many writes are in
    * flight.
    */
-  async put(item: LocatedImportRecord & { readonly type: 'record' }): Promise<void> {
+  async put(item: ImportRecord & Place): Promise<void> {
     await this.#busyKeys.get(item.key);
     while (this.#inFlight >= this.#options.inFlight) await this.#room();
     if (this.stopped) return;
@@ -86,7 +91,7 @@ export class KeyValueImporter {
   }
 
   /** Marks an invalid record of the import file as finished, so that the checkpoint's position can advance past it. */
-  skip(item: LocatedImportRecord): void {
+  skip(item: Place): void {
     this.#slots.push({ position: { offset: item.end, line: item.line }, done: true });
     this.#advance();
   }
@@ -96,7 +101,7 @@ export class KeyValueImporter {
     while (this.#inFlight > 0) await this.#room();
   }
 
-  async #write(item: LocatedImportRecord & { readonly type: 'record' }, slot: Slot): Promise<void> {
+  async #write(item: ImportRecord & Place, slot: Slot): Promise<void> {
     try {
       const { deadlineMs, signal } = this.#options;
       const { revision } = await this.#kv.put(item.key, item.value, { deadlineMs, signal });
@@ -106,6 +111,7 @@ export class KeyValueImporter {
       this.#advance();
     } catch (error) {
       this.#failure ??= error;
+      this.#failedRecord ??= item;
     } finally {
       this.#inFlight -= 1;
       this.#waiting?.();

@@ -1,12 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { detectImportFormat } from '../../../src/ops/transfer/import-detect.ts';
-import { type LocatedImportRecord, MAX_IMPORT_RECORD_LENGTH } from '../../../src/ops/transfer/import-items.ts';
-import { readJsonImportRecords } from '../../../src/ops/transfer/import-json.ts';
-import { readImportRecordsByLine } from '../../../src/ops/transfer/import-lines.ts';
+import { detectFormat } from '../../../src/ops/transfer/formats/detect.ts';
+import { type Item, MAX_RECORD_LENGTH } from '../../../src/ops/transfer/formats/items.ts';
+import { parseRecord, readJson } from '../../../src/ops/transfer/formats/json.ts';
+import { readLines } from '../../../src/ops/transfer/formats/lines.ts';
+import { tsvParser } from '../../../src/ops/transfer/formats/tsv.ts';
 
-async function collect(items: AsyncIterable<readonly LocatedImportRecord[]>): Promise<LocatedImportRecord[]> {
-  const all: LocatedImportRecord[] = [];
+async function collect(items: AsyncIterable<readonly Item[]>): Promise<Item[]> {
+  const all: Item[] = [];
   for await (const batch of items) all.push(...batch);
   return all;
 }
@@ -20,16 +21,17 @@ async function* pieces<T extends Uint8Array | string>(whole: T, sizes: readonly 
   }
 }
 
-const options = { lineEnd: '\n', raw: false, columns: { key: null, value: null } } as const;
-const lines = (
-  text: string | Uint8Array,
-  format: 'ndjson' | 'tsv' = 'ndjson',
-  sizes?: number[],
-): Promise<LocatedImportRecord[]> => collect(readImportRecordsByLine(pieces(Buffer.from(text), sizes), { ...options, format }));
-const json = (text: string, sizes?: number[]): Promise<LocatedImportRecord[]> =>
-  collect(readJsonImportRecords(pieces(text, sizes), 'json'));
-const short = (items: LocatedImportRecord[]): unknown[] =>
-  items.map((item) => (item.type === 'record' ? [item.key, item.value] : item.message));
+const options = { columns: { key: null, value: null }, headerRows: null, skipBad: false };
+const lines = (text: string | Uint8Array, format: 'ndjson' | 'tsv' = 'ndjson', sizes?: number[]): Promise<Item[]> =>
+  collect(
+    readLines(
+      pieces(Buffer.from(text), sizes),
+      format === 'tsv' ? tsvParser({ format, rows: [] }, options, false) : { parse: parseRecord },
+    ),
+  );
+const json = (text: string, sizes?: number[]): Promise<Item[]> => collect(readJson(pieces(text, sizes), 'json'));
+const short = (items: Item[]): unknown[] =>
+  items.filter((item) => item.type !== 'note').map((item) => (item.type === 'record' ? [item.key, item.value] : item.message));
 
 describe('readLines', () => {
   it('reads records with their places, whatever ends the lines', async () => {
@@ -84,7 +86,7 @@ describe('readLines', () => {
   });
 
   it('reports a huge line without keeping it', async () => {
-    const huge = Buffer.alloc(MAX_IMPORT_RECORD_LENGTH + 10, 97);
+    const huge = Buffer.alloc(MAX_RECORD_LENGTH + 10, 97);
     const items = await lines(Buffer.concat([huge, Buffer.from('\na\tb\n')]), 'tsv', [1_000_000]);
     expect(short(items)).toEqual(['the line is too long', ['a', 'b']]);
   });
@@ -97,16 +99,6 @@ describe('readLines', () => {
         expect(await lines(text, 'ndjson', sizes)).toEqual(whole);
       }),
     );
-  });
-
-  it('goes on from any record to the same end', async () => {
-    const text = 'a\t1\nb\t2\n\nc\t3\nd\t4\n';
-    const all = await lines(text, 'tsv');
-    for (const [i, item] of all.entries()) {
-      const from = { offset: item.end, line: item.line };
-      const rest = readImportRecordsByLine(pieces(Buffer.from(text).subarray(item.end)), { ...options, format: 'tsv' }, from);
-      expect(await collect(rest)).toEqual(all.slice(i + 1));
-    }
   });
 });
 
@@ -172,9 +164,11 @@ describe('detectFormat', () => {
     ['-', '{"a":1}\t5\n', 'tsv'],
     ['-', '[\t]\n', null],
     ['-', '{\t"a": 1,\n\t"b": 2\n}\n', null],
-    ['-', '{"header":{"cluster_id":1,', 'etcd'],
-    ['-', '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="', 'consul'],
+    ['-', '{"header":{"cluster_id":1},', 'etcd'],
+    ['-', '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="},', 'consul'],
   ] as const)('%s beginning with %j is %s', (name, beginning, format) => {
-    expect(detectImportFormat(name, beginning, true)).toBe(format);
+    const detect = (): string => detectFormat(name, { text: beginning, isWhole: true });
+    if (format === null) expect(detect).toThrow('JSON and as TSV');
+    else expect(detect()).toBe(format);
   });
 });

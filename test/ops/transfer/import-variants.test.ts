@@ -35,6 +35,8 @@ const SAMPLES: Readonly<Record<string, string>> = {
     '[\n {"key": "city:1", "value": "Zürich, old"},\n {"key": "city:2", "value": 1.10},\n {"value": "say \\"x\\"", "key": "city:3"}]\n',
   'a.tsv': 'city:1\tZürich, old\ncity:2\t1.10\ncity:3\tsay "x"\n',
   'a.csv': 'key,value\ncity:1,"Zürich, old"\ncity:2,1.10\ncity:3,"say ""x"""\n',
+  'a.env': '# cities, old\ncity:1="Zürich, old"\ncity:2=1.10\ncity:3=say "x"\n',
+  'a.properties': '# cities, old\ncity\\:1=Zürich, old\ncity\\:2 : 1.10\ncity\\:3 say "x"\n',
   'bare.csv': 'city:1,"Zürich, old"\ncity:2,1.10\ncity:3,"say ""x"""\n',
 };
 
@@ -66,7 +68,7 @@ describe.each(Object.keys(SAMPLES))('%s', (name) => {
   });
 
   it.each([
-    ['Latin-1', (text: string) => Buffer.from(text, 'latin1'), 'is not UTF-8: convert it first'],
+    ['Latin-1', (text: string) => Buffer.from(text, 'latin1'), 'with --encoding'],
     ['gzip', () => Buffer.from([0x1f, 0x8b, 8, 0]), 'zcat'],
     ['xlsx', () => Buffer.from('PK\x03\x04'), 'save it as CSV'],
   ] as const)('is refused in %s', async (_, change, cause) => {
@@ -97,7 +99,7 @@ describe('CSV', () => {
 
   it.each([
     ['city:1;1,5\ncity:2;2,5\n', [], 'line 1: cells may be separated by , or ;: say which with --separator'],
-    ['Cities\nkey,value\na,1\n', [], 'line 1: the first row has one cell'],
+    ['Cities\nkey,value\na,1\n', [], 'add --header-rows 2'],
     ['id,name\na,1\n', ['--key-column', 'ID', '--value-column', 'title'], 'has no column "title"; it has "id", "name"'],
     ['key,value,value\na,1,2\n', [], 'line 1: two columns are named "value"'],
     ['key,value\na,1\nb,hello, world\n', [], 'line 3: the row has 3 cells'],
@@ -118,7 +120,7 @@ describe('CSV', () => {
 describe('TSV', () => {
   it('reads a header only where a column is named', async () => {
     const text = 'key\tvalue\na\t1\n';
-    expect((await imported('b.tsv', text)).store).toEqual({ key: 'value', a: '1' });
+    expect((await imported('b.tsv', text, ['--header-rows', '0'])).store).toEqual({ key: 'value', a: '1' });
     expect((await imported('b.tsv', text, ['--key-column', 'key'])).store).toEqual({ a: '1' });
     const wide = await imported('b.tsv', 'age\tid\tname\n5\ta\tAnn\n', ['--key-column', 'id', '--value-column', 'name']);
     expect(wide.store).toEqual({ a: 'Ann' });
@@ -177,7 +179,9 @@ describe('dumps of other stores', () => {
     const etcd = { header: { cluster_id: 1 }, kvs: [{ key: '/w==', value: '' }] };
     expect(lastLine(await imported('etcd.json', JSON.stringify(etcd)))).toContain('line 1: the key is not UTF-8');
     const consul = [{ key: 'a', flags: 0, value: 'YQ' }];
-    expect(lastLine(await imported('consul.json', JSON.stringify(consul)))).toContain('line 1: the value is not in base64');
+    expect(lastLine(await imported('consul.json', JSON.stringify(consul), ['--format', 'consul']))).toContain(
+      'line 1: the value is not in base64',
+    );
     expect(lastLine(await imported('a.ndjson', '{"key":"a","base64":"*"}\n'))).toContain('line 1: "base64" is not base64');
   });
 });
@@ -187,7 +191,7 @@ describe('what cannot be read any further', () => {
     ['cut.csv', 'key,value\na,1\nb,caf\xe9\nc,3\n'],
     ['cut.json', '{\n"a": "1",\n"b": "caf\xe9"\n}\n'],
   ])('leaves what stands before it: %s', async (name, text) => {
-    const run = await imported(name, Buffer.from(text, 'latin1'));
+    const run = await imported(name, Buffer.from(text, 'latin1'), ['--encoding', 'utf-8']);
     expect(run).toMatchObject({ exit: 1, store: { a: '1' } });
     expect(lastLine(run)).toContain('line 3: the line is not UTF-8');
   });
@@ -195,6 +199,8 @@ describe('what cannot be read any further', () => {
   it('stops the import also where bad records are left out', async () => {
     const run = await imported('cut.json', '{\n"a": "1",\n"b": "2', ['--skip-bad']);
     expect(run).toMatchObject({ exit: 1, store: { a: '1' } });
-    expect(lastLine(run)).toMatch(/line 3: the file ends in the middle of a JSON document; 1 record was taken/);
+    expect(lastLine(run)).toMatch(
+      /line 3: the file ends in the middle of a JSON document \(record 2, key "b"\); 1 record was taken/,
+    );
   });
 });

@@ -27,8 +27,16 @@ const stores = fc.dictionary(
   { maxKeys: 8, noNullPrototype: true },
 );
 
-/** A row that looks empty, a byte-order mark as text, a key that begins like JSON. */
-const examples: [Record<string, string>][] = [[{ ' ': '' }], [{ '\ufeffa': '\ufeff' }], [{ '{user1}.n': '5' }]];
+/** A row that looks empty, a byte-order mark as text, a key that begins like JSON, rows that look like headers. */
+const examples: [Record<string, string>][] = [
+  [{ ' ': '' }],
+  [{ '\ufeffa': '\ufeff' }],
+  [{ '{user1}.n': '5' }],
+  [{ key: 'value' }],
+  [{ a: '1', key: 'value', z: '2' }],
+  [{ Name: 'Value' }],
+  [{ '# a': 'b', c: 'd' }],
+];
 
 let dir = '';
 beforeAll(() => {
@@ -72,7 +80,7 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
         const run = await cli(['import', '-'], { cluster: copy, input: out });
         if (run.exit === 2) {
           refused += 1;
-          expect(run.err).toContain('can be read as JSON and as TSV');
+          expect(run.err).toContain('--format');
           expect(await cli(['import', '-', '--format', format], { cluster: copy, input: out })).toMatchObject({ exit: 0 });
         } else expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));

@@ -1,0 +1,107 @@
+/** `import --dry-run`: compares the whole file with the store. It changes neither keys nor checkpoints. */
+import { isNonUtf8ByteText } from '../../base/byte-text.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
+import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import type { CallOptions, KvClient } from '../../client/kv-client.ts';
+import { encodeWireValue } from '../../client/values.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { ProgressBar } from '../terminal/progress.ts';
+import { excerpt, type ImportRecord } from './formats/items.ts';
+import type { ImportReader } from './import-reader.ts';
+import { KeyTags } from './key-tags.ts';
+import { describeBad, type Tally } from './tally.ts';
+
+const SHOWN = 10;
+const TAGS = { new: 1, changed: 2, unchanged: 3 } as const;
+type Change = keyof typeof TAGS;
+const CHANGES: readonly Change[] = ['new', 'changed', 'unchanged'];
+
+/** Counts each key once, by its last record. */
+class Comparison {
+  readonly counts: Record<Change, number> = { new: 0, changed: 0, unchanged: 0 };
+  readonly first: (ImportRecord & { readonly change: Change })[] = [];
+  readonly #keys = new KeyTags();
+
+  async add(records: readonly ImportRecord[], kv: KvClient, options: CallOptions): Promise<void> {
+    const compare = async (record: ImportRecord): Promise<readonly [ImportRecord, Change]> => {
+      const { kv: stored } = await kv.get(record.key, options);
+      return [record, stored === null ? 'new' : stored.value === record.value ? 'unchanged' : 'changed'];
+    };
+    for (const [record, change] of await Promise.all(records.map(compare))) {
+      const earlier = CHANGES[this.#keys.swap(record.key, TAGS[change]) - 1];
+      if (earlier !== undefined) this.counts[earlier] -= 1;
+      this.counts[change] += 1;
+      if (this.first.length < SHOWN) this.first.push({ ...record, change });
+    }
+  }
+}
+
+export async function dryRun(
+  invocation: CliCommandInvocation<'import'>,
+  kv: KvClient,
+  reader: ImportReader,
+  tally: Tally,
+  signal: AbortSignal,
+): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const progress = new ProgressBar(io.err, globals.quiet);
+  const comparison = new Comparison();
+  try {
+    for await (const records of groups(reader, tally, flags.inFlight)) {
+      if (signal.aborted) break;
+      await comparison.add(records, kv, { deadlineMs: flags.deadline, signal });
+      progress.update({ done: 0, total: null, count: tally.read, noun: 'records' });
+    }
+  } finally {
+    progress.end();
+  }
+  const { stoppedBy, bad, duplicates } = tally;
+  const complete = stoppedBy === null && !signal.aborted;
+  tally.end(complete);
+  const { format, encoding } = reader;
+  const { counts, first } = comparison;
+  const records = tally.read - bad;
+  const figures = Object.entries({ ...counts, duplicated: duplicates, bad }).map(
+    ([name, count]) => `${formatWithCommas(count)} ${name}`,
+  );
+  const lines = [
+    `read as ${format} (${encoding}); a dry run writes nothing`,
+    ...first.map(({ change, key, value }) => `  ${change.padEnd(9)}  ${excerpt(key)} = ${show(value)}`),
+    `${formatCountWithNoun(tally.read, 'record')}: ${figures.join(', ')}`,
+    ...tally.lines(),
+  ];
+  const shown = first.map(({ key, value, change }) => ({ key, ...encodeWireValue(value), change }));
+  await printLinesOrJson(io, globals, lines, {
+    dryRun: true,
+    format,
+    encoding,
+    complete,
+    records,
+    ...counts,
+    ...tally.json(),
+    first: shown,
+  });
+  if (complete) return 0;
+  const skip = tally.canSkip ? '; --skip-bad leaves bad records out' : '';
+  const why = stoppedBy === null ? 'interrupted' : `the import would stop at ${describeBad(stoppedBy)}${skip}`;
+  io.err.write(`raftkv-tui: ${escapeForTerminal(why)}\n`);
+  return 1;
+}
+
+const show = (value: string): string => (isNonUtf8ByteText(value) ? describeStoredBinaryValue(value) : excerpt(value));
+
+/** The records that an import would write, at most `size` at a time. */
+async function* groups(reader: ImportReader, tally: Tally, size: number): AsyncGenerator<readonly ImportRecord[]> {
+  const records: ImportRecord[] = [];
+  for await (const batch of reader.items(false)) {
+    for (const item of batch) {
+      tally.add(item);
+      if (tally.stoppedBy !== null) return yield records;
+      if (item.type === 'record') records.push(item);
+      if (records.length === size) yield records.splice(0);
+    }
+    yield records.splice(0);
+  }
+}

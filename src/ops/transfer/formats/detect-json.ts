@@ -1,0 +1,93 @@
+/** Tells the JSON formats apart by the members of their first records, in any order and with any whitespace. */
+import { fromBase64, type ImportFormat, type Sample } from './items.ts';
+import { ETCD_MEMBERS, type JsonObject, parseObject, parseRecord } from './json.ts';
+import { guessKey, JsonSplitter, type Part, type SplitOptions, splitMember } from './json-splitter.ts';
+
+const SAMPLE_PARTS = 1_000;
+const STEP = 4_096;
+
+/** One format, or those between which the user must choose. */
+type Found = ImportFormat | readonly ImportFormat[];
+
+function firstParts({ text, isWhole }: Sample, options: SplitOptions = {}): readonly Part[] {
+  const splitter = new JsonSplitter(options);
+  const parts: Part[] = [];
+  for (let at = 0; at < text.length; at += STEP) {
+    parts.push(...splitter.push(text.slice(at, at + STEP)));
+    if (parts.length >= SAMPLE_PARTS || parts.at(-1)?.type === 'problem') return parts;
+  }
+  return isWhole ? [...parts, ...splitter.end()] : parts;
+}
+
+export function detectJson(sample: Sample, isNamedNdjson: boolean): Found {
+  if (/^\s*\[/.test(sample.text)) return byRecords(elements(sample, false), 'json');
+  const objects = elements(sample, true);
+  const [first = ''] = objects;
+  const isRecord = parseRecord(first)?.type === 'record';
+  const isLine = isRecord ? !/[\r\n]/.test(first.trim()) : beginsLikeRecord(sample);
+  const plain = isNamedNdjson || objects.length > 1 || isLine ? 'ndjson' : 'json';
+  const found = (isRecord ? null : byMembers(sample)) ?? byRecords(objects, plain);
+  // One object with the members of a dump's record may also be a map of keys.
+  return plain === 'json' && isRecord && found === 'consul' ? [found, plain] : found;
+}
+
+/** A first line that is damaged or too large is still NDJSON, not a map with the keys `key` and `value`. */
+function beginsLikeRecord(sample: Sample): boolean {
+  if ((guessKey(sample.text.trimStart().split(/[\r\n]/, 1)[0] ?? '') ?? '') === '') return false;
+  const names = firstParts(sample).map(({ text, key }) => key ?? splitMember(text)?.name);
+  return names.includes('key') && names.includes('value');
+}
+
+const elements = (sample: Sample, isSequence: boolean): readonly string[] =>
+  firstParts(sample, { isSequence }).flatMap(({ type, text }) => (type === 'element' ? text : []));
+
+function objectOf(text = ''): JsonObject {
+  const parsed = parseObject(text);
+  return typeof parsed === 'string' ? {} : parsed;
+}
+
+const isEtcdRecord = (each: JsonObject): boolean =>
+  fromBase64(each['key']) !== null && ('mod_revision' in each || 'create_revision' in each);
+
+function byRecords(texts: readonly string[], plain: ImportFormat): Found {
+  const votes = new Set(texts.map((text) => voteOf(objectOf(text))));
+  const dump = (['etcd', 'consul'] as const).find((format) => votes.has(format));
+  if (dump === undefined) return votes.has('empty') && !votes.has('plain') ? 'consul' : plain;
+  return votes.has('plain') ? [dump, plain] : dump;
+}
+
+/** `empty`: a record of Consul with an empty value, which does not show whether values are encoded. */
+function voteOf(each: JsonObject): 'etcd' | 'consul' | 'plain' | 'empty' | null {
+  const { key, flags, value } = each;
+  if (isEtcdRecord(each)) return 'etcd';
+  if (typeof key !== 'string' || value === undefined) return null;
+  if (typeof flags !== 'number' && !(typeof flags === 'string' && /^\d+$/.test(flags))) return 'plain';
+  const bytes = fromBase64(value ?? '');
+  return bytes === null ? 'plain' : bytes.length === 0 ? 'empty' : 'consul';
+}
+
+/** Null unless the object may be a dump of etcd. */
+function byMembers(sample: Sample): Found | null {
+  const parts = firstParts(sample, { inner: 'kvs' });
+  const members = parts.flatMap(({ type, text }) => (type === 'member' ? (splitMember(text) ?? []) : []));
+  const header = objectOf(members.find(({ name }) => name === 'header')?.source);
+  const isOfEtcd = 'cluster_id' in header || 'raft_term' in header;
+  const kv = objectOf(parts.find(({ type }) => type === 'element')?.text);
+  if ('key' in kv) return isOfEtcd || isEtcdRecord(kv) ? 'etcd' : fromBase64(kv['key']) === null ? null : ['etcd', 'json'];
+  return isOfEtcd && members.every(({ name }) => ETCD_MEMBERS.includes(name)) ? 'etcd' : null;
+}
+
+/** Whether the records of a dump follow each other without a document around them, as `jq '.[]'` prints them. */
+export function isSequence(sample: Sample): boolean {
+  return /^\s*\{/.test(sample.text) && 'key' in objectOf(elements(sample, true)[0]);
+}
+
+export function mayBeJson(sample: Sample, firstLine: string): boolean {
+  if (firstParts({ text: firstLine, isWhole: false }).some(({ type }) => type === 'problem')) return false;
+  const [first] = firstParts(sample);
+  if (first === undefined) return true;
+  return (
+    first.type !== 'problem' &&
+    typeof parseObject(first.type === 'member' ? `{${first.text}}` : `{"":${first.text}}`) !== 'string'
+  );
+}

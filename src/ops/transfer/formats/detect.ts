@@ -1,0 +1,91 @@
+/** Detects the format of an import file by its name and the structure of its beginning. In doubt, it throws a UsageError. */
+import { basename } from 'node:path';
+import { UsageError } from '../../../base/usage-error.ts';
+import { detectJson, mayBeJson } from './detect-json.ts';
+import type { ImportFormat, Sample } from './items.ts';
+import { firstLines } from './lines.ts';
+
+/** Formats that are recognised but not read. */
+type Foreign = 'YAML' | 'TOML or INI' | 'XML';
+type Found = ImportFormat | Foreign | readonly ImportFormat[];
+
+const BY_NAME: readonly (readonly [RegExp, ImportFormat | Foreign])[] = [
+  [/\.(?:ndjson|jsonl)$/i, 'ndjson'],
+  [/\.json$/i, 'json'],
+  [/\.(?:tsv|tab)$/i, 'tsv'],
+  [/\.csv$/i, 'csv'],
+  [/\.properties$/i, 'properties'],
+  [/\.ya?ml$/i, 'YAML'],
+  [/\.toml$/i, 'TOML or INI'],
+  [/\.env(?:\.|$)/i, 'env'],
+];
+
+const CONVERSIONS: Readonly<Record<Foreign, string>> = {
+  // `-r @json` works in both programs that are called yq.
+  YAML: 'yq -r @json FILE | raftkv-tui import - --format json',
+  'TOML or INI': 'tomlq . FILE | raftkv-tui import - (INI: jc --ini < FILE | raftkv-tui import -)',
+  XML: 'jc --xml < FILE | raftkv-tui import -',
+};
+
+const SAMPLE_LINES = 10_000;
+const COMMENT = /^\s*[#!]|^; /;
+const ASSIGNMENT = /^\s*(?:export +)?[^\s=,;"]+\s*=/;
+const SECTION = /^\[\[?(?!true|false|null)[A-Za-z][\w .:"-]*\]\]?\s*$/;
+const YAML = /^(?:---\s*$|%YAML|- |\s*"?[\p{L}_][\p{L}\d_./-]{0,200}"?:(?: |$))/u;
+
+/** `file`: the name as a word of the shell, for advice. */
+export function detectFormat(name: string, sample: Sample, file = name): ImportFormat {
+  const found = candidates(BY_NAME.find(([pattern]) => pattern.test(basename(name)))?.[1], sample);
+  if (typeof found !== 'string') {
+    const formats = found.map((format) => (/json|sv/.test(format) ? format.toUpperCase() : format));
+    throw new UsageError(`${name} can be read as ${formats.join(' and as ')}`, {
+      next: `say which with --format ${found.join(' or --format ')}; --dry-run shows the result`,
+    });
+  }
+  if (found !== 'YAML' && found !== 'TOML or INI' && found !== 'XML') return found;
+  throw new UsageError(`${name} looks like ${found}, which import does not read; if it is not, add --format`, {
+    next: `convert it: ${CONVERSIONS[found].replaceAll('FILE', () => file)}`,
+  });
+}
+
+function candidates(named: ImportFormat | Foreign | undefined, sample: Sample): Found {
+  if (named === 'csv' || named === 'tsv') return named;
+  const hasBracket = /^\s*[{[]/.test(sample.text);
+  if (hasBracket && (named === 'ndjson' || named === 'json')) return detectJson(sample, named === 'ndjson');
+  const lines = firstLines(sample, SAMPLE_LINES).filter((line) => /[^ ]/.test(line));
+  const [first = ''] = lines;
+  // The content outranks the other names: `export` writes NDJSON under any of them.
+  if (hasBracket && !SECTION.test(first)) {
+    if (!first.includes('\t')) return detectJson(sample, false);
+    // A key of TSV may begin with a bracket.
+    return mayBeJson(sample, first) ? ['ndjson', 'json', 'tsv'] : 'tsv';
+  }
+  return named === 'json' && first.includes('\t') ? 'tsv' : (named ?? byLines(lines));
+}
+
+function byLines(lines: readonly string[]): Found {
+  const data = lines.filter((line) => !COMMENT.test(line));
+  const [first = ''] = data;
+  if (lines.every((line) => line.includes('\t'))) {
+    const isAligned = ASSIGNMENT.test(first) && /\s=\s|\t# /.test(first);
+    return isAligned ? ['tsv', 'env', 'properties'] : 'tsv';
+  }
+  if (/^sep=.$/i.test(first) || data.length === 0) return 'csv';
+  if (/^<[?!]?[a-z][^,;\t]*>\s*(?:<|$)/i.test(first)) return 'XML';
+  if (SECTION.test(first)) return 'TOML or INI';
+  if (ASSIGNMENT.test(first)) return byAssignments(data);
+  if (YAML.test(first)) return data.some((line) => /^[\w.-]+ *=/.test(line)) ? 'properties' : 'YAML';
+  if (first.includes('\t') && data.every((line) => /[,;]/.test(line))) return ['tsv', 'csv'];
+  return data.find((line) => /[\t,;]/.test(line))?.includes('\t') === false ? 'csv' : 'tsv';
+}
+
+function byAssignments(lines: readonly string[]): Found {
+  if (lines.some((line) => SECTION.test(line))) return 'TOML or INI';
+  const names = lines.flatMap((line) => ASSIGNMENT.exec(line)?.[0] ?? []);
+  const likely = names.some((name) => name.includes('.')) ? 'properties' : 'env';
+  if (lines.every((line) => /[,;]/.test(line))) return names.length * 2 < lines.length ? 'csv' : [likely, 'csv'];
+  if (lines[0]?.trim().includes('\t') === true) return [likely, 'tsv'];
+  if (names.every((name) => /^\s*(?:export\s|[A-Z\d_]+\s*=)/.test(name))) return 'env';
+  const readsDifferently = likely === 'env' ? /\\|=\s*["'`]|\s#/ : /=\s*["'`]|\s#|^[^\s=:\\]*:[^\s=]*=/;
+  return lines.some((line) => readsDifferently.test(line)) ? ['env', 'properties'] : likely;
+}

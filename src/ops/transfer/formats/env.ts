@@ -1,0 +1,44 @@
+/**
+ * Reads .env files. Node's `parseEnv` decodes quoted values. It gets one at a time, because in a whole file it skips bad lines,
+ * merges duplicates and cuts `pass#word` and `"a\"b"` short without an error.
+ */
+import { parseEnv } from 'node:util';
+import { fatal, type Parsed, problem, record } from './items.ts';
+import type { LineParser } from './lines.ts';
+import { remarkIf } from './remarks.ts';
+
+const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=#"']+)\s*=(.*)$/s;
+
+/** `raw`: the value is everything after the `=`, as `docker run --env-file` reads it. */
+export function envParser(raw: boolean): LineParser {
+  let quote: string | undefined;
+  return {
+    continues: (line, isFirst) => {
+      if (!isFirst) return !line.includes(quote ?? '');
+      const value = raw ? '' : (ASSIGNMENT.exec(line)?.[2]?.trimStart() ?? '');
+      quote = /^["'`]/.exec(value)?.[0];
+      return quote !== undefined && !value.includes(quote, 1);
+    },
+    parse: (text) => {
+      if (/^\s*(?:#|$)/.test(text)) return null;
+      const [, name, value] = ASSIGNMENT.exec(text) ?? [];
+      if (name === undefined || value === undefined) return problem('not NAME=value', text.split('=', 1)[0]?.trim());
+      if (raw) return record(name, value);
+      if (quote !== undefined) return parseQuoted(name, value.trim(), quote);
+      const [plain = '', comment] = value.split(/\s#/, 2);
+      return record(name, plain.trim(), remarkIf(comment !== undefined, 'comment', name));
+    },
+  };
+}
+
+function parseQuoted(name: string, source: string, quote: string): Parsed {
+  const end = source.indexOf(quote, 1) + 1;
+  if (end === 0) return fatal(`the quote ${quote} is never closed`, name);
+  if (!/^(?:$|\s+#)/.test(source.slice(end))) {
+    return problem('text follows the closing quote: use a kind of quote that the value does not contain, or --raw', name);
+  }
+  const typed = record(name, source.slice(1, end - 1));
+  if (typed.type === 'problem') return typed;
+  const value = parseEnv(`V=${source.slice(0, end)}\n`)['V'] ?? '';
+  return record(name, value, remarkIf(value !== typed.value, 'escape', name));
+}

@@ -1,0 +1,143 @@
+/** Finds the header of a CSV or TSV table, and rows at its top that may not be data. */
+import { compareKeys } from '../../../store/kv/key-order.ts';
+import { countLineEnds } from './decode.ts';
+import { type Doubt, excerpt } from './items.ts';
+import { MARK_COLUMN } from './spreadsheet.ts';
+
+export type Cells = readonly string[];
+
+export interface Row {
+  readonly cells: Cells;
+  readonly line: number;
+}
+
+/** From --key-column and --value-column; null stands for `key` and `value`. */
+export interface ColumnNames {
+  readonly key: string | null;
+  readonly value: string | null;
+}
+
+export interface Header {
+  readonly key: number;
+  readonly value: number;
+  /** Index of `MARK_COLUMN`; -1 without one. */
+  readonly marks: number;
+  readonly names: Cells;
+}
+
+export interface TableOptions {
+  readonly columns: ColumnNames;
+  /** The number of rows above the data, empty ones not counted; null if it is detected. */
+  readonly headerRows: number | null;
+  readonly skipBad: boolean;
+}
+
+/** The first rows of a table, without empty ones. */
+export interface TableSample {
+  readonly format: 'csv' | 'tsv';
+  readonly rows: readonly Row[];
+  /** The row below an unquoted header is quoted, as `export` writes a record that looks like a header. */
+  readonly quotesFirstRecord?: boolean;
+}
+
+const KEY_LABEL =
+  /^(?:keys?|key[ _-]?name|name|id|setting|property|parameter|variable|field|schlüssel|clé|clave|ключ|键|键名|鍵|名称|配置项|参数|キー)$/i;
+const VALUE_LABEL = /^(?:values?|val|description|wert|valeur|valor|значение|值|键值|数值|配置值|参数值|内容|値)$/i;
+const TYPE_OR_UNIT = /^(?:string|str|text|varchar|int|integer|number|float|required|optional|[-=]{2,}|\(\D{1,20}\))$/i;
+/** How far down a header is looked for. */
+export const TOP_ROWS = 30;
+const MAX_LISTED = 20;
+
+export const hasNames = ({ key, value }: ColumnNames): boolean => key !== null || value !== null;
+
+export const isComment = (cell: string): boolean => /^(?:(?:#+|!|\/\/)\s|#\p{L}+ )/u.test(cell);
+
+export function looksLikeHeader(key = '', value = ''): boolean {
+  const [left, right] = [key.trim(), value.trim()];
+  return (KEY_LABEL.test(left) && VALUE_LABEL.test(right)) || (TYPE_OR_UNIT.test(left) && TYPE_OR_UNIT.test(right));
+}
+
+/** Null if the row is not a header; a message if the wanted columns are missing or ambiguous. */
+export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | null {
+  const names = row.map((name) => name.trim().toLowerCase());
+  const find = (name: string): readonly number[] => {
+    const exact = row.flatMap((cell, i) => (cell.trim() === name ? [i] : []));
+    return exact.length > 0 ? exact : names.flatMap((cell, i) => (cell === name.toLowerCase() ? [i] : []));
+  };
+  const [key, secondKey] = find(wanted.key ?? 'key');
+  const [value, secondValue] = find(wanted.value ?? 'value');
+  if (key === undefined || value === undefined) {
+    if (!hasNames(wanted)) return null;
+    const missing = key === undefined ? (wanted.key ?? 'key') : (wanted.value ?? 'value');
+    return `the header has no column "${missing}"; it has ${list(row)}`;
+  }
+  const doubled = secondKey !== undefined ? key : secondValue !== undefined ? value : null;
+  if (doubled !== null) return `two columns are named "${row[doubled]}"`;
+  return { key, value, marks: names.indexOf(MARK_COLUMN), names: row };
+}
+
+export const isHeader = (found: Header | string | null): found is Header => found !== null && typeof found === 'object';
+
+const list = (row: Cells): string => `${row.slice(0, MAX_LISTED).map(excerpt).join(', ')}${row.length > MAX_LISTED ? ', …' : ''}`;
+
+/** Files that were joined repeat their header, perhaps after a byte-order mark. */
+export const repeats = (row: Cells, { names }: Header): boolean =>
+  names.every((name, i) => row[i] === name || row[i] === `\ufeff${name}`);
+
+export const REPEATED_HEADER = 'the header occurs again: --skip-bad leaves it out, --header-rows 1 stores it';
+
+/** Whether `export` may have written the table. Then `key,value` below the header is a record like any other. */
+export function mayBeExport({ format, rows }: TableSample): boolean {
+  if (format === 'csv' && rows[0]?.cells.join() !== 'key,value') return false;
+  return rows
+    .slice(format === 'csv' ? 1 : 0)
+    .every(({ cells }, i, data) => cells.length === 2 && compareKeys(data[i - 1]?.cells[0] ?? '', cells[0] ?? '') < 0);
+}
+
+/** Null if it is clear where the data begin. */
+export function findDoubt(sample: TableSample, options: TableOptions): Doubt | null {
+  const top = sample.rows.slice(0, TOP_ROWS);
+  if (top[0] === undefined || options.headerRows !== null) return null;
+  if (hasTitle(top)) return doubtAtTop(top, options) ?? ask(top, 0, 'a title', 0);
+  if (sample.format === 'tsv' && !hasNames(options.columns)) return mayBeExport(sample) ? null : doubtAtTop(top, options);
+  const header = parseHeader(top[0].cells, options.columns);
+  return isHeader(header) ? doubtBelow(header, sample, options) : doubtAtTop(top, options);
+}
+
+/** One filled cell and an empty row, above rows without gaps. */
+function hasTitle([first, second, third]: readonly Row[]): boolean {
+  if (first?.cells.length !== 2 || first.cells[1] !== '' || second === undefined) return false;
+  return second.line > first.line + 1 + countLineEnds(second.cells.join()) && third?.line === second.line + 1;
+}
+
+function doubtAtTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Doubt | null {
+  const named = rows.findIndex(({ cells }) => isHeader(parseHeader(cells, columns)));
+  if (named >= 0 || hasNames(columns)) return ask(rows, named, 'a header', hasNames(columns) ? null : 0);
+  const labelled = rows.findIndex(({ cells }) => cells.length === 2 && looksLikeHeader(cells[0], cells[1]));
+  if (labelled >= 0) return ask(rows, labelled, 'a header', 0);
+  const data = rows.findIndex(({ cells }) => !isComment(cells[0] ?? ''));
+  const comments = data < 0 ? rows.length : data;
+  const areSkipped = skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2);
+  return areSkipped ? null : ask(rows, comments - 1, 'a comment', 0);
+}
+
+function doubtBelow(header: Header, sample: TableSample, { skipBad }: TableOptions): Doubt | null {
+  const { rows } = sample;
+  const second = rows[1]?.cells;
+  if (second === undefined) return null;
+  const again = rows.find(({ cells }, i) => i > 0 && repeats(cells, header));
+  if (again !== undefined && !skipBad && !mayBeExport(sample)) {
+    return again === rows[1] ? ask(rows, 1, 'a second header', 1) : { message: REPEATED_HEADER, line: again.line };
+  }
+  if (again === rows[1] || header.marks >= 0 || sample.quotesFirstRecord === true) return null;
+  if (second[header.key] === '' && !skipBad) return ask(rows, 1, 'a second header', null);
+  return looksLikeHeader(second[header.key], second[header.value]) ? ask(rows, 1, 'a second header', 1) : null;
+}
+
+function ask(rows: readonly Row[], index: number, what: string, asData: number | null): Doubt | null {
+  const row = rows[index];
+  if (row === undefined) return null;
+  const otherwise = asData === null ? '' : `, or --header-rows ${asData} if it is a record`;
+  const advice = `add --header-rows ${index + 1} if the data begin below it${otherwise}`;
+  return { message: `the row ${list(row.cells)} looks like ${what}: ${advice}`, line: row.line };
+}

@@ -1,0 +1,170 @@
+/**
+ * Reads JSON part by part: an object of keys and values, an array of records, and the dumps of etcdctl and consul. A value that
+ * is not a string is kept as its JSON text.
+ */
+import { isUtf8 } from 'node:buffer';
+import { LIMITS } from '../../../base/limits.ts';
+import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
+import { fatal, fromBase64, type Item, type Note, type Parsed, problem, record } from './items.ts';
+import { guessKey, JsonSplitter, type Part, splitMember } from './json-splitter.ts';
+import { dropped, type Remark, remarkIf } from './remarks.ts';
+
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+export const ETCD_MEMBERS: readonly string[] = ['header', 'kvs', 'count', 'more'];
+const ETCD_RECORD_MEMBERS = ['key', 'value', 'lease', 'create_revision', 'mod_revision', 'version'];
+
+/** JSON.parse allocates for each token. No record whose value fits the store has more of them. */
+const BOUNDS = { depth: LIMITS.valueBytes / 2 + 1, tokens: LIMITS.valueBytes + 1_024 };
+
+interface Dialect {
+  parse(part: Part): Parsed | Note | null;
+  /** Remarks on the whole file. */
+  end(): readonly Remark[];
+}
+
+export async function* readJson(
+  source: AsyncIterable<string>,
+  format: 'json' | 'etcd' | 'consul',
+  isSequence = false,
+): AsyncGenerator<readonly Item[]> {
+  const splitter = new JsonSplitter({ inner: format === 'etcd' ? 'kvs' : null, isSequence });
+  const dialect = { json: plainDialect, etcd: etcdDialect, consul: consulDialect }[format]();
+  const itemOf = (part: Part): Item[] => {
+    const parsed = part.type === 'problem' ? fatal(part.text, part.key) : dialect.parse(part);
+    return parsed === null ? [] : [{ ...parsed, line: part.line, end: 0 }];
+  };
+  for await (const text of source) yield splitter.push(text).flatMap(itemOf);
+  yield splitter.end().flatMap(itemOf);
+  const remarks = dialect.end();
+  if (remarks.length > 0) yield [{ type: 'note', remarks, line: 1, end: 0 }];
+}
+
+function plainDialect(): Dialect {
+  const recordNames = new Set<string>();
+  let areAllBase64 = true;
+  let isLikelyBase64 = false;
+  return {
+    parse: ({ type, text }) => {
+      const parsed = type === 'element' ? parseRecord(text) : parseMember(text);
+      if (parsed?.type !== 'record') return parsed;
+      if (type === 'member' && (parsed.key === 'key' || parsed.key === 'value')) recordNames.add(parsed.key);
+      const bytes = areAllBase64 && type === 'element' ? fromBase64(parsed.value) : null;
+      areAllBase64 = bytes !== null;
+      // `true` and `8080` are valid base64 too, but neither padded nor the encoding of text.
+      isLikelyBase64 ||= bytes !== null && bytes.length > 0 && (parsed.value.endsWith('=') || isUtf8(bytes));
+      return parsed;
+    },
+    end: () => [...remarkIf(areAllBase64 && isLikelyBase64, 'base64'), ...remarkIf(recordNames.size === 2, 'one-record')],
+  };
+}
+
+function etcdDialect(): Dialect {
+  let missing = 0;
+  let hasMore = false;
+  return {
+    parse: ({ type, text }) => {
+      if (type === 'element') {
+        missing -= 1;
+        return parseEtcdRecord(text);
+      }
+      const member = splitMember(text);
+      if (member?.name === 'count') missing += Number(member.source.replaceAll('"', ''));
+      hasMore ||= member?.name === 'more' && member.source === 'true';
+      return member === null || ETCD_MEMBERS.includes(member.name) ? null : { type: 'note', remarks: dropped([member.name]) };
+    },
+    end: () => remarkIf(hasMore || missing > 0, 'partial'),
+  };
+}
+
+function consulDialect(): Dialect {
+  return {
+    parse: ({ type, text }) =>
+      type === 'element' ? parseConsulRecord(text) : problem('not an array of records, as consul writes it'),
+    end: () => [],
+  };
+}
+
+/** Parses `{"key": .., "value": ..}` or `{"key": .., "base64": ..}`; null for an empty line. */
+export function parseRecord(text: string): Parsed | null {
+  if (text.trim() === '') return null;
+  if (text.trim() === '{') return problem('not JSON on one line: convert the file with jq -c .');
+  const parsed = parseObject(text);
+  if (typeof parsed === 'string') return problem(parsed, guessKey(text));
+  const { base64, key, value } = parsed;
+  // For a value that is not UTF-8, `get --json` writes an empty `value` and the bytes in `base64`.
+  const hasBytes = base64 !== undefined && (value === undefined || value === '');
+  if (key === undefined || !(hasBytes || value !== undefined)) return problem('not an object with "key" and "value"', key);
+  if (typeof key !== 'string') return problem('"key" is not a string');
+  if (!hasBytes)
+    return record(key, typeof value === 'string' ? value : sourceOf(text, 'value'), others(parsed, ['key', 'value']));
+  const bytes = fromBase64(base64);
+  return bytes === null ? problem('"base64" is not base64', key) : record(key, bytes, others(parsed, ['key', 'value', 'base64']));
+}
+
+function parseMember(text: string): Parsed {
+  const member = splitMember(text);
+  if (member === null) return problem('not a member of a JSON object');
+  const { name, source } = member;
+  try {
+    if (source.startsWith('"')) return record(name, String(JSON.parse(source)));
+    // The size is checked before the syntax, which takes far more memory.
+    const parsed = record(name, source, remarkIf(/^[{[]/.test(source), 'nested', name));
+    if (parsed.type === 'record') JSON.parse(source);
+    return parsed;
+  } catch {
+    return problem('the value is not JSON', name);
+  }
+}
+
+/** Key and value are base64. etcdctl omits an empty value, and with --keys-only all values. */
+function parseEtcdRecord(text: string): Parsed {
+  const parsed = parseObject(text);
+  if (typeof parsed === 'string') return problem(parsed);
+  const key = fromBase64(parsed['key']);
+  const value = fromBase64(parsed['value'] ?? '');
+  if (key === null) return problem('the key is not in base64, as etcdctl writes it', parsed['key']);
+  if (!isUtf8(key)) return problem('the key is not UTF-8, as all keys of this store are', parsed['key']);
+  if (value === null) return problem('the value is not in base64, as etcdctl writes it', key.toString());
+  return record(key.toString(), value, [
+    ...remarkIf(isSet(parsed['lease']), 'lease'),
+    ...remarkIf(parsed['value'] === undefined, 'no-value'),
+    ...others(parsed, ETCD_RECORD_MEMBERS),
+  ]);
+}
+
+function parseConsulRecord(text: string): Parsed {
+  const parsed = parseObject(text);
+  if (typeof parsed === 'string') return problem(parsed, guessKey(text));
+  const { key, flags } = parsed;
+  if (typeof key !== 'string') return problem('"key" is not a string');
+  const value = fromBase64(parsed['value'] ?? '');
+  if (value === null) return problem('the value is not in base64, as consul writes it', key);
+  return record(key, value, [
+    ...remarkIf(parsed['value'] === undefined, 'no-value'),
+    ...others(parsed, isSet(flags) ? ['key', 'value'] : ['key', 'value', 'flags']),
+  ]);
+}
+
+const isSet = (number: unknown): boolean => number !== undefined && number !== 0 && number !== '0';
+
+const others = (object: JsonObject, known: readonly string[]): Remark[] =>
+  dropped(Object.keys(object).filter((name) => !known.includes(name)));
+
+/** Returns a message for anything but an object. */
+export function parseObject(text: string): JsonObject | string {
+  const shape = text.length > BOUNDS.depth ? findJsonComplexityProblem(text, BOUNDS) : null;
+  if (shape !== null) return shape === 'unbalanced' ? 'not JSON' : `a value has at most ${LIMITS.valueBytes} bytes`;
+  try {
+    const parsed: unknown = JSON.parse(text);
+    return typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed) ? (parsed as JsonObject) : 'not a JSON object';
+  } catch {
+    return 'not JSON';
+  }
+}
+
+/** The JSON text of a member of a valid object. Of duplicate names the last one counts, as in JSON.parse. */
+function sourceOf(object: string, name: string): string {
+  const found = new JsonSplitter().push(object).findLast(({ text }) => splitMember(text)?.name === name);
+  return splitMember(found?.text ?? '')?.source ?? '';
+}

@@ -1,0 +1,30 @@
+/** Reads Java's .properties files with dot-properties, one entry at a time. */
+import { parseLines } from 'dot-properties';
+import { findEscapeProblem, problem, record } from './items.ts';
+import type { LineParser } from './lines.ts';
+import { remarkIf } from './remarks.ts';
+
+export const propertiesParser: LineParser = {
+  continues: (line, isFirst) => {
+    let backslashes = 0;
+    while (line.at(-1 - backslashes) === '\\') backslashes += 1;
+    return backslashes % 2 === 1 && !(isFirst && /^[ \t\f]*[#!]/.test(line));
+  },
+  parse: (text) => {
+    const refusal = findEscapeProblem(text);
+    if (refusal !== null) return refusal;
+    const [entry] = parseLines(text);
+    if (!Array.isArray(entry)) return null;
+    const [key = '', value = ''] = entry;
+    if (/^\[[^=:]*\]$/.test(text.trim())) return problem('a section of an INI file: put its name into the keys below it', key);
+    const escapes = text.replaceAll('\\\\', '');
+    if (/\\u(?![0-9a-fA-F]{4})/.test(escapes))
+      return problem('\\u needs four hexadecimal digits; write \\\\ for a backslash', key);
+    return record(key, value, [
+      ...remarkIf(/\\[^u\n:=#! ]|\\ *$/.test(escapes), 'backslash', key),
+      ...remarkIf(/[ \t]$/.test(value), 'spaces'),
+      ...remarkIf(/^(["']).*\1$/.test(value), 'quoted-value', key),
+      ...remarkIf(value === '' && !/[=:]/.test(text), 'no-value'),
+    ]);
+  },
+};

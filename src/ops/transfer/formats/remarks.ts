@@ -1,0 +1,32 @@
+/** What the summary says about data that are left out, or stored in a way that may surprise. The kinds appear in --json. */
+export const REMARKS = {
+  escape: 'backslash escapes were read as tabs, line ends and backslashes; --raw reads them literally',
+  backslash: 'backslashes were read as escapes, as Java reads them; write \\\\ for a backslash',
+  quotes: 'quotes around a cell are read as text; --format csv takes them off',
+  'quoted-value': 'quotes are part of the value, as in Java; --format env takes them off',
+  spaces: 'spaces around a key or value are read as text',
+  comment: 'the text from " #" on is a comment; put the value in quotes to keep it',
+  'no-value': 'no value was given, and an empty one is stored',
+  lease: 'the key had a lease, and is imported without one: it does not expire',
+  duplicate: 'a duplicate key: its last value is kept',
+  dropped: 'members or columns are left out',
+  partial: 'the dump says that it is partial; run etcdctl get without --limit and --count-only',
+  base64: 'all values look like base64 and are stored as written; --format consul decodes them',
+  nested: 'an object or array is stored as one value, in JSON',
+  'one-record': '"key" and "value" are stored as two keys; if they are one record, put it in [ ]',
+  'first-row': 'the first row is read as a record; if it is a header, add --header-rows 1',
+  'odd-row': 'a row that looks like a header, a comment or a total is read as a record',
+  empty: 'the file holds no records',
+} as const;
+
+export type RemarkKind = keyof typeof REMARKS;
+
+export interface Remark {
+  readonly kind: RemarkKind;
+  /** The keys, members or columns concerned. */
+  readonly names: readonly string[];
+}
+
+export const remarkIf = (holds: boolean, kind: RemarkKind, ...names: string[]): Remark[] => (holds ? [{ kind, names }] : []);
+
+export const dropped = (names: readonly string[]): Remark[] => (names.length > 0 ? [{ kind: 'dropped', names }] : []);

@@ -1,0 +1,99 @@
+/** Converts the rows of a CSV or TSV table to records. */
+import { compareKeys } from '../../../store/kv/key-order.ts';
+import {
+  type Cells,
+  type Header,
+  hasNames,
+  isComment,
+  isHeader,
+  looksLikeHeader,
+  mayBeExport,
+  parseHeader,
+  REPEATED_HEADER,
+  repeats,
+  type TableOptions,
+  type TableSample,
+} from './header.ts';
+import { fatal, type Parsed, type Problem, problem, record } from './items.ts';
+import { dropped, type Remark, remarkIf } from './remarks.ts';
+import { MARK_COLUMN, unprotect } from './spreadsheet.ts';
+
+/** Readers stop splitting a row after this many cells, since even empty ones take memory. Spreadsheets have 16,384. */
+export const MAX_CELLS = 100_000;
+
+const NO_HEADER: Header = { key: 0, value: 1, marks: -1, names: ['key', 'value'] };
+const TOTAL = /^(?:Total|TOTAL|Grand [Tt]otal|Sum|Summe|合计|总计)$/;
+
+/** Spreadsheets write an empty row as separators only. */
+export const isEmptyRow = (row: Cells): boolean =>
+  row.every((cell) => cell === '') || (row.length === 1 && row[0]?.trim() === '');
+
+export class Table {
+  readonly #format: TableSample['format'];
+  readonly #options: TableOptions;
+  #mayBeExport: boolean;
+  #header: Header | null = null;
+  #rows = 0;
+  #lastKey = '';
+
+  constructor(sample: TableSample, options: TableOptions) {
+    this.#format = sample.format;
+    this.#options = options;
+    this.#mayBeExport = mayBeExport(sample);
+  }
+
+  /** Null for a row that holds no record. */
+  read(row: Cells, remarks: readonly Remark[] = []): Parsed | null {
+    if (row.length > MAX_CELLS) return problem(`the row has more than ${MAX_CELLS} cells`, row[this.#header?.key ?? 0]);
+    if (isEmptyRow(row)) return null;
+    this.#rows += 1;
+    const { columns, headerRows } = this.#options;
+    const top = headerRows ?? (this.#format === 'csv' || hasNames(columns) ? 1 : 0);
+    if (this.#rows > top) return this.#misfit(row) ?? this.#record(row, remarks);
+    const found = this.#header ?? parseHeader(row, columns);
+    if (isHeader(found)) this.#header = found;
+    if (typeof found === 'string' && this.#rows === top) return fatal(found);
+    if (found !== null || headerRows !== null) return null;
+    if (row.length === 2) return this.#record(row, remarks);
+    return fatal(
+      `the first row has ${cells(row)} and does not name the columns key and value: see --key-column, --value-column and --header-rows`,
+    );
+  }
+
+  #misfit(row: Cells): Problem | null {
+    const header = this.#header;
+    const { key, value, names } = header ?? NO_HEADER;
+    if (header === null && this.#format === 'tsv' && row.length !== 2) {
+      const more = row.length > 2 ? `, but ${cells(row)}: --key-column and --value-column name two of them` : '';
+      return problem(`not a key, a tab and a value${more}`, row[key]);
+    }
+    if (row.length <= Math.max(key, value)) return problem(`the row has ${cells(row)}; a key and a value are needed`, row[key]);
+    if (row.slice(names.length).some((cell) => cell !== '')) {
+      const expected = header === null ? 'a key and a value without a header' : `a header of ${names.length}`;
+      return problem(`the row has ${cells(row)}, for ${expected}; put text with separators in quotes`, row[key]);
+    }
+    this.#mayBeExport &&= compareKeys(this.#lastKey, row[key] ?? '') < 0;
+    this.#lastKey = row[key] ?? '';
+    const isRepeated = header !== null && this.#options.headerRows === null && !this.#mayBeExport && repeats(row, header);
+    return isRepeated ? problem(REPEATED_HEADER) : null;
+  }
+
+  #record(row: Cells, remarks: readonly Remark[]): Parsed {
+    const header = this.#header ?? NO_HEADER;
+    const marks = row[header.marks]?.split(' ', 4) ?? [];
+    const key = unprotect('key', row[header.key] ?? '', marks);
+    const value = unprotect('value', row[header.value] ?? '', marks);
+    if (key === null || value === null) return problem(`the column "${MARK_COLUMN}" marks a cell that is not a JSON string`, key);
+    const used = [header.key, header.value, header.marks];
+    const isOdd = looksLikeHeader(key, value) || isComment(key) || TOTAL.test(key) || repeats(row, header);
+    const mayBeHeader = this.#rows === 1 && this.#options.headerRows === null && (isOdd || value === '' || !this.#mayBeExport);
+    return record(key, value, [
+      ...remarks,
+      ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),
+      ...remarkIf(mayBeHeader || isOdd, mayBeHeader ? 'first-row' : 'odd-row', key),
+      ...dropped(header.names.filter((_, i) => (row[i] ?? '') !== '' && !used.includes(i))),
+    ]);
+  }
+}
+
+const cells = ({ length }: Cells): string => (length === 1 ? 'one cell' : `${length} cells`);

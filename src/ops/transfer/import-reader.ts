@@ -1,0 +1,171 @@
+/** Chooses the decoder and the parser for an import file, from its beginning and the flags. */
+import { detectEncoding, type TextEncoding } from '../../base/text/edited-text.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { findKeyProblem } from '../../store/kv/key-order.ts';
+import type { ProgramFlags } from '../commands/program-commands.ts';
+import { identifyBinary } from './formats/binary.ts';
+import { DecodeError, decode, findInvalidUtf8 } from './formats/decode.ts';
+import { detectFormat } from './formats/detect.ts';
+import { isSequence } from './formats/detect-json.ts';
+import { envParser } from './formats/env.ts';
+import { findDoubt, hasNames, type TableOptions } from './formats/header.ts';
+import { type Doubt, fatal, type ImportFormat, type Item, problem, type Sample } from './formats/items.ts';
+import { parseRecord, readJson } from './formats/json.ts';
+import { type LineParser, readLines } from './formats/lines.ts';
+import { propertiesParser } from './formats/properties.ts';
+import { sampleTsv, tsvParser } from './formats/tsv.ts';
+import type { ImportByteSource } from './import-source.ts';
+
+type Batches = AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
+
+/** Null stands for what is detected. */
+export interface ReadOptions extends TableOptions {
+  readonly format: ImportFormat | null;
+  readonly encoding: string | null;
+  readonly separator: string | null;
+  readonly raw: boolean;
+  readonly prefix: string;
+}
+
+export interface ImportReader {
+  readonly format: ImportFormat;
+  readonly encoding: string;
+  /** All that decides how the file becomes records, as checkpoints store it. */
+  readonly settings: string;
+  /** Whether 0.1.0, whose checkpoints have no settings, can have read the file in this way. */
+  readonly isPlain: boolean;
+  /** In doubt, the only item is a problem. A resumed import has already written the doubtful rows, and continues. */
+  items(isResumed: boolean): Batches;
+}
+
+export function readOptions(flags: ProgramFlags['import']): ReadOptions {
+  const { format, raw, skipBad, headerRows } = flags;
+  const separator = flags.separator?.replace(/^(\\t|tab)$/i, '\t') ?? null;
+  if (separator !== null && !/^[^"\r\n]$/u.test(separator)) {
+    throw new UsageError(`--separator cannot be "${separator}"`, { next: 'write one character, or tab' });
+  }
+  const columns = { key: flags.keyColumn, value: flags.valueColumn };
+  if (headerRows === 0 && hasNames(columns)) {
+    throw new UsageError('--key-column and --value-column need a header', { next: 'remove --header-rows 0' });
+  }
+  const encoding = flags.encoding === null ? null : encodingName(flags.encoding);
+  return { format, encoding, separator, raw, prefix: flags.prefix ?? '', columns, headerRows, skipBad };
+}
+
+function encodingName(label: string): string {
+  try {
+    return new TextDecoder(label.replace(/^cp936$/i, 'gbk').replace(/^utf16/i, 'utf-16')).encoding;
+  } catch {
+    throw new UsageError(`--encoding cannot be "${label}"`, {
+      next: 'for example utf-8, utf-16le, gbk, gb18030, big5, shift_jis, euc-kr or windows-1252',
+    });
+  }
+}
+
+/** Throws a UsageError if the file is not text, its format is unclear, or a flag does not apply to the format. */
+export async function openReader(path: string, source: ImportByteSource, options: ReadOptions): Promise<ImportReader> {
+  const { head, isWhole } = source;
+  const name = path === '-' ? 'standard input' : path;
+  const file = source.file === null ? 'FILE' : quoteForPosixShell(path);
+  const { markBytes, encoding: detected } = detectEncoding(head);
+  const encoding = markBytes > 0 ? detected : (options.encoding ?? detected);
+  const binary = identifyBinary(head, encoding);
+  if (binary !== null)
+    throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: binary[1].replace('FILE', () => file) });
+  const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isWhole };
+  const format = options.format ?? detectFormat(name, sample, file);
+  refuseMisfits(format, options);
+  const parser = await openParser(format, { source, sample, encoding, markBytes }, options);
+  const guessesUtf8 = encoding === 'utf-8' && options.encoding === null && !options.skipBad;
+  const doubt = (guessesUtf8 ? findInvalidUtf8(head, isWhole) : null) ?? parser.doubt ?? null;
+  const { raw, columns, separator, prefix, headerRows } = options;
+  // Without these two flags, the settings equal those that 0.2.0 stores.
+  const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
+  return {
+    format,
+    encoding,
+    settings: JSON.stringify([format, encoding, raw, columns, separator, ...extra]),
+    isPlain: ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
+    items: (isResumed) => (doubt === null || isResumed ? finish(parser.batches, prefix) : [[stopAt(doubt)]]),
+  };
+}
+
+function refuseMisfits(format: ImportFormat, { raw, columns, separator, headerRows }: ReadOptions): void {
+  const rules: readonly (readonly [boolean, readonly ImportFormat[], string])[] = [
+    [raw, ['tsv', 'env'], '--raw is for TSV and .env'],
+    [hasNames(columns), ['csv', 'tsv'], '--key-column and --value-column are for CSV and TSV'],
+    [headerRows !== null, ['csv', 'tsv'], '--header-rows is for CSV and TSV'],
+    [separator !== null, ['csv'], '--separator is for CSV'],
+  ];
+  const broken = rules.find(([isGiven, formats]) => isGiven && !formats.includes(format));
+  if (broken !== undefined) throw new UsageError(broken[2], { next: `this is read as ${format}; --format says otherwise` });
+}
+
+interface Input extends TextEncoding {
+  readonly source: ImportByteSource;
+  readonly sample: Sample;
+}
+
+async function openParser(
+  format: ImportFormat,
+  { source, sample, encoding, markBytes }: Input,
+  options: ReadOptions,
+): Promise<{ readonly batches: Batches; readonly doubt?: Doubt | null }> {
+  const bytes = source.bytes(markBytes);
+  const text = decode(bytes, encoding);
+  const lineEnd = sample.text.includes('\r') && !sample.text.includes('\n') ? '\r' : '\n';
+  const lines = (parser: LineParser): Batches =>
+    readLines(encoding === 'utf-8' ? bytes : toUtf8(text), parser, lineEnd, markBytes);
+  switch (format) {
+    case 'ndjson':
+      return { batches: lines({ parse: parseRecord }) };
+    case 'env':
+    case 'properties':
+      return { batches: readLines(toUtf8(withLineFeeds(text)), format === 'env' ? envParser(options.raw) : propertiesParser) };
+    case 'tsv': {
+      const table = sampleTsv(sample, options.raw);
+      return { batches: lines(tsvParser(table, options, options.raw)), doubt: findDoubt(table, options) };
+    }
+    case 'csv': {
+      // csv-parse is loaded only for CSV files.
+      const { readCsv, sampleCsv } = await import('./formats/csv.ts');
+      const table = sampleCsv(sample, options.separator, options);
+      if (typeof table === 'string') return { batches: [[stopAt({ line: 1, message: table })]] };
+      return { batches: readCsv(text, table, options), doubt: findDoubt(table, options) };
+    }
+    default:
+      return { batches: readJson(text, format, format !== 'json' && isSequence(sample)) };
+  }
+}
+
+const stopAt = ({ line, message }: Doubt): Item => ({ ...fatal(message), line, end: 0 });
+
+async function* toUtf8(pieces: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
+  for await (const piece of pieces) yield Buffer.from(piece);
+}
+
+async function* withLineFeeds(pieces: AsyncIterable<string>): AsyncGenerator<string> {
+  let previous = '';
+  for await (const piece of pieces) {
+    yield piece.slice(previous.endsWith('\r') && piece.startsWith('\n') ? 1 : 0).replace(/\r\n?/g, '\n');
+    previous = piece || previous;
+  }
+}
+
+/** Adds the prefix, and turns a DecodeError into the last item. */
+async function* finish(batches: Batches, prefix: string): AsyncGenerator<readonly Item[]> {
+  try {
+    for await (const batch of batches) yield prefix === '' ? batch : batch.map((item) => withPrefix(item, prefix));
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    yield [stopAt(error)];
+  }
+}
+
+function withPrefix(item: Item, prefix: string): Item {
+  if (item.type !== 'record') return item;
+  const { key, line, end } = item;
+  const refusal = findKeyProblem(prefix + key);
+  return refusal === null ? { ...item, key: prefix + key } : { ...problem(`with the prefix, ${refusal.detail}`, key), line, end };
+}

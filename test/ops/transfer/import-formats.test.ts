@@ -1,0 +1,210 @@
+/** Configuration files and dumps are stored with their right values, or not at all; the summary names every loss. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { openImportSource } from '../../../src/ops/transfer/import-source.ts';
+import { KeyTags } from '../../../src/ops/transfer/key-tags.ts';
+import { cli, type Run } from '../../cli/fake-io.ts';
+import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
+
+let dir = '';
+let cluster: FakeCluster;
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'raftkv-formats-'));
+  cluster = fakeCluster();
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(dir, { recursive: true });
+});
+
+/** `content` null leaves the file as it is. */
+function run(name: string, content: string | Buffer | null, ...flags: string[]): Promise<Run> {
+  if (content !== null) writeFileSync(join(dir, name), content);
+  return cli(['import', join(dir, name), ...flags], { cluster, env: { XDG_STATE_HOME: dir } });
+}
+
+const stored = (): object => Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value]));
+const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
+const CONSUL = '{"flags":0,"key":"a","value":"aGVsbG8="}';
+const ETCD = '{"create_revision":2,"key":"YQ==","mod_revision":2,"value":"aGVsbG8=","version":1}';
+
+it.each<[string, string, object]>([
+  ['kv.json', `[${CONSUL}]`, { a: 'hello' }],
+  ['kv.json', '[{"value":"aGVsbG8=","key":"a","flags":0}]', { a: 'hello' }],
+  ['kv.ndjson', `${CONSUL}\n{"flags":0,"key":"b","value":""}\n`, { a: 'hello', b: '' }],
+  ['kv.json', `{"count":1,"header":{"cluster_id":1},"kvs":[${ETCD}]}`, { a: 'hello' }],
+  ['kv', `{\n"kvs": [${ETCD}],\n"header": {"revision":2}}`, { a: 'hello' }],
+  ['kv.json', `[${ETCD}]`, { a: 'hello' }],
+  ['own.json', '{"header":"Welcome","count":2}', { header: 'Welcome', count: '2' }],
+  ['own.json', '[{"key":"a","value":"a b","flags":1}]', { a: 'a b' }],
+  ['exported.yaml', '{"key":"a","value":"1"}\n', { a: '1' }],
+  ['app.env', 'HOSTS=a,b\nORIGINS=x,y\n', { HOSTS: 'a,b', ORIGINS: 'x,y' }],
+  ['config', '# hosts, ports\nHOSTS=a,b\nPORT=007\n', { HOSTS: 'a,b', PORT: '007' }],
+  [
+    '.env.local',
+    'export A = 1.10 \nB=pass#word\nC=$HOME\nD=\nE=C:\\new',
+    { A: '1.10', B: 'pass#word', C: '$HOME', D: '', E: 'C:\\new' },
+  ],
+  ['.env', 'A="x\r\n\r\n# y " # note\rB=\'C:\\new\'\nC=""', { A: 'x\n\n# y ', B: 'C:\\new', C: '' }],
+  ['a.properties', '# Copyright, 2020\\\na.b=x,\\\r\n  y\n! c\nc:\\u4e2d\nd "007"', { 'a.b': 'x,y', c: '中', d: '"007"' }],
+  ['app.conf', '# Copyright, 2020\ndb.hosts=a,b\ndb.port=1\n', { 'db.hosts': 'a,b', 'db.port': '1' }],
+])('reads %s with %j', async (name, text, expected) => {
+  expect(await run(name, text)).toMatchObject({ exit: 0, err: '' });
+  expect(stored()).toEqual(expected);
+});
+
+it.each<[string, string | Buffer, string, object]>([
+  ['config', 'HOSTS=a,b\n', '--format env', { HOSTS: 'a,b' }],
+  ['config', 'a="1"\n', '--format properties', { a: '"1"' }],
+  ['kv.json', '{"kvs":[{"key":"YQ==","value":"MQ=="}]}', '--format etcd', { a: '1' }],
+  ['kv.json', `[${CONSUL},{"key":"b","value":"x"}]`, '--format json', { a: 'aGVsbG8=', b: 'x' }],
+  ['title.csv', 'Settings,\n,\nkey,value\na,1\n', '--header-rows 2', { a: '1' }],
+  ['title.csv', 'Settings, May\nvalue;key\n1;a\n', '--header-rows 2', { a: '1' }],
+  ['title.tsv', 'Report\t\n\t\na\t1\nb\t2\n', '--header-rows 1', { a: '1', b: '2' }],
+  ['table', 'a,1\t2\nb,3\n', '--format csv', { a: '1\t2', b: '3' }],
+  ['groups.csv', 'Details,Values\nkey,value\na,1\n', '--header-rows 2', { a: '1' }],
+  ['second.csv', 'key,value\n键,值\na,1\n', '--header-rows 2', { a: '1' }],
+  ['second.csv', 'key,value\nstring,int\na,1\n', '--header-rows 2', { a: '1' }],
+  ['second.csv', 'key,value\nkey,value\na,1\n', '--header-rows 2', { a: '1' }],
+  ['joined.csv', 'key,value\na,1\nkey,value\nb,2\n', '--skip-bad', { a: '1', b: '2' }],
+  ['other.csv', 'Name,Value\na,1\n', '--header-rows 0', { Name: 'Value', a: '1' }],
+  ['comment.csv', '# May, 2020\na,1\n', '--header-rows 1', { a: '1' }],
+  ['header.tsv', 'key\tvalue\na\t1\n', '--header-rows 1', { a: '1' }],
+  ['.env', 'A="x\\"y"\n', '--raw', { A: '"x\\"y"' }],
+])('writes nothing of %s with %j, and names %s', async (name, text, flags, expected) => {
+  const refused = await run(name, text);
+  expect([refused.exit > 0, refused.err, stored()]).toEqual([true, expect.stringContaining(flags), {}]);
+  expect(await run(name, text, ...flags.split(' '))).toMatchObject({ exit: 0 });
+  expect(stored()).toEqual(expected);
+});
+
+it.each<[string, string, string | Buffer]>([
+  ['a.yml', 'yq -r @json', 'a: 1,2\n'],
+  ['config', 'yq -r @json', '# a, b\nserver:\n  hosts: a,b\n'],
+  ['a.ini', 'TOML or INI', '[db]\na=1,2\n'],
+  ['snapshot.db', 'a snapshot of etcd', bytes(`${'\0'.repeat(16)}\xed\xda\x0c\xed\x02\0`)],
+  ['a.png', 'it is binary', bytes('\x89PNG\r\n\0\0')],
+  ['pretty.json', 'jq -c', '{\n"key":"a","value":"1"}\n{\n"key":"b","value":"2"}'],
+  ['.env', 'line 2: the quote " is never closed (key "A")', '\nA="x\nB=1\n'],
+  ['a.properties', 'four hexadecimal digits', 'home=C:\\users\n'],
+  ['wide.csv', 'more than 100000 cells', `key,value\na${','.repeat(200_000)}`],
+  ['escapes.tsv', 'the record is too long', `a\t${'\\n'.repeat(1_100_000)}`],
+  ['escapes.properties', 'the record is too long', `a=${'\\n'.repeat(1_100_000)}`],
+  ['wide.tsv', 'more than 100000 cells', `a${'\t'.repeat(200_000)}`],
+])('refuses %s: %s', async (name, cause, content) => {
+  const refused = await run(name, content);
+  expect([refused.exit > 0, refused.err, stored()]).toEqual([true, expect.stringContaining(cause), {}]);
+});
+
+it.each(['{"a":*}', '[{"key":"a","value":*}]', '{"key":"a","value":*}'])('refuses a deep value in %s unparsed', async (form) => {
+  const parse = vi.spyOn(JSON, 'parse');
+  const { err } = await run('deep.json', form.replace('*', '['.repeat(600_000) + ']'.repeat(600_000)));
+  expect([err, stored()]).toEqual([expect.stringContaining('key "a"'), {}]);
+  expect(parse.mock.calls.filter(([text]) => text.length > 1_000_000).length).toBe(0);
+});
+
+it.each([
+  // The first value in GBK is valid UTF-8 too.
+  ['gbk', 'a,\xd0\xa1\nb,\xb1\xb1\xbe\xa9\n', { a: '小', b: '北京' }],
+  ['windows-1252', 'b,5 \x80\n', { b: '5 €' }],
+])('shows how %s reads a line, and reads it so', async (encoding, text, expected) => {
+  expect((await run('a.csv', bytes(text))).err).toContain(`${encoding} reads "b,${expected.b}"`);
+  expect(stored()).toEqual({});
+  await run('a.csv', null, '--encoding', encoding);
+  expect(stored()).toEqual(expected);
+});
+
+it.each<[string, string, string, object]>([
+  ['--format consul decodes', 'a.json', '[{"key":"a","value":"aGVsbG8="}]', { a: 'aGVsbG8=' }],
+  ['line 2: a duplicate key: its last value is kept ("A")', '.env', 'A=1\nA=2\n', { A: '2' }],
+  ['quotes are part', 'a.properties', 'a="1"', { a: '"1"' }],
+  ['is a comment', '.env', 'A=1 #2\n', { A: '1' }],
+  ['left out ("ttl")', 'a.ndjson', '{"key":"a","value":"1","ttl":5}', { a: '1' }],
+  ['left out ("note")', 'a.csv', 'key,note,value\na,x,1\n', { a: '1' }],
+  ['left out ("flags")', 'a.json', '[{"key":"a","flags":4,"value":"MQ=="}]', { a: '1' }],
+  ['partial', 'a.json', `{"kvs":[${ETCD}],"more":true}`, { a: 'hello' }],
+  ['partial', 'a.json', '{"count":3,"header":{"cluster_id":1}}', {}],
+  ['holds no records', 'a.csv', 'key,value\n', {}],
+  ['if it is a header', 'a.csv', 'city,people\nBern,1\n', { city: 'people', Bern: '1' }],
+])('says %j of %s', async (remark, name, text, expected) => {
+  expect(await run(name, text)).toMatchObject({ exit: 0, out: expect.stringContaining(remark) });
+  expect(stored()).toEqual(expected);
+});
+
+it('names the key and place of a bad record in a file of one line', async () => {
+  const { out } = await run('a.json', '[{"key":"a","value":"1"},{"key":"b"}]', '--json');
+  expect(JSON.parse(out).problem).toMatchObject({ line: 1, record: 2, key: 'b' });
+});
+
+it('waits for enough of a pipe to know its format', async () => {
+  const source = await openImportSource('-', null, Readable.from(['[\n', CONSUL, ']']), new AbortController().signal);
+  expect(source.head.toString()).toBe(`[\n${CONSUL}]`);
+});
+
+it('remembers keys while its table grows', () => {
+  const tags = new KeyTags();
+  const swapAll = (tag: 2 | 3): Set<number> => new Set(Array.from({ length: 5_000 }, (_, i) => tags.swap(`k${i}`, tag)));
+  expect([swapAll(2), swapAll(3)]).toEqual([new Set([0]), new Set([2])]);
+});
+
+it('counts each key of a dry run by its last value, and writes nothing', async () => {
+  await run('.env', 'A=1\nB=1\n', '--prefix', 'app/');
+  const { out } = await run('.env', 'A=2\nB=2\nC=3\nA=1\n', '--prefix', 'app/', '--dry-run');
+  expect(out).toMatch(/read as env.*\n {2}changed +"app\/A" = "2"\n/);
+  expect(out).toContain('4 records: 1 new, 1 changed, 1 unchanged, 1 duplicated');
+  expect(stored()).toEqual({ 'app/A': '1', 'app/B': '1' });
+});
+
+describe('a checkpoint', () => {
+  const resume = async (...flags: string[]): Promise<unknown> =>
+    JSON.parse((await run('a.csv', null, '--skip-bad', '--json', ...flags)).out);
+
+  it('of 0.2.0 resumes after a doubtful row and after a dry run', async () => {
+    await run('a.csv', 'Name,Value\na,1\nbad\na,2\n', '--header-rows', '0');
+    const folder = join(dir, 'raftkv-tui', 'imports');
+    const file = join(folder, readdirSync(folder)[0] ?? '');
+    const reading = '["csv","utf-8",false,{"key":null,"value":null},null]';
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), reading }));
+    expect(await run('a.csv', null, '--dry-run', '--restart')).toMatchObject({ exit: 1 });
+    expect(await resume()).toMatchObject({ resumedAt: 2, imported: 1, duplicates: 1, complete: true });
+  });
+
+  it('does not hold for another prefix', async () => {
+    await run('a.csv', 'a,1\nbad\n');
+    expect(await resume('--prefix', 'x/')).toMatchObject({ resumedAt: 0, imported: 1 });
+  });
+});
+
+describe('the export for spreadsheets', () => {
+  it('protects what a spreadsheet would change', async () => {
+    const content = { '01': '007', a: '+4930123456', b: '3/4', c: 'true', d: 'Mar 3', e: 'x\r\ny', 'user:1': '北京' };
+    await run('a.json', JSON.stringify(content));
+    const { out } = await cli(['export', '-', '--format', 'spreadsheet'], { cluster });
+    expect(out.split('\n')).toEqual([
+      '\ufeffkey,value,apostrophe',
+      "'01,'007,key value",
+      "a,'+4930123456,value",
+      "b,'3/4,value",
+      "c,'true,value",
+      "d,'Mar 3,value",
+      'e,"\'""x\\r\\ny""",value-json',
+      'user:1,北京,',
+      '',
+    ]);
+  });
+
+  it.each([
+    [['x.xlsx'], 'x.csv --format spreadsheet'],
+    [['x.csv', '--format', 'spreadsheet'], '"long" exceeds the 32767 characters'],
+  ])('refuses %j', async ([name = '', ...flags], cause) => {
+    await cluster.kv.put('long', 'x'.repeat(40_000));
+    expect(await cli(['export', join(dir, name), ...flags], { cluster })).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining(cause),
+    });
+    expect(readdirSync(dir)).toEqual([]);
+  });
+});
