@@ -1,7 +1,7 @@
 /** Runs a parsed command line on the cluster that its flags select. */
 import { UsageError } from '../base/usage-error.ts';
 import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
-import type { CommandSpec } from '../ops/commands/command.ts';
+import { type CommandSpec, effectOf } from '../ops/commands/command.ts';
 import { type GivenFlag, parseFlags } from '../ops/commands/flag.ts';
 import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
@@ -29,7 +29,21 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   const program = PROGRAM_COMMANDS.find((each) => each === spec);
   if (program === undefined) return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
   const run = (await LOADERS[program.name]()) as (invocation: CliCommandInvocation) => Promise<number>;
-  return run(invocation);
+  if (effectOf(spec, args) === 'reads') return run(invocation);
+  const { assertClusterNotReadOnly } = await import('../ops/terminal/write-access.ts');
+  if (spec.cluster === 'local') assertClusterNotReadOnly(io.env, globals.cluster);
+  return run({ ...invocation, io: { ...io, open: openWritable(io.open) } });
+}
+
+/** Wraps `open` for a command that changes its cluster, so that a read-only one is refused before the command begins. */
+function openWritable(open: CliIo['open']): CliIo['open'] {
+  return async (target, options) => {
+    const { assertWritable } = await import('../ops/cluster/write-gate.ts');
+    const driver = await open(target, options);
+    if (driver.gate?.isOpen === false) await driver.close();
+    assertWritable(driver.gate);
+    return driver;
+  };
 }
 
 function globalsOf(given: readonly GivenFlag[], { env }: CliIo): GlobalCliOptions {

@@ -1,16 +1,17 @@
 /** Runs one command of the console from the command line: `put`, `get`, `fault kill leader`, `status`. */
+
 import { RpcError } from '../base/errors.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
 import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
 import type { CommandArgs, CommandContext, CommandSpec } from '../ops/commands/command.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
+import { prepareCommand } from '../ops/commands/gate.ts';
 import { applyOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import type { ActionConsequence } from '../ops/explain/consequence.ts';
-import { prepareCommand } from '../ops/shell/run-line.ts';
 import { appendNoticeToCommandResult, redisEtcdctlDifferenceNotice } from '../ops/shell/spellings.ts';
-import { askCliUserToConfirmAction, canPromptUser } from '../ops/terminal/ask.ts';
+import { canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
@@ -47,8 +48,8 @@ export async function runOneShot(
       ...(canPromptUser(io) && { confirm: (lines, consequence) => asked(io, lines, consequence) }),
     };
     const prepared = prepareCommand(spec, args, context);
-    const keyChange = canPromptUser(io) && !globals.yes ? await prepared.readConsequence?.() : null;
-    if (!(await askCliUserToConfirmAction(io, keyChange ?? prepared.consequence, globals.yes, driver.status().name))) {
+    const question = canPromptUser(io) && !globals.yes ? await prepared.question('argv') : null;
+    if (question !== null && !(await confirm(io, question, driver.status().name))) {
       io.err.write('nothing was done\n');
       return 1;
     }
@@ -71,7 +72,7 @@ export async function runOneShot(
 
 function asked(io: CliIo, lines: readonly string[], consequence: ActionConsequence): Promise<boolean> {
   io.err.write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
-  return askCliUserToConfirmAction(io, consequence, false, '');
+  return confirm(io, consequence, '');
 }
 
 /** Fails a command on keys at once when no node of the cluster runs, instead of waiting for its deadline. */

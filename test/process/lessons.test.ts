@@ -1,4 +1,5 @@
 /** Lessons on real nodes: as text from the command line, and in the console. */
+import { pause } from '../../src/base/wait.ts';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -97,7 +98,10 @@ describe('a lesson on real nodes', () => {
     screen = new PtyScreen(['start', '1'], home, 80, 24);
     await screen.until((text) => text.includes('leads'));
     await screen.press(':lesson cap\r', (text) => text.includes('the lesson needs 5 nodes'));
-    await screen.press(':lesson skip-list\r', (text) => text.includes('LESSON The skip list') && text.includes('express lines'));
+    await screen.press(':lesson skip-list\r', (text) => text.includes('may inject faults'));
+    // A question ignores keys in its first 200 ms.
+    await pause(400);
+    await screen.press('y', (text) => text.includes('LESSON The skip list') && text.includes('express lines'));
     await screen.press('\r', (text) => text.includes('Twelve keys are written'));
     await screen.press('\r', (text) => text.includes('put lesson:yak'));
     await screen.press('Q', (text) => !text.includes('LESSON'));

@@ -1,6 +1,5 @@
 /** Prints the events of a cluster as lines until it is interrupted. */
 import { escapeForTerminal } from '../../base/safe.ts';
-import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { clusterStatusJson, formatClusterStatus } from '../../ops/commands/status-report.ts';
@@ -26,7 +25,7 @@ export async function printClusterEventsUntilSignal(io: CliIo, driver: ClusterDr
 
 export function formatStreamedClusterEvent(event: ClusterEvent, plain: boolean): string {
   if (plain) return eventText(event);
-  return stringifyTerminalSafeJson({ type: 'event', ...event, text: toLegacyJsonWording(event.text) });
+  return stringifyTerminalSafeJson({ type: 'event', ...event });
 }
 
 function eventText(event: ClusterEvent): string {

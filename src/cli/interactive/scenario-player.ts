@@ -45,6 +45,14 @@ export class ConsoleScenarioPlayer {
     return '';
   }
 
+  /** Says what a scenario would do to the console's cluster. Throws a UsageError if it does not fit. */
+  async preview(name: string): Promise<string> {
+    const { describeChanges, readScenarioScript, resolveScenarioPath } = await import('../proofs/scenario-files.ts');
+    const { script } = readScenarioScript(resolveScenarioPath(name), null);
+    if (script.shape.nodes !== this.#driver.status().nodes.length) this.#check(name, script);
+    return `in ${this.#driver.status().name} it ${describeChanges(script)} (raftkv-tui scenario ${name} --live uses a cluster of its own)`;
+  }
+
   async stop(): Promise<void> {
     const running = this.#running;
     this.#running = null;

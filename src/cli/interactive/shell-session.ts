@@ -233,12 +233,12 @@ export class InteractiveShell {
       };
       const prepared = parseShellLineToCommand(text, context);
       if (!prepared.ok) return this.#show(prepared.problem);
-      const { action, readConsequence, run } = prepared.line;
-      const consequence = readConsequence === undefined ? prepared.line.consequence : await readConsequence();
-      if (consequence !== null && consequence.level > 0 && !(await this.#confirm(consequence))) {
+      const { action, consequence, run } = prepared.line;
+      const question = await prepared.line.question('prompt');
+      if (question !== null && !(await this.#confirm(question))) {
         return this.#write('nothing was done\n');
       }
-      if (action !== null && isMembershipChangeAction(action) && consequence?.level === 0)
+      if (action !== null && isMembershipChangeAction(action) && question === null && consequence !== null)
         this.#write(`${escapeForTerminal(consequence.text)}\n`);
       const result = await run();
       this.#lastFailure = extractLastFailedConsoleCommand(text, result, Date.now()) ?? this.#lastFailure;

@@ -16,6 +16,8 @@ import type { ConsoleScenarioPlayer } from '../interactive/scenario-player.ts';
 
 type Show = (shown: LessonPage | null) => void;
 
+const onOwnCluster = (name: string): string => `start it on a cluster of its own: raftkv-tui learn ${name}`;
+
 interface Class {
   readonly run: LessonRun;
   readonly leaving: AbortController;
@@ -50,14 +52,33 @@ export class ConsoleLessonController implements LessonController {
     this.#scenarios = scenarios;
   }
 
-  readonly playScenario = async (name: string | null): Promise<string> => {
+  #player(): ConsoleScenarioPlayer {
     if (this.#scenarios === null)
       throw new UsageError('no scenario can be played during a lesson on a cluster of its own', {
         next: 'raftkv-tui scenario ls',
       });
+    return this.#scenarios;
+  }
+
+  readonly preview: LessonController['preview'] = async (kind, name) => {
+    if (kind === 'scenario') return this.#player().preview(name);
+    const lesson = (await import('../../lab/lesson/lessons.ts')).findLesson(name);
+    // A running lesson may have added a node, which leaves with it.
+    if (this.#class === null) this.#assertSize(lesson);
+    return `may inject faults into ${this.#driver.status().name}, write and delete keys that begin with lesson:, and add and remove a member (raftkv-tui learn ${lesson.name} uses a cluster of its own)`;
+  };
+
+  #assertSize({ name, nodes, anySize }: Lesson): void {
+    const count = this.#driver.status().nodes.length;
+    if (count !== nodes && anySize !== true)
+      throw new UsageError(`the lesson needs ${nodes} nodes, this cluster has ${count}`, { next: onOwnCluster(name) });
+  }
+
+  readonly playScenario = async (name: string | null): Promise<string> => {
+    const player = this.#player();
     if (name !== 'ls') await this.leave();
-    if (name !== null) return this.#scenarios.play(name);
-    await this.#scenarios.stop();
+    if (name !== null) return player.play(name);
+    await player.stop();
     return 'scenario ended';
   };
 
@@ -129,13 +150,12 @@ export class ConsoleLessonController implements LessonController {
   /**
    * Runs the lesson on the console's own cluster. Throws a UsageError if that cluster does not meet the lesson's requirements.
    */
-  async #worldFor({ name, nodes, anySize }: Lesson, signal: AbortSignal): Promise<ScenarioEnvironment> {
+  async #worldFor(lesson: Lesson, signal: AbortSignal): Promise<ScenarioEnvironment> {
     const driver = this.#driver;
     const { dir, nodes: members, faults } = driver.status();
-    const own = `start it on a cluster of its own: raftkv-tui learn ${name}`;
+    const own = onOwnCluster(lesson.name);
     if (dir === null) throw new UsageError('a lesson injects faults, so it needs a cluster on this machine', { next: own });
-    if (members.length !== nodes && anySize !== true)
-      throw new UsageError(`the lesson needs ${nodes} nodes, this cluster has ${members.length}`, { next: own });
+    this.#assertSize(lesson);
     if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
     if (members.some(({ state }) => state !== 'up')) throw new UsageError('some nodes are not running', { next: own });
     const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');

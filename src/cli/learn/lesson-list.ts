@@ -1,7 +1,6 @@
 /** Lists the lessons and the user's progress, as text and as JSON. */
 
 import { measureTextWidth, padEndToWidth, wrapMultilingualText } from '../../base/text/cell-width.ts';
-import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { LESSONS } from '../../lab/lesson/lessons.ts';
 import { isLessonStarted } from '../../lab/lesson/progress.ts';
@@ -47,7 +46,7 @@ export function lessonListJson(progress: LessonProgressStore, language: LessonLa
   return LESSONS.map((lesson) => {
     const { name, title, summary, nodes, minutes } = lesson;
     const { done, verdicts } = progress.of(lesson);
-    const common = { name, title: title[language], summary: toLegacyJsonWording(summary[language]), nodes, minutes };
+    const common = { name, title: title[language], summary: summary[language], nodes, minutes };
     return { ...common, done, goesOnAt: placeOf(lesson, progress), predictions: verdicts };
   });
 }

@@ -1,14 +1,17 @@
 /** Finds scenario files, including those shipped with the program. */
+
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { packageFileUrl } from '../../base/package-files.ts';
+import { splitCommandLine } from '../../base/text/command-line-words.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { suggestSimilarWords } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { parseScenarioScript, type ScenarioScript } from '../../lab/scenario/script.ts';
 import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
+import { findCommand } from '../../ops/commands/registry.ts';
 
 const SHIPPED = fileURLToPath(packageFileUrl('scenarios/'));
 const MAX_BYTES = 1_048_576;
@@ -62,4 +65,20 @@ function readText(file: string): string {
     throw new UsageError(`cannot read ${file}`, { next: errorMessageOf(error) });
   }
   throw new UsageError(`${file} is too long for a scenario`);
+}
+
+/** Lists the commands of a scenario that may change a cluster, without their values: `runs put x, member remove n1`. */
+export function describeChanges({ blocks }: ScenarioScript): string {
+  const changes = blocks
+    .flatMap(({ sentences }) => sentences)
+    .flatMap(({ statement }) => {
+      const command = 'command' in statement ? statement.command : statement;
+      if (command.type !== 'command') return [];
+      const words = splitCommandLine(command.line.replace(/^fault\s+/, '')).map(({ text }) => text);
+      const spec = findCommand(words[0] ?? '');
+      if (spec === null || spec.effect === 'reads') return [];
+      if (spec.group === 'faults') return 'faults';
+      return spec.params.some(({ kind }) => kind === 'value') ? words.slice(0, 2).join(' ') : command.line;
+    });
+  return changes.length === 0 ? 'may change the leader' : `runs ${[...new Set(changes)].join(', ')}`;
 }

@@ -8,7 +8,6 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { atRevision, pastClient } from '../../ops/cluster/recording/past-keys.ts';
 import type { CommandResult, CommandSpec } from '../../ops/commands/command.ts';
 import { isFailedCommandResult } from '../../ops/commands/failure.ts';
-import { isMutatingCommand } from '../../ops/shell/run-line.ts';
 import type { RecordedNodeRevisions } from './loaded-key.ts';
 import type { RecordedClusterMoment } from './recording-navigator.ts';
 import type { ConsoleState } from './state.ts';
@@ -62,7 +61,7 @@ export function markConsoleOutputAsPastMoment(
   spec: CommandSpec | null,
   moment: RecordedClusterMoment | null,
 ): CommandResult {
-  if (moment === null || spec?.group !== 'keys and values' || isMutatingCommand(spec) || isFailedCommandResult(result))
+  if (moment === null || spec?.group !== 'keys and values' || spec.effect !== 'reads' || isFailedCommandResult(result))
     return result;
   const known = newestIn(moment);
   if (known === null) return result;

@@ -60,6 +60,8 @@ export interface LessonController {
    * on this cluster.
    */
   readonly open: (name: string) => Promise<string>;
+  /** Says what a lesson or scenario would do to this cluster. Rejects as `open` does. */
+  readonly preview: (kind: 'lesson' | 'scenario', name: string) => Promise<string>;
   /** Plays the scenario with this name; `ls` returns the list of scenarios, null stops the running one. */
   readonly playScenario: (name: string | null) => Promise<string>;
 }

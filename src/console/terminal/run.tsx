@@ -115,6 +115,7 @@ class Session {
       copy: (text) => void this.#stdout.write(formatClipboardSequence(text)),
       lesson: (input) => this.#lesson(input),
       openLesson: (name) => this.#openLesson(name),
+      previewPlay: async (kind, name) => (await this.#lessons?.preview(kind, name)) ?? null,
       playScenario: (name) => this.#playScenario(name),
       state: () => this.#store.state,
       traveller: this.#traveller,

@@ -8,12 +8,12 @@ import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.t
 import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import type { CommandContext, CommandResult, ConsoleFunctionsForCommands } from '../../ops/commands/command.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
+import { runAction } from '../../ops/commands/gate.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
-import { runAction } from '../../ops/commands/run-action.ts';
 import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
 import type { ShellCommandHistory } from '../../ops/shell/line-history.ts';
-import { isMutatingCommand, parseShellLineToCommand } from '../../ops/shell/run-line.ts';
+import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { RangeQuery } from '../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../store/kv/key-order.ts';
 import type { LogRow } from '../../store/replica/status.ts';
@@ -45,6 +45,7 @@ export interface ConsoleEffectContext {
   /** Opens a lesson in the console and resolves with a message in one line. */
   openLesson(name: string | null): Promise<string>;
   playScenario(name: string | null): Promise<string>;
+  readonly previewPlay?: ConsoleFunctionsForCommands['previewPlay'];
   /** Saves the recording of the cluster and resolves with the file's path. `file`: null chooses a name. */
   saveRecording(file: string | null): Promise<string>;
 }
@@ -69,6 +70,7 @@ export class ConsoleEffectRunner {
       this.#world.dispatch({ type: 'writable', on });
     },
     openLesson: (name) => this.#world.openLesson(name),
+    previewPlay: async (kind, name) => (await this.#world.previewPlay?.(kind, name)) ?? null,
     playScenario: (name) => this.#world.playScenario(name),
   };
   readonly #output = createOutputFormatSetting({ json: false });
@@ -209,12 +211,12 @@ export class ConsoleEffectRunner {
     const finish = (result: CommandResult, change: string | null = null): void =>
       this.#world.dispatch({ type: 'finished', id, line, result, where, change });
     if (!prepared.ok) return later(() => finish(prepared.problem));
-    const { action, readConsequence, spec } = prepared.line;
-    const consequence = readConsequence === undefined || effect.isConfirmed ? prepared.line.consequence : await readConsequence();
-    if (consequence !== null && consequence.level > 0) {
+    const { action, question, spec } = prepared.line;
+    const consequence = effect.isConfirmed ? null : await question('prompt');
+    if (consequence !== null) {
       return later(() => this.#world.dispatch({ type: 'ask', id, line, action, consequence, where }));
     }
-    const changes = spec !== null && isMutatingCommand(spec);
+    const changes = prepared.line.effect !== 'reads' && spec?.group !== 'views';
     if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#sayWhere(line);
     const result = await prepared.line.run();
     telling.flush();

@@ -3,7 +3,6 @@
 import { majority } from '../../base/majority.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
-import { UsageError } from '../../base/usage-error.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import {
   type RecoveryResult,
@@ -13,16 +12,14 @@ import {
 } from '../cluster/recovery/recover-cluster.ts';
 import type { ClusterRecoveryPlan } from '../cluster/recovery/survivors.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
-import { canPromptUser, promptForLine } from '../terminal/ask.ts';
+import { confirmLoss } from '../terminal/ask.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
-import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 
 export async function runRecoverCommand(invocation: CliCommandInvocation): Promise<number> {
   const folder = invocation.args[0];
   if (folder !== undefined) return recoverOne(invocation, folder);
-  assertClusterNotReadOnly(invocation.io.env, invocation.globals.cluster);
   const { dir, file } = await findCluster(clusterSelectionFromOptions(invocation.globals));
   const result = await recoverCluster(dir, file, (plan) => isConfirmed(invocation, plan, file.name));
   return report(invocation, result, [`start it: raftkv-tui start${formatClusterSelectionFlags(invocation)}`]);
@@ -37,18 +34,11 @@ async function recoverOne(invocation: CliCommandInvocation, path: string): Promi
   ]);
 }
 
-async function isConfirmed({ io, globals }: CliCommandInvocation, plan: ClusterRecoveryPlan, name: string): Promise<boolean> {
+function isConfirmed(invocation: CliCommandInvocation, plan: ClusterRecoveryPlan, name: string): Promise<boolean> {
+  const { io, globals } = invocation;
   const lines = describePlan(plan);
   if (!globals.json) for (const line of lines) io.err.write(`${line}\n`);
-  if (globals.yes) return true;
-  if (!canPromptUser(io)) {
-    const message = globals.json ? lines.join(' ') : 'recover drops the data that was only on the lost disks';
-    throw new UsageError(message, { next: 'add --yes to confirm' });
-  }
-  const answer = await promptForLine(io, `Give up the lost disks for good? Type ${name}: `);
-  if (answer?.trim() === name) return true;
-  io.err.write('nothing was changed\n');
-  return false;
+  return confirmLoss(invocation, globals.json ? lines.join(' ') : 'recover drops the data that was only on the lost disks', name);
 }
 
 function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRecoveryPlan): readonly string[] {

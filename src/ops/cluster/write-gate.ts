@@ -31,20 +31,21 @@ export function createClusterDriverWriteProtection({
   };
 }
 
+export function assertWritable(gate: ClusterDriverWriteProtection | undefined): void {
+  if (gate?.isOpen === false) throw new RpcError('FORBIDDEN', { detail: gate.pinned ?? READ_ONLY, reason: 'read-only' });
+}
+
 /** Wraps a driver so that writes and actions are refused while `gate` is closed. Closing and detaching are always allowed. */
 export function addWriteGateToClusterDriver(driver: ClusterDriver, gate: ClusterDriverWriteProtection): ClusterDriver {
-  const assertOpen = (): void => {
-    if (!gate.isOpen) throw new RpcError('FORBIDDEN', { detail: gate.pinned ?? READ_ONLY, reason: 'read-only' });
-  };
   const gated =
     <Argument, Result>(run: (argument: Argument) => Promise<Result>) =>
     async (argument: Argument): Promise<Result> => {
-      assertOpen();
+      assertWritable(gate);
       return run(argument);
     };
   const kv = driver.kv.wrap(
     (call) => async (method, params, options) => {
-      if (!isReadOnly(method)) assertOpen();
+      if (!isReadOnly(method)) assertWritable(gate);
       return call(method, params, options);
     },
     { retryUnknown: gated((options) => driver.kv.retryUnknown(options)) },

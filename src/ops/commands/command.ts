@@ -116,6 +116,7 @@ export interface ConsoleFunctionsForCommands {
   saveRecording(file: string | null): Promise<string>;
   setWritable(on: boolean): void;
   setTheme(theme: ThemeName): void;
+  previewPlay(kind: 'lesson' | 'scenario', name: string): Promise<string | null>;
   /** Starts the lesson `name` on this cluster; null ends the current one. Resolves with one line that says what was done. */
   openLesson(name: string | null): Promise<string>;
   /** Plays the scenario `name` on this cluster; null stops the current one. Resolves with one line that says what was done. */

@@ -2,10 +2,12 @@
 
 import { UsageError } from '../../base/usage-error.ts';
 import {
+  type CommandArgs,
   type CommandContext,
   type CommandSpec,
   type ConsoleFunctionsForCommands,
   defineCommand,
+  type Effect,
   isThemeName,
   THEME_NAMES,
 } from './command.ts';
@@ -58,6 +60,9 @@ const theme = defineCommand({
   },
 });
 
+const effectOfPlaying = ({ values }: CommandArgs): Effect =>
+  ['ls', 'stop'].includes(values.get('name') ?? 'ls') ? 'reads' : 'irreversible';
+
 const lesson = defineCommand({
   name: 'lesson',
   group: 'views',
@@ -65,10 +70,10 @@ const lesson = defineCommand({
   params: [{ name: 'name', kind: 'text', summary: 'the name or number of a lesson, ls or stop', required: false }],
   examples: ['lesson', 'lesson split-vote', 'lesson stop'],
   surfaces: ['console'],
-  effect: 'reads',
+  effect: effectOfPlaying,
+  preview: (context, args) => controlsOf(context).previewPlay('lesson', getRequiredArgument(args, 'name')),
   run: async (context, args) => {
     const name = args.values.get('name') ?? 'ls';
-    if (context.readOnly !== undefined && name !== 'ls' && name !== 'stop') throw new UsageError(context.readOnly);
     const told = await controlsOf(context).openLesson(name === 'stop' ? null : name);
     return { lines: told.split('\n').filter((line) => line !== ''), json: { lesson: name }, exit: 0 };
   },
@@ -81,10 +86,10 @@ const scenario = defineCommand({
   params: [{ name: 'name', kind: 'text', summary: 'the name of a scenario, ls or stop', required: false }],
   examples: ['scenario', 'scenario leader-killed', 'scenario stop'],
   surfaces: ['console'],
-  effect: 'reads',
+  effect: effectOfPlaying,
+  preview: (context, args) => controlsOf(context).previewPlay('scenario', getRequiredArgument(args, 'name')),
   run: async (context, args) => {
     const name = args.values.get('name') ?? 'ls';
-    if (context.readOnly !== undefined && name !== 'ls' && name !== 'stop') throw new UsageError(context.readOnly);
     const told = await controlsOf(context).playScenario(name === 'stop' ? null : name);
     return { lines: told.split('\n').filter((line) => line !== ''), json: { scenario: name }, exit: 0 };
   },

@@ -2,7 +2,6 @@
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
-import { toLegacyJsonWording } from '../../base/text/released-wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
 import type { CommandResult } from './command.ts';
@@ -94,8 +93,7 @@ function failure(
   exit: CommandResult['exit'],
 ): CommandResult {
   const prefix = outcome === 'unknown' ? '(unknown)' : '(error)';
-  const words = { message: toLegacyJsonWording(message), next: next === null ? null : toLegacyJsonWording(next) };
-  const json: CommandErrorJson = { error: { kind, outcome, ...words } };
+  const json: CommandErrorJson = { error: { kind, outcome, message, next } };
   // Only errors of this program (`FAILED`) may span several lines. The message of a node stays one line, so that it cannot
   // imitate other output.
   const [first, ...more] = kind === 'FAILED' ? message.split('\n') : [message];

@@ -278,7 +278,8 @@ export const PROGRAM_COMMANDS = [
     group: 'backup and recovery',
     summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
     examples: ['recover --cluster demo', 'recover /var/lib/raftkv/n2', 'recover --cluster demo --yes'],
-    effect: 'irreversible',
+    // The folder of a single node is not part of the selected cluster.
+    effect: ({ values }) => (values.has('node') ? 'reads' : 'irreversible'),
   }),
   program('inspect', {
     params: [param('<folder>', 'the folder of a node, or its data folder')],

@@ -87,7 +87,7 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
 function ofMemberChange(status: ClusterStatus, action: MembershipChangeAction): ActionConsequence {
   const { stopsWrites, text } = predictMemberChange(status, action);
   if (!stopsWrites || action.force) return { level: stopsWrites ? 1 : 0, text };
-  return { level: 0, text: `${text}: refused without --force` };
+  return { level: 0, text: `${text}: if the leader sees the same, it is refused without --force` };
 }
 
 function ofStoppedNodes(

@@ -1,6 +1,6 @@
 /** Explains why an election started and how it ended. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import { formatElectionReasonForScreen } from '../../base/text/released-wording.ts';
+import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
@@ -50,7 +50,7 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
   const unnamed = isAlone ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
   const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
   const took = stood === null ? '' : `, ${formatTimeBetween(stood.time, won.time)} after it started the election`;
-  const told = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReasonForScreen(won.raft.reason)}.`];
+  const told = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason)}.`];
   const cause = stood === null ? told : [...endOfReign(context, term, stood), standLine(context, stood)];
   return [
     ...cause,
@@ -72,7 +72,7 @@ function standLine(context: ExplanationContext, stood: ClusterEventOfRaftType<'e
       event.raft.term === stood.raft.term,
   );
   const reason = asked !== undefined && isRaftEventOfType(asked, 'election') ? asked.raft.reason : stood.raft.reason;
-  return `${stood.node} started an election at ${formatClockTime(stood.time)}${reason === '' ? '' : `: ${formatElectionReasonForScreen(reason)}`}.`;
+  return `${stood.node} started an election at ${formatClockTime(stood.time)}${reason === '' ? '' : `: ${formatElectionReason(reason)}`}.`;
 }
 
 /**

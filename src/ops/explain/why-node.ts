@@ -1,7 +1,7 @@
 /** Explains the state of a node: stopped, lagging, a candidate, or healthy. Pure. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import { formatElectionReasonForScreen } from '../../base/text/released-wording.ts';
+import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
@@ -100,7 +100,7 @@ function whyStanding(context: ExplanationContext, node: ObservedNode, status: Me
 }
 
 const reasonOf = (reason: string | undefined): string =>
-  reason === undefined || reason === '' ? 'its election timeout ended' : formatElectionReasonForScreen(reason);
+  reason === undefined || reason === '' ? 'its election timeout ended' : formatElectionReason(reason);
 
 function ordinal(count: number): string {
   const last = count % 10;

@@ -2,12 +2,10 @@ import { assignNewClusterIdentity } from '../cluster/launch/separate.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
-import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 import { clusterSelectionFromOptions } from './stop.ts';
 
 export async function runSeparateCopiedClusterCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals } = invocation;
-  assertClusterNotReadOnly(io.env, globals.cluster);
   const { dir, file } = await assignNewClusterIdentity(clusterSelectionFromOptions(globals));
   const lines = [
     `${file.name} is a cluster of its own: new id, new ports, new tokens; the data is as it was`,

@@ -1,14 +1,11 @@
 /** `stop` and `rm`: stop the nodes of a cluster, or delete its data as well. */
 import { basename } from 'node:path';
-import { UsageError } from '../../base/usage-error.ts';
 import { findClusterFolder, removeCluster, stopCluster } from '../cluster/launch/lifecycle.ts';
-import { canPromptUser, promptForLine } from '../terminal/ask.ts';
+import { confirmLoss } from '../terminal/ask.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 
 export async function runStopClusterCommand({ io, globals }: CliCommandInvocation): Promise<number> {
-  assertClusterNotReadOnly(io.env, globals.cluster);
   const stopped = await stopCluster(clusterSelectionFromOptions(globals));
   const line =
     stopped.length === 0 ? `no node of ${globals.cluster} was running` : `stopped ${stopped.join(', ')} of ${globals.cluster}`;
@@ -17,18 +14,11 @@ export async function runStopClusterCommand({ io, globals }: CliCommandInvocatio
 }
 
 /** Removes a cluster and its data. The user must type its name, unless --yes is given. */
-export async function runRemoveClusterCommand({ io, globals }: CliCommandInvocation): Promise<number> {
+export async function runRemoveClusterCommand(invocation: CliCommandInvocation): Promise<number> {
+  const { io, globals } = invocation;
   const { dir, ids } = await findClusterFolder(clusterSelectionFromOptions(globals));
   const name = basename(dir);
-  assertClusterNotReadOnly(io.env, name);
-  if (!globals.yes) {
-    if (!canPromptUser(io)) throw new UsageError('rm deletes all data of the cluster', { next: 'add --yes to confirm' });
-    const answer = await promptForLine(io, `All data of ${ids.length} nodes in ${dir} will be deleted. Type ${name} to go on: `);
-    if (answer?.trim() !== name) {
-      io.err.write('nothing was deleted\n');
-      return 1;
-    }
-  }
+  if (!(await confirmLoss(invocation, `rm deletes all data of the cluster: ${ids.length} nodes in ${dir}`, name))) return 1;
   const deleted = await removeCluster(clusterSelectionFromOptions(globals));
   await printLinesOrJson(io, globals, [`deleted ${deleted}`], { cluster: name, deleted });
   return 0;

@@ -1,23 +1,15 @@
 /** Runs a command line typed in the shell and returns its result. Never throws: errors become results. */
 
-import { assert } from '../../base/assert.ts';
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterAction } from '../cluster/driver.ts';
-import {
-  type CommandArgs,
-  type CommandContext,
-  type CommandResult,
-  type CommandSpec,
-  type CommandSurface,
-  effectOf,
-} from '../commands/command.ts';
+import { cliCommandForCluster } from '../cluster/files/home.ts';
+import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
+import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
 import { applyOutputFormat, asJsonLine, createFormattedResultEmitter, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { parseCommandArguments } from '../commands/parse-arguments.ts';
-import { findCommand, listAvailableCommands, unknownCommandError } from '../commands/registry.ts';
-import { runAction } from '../commands/run-action.ts';
-import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
+import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
+import { assertNotElsewhere, findCommand, listAvailableCommands, unknownCommandError } from '../commands/registry.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { extractOutputFormatFlag } from './output-flag.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
@@ -27,23 +19,6 @@ import {
   redisEtcdctlDifferenceNotice,
   translateRedisEtcdSyntax,
 } from './spellings.ts';
-
-/**
- * A parsed command that is ready to run. Its targets are already chosen: a `random` node is the same when the command
- * is confirmed and when it runs.
- */
-export interface PreparedCommand {
-  readonly spec: CommandSpec | null;
-  readonly action: ClusterAction | null;
-  /**
-   * Predicted effect of the command on the cluster, which determines how the user must confirm it; null for commands without a
-   * cluster action.
-   */
-  readonly consequence: ActionConsequence | null;
-  /** Predicts the effect of a command on a key by reading the key. Present where the user must confirm such changes. */
-  readonly readConsequence?: () => Promise<ActionConsequence | null>;
-  readonly run: () => Promise<CommandResult>;
-}
 
 export type CommandPreparationResult =
   | { readonly ok: true; readonly line: PreparedCommand }
@@ -81,7 +56,7 @@ function prepareWords(
   const typed = repeated?.rest ?? words;
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, among), among);
   const spec = findCommand(name.text, among);
-  if (spec === null) throw missing(name, surface, among);
+  if (spec === null) throw missing([name, ...rest], surface, given);
   const emit = createFormattedResultEmitter(given.emit, form);
   const context = { ...given, ...(emit === undefined ? {} : { emit }) };
   const once = prepareCommand(spec, parseCommandArguments(spec, rest), context);
@@ -97,47 +72,6 @@ function prepareWords(
   };
 }
 
-/** Determines what a command with these arguments will do, without running it. Throws a UsageError. */
-export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
-  const action = spec.action?.(context, args) ?? null;
-  if (context.readOnly !== undefined && effectOf(spec, args) !== 'reads') return refused(spec, context.readOnly);
-  const consequence = action === null ? null : predictActionConsequence(context.driver.status(), action);
-  const start = (): Promise<CommandResult> => {
-    if (action !== null) return runAction(context.driver, action);
-    assert(spec.run !== undefined, 'a command has an action or runs');
-    return spec.run(context, args);
-  };
-  const run = async (): Promise<CommandResult> => {
-    try {
-      return await start();
-    } catch (error) {
-      return commandResultFromError(error, isMutatingCommand(spec, args));
-    }
-  };
-  const prepared = { spec, action, consequence, run };
-  const mustConfirm = context.driver.capabilities.has('confirmed-changes') && spec.group !== 'faults';
-  return mustConfirm ? requireConfirmation(prepared, args, context) : prepared;
-}
-
-/** Makes a command ask the user before it changes something, even if the change is harmless. */
-function requireConfirmation(command: PreparedCommand, args: CommandArgs, context: CommandContext): PreparedCommand {
-  const { consequence, spec } = command;
-  if (consequence?.level === 0) return { ...command, consequence: { ...consequence, level: 1 } };
-  const preview = spec?.preview;
-  if (preview === undefined) return command;
-  const readConsequence = async (): Promise<ActionConsequence | null> => {
-    const text = await preview(context, args);
-    return text === null ? null : { level: 1, text };
-  };
-  return { ...command, readConsequence };
-}
-
-function refused(spec: CommandSpec, reason: string): PreparedCommand {
-  const json = { error: { kind: 'FAILED', outcome: 'definite', message: reason, next: null } };
-  const run = (): Promise<CommandResult> => Promise.resolve({ lines: [`(error) ${reason}`], json, exit: 1 });
-  return { spec, action: null, consequence: null, run };
-}
-
 /** Runs a command line of the shell without asking for confirmation. For scripts. */
 export async function runShellLine(
   line: string,
@@ -146,14 +80,6 @@ export async function runShellLine(
 ): Promise<CommandResult> {
   const prepared = parseShellLineToCommand(line, context, surface);
   return prepared.ok ? prepared.line.run() : prepared.problem;
-}
-
-/**
- * Whether a command may change the cluster or the store with these arguments. Without `args`: whether it may do so with any
- * arguments.
- */
-export function isMutatingCommand(spec: CommandSpec, args: CommandArgs | null = null): boolean {
-  return (args === null ? spec.effect : effectOf(spec, args)) !== 'reads';
 }
 
 /**
@@ -175,10 +101,25 @@ function withoutGroup(
   return [second, ...words.slice(2)];
 }
 
-function missing(name: CommandLineWord, surface: CommandSurface, among: readonly CommandSpec[]): UsageError {
-  const elsewhere = findCommand(name.text, listAvailableCommands(surface, null));
-  if (elsewhere === null) return unknownCommandError(name.text, among, name.start, REDIS_ETCD_COMMAND_NAMES);
-  return new UsageError(`${elsewhere.name} does not work on this cluster: it lacks ${elsewhere.needs}`, { column: name.start });
+function missing(
+  words: readonly [CommandLineWord, ...CommandLineWord[]],
+  surface: CommandSurface,
+  { driver }: CommandContext,
+): UsageError {
+  const [{ text, start }] = words;
+  const spec = findCommand(text, listAvailableCommands(surface, null));
+  if (spec !== null)
+    return new UsageError(`${spec.name} does not work on this cluster: it lacks ${spec.needs}`, { column: start });
+  const line = words
+    .map((word) => (/^[\w=:,./~-]+$/.test(word.text) ? word.text : `'${word.text.replaceAll("'", "'\\''")}'`))
+    .join(' ');
+  const { dir } = driver.status();
+  assertNotElsewhere(
+    text,
+    line,
+    dir === null ? `with the flags that select this cluster: raftkv-tui ${line}` : cliCommandForCluster(dir, line),
+  );
+  return unknownCommandError(text, listAvailableCommands(surface, driver.capabilities), start, REDIS_ETCD_COMMAND_NAMES);
 }
 
 function help(words: readonly CommandLineWord[], among: readonly CommandSpec[]): CommandResult {
@@ -186,12 +127,15 @@ function help(words: readonly CommandLineWord[], among: readonly CommandSpec[]):
   if (about === undefined)
     return { lines: formatCommandList(among), json: { help: formatCommandList(among) }, exit: 0, prose: true };
   const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, among);
-  if (spec === null) throw unknownCommandError(about.text, among, about.start);
+  if (spec === null) {
+    if (findCommand(about.text, PROGRAM_COMMANDS) !== null) assertNotElsewhere(about.text, `${about.text} --help`);
+    throw unknownCommandError(about.text, among, about.start);
+  }
   return { lines: formatCommandHelp(spec), json: { help: formatCommandHelp(spec) }, exit: 0, prose: true };
 }
 
 function inert(result: CommandResult): CommandPreparationResult {
-  return { ok: true, line: { spec: null, action: null, consequence: null, run: () => Promise.resolve(result) } };
+  return { ok: true, line: fixedResult(result) };
 }
 
 /** Converts the error of a command line to a result. If the position of the mistake in the line is known, its column is added. */

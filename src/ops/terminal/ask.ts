@@ -1,8 +1,10 @@
 /** Asks the user to confirm an action of a command. Without a terminal, most actions run without a question. */
+
 import { createInterface } from 'node:readline';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
-import type { CliIo } from './io.ts';
+import type { CliCommandInvocation, CliIo } from './io.ts';
 
 export function canPromptUser(io: CliIo): boolean {
   return io.input.isTTY === true && io.err.isTTY === true;
@@ -22,19 +24,17 @@ export function promptForLine(io: CliIo, question: string): Promise<string | nul
   });
 }
 
-/**
- * Asks the user to confirm an action of a command; resolves with true if the action may run. Asks only on a terminal, and only
- * for actions that stop writes or affect several nodes. Irreversible actions need the cluster's name typed.
- */
-export async function askCliUserToConfirmAction(
-  io: CliIo,
-  consequence: ActionConsequence | null,
-  yes: boolean,
-  cluster: string,
-): Promise<boolean> {
-  if (consequence === null || consequence.level === 0 || yes || !canPromptUser(io)) return true;
-  if (consequence.level === 2)
-    return (await promptForLine(io, `${consequence.text}. Type ${cluster} to confirm: `))?.trim() === cluster;
-  const answer = await promptForLine(io, `${consequence.text}. Continue? y/N `);
-  return /^y(es)?$/i.test(answer?.trim() ?? '');
+/** At level 2 the user must type `name`. */
+export async function confirm(io: CliIo, { level, text }: ActionConsequence, name: string): Promise<boolean> {
+  if (level === 2) return (await promptForLine(io, `${text}. Type ${name} to confirm: `))?.trim() === name;
+  return /^y(es)?$/i.test((await promptForLine(io, `${text}. Continue? y/N `))?.trim() ?? '');
+}
+
+/** Confirms the loss of a cluster's data by `--yes` or by the typed name. Throws a UsageError without either a terminal or `--yes`. */
+export async function confirmLoss({ io, globals }: CliCommandInvocation, text: string, name: string): Promise<boolean> {
+  if (globals.yes) return true;
+  if (!canPromptUser(io)) throw new UsageError(text, { next: 'add --yes to confirm' });
+  const isConfirmed = await confirm(io, { level: 2, text }, name);
+  if (!isConfirmed) io.err.write('nothing was changed\n');
+  return isConfirmed;
 }

@@ -41,7 +41,7 @@ describe('a change of the members', () => {
     ],
     ['the last but one', clusterStatusOf(2), remove('n2'), 0, 'n2 leaves; then 1 voter, quorum 1: none may fail (as now)'],
     ['one that is down', oneDown, remove('n3'), 0, 'n3 leaves; then 2 voters, quorum 2: none may fail (now 1)'],
-    ['one too many', oneDown, remove('n2'), 0, /only 1 of them runs, so writes stop: refused without --force$/],
+    ['one too many', oneDown, remove('n2'), 0, /only 1 of them runs, so writes stop: .* refused without --force$/],
     ['one too many with force', oneDown, remove('n2', true), 1, /only 1 of them runs, so writes stop$/],
   ] as never)('%s: says what becomes of the quorum', (_name, status, action, level, text) => {
     const consequence = predictActionConsequence(status, action);

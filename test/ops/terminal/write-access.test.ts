@@ -2,9 +2,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
+import { createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
 import { assertClusterNotReadOnly, createWriteProtectedCliDriver } from '../../../src/ops/terminal/write-access.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
 
 const homes: string[] = [];
 afterEach(() => {
@@ -28,11 +30,25 @@ describe('config read-only', () => {
     expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
   });
 
-  it.each(['stop', 'separate --yes', 'recover --yes'])('is obeyed by %s, which needs no running node', async (line) => {
-    const env = { ...environmentWith('{ "read-only": "prod" }'), RAFTKV_HOME: '/nowhere' };
-    const run = await cli([...line.split(' '), '--cluster', 'prod'], { env });
-    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('prod is read-only by configuration') });
-  });
+  it.each(['stop', 'separate --yes', 'recover --yes', 'rm --yes', 'restore file --yes'])(
+    'is obeyed by %s, which needs no running node',
+    async (line) => {
+      const env = { ...environmentWith('{ "read-only": "prod" }'), RAFTKV_HOME: '/nowhere' };
+      const run = await cli([...line.split(' '), '--cluster', 'prod'], { env });
+      expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('prod is read-only by configuration') });
+    },
+  );
+
+  it.each(['bench --seconds 1', 'scenario leader-removed --live', 'learn cap --plain'])(
+    'refuses %s before it begins',
+    async (line) => {
+      const gate = createClusterDriverWriteProtection({ isOpen: true, pinned: 'prod' });
+      const cluster = Object.assign(fakeCluster(), { gate });
+      const run = await cli([...line.split(' '), '--cluster', 'prod'], { cluster });
+      expect(run.out + run.err).toContain('prod is read-only by configuration');
+      expect([run.exit, cluster.closed, cluster.store.size]).toEqual([1, true, 0]);
+    },
+  );
 
   it('closes every cluster when its file cannot be read', () => {
     const env = environmentWith('{ "read-only": "prod", }}');

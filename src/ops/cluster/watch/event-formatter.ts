@@ -1,7 +1,7 @@
 /** Describes Raft events in words. Remembers candidates and leaders, to describe how an election ended. */
 
 import type { NodeId, Term } from '../../../base/brand.ts';
-import { formatElectionReasonForScreen } from '../../../base/text/released-wording.ts';
+import { formatElectionReason } from '../../../base/text/election-reason.ts';
 import type { RaftEvent, VoteRefusalReason } from '../../../store/raft/messages.ts';
 import type { ClusterEvent } from '../driver.ts';
 
@@ -136,7 +136,7 @@ function truncation({ from, to, leader }: RaftEvent & { readonly type: 'truncate
 }
 
 function because(reason: string): string {
-  return reason === '' ? '' : ` (${formatElectionReasonForScreen(reason)})`;
+  return reason === '' ? '' : ` (${formatElectionReason(reason)})`;
 }
 
 function info(

@@ -1,6 +1,5 @@
 /** The `why` command: explains in sentences what the cluster is doing and what led to it. */
 
-import { toLegacyJsonWording } from '../../../base/text/released-wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
 import { defineCommand } from '../command.ts';
 import { answerWhyQuestion } from './why-question.ts';
@@ -34,7 +33,7 @@ export const WHY_COMMAND = defineCommand({
       failure: lastFailure,
     };
     const lines = answerWhyQuestion(explanation, args.values.get('about') ?? null, { marked, cursor });
-    return { lines, json: { why: lines.map(toLegacyJsonWording) }, exit: 0, prose: true };
+    return { lines, json: { why: lines }, exit: 0, prose: true };
   },
 });
 

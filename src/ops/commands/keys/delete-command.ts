@@ -13,7 +13,7 @@ import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
-import { previewKeyChange } from './key-preview.ts';
+import { previewKeyChange, previewRangeDelete } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
 /**
@@ -41,8 +41,13 @@ export const DELETE_COMMAND = defineCommand({
   params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix', 'from', 'to', 'all'] }],
   flags: FLAGS,
   examples: ['del user:42', 'del user:42 --if-revision 1287', 'del --prefix session:', 'del --from log:2024 --to log:2025'],
-  effect: 'changes',
-  preview: previewKeyChange,
+  effect: ({ values }) => (values.has('key') ? 'changes' : 'irreversible'),
+  preview: (context, args) => {
+    const range = rangeFromFlags(args);
+    if (range === null) return previewKeyChange(context, args);
+    requireTransactionalStore(context);
+    return previewRangeDelete(context, range, callOptions(context, args));
+  },
   run: async (context, args) => {
     const key = args.values.get('key');
     const range = rangeFromFlags(args);

@@ -12,6 +12,7 @@ import type {
   WatchEvent,
   WatchQuery,
 } from '../../../client/kv-client.ts';
+import { predictEtcdDatabaseAction } from '../../explain/database-consequence.ts';
 import {
   type CommandArgs,
   type CommandContext,
@@ -194,7 +195,9 @@ const compact = defineCommand({
   ],
   flags: CALL_FLAGS,
   examples: ['compact', 'compact 1200'],
-  effect: 'changes',
+  effect: 'irreversible',
+  preview: async ({ driver }, args) =>
+    predictEtcdDatabaseAction(driver.status(), { type: 'compact', revision: compactionRevision(args) }).text,
   // Engines with the `compaction` capability (etcd) compact through a cluster action, which also reports how much space
   // defragmenting would free.
   action: ({ driver }, args) =>

@@ -3,6 +3,9 @@
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import type { CallOptions } from '../../../client/kv-client.ts';
+import type { KeyRange } from '../../../client/transaction.ts';
 import type { CommandArgs, CommandContext } from '../command.ts';
 import { type CALL_FLAGS, callOptions } from '../common-args.ts';
 
@@ -29,4 +32,18 @@ export async function previewKeyChange(context: CommandContext, args: CommandArg
     // A user may have the right to write a key without the right to read it.
     return describe(`whose value cannot be read (${errorMessageOf(error)})`);
   }
+}
+
+export async function previewRangeDelete({ driver }: CommandContext, range: KeyRange, options: CallOptions): Promise<string> {
+  const { count, kvs } = await driver.kv.range({ ...range, keysOnly: true, limit: 3 }, options);
+  return `deletes ${describeKeys(
+    count,
+    kvs.map(({ key }) => key),
+  )}`;
+}
+
+/** `120 keys ("a", "b", "c", ...)` */
+export function describeKeys(count: number, keys: readonly string[]): string {
+  const names = [...keys.slice(0, 3).map(shorten), ...(count > 3 ? ['...'] : [])];
+  return `${formatCountWithNoun(count, 'key')}${count === 0 ? '' : ` (${names.join(', ')})`}`;
 }

@@ -11,8 +11,9 @@ import { UsageError } from '../../../base/usage-error.ts';
 import { pause } from '../../../base/wait.ts';
 import type { KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
-import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { describeKeys } from './key-preview.ts';
 import { fetchClusterLeases } from './read-leases.ts';
 import { parseLeaseId, parseTimeToLive, requireTransactionalStore } from './transactional-store.ts';
 
@@ -29,6 +30,8 @@ const RENEWAL_SHARE = 1 / 3;
 const RETRY_MS = 500;
 const DEFAULT_ROWS = 50;
 const SHOWN_KEYS = 3;
+
+const EFFECTS = { ls: 'reads', ttl: 'reads', grant: 'changes', 'keep-alive': 'changes', revoke: 'irreversible' } as const;
 
 const FLAGS = {
   keys: flag.switch('with ttl: also list the keys of the lease'),
@@ -60,7 +63,16 @@ export const LEASE_COMMAND = defineCommand({
   ],
   flags: FLAGS,
   examples: ['lease grant 60s', 'lease keep-alive 1287', 'lease ttl 1287 --keys', 'lease'],
-  effect: (args) => (!['ls', 'ttl'].includes(leaseActionOf(args)) ? 'changes' : 'reads'),
+  effect: (args) => EFFECTS[leaseActionOf(args)],
+  preview: async (context, args) => {
+    if (leaseActionOf(args) !== 'revoke') return null;
+    const id = parseLeaseId(getRequiredArgument(args, 'lease'));
+    const { keyCount, keys = [] } = await requireTransactionalStore(context).leaseTimeToLive(id, {
+      ...callOptions(context, args),
+      keys: true,
+    });
+    return `revokes lease ${id} and deletes ${describeKeys(keyCount, keys)}`;
+  },
   run: async (context, args) => {
     const action = leaseActionOf(args);
     const operand = args.values.get('lease');

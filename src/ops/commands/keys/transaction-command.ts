@@ -3,9 +3,10 @@
 import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
-import type { TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
+import type { KeyRange, TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
 import { type CommandResult, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import { previewRangeDelete } from './key-preview.ts';
 import { formatRangeLines } from './range-commands.ts';
 import { parseTransactionStatements } from './transaction-text.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
@@ -31,7 +32,14 @@ export const TRANSACTION_COMMAND = defineCommand({
     `txn 'version(lock) = 0' then 'put lock ann' else 'get lock'`,
     `txn 'value(stock) = 3' 'mod(order) < 1287' then 'put stock 2' 'del order'`,
   ],
-  effect: 'changes',
+  effect: ({ rest }) => (deletedRanges(rest).length > 0 ? 'irreversible' : 'changes'),
+  preview: async (context, args) => {
+    requireTransactionalStore(context);
+    const texts = await Promise.all(
+      deletedRanges(args.rest).map((range) => previewRangeDelete(context, range, callOptions(context, args))),
+    );
+    return texts.join(', ') || null;
+  },
   run: async (context, args) => {
     const started = performance.now();
     const request = parseTransactionStatements(args.rest);
@@ -48,6 +56,11 @@ export const TRANSACTION_COMMAND = defineCommand({
     } satisfies CommandResult;
   },
 });
+
+function deletedRanges(statements: readonly string[]): readonly KeyRange[] {
+  const { success = [], failure = [] } = parseTransactionStatements(statements);
+  return [...success, ...failure].flatMap((step) => ('delete' in step && typeof step.delete !== 'string' ? step.delete : []));
+}
 
 const isCount = (step: TransactionStep | undefined): boolean =>
   step !== undefined && 'range' in step && step.range.countOnly === true;

@@ -1,0 +1,28 @@
+/**
+ * The screen's words for the reasons of elections and role changes. The keys are fixed values of the protocol: nodes of all
+ * releases report them, and recordings and `--json` keep them. `*` is a node, a list of nodes or a number.
+ */
+export const ELECTION_REASONS: Readonly<Record<string, string>> = {
+  'asked to': 'on request',
+  'no leader in sight': 'no heartbeat from a leader',
+  '* seems to be gone': 'connection to leader $1 lost',
+  'no word from * for * ms': 'no heartbeat from $1 for $2 ms',
+  'encouraged by *': 'pre-votes: $1',
+  'too few answered the pre-vote': 'not enough pre-votes',
+  'nobody won the election': 'no candidate won',
+  '* hands over': '$1 transfers leadership',
+  '* is in term *': '$1 has newer term $2',
+  '* campaigns in term *': '$1 asks for votes in term $2',
+  'the log misses entries': 'its log misses entries',
+  'the disk is stuck': 'its disk does not respond',
+  'a lease may rest on its vote': 'a lease may rely on its vote',
+  'no majority heard for * ms': 'no majority connected for $1 ms',
+};
+
+export function formatElectionReason(reason: string): string {
+  for (const [reported, shown] of Object.entries(ELECTION_REASONS)) {
+    const pattern = new RegExp(`^${reported.replaceAll('*', '(.+)')}$`);
+    if (pattern.test(reason)) return reason.replace(pattern, shown);
+  }
+  return reason;
+}

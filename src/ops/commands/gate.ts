@@ -1,0 +1,108 @@
+/**
+ * The gate that every command passes, from the command line, the shell, the console, a scenario or a lesson. From the command's
+ * effect it decides whether the command is refused as read-only, needs `--force`, or must be confirmed.
+ */
+import { assert } from '../../base/assert.ts';
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { type ClusterAction, type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
+import { assertWritable } from '../cluster/write-gate.ts';
+import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
+import { predictMemberChange } from '../explain/member-consequence.ts';
+import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, type Effect, effectOf } from './command.ts';
+import { commandResultFromError } from './failure.ts';
+
+/** A command that is ready to run. Its targets are chosen: a `random` node is the same in the question and in the run. */
+export interface PreparedCommand {
+  readonly spec: CommandSpec | null;
+  readonly effect: Effect;
+  readonly action: ClusterAction | null;
+  /** The predicted result of `action`. */
+  readonly consequence: ActionConsequence | null;
+  /**
+   * What the user must confirm before `run`; null if nothing. Only a prompt asks about every irreversible command: a script
+   * that is started in a terminal must not stop at one.
+   */
+  readonly question: (where: 'prompt' | 'argv') => Promise<ActionConsequence | null>;
+  /** Never rejects. */
+  readonly run: () => Promise<CommandResult>;
+}
+
+/** Throws a UsageError for invalid arguments. */
+export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
+  const { driver, readOnly } = context;
+  const effect = effectOf(spec, args);
+  const action = spec.action?.(context, args) ?? null;
+  try {
+    if (effect !== 'reads' && readOnly !== undefined) throw new ClusterError(readOnly);
+    if (effect !== 'reads') assertWritable(driver.gate);
+    if (action !== null) assertForced(driver, action);
+  } catch (error) {
+    return { ...fixedResult(commandResultFromError(error, false)), spec, effect };
+  }
+  const consequence = action === null ? null : predictActionConsequence(driver.status(), action);
+  let refusal: UsageError | null = null;
+
+  const preview = async (): Promise<string | undefined> => {
+    try {
+      return (await spec.preview?.(context, args)) ?? undefined;
+    } catch (error) {
+      if (error instanceof UsageError) refusal = error;
+      return `what it affects cannot be read (${errorMessageOf(error)})`;
+    }
+  };
+  const question: PreparedCommand['question'] = async (where) => {
+    if (consequence !== null && consequence.level > 0) return consequence;
+    const isFinal = effect === 'irreversible' && where === 'prompt';
+    const confirmsAll = effect !== 'reads' && driver.capabilities.has('confirmed-changes') && spec.group !== 'faults';
+    if (!isFinal && !confirmsAll) return null;
+    const text = consequence?.text ?? (await preview());
+    if (refusal !== null) return null;
+    if (isFinal) return { level: 1, text: `${text ?? 'changes the cluster'}; this cannot be undone` };
+    return text === undefined ? null : { level: 1, text };
+  };
+  const run = async (): Promise<CommandResult> => {
+    try {
+      if (refusal !== null) throw refusal;
+      if (action !== null) return await runAction(driver, action);
+      assert(spec.run !== undefined, 'a command has an action or runs');
+      return await spec.run(context, args);
+    } catch (error) {
+      return commandResultFromError(error, effect !== 'reads');
+    }
+  };
+  return { spec, effect, action, consequence, question, run };
+}
+
+export function fixedResult(result: CommandResult): PreparedCommand {
+  return { spec: null, effect: 'reads', action: null, consequence: null, question: async () => null, run: async () => result };
+}
+
+/**
+ * Refuses a member change that would stop writes. A leader of this store makes the same check, and its word counts for a remote
+ * cluster: a node that is unreachable from here may run.
+ */
+function assertForced(driver: ClusterDriver, action: ClusterAction): void {
+  if (!isMembershipChangeAction(action) || action.force) return;
+  const status = driver.status();
+  const seesAll = driver.capabilities.has('process-faults') && status.leader !== null;
+  if (!seesAll && !driver.capabilities.has('confirmed-changes')) return;
+  const { stopsWrites, text } = predictMemberChange(status, action);
+  if (stopsWrites) throw new RpcError('MEMBERSHIP_REFUSED', { detail: `${text}: refused without --force. Nothing was sent.` });
+}
+
+/** Carries out a cluster action, such as a fault or a member change. The result says in a line what was done. */
+export async function runAction(driver: ClusterDriver, action: ClusterAction): Promise<CommandResult> {
+  assertForced(driver, action);
+  const done = await driver.act(action);
+  const changed = action.type === 'link' && action.instead === true;
+  const end = changed
+    ? `To restore the link: undo. To end the fault: heal ${done.fault}`
+    : `To end it: undo, or heal ${done.fault}`;
+  const id = done.fault === null || action.type === 'undo' ? '' : `: fault ${done.fault}. ${end}`;
+  return { lines: [`${pastTense(done.text)}${id}`], json: { done: done.text, fault: done.fault }, exit: 0 };
+}
+
+/** Converts a fault's command to the past tense for the result line: `isolate n4` becomes `isolated n4`. */
+const pastTense = (text: string): string => text.replace(/^isolate /, 'isolated ').replace(/^partition /, 'partitioned ');
