@@ -16,7 +16,7 @@ const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 /** The program, the threads and processes that it starts by their file names, and the libraries that other programs import. */
 const ENTRIES = {
   'cli/main': 'cli/main.js',
-  'cli/proofs/seed-thread': 'cli/proofs/seed-thread.js',
+  'lab/commands/seed-thread': 'lab/commands/seed-thread.js',
   'ops/cluster/watch/check-thread': 'ops/cluster/watch/check-thread.js',
   'cli/testing/home-guard': 'cli/testing/home-guard.js',
   client: 'cli/client-library.js',

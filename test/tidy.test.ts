@@ -25,7 +25,8 @@ const ROWS: readonly (readonly string[])[] = [
   ['lab/sim', 'lab/bench'],
   ['lab/torture', 'lab/scenario'],
   ['lab/lesson'],
-  ['console'],
+  ['console', 'lab/commands'],
+  ['console/launch'],
   ['cli'],
 ];
 const PURE = [
@@ -220,7 +221,7 @@ describe('the source', () => {
       'cli/testing/home-guard.ts',
       'cli/testing/testing-library.ts',
       'cli/main.ts',
-      'cli/proofs/seed-thread.ts',
+      'lab/commands/seed-thread.ts',
       'ops/cluster/watch/check-thread.ts',
       'store/raft/invariants/invariants.ts',
       'store/wire/protocol-markdown.ts',

@@ -8,7 +8,7 @@ export function packageFileUrl(path: string): URL {
 }
 
 /**
- * Returns the URL of a module that runs as a worker thread, such as `cli/proofs/seed-thread`. It adds the file extension,
+ * Returns the URL of a module that runs as a worker thread, such as `lab/commands/seed-thread`. It adds the file extension,
  * since the compiler rewrites extensions only in import statements.
  */
 export function threadModuleUrl(name: string): URL {

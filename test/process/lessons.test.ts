@@ -1,11 +1,12 @@
 /** Lessons on real nodes: as text from the command line, and in the console. */
-import { pause } from '../../src/base/wait.ts';
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { pause } from '../../src/base/wait.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';

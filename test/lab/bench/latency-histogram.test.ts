@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { renderProgressBar } from '../../../src/base/text/progress-bar.ts';
-import { arrangeWordsInColumns, fitLineAroundCursor } from '../../../src/cli/interactive/shell-view.ts';
 import { LatencyHistogram } from '../../../src/lab/bench/latency-histogram.ts';
+import { arrangeWordsInColumns, fitLineAroundCursor } from '../../../src/ops/shell/shell-view.ts';
 import { ProgressBar } from '../../../src/ops/terminal/progress.ts';
 
 describe('the latencies of a load', () => {

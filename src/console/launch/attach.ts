@@ -1,0 +1,26 @@
+import { UsageError } from '../../base/usage-error.ts';
+import { isClusterUrl, parseUrlList, readEtcdEndpoints } from '../../ops/terminal/etcd-target.ts';
+import type { CliCommandInvocation, GlobalCliOptions } from '../../ops/terminal/io.ts';
+import { preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from './open-console.ts';
+
+export async function runAttachCommand(invocation: CliCommandInvocation<'attach'>): Promise<number> {
+  const { io, args, flags } = invocation;
+  const target = targetOf(invocation, args);
+  if (flags.diagnose) return (await import('../../ops/manage/diagnose.ts')).runConnectionDiagnosis(invocation, target);
+  // Loads the console's modules while the cluster answers: both take about the same time.
+  preloadConsole(invocation);
+  const driver = await io.open(target, { watch: true, isReadOnly: !flags.write });
+  await waitForInitialClusterStatus(driver);
+  return showClusterUntilExit(invocation, driver, { writable: flags.write });
+}
+
+function targetOf({ globals, io, flags }: CliCommandInvocation<'attach'>, words: readonly string[]): GlobalCliOptions {
+  if (flags.engine === 'etcd' && words.length + globals.urls.length === 0) return { ...globals, urls: readEtcdEndpoints(io.env) };
+  const urls = words.filter(isClusterUrl);
+  const names = words.filter((word) => !urls.includes(word));
+  const [name, ...others] = names;
+  if (others.length > 0 || (name !== undefined && urls.length + globals.urls.length > 0)) {
+    throw new UsageError('attach takes one name, or urls', { next: 'attach demo, or attach ws://HOST:PORT --token-file FILE' });
+  }
+  return { ...globals, cluster: name ?? globals.cluster, urls: [...globals.urls, ...parseUrlList(urls)] };
+}

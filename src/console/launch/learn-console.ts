@@ -1,0 +1,43 @@
+/** Runs a lesson in the console, on a cluster that was started for it. */
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
+import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { ConsoleLessonController } from './lesson-controller.ts';
+import { runFullScreenConsole } from './open-console.ts';
+
+/** Runs a lesson in the console. Resolves with the exit code when the user leaves the console. */
+export async function runLessonInConsole(
+  invocation: CliCommandInvocation,
+  lesson: Lesson,
+  world: LiveScenarioEnvironment,
+  language: LessonLanguage,
+): Promise<number> {
+  // Removes `detach` from the console: the nodes cannot keep running, because their folder is deleted with the lesson.
+  const capabilities = new Set([...world.driver.capabilities].filter((each) => each !== 'detach'));
+  const driver = createDriverWithReplacedMethods(world.driver, { capabilities });
+  let say: (text: string | null) => void = () => {};
+  const onOver = ({ title }: Lesson, error: Error | null): void => {
+    const over = bilingual(
+      `The lesson "${title.en}" has ended. Next: :lesson for the list, :lesson NAME to start one, q to quit.`,
+      `「${title.zh}」结束。:lesson 名字 开始另一课，:lesson 列出全部，q 退出。`,
+    );
+    say(error === null ? over[language] : error.message);
+  };
+  const desk = new ConsoleLessonController(invocation, driver, { onOver });
+  try {
+    await desk.open(lesson.name);
+    return await runFullScreenConsole(invocation, driver, {
+      lessons: desk,
+      narration: (show) => {
+        say = show;
+        return () => {
+          say = () => {};
+        };
+      },
+    });
+  } finally {
+    await desk.leave();
+  }
+}

@@ -1,0 +1,114 @@
+/** `learn`: guided lessons on real nodes, in the console or as text. */
+import { escapeForTerminal } from '../../base/safe.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { formatLessonList, lessonListJson, suggestNextLesson } from '../../lab/commands/lesson-list.ts';
+import { LessonProgressStore } from '../../lab/commands/lesson-progress.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import { findLesson } from '../../lab/lesson/lessons.ts';
+import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
+import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
+import { canPromptUser, promptForLine } from '../../ops/terminal/ask.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { resolveLessonLanguage } from './lesson-controller.ts';
+import { hasInteractiveTerminal } from './open-console.ts';
+
+const INTERRUPTED = 130;
+
+export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>): Promise<number> {
+  const { args } = invocation;
+  const language = resolveLessonLanguage(invocation);
+  const progress = new LessonProgressStore(invocation.io.env);
+  if (progress.problem !== null) {
+    invocation.io.err.write(
+      `${escapeForTerminal(progress.problem)}\nYour place in the lessons is not saved until the line is corrected.\n`,
+    );
+  }
+  if (args[0] === 'ls') return list(invocation, progress, language);
+  const lesson = args[0] === undefined ? await choose(invocation, progress, language) : findLesson(args[0]);
+  return lesson === null ? 0 : teach(invocation, lesson, progress, language);
+}
+
+async function list(
+  { io, globals }: CliCommandInvocation<'learn'>,
+  progress: LessonProgressStore,
+  language: LessonLanguage,
+): Promise<number> {
+  await printLinesOrJson(io, globals, formatLessonList(progress, language), {
+    language,
+    lessons: lessonListJson(progress, language),
+  });
+  return 0;
+}
+
+/** Lists the lessons and asks the user to choose one. Null without a terminal, or if the user chose none. */
+async function choose(
+  invocation: CliCommandInvocation<'learn'>,
+  progress: LessonProgressStore,
+  language: LessonLanguage,
+): Promise<Lesson | null> {
+  const { io, globals } = invocation;
+  await list(invocation, progress, language);
+  if (globals.json || !canPromptUser(io)) return null;
+  const next = suggestNextLesson(progress);
+  const question = bilingual(
+    `Which lesson? (name or number, Enter for ${next.name}, q for none) `,
+    `选哪一课？（名字或编号，Enter 选 ${next.name}，q 不选）`,
+  );
+  const answer = (await promptForLine(io, question[language]))?.trim();
+  if (answer === undefined || answer === 'q') return null;
+  return answer === '' ? next : findLesson(answer);
+}
+
+async function teach(
+  invocation: CliCommandInvocation<'learn'>,
+  lesson: Lesson,
+  progress: LessonProgressStore,
+  language: LessonLanguage,
+): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const isPlain = flags.plain || globals.json;
+  if (!isPlain && !hasInteractiveTerminal(invocation)) {
+    throw new UsageError('a lesson in the console needs a terminal', {
+      next: `as text: raftkv-tui learn ${lesson.name} --plain; without questions: --json --answers LIST`,
+    });
+  }
+  const interrupt = installInterruptHandler();
+  try {
+    io.err.write(
+      bilingual(`starting ${formatCountWithNoun(lesson.nodes, 'node')}\n`, `正在启动 ${lesson.nodes} 个节点\n`)[language],
+    );
+    const world = await worldFor(invocation, lesson, interrupt.signal);
+    try {
+      if (isPlain) {
+        const { runPlainTextLesson } = await import('../../lab/commands/learn-plain.ts');
+        return await runPlainTextLesson(invocation, { lesson, world, progress, language, signal: interrupt.signal });
+      }
+      const { runLessonInConsole } = await import('./learn-console.ts');
+      return await runLessonInConsole(invocation, lesson, world, language);
+    } finally {
+      await world.close();
+    }
+  } catch (error) {
+    if (interrupt.signal.aborted) return INTERRUPTED;
+    throw error;
+  } finally {
+    interrupt.done();
+  }
+}
+
+/** Starts a cluster for the lesson, or uses the existing one that --cluster names. */
+async function worldFor(
+  { io, globals }: CliCommandInvocation<'learn'>,
+  lesson: Lesson,
+  signal: AbortSignal,
+): Promise<LiveScenarioEnvironment> {
+  const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
+  const shape = { nodes: lesson.nodes, snapshotEntries: null };
+  if (globals.named?.cluster == null) return startScenarioCluster(shape, signal);
+  const driver = await io.open(globals, { watch: true });
+  const nodes = lesson.anySize === true ? driver.status().nodes.length : lesson.nodes;
+  return adoptClusterForScenario(driver, { ...shape, nodes }, signal);
+}

@@ -1,0 +1,178 @@
+/** Runs lessons in the console, one at a time, on the console's cluster. Their modules are loaded with the first one. */
+
+import { toError } from '../../base/cluster-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { Lesson } from '../../lab/lesson/lesson.ts';
+import type { LessonRun } from '../../lab/lesson/run.ts';
+import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
+import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
+import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { readUserSettings } from '../../ops/terminal/settings-file.ts';
+import type { LessonController } from '../terminal/options.ts';
+import type { ConsoleScenarioPlayer } from './scenario-player.ts';
+
+type Show = (shown: LessonPage | null) => void;
+
+const onOwnCluster = (name: string): string => `start it on a cluster of its own: raftkv-tui learn ${name}`;
+
+interface Class {
+  readonly run: LessonRun;
+  readonly leaving: AbortController;
+  /** Resolves when the lesson has ended and its faults are healed. */
+  readonly over: Promise<void>;
+}
+
+export interface ConsoleLessonControllerOptions {
+  /** Called when a lesson in the console has ended, with the error that stopped it; null if it was not stopped by one. */
+  readonly onOver?: (lesson: Lesson, error: Error | null) => void;
+  /** Plays scenarios in the same console; null if the console offers only lessons. */
+  readonly scenarios?: ConsoleScenarioPlayer | null;
+}
+
+export class ConsoleLessonController implements LessonController {
+  readonly #invocation: LessonInvocation;
+  readonly #driver: ClusterDriver;
+  readonly #onOver: (lesson: Lesson, error: Error | null) => void;
+  readonly #scenarios: ConsoleScenarioPlayer | null;
+  #show: Show = () => {};
+  #shown: LessonPage | null = null;
+  #class: Class | null = null;
+
+  constructor(
+    invocation: LessonInvocation,
+    driver: ClusterDriver,
+    { onOver = () => {}, scenarios = null }: ConsoleLessonControllerOptions = {},
+  ) {
+    this.#invocation = invocation;
+    this.#driver = driver;
+    this.#onOver = onOver;
+    this.#scenarios = scenarios;
+  }
+
+  #player(): ConsoleScenarioPlayer {
+    if (this.#scenarios === null)
+      throw new UsageError('no scenario can be played during a lesson on a cluster of its own', {
+        next: 'raftkv-tui scenario ls',
+      });
+    return this.#scenarios;
+  }
+
+  readonly preview: LessonController['preview'] = async (kind, name) => {
+    if (kind === 'scenario') return this.#player().preview(name);
+    const lesson = (await import('../../lab/lesson/lessons.ts')).findLesson(name);
+    // A running lesson may have added a node, which leaves with it.
+    if (this.#class === null) this.#assertSize(lesson);
+    return `may inject faults into ${this.#driver.status().name}, write and delete keys that begin with lesson:, and add and remove a member (raftkv-tui learn ${lesson.name} uses a cluster of its own)`;
+  };
+
+  #assertSize({ name, nodes, anySize }: Lesson): void {
+    const count = this.#driver.status().nodes.length;
+    if (count !== nodes && anySize !== true)
+      throw new UsageError(`the lesson needs ${nodes} nodes, this cluster has ${count}`, { next: onOwnCluster(name) });
+  }
+
+  readonly playScenario = async (name: string | null): Promise<string> => {
+    const player = this.#player();
+    if (name !== 'ls') await this.leave();
+    if (name !== null) return player.play(name);
+    await player.stop();
+    return 'scenario ended';
+  };
+
+  readonly show = (show: Show): (() => void) => {
+    this.#show = show;
+    if (this.#shown !== null) show(this.#shown);
+    return () => {
+      this.#show = () => {};
+    };
+  };
+
+  readonly input = (input: LessonUserInput): void => this.#class?.run.input(input);
+
+  readonly leave = async (): Promise<void> => {
+    const left = this.#class;
+    this.#class = null;
+    if (left === null) return;
+    left.leaving.abort();
+    await left.over;
+  };
+
+  readonly open = async (name: string): Promise<string> => {
+    const { findLesson } = await import('../../lab/lesson/lessons.ts');
+    const { LessonProgressStore } = await import('../../lab/commands/lesson-progress.ts');
+    const progress = new LessonProgressStore(this.#invocation.io.env);
+    const language = resolveLessonLanguage(this.#invocation);
+    if (name === 'ls') return (await import('../../lab/commands/lesson-list.ts')).formatLessonList(progress, language).join('\n');
+    const lesson = findLesson(name);
+    await this.leave();
+    await this.#scenarios?.stop();
+    await this.#begin(lesson, progress, language);
+    return '';
+  };
+
+  async #begin(lesson: Lesson, progress: InstanceType<ProgressStore>, language: LessonLanguage): Promise<void> {
+    const leaving = new AbortController();
+    const world = await this.#worldFor(lesson, leaving.signal);
+    const { LessonRun } = await import('../../lab/lesson/run.ts');
+    const { INITIAL_LESSON_PROGRESS } = await import('../../lab/lesson/progress.ts');
+    const kept = progress.of(lesson);
+    const run = new LessonRun({
+      lesson,
+      world,
+      language,
+      progress: this.#invocation.flags.restart ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
+      signal: leaving.signal,
+      onShown: (shown) => this.#tell(shown),
+      onProgress: (now) => progress.keep(lesson.name, now),
+    });
+    this.#class = { run, leaving, over: this.#teach(lesson, run, world, leaving.signal) };
+  }
+
+  async #teach(lesson: Lesson, run: LessonRun, world: ScenarioEnvironment, signal: AbortSignal): Promise<void> {
+    const error = await run.run().then(
+      () => null,
+      (reason: unknown) => toError(reason),
+    );
+    this.#tell(null);
+    const { restoreClusterAfterLesson } = await import('../../lab/lesson/part-runner.ts');
+    await restoreClusterAfterLesson(world, lesson);
+    if (!signal.aborted) this.#onOver(lesson, error);
+  }
+
+  #tell(shown: LessonPage | null): void {
+    this.#shown = shown;
+    this.#show(shown);
+  }
+
+  /**
+   * Runs the lesson on the console's own cluster. Throws a UsageError if that cluster does not meet the lesson's requirements.
+   */
+  async #worldFor(lesson: Lesson, signal: AbortSignal): Promise<ScenarioEnvironment> {
+    const driver = this.#driver;
+    const { dir, nodes: members, faults } = driver.status();
+    const own = onOwnCluster(lesson.name);
+    if (dir === null) throw new UsageError('a lesson injects faults, so it needs a cluster on this machine', { next: own });
+    this.#assertSize(lesson);
+    if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
+    if (members.some(({ state }) => state !== 'up')) throw new UsageError('some nodes are not running', { next: own });
+    const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
+    const { LiveScenarioEnvironment } = await import('../../lab/scenario/live-world.ts');
+    return new LiveScenarioEnvironment({
+      driver,
+      token: await readAccessToken(dir, 'client'),
+      signal,
+      close: () => Promise.resolve(),
+    });
+  }
+}
+
+type LessonInvocation = CliCommandInvocation & { readonly flags: Partial<ProgramFlags['learn']> };
+type ProgressStore = typeof import('../../lab/commands/lesson-progress.ts').LessonProgressStore;
+
+/** Selects the language of lessons: from --lang, else the preferences, else the locale in the environment. */
+export function resolveLessonLanguage({ io, flags }: LessonInvocation): LessonLanguage {
+  return detectUserLanguage(flags.lang ?? readUserSettings(io.env).lang, io.env);
+}

@@ -1,0 +1,135 @@
+/** Opens the console. Only this file loads the console and Ink, its UI library, so all other commands start without them. */
+
+import { z } from 'zod';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
+import { THEME_NAMES } from '../../ops/commands/command.ts';
+import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { readUserSettings, shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { importConsoleModule } from '../terminal/load-console.ts';
+import type { ConsoleOptions } from '../terminal/options.ts';
+import { printClusterEventsUntilSignal } from './event-stream.ts';
+import { ConsoleLessonController } from './lesson-controller.ts';
+import { ConsoleScenarioPlayer } from './scenario-player.ts';
+
+type ConsoleInvocation = CliCommandInvocation & { readonly flags: Partial<ConsoleFlags> };
+
+export function hasInteractiveTerminal({ io }: CliCommandInvocation): boolean {
+  return io.out.isTTY === true && io.input.isTTY === true && io.env['TERM'] !== 'dumb';
+}
+
+/** Whether the user works with a screen reader: the option --screen-reader or Ink's variable INK_SCREEN_READER is set. */
+function isSpoken({ io, flags }: ConsoleInvocation): boolean {
+  return flags.screenReader === true || io.env['INK_SCREEN_READER'] === 'true';
+}
+
+/** Loads the console's modules early. A failed load is reported when the console opens. */
+export function preloadConsole(invocation: CliCommandInvocation): void {
+  // Disables the compiled validators of zod: they pay off only after about a hundred values, and frequent messages are checked by
+  // hand.
+  z.config({ jitless: true });
+  if (hasInteractiveTerminal(invocation) && !invocation.globals.json && !isSpoken(invocation))
+    void importConsoleModule().catch(() => {});
+}
+
+/** Milliseconds for which the console waits for the status of all nodes before it opens without the missing ones. */
+const FIRST_LOOK_MS = 150;
+
+export async function waitForInitialClusterStatus(driver: ClusterDriver): Promise<void> {
+  await new Promise<void>((resolve) => {
+    const settle = (): void => {
+      clearTimeout(timer);
+      stop();
+      resolve();
+    };
+    const timer = setTimeout(settle, FIRST_LOOK_MS);
+    const stop = driver.onStatus(() => {
+      if (hasTold(driver)) settle();
+    });
+    if (hasTold(driver)) settle();
+  });
+}
+
+/** Whether the first cluster status is complete enough for the console to open: every node that may run has reported. */
+function hasTold(driver: ClusterDriver): boolean {
+  const { nodes, dir } = driver.status();
+  return nodes.every(({ state, status }) => status !== null || (dir !== null && state !== 'up'));
+}
+
+/**
+ * Shows the cluster in the console, or as lines without a terminal, until the user leaves. Closes the driver. Resolves
+ * with the exit code.
+ */
+export async function showClusterUntilExit(
+  invocation: ConsoleInvocation,
+  driver: ClusterDriver,
+  more: Special = {},
+): Promise<number> {
+  const { io, globals, flags } = invocation;
+  try {
+    if (!hasInteractiveTerminal(invocation) || globals.json)
+      return await printClusterEventsUntilSignal(io, driver, flags.plain === true);
+    if (isSpoken(invocation)) {
+      const { runScreenReaderConsole } = await import('./spoken-console.ts');
+      return await runScreenReaderConsole(invocation, driver, more.writable !== false);
+    }
+    return await showWithLessons(invocation, driver, more);
+  } finally {
+    await driver.close();
+  }
+}
+
+type Special = Pick<ConsoleOptions, 'writable' | 'replay' | 'narration' | 'torture' | 'lessons'>;
+
+const NARROW_COLUMNS = 80;
+
+/** Shows the console with lessons and scenarios. Heals the faults that these have injected before the cluster driver closes. */
+async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: Special): Promise<number> {
+  if (more.replay !== undefined) return runFullScreenConsole(invocation, driver, more);
+  const { io } = invocation;
+  const scenarios = new ConsoleScenarioPlayer(driver, () => io.out.columns ?? NARROW_COLUMNS);
+  const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
+  // Adds the scenario's texts to the cluster's events, so that the console lists both.
+  const shown = createDriverWithReplacedMethods(driver, { onEvent: scenarios.narrator.eventsOf(driver) });
+  try {
+    return await runFullScreenConsole(invocation, shown, { lessons, narration: scenarios.narrator.narration, ...more });
+  } finally {
+    await lessons.leave();
+    await scenarios.stop();
+  }
+}
+
+/** Shows the full-screen console until the user leaves it. Resolves with the exit code. */
+export async function runFullScreenConsole(
+  { io, globals, flags }: ConsoleInvocation,
+  driver: ClusterDriver,
+  more: Special,
+): Promise<number> {
+  const settings = readUserSettings(io.env);
+  if (io.input.isTTY) io.input.setRawMode(true);
+  const [{ runConsole }, { buildConsoleKeymap }] = await Promise.all([
+    importConsoleModule(),
+    import('../input/key-preferences.ts'),
+  ]);
+  // Moves the cursor to the first column: keys that the terminal echoed would otherwise shift the first row of the console.
+  io.out.write('\r');
+  const { exitCode, reason } = await runConsole(driver, {
+    ascii: flags.ascii === true || (settings.ascii ?? needsAscii(io.env)),
+    theme: flags.theme ?? THEME_NAMES.find((name) => name === settings.theme) ?? 'auto',
+    noColor: !globals.color,
+    keys: buildConsoleKeymap(settings.keys),
+    historyFile: shellCommandHistoryPath(io.env),
+    ...more,
+  });
+  if (reason !== '') io.err.write(`${reason}\n`);
+  return exitCode;
+}
+
+/**
+ * Whether the console must draw with ASCII characters: the Linux console and locales without UTF-8 cannot show the finer glyphs.
+ */
+function needsAscii(env: CliCommandInvocation['io']['env']): boolean {
+  const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '';
+  return env['TERM'] === 'linux' || (locale !== '' && !/utf-?8/i.test(locale));
+}

@@ -1,0 +1,42 @@
+/** `replay FILE`: shows a recorded run in the console, or prints its events as lines without a terminal. */
+
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
+import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
+import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
+import { addMetricsSample, EMPTY_METRICS_HISTORY } from '../state/metrics.ts';
+import { EMPTY_FAULT_EXPERIMENT_HISTORY, updateFaultExperiments } from '../state/trials.ts';
+import { formatStreamedClusterEvent } from './event-stream.ts';
+import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
+
+export async function runReplayRecordingCommand(invocation: CliCommandInvocation<'replay'>): Promise<number> {
+  const { io, globals, args, flags } = invocation;
+  const file = args[0] ?? '';
+  let metrics = EMPTY_METRICS_HISTORY;
+  let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
+  const recording = await readable(file, (status, time) => {
+    metrics = addMetricsSample(metrics, status, time);
+    trials = updateFaultExperiments(trials, status, time);
+  });
+  const events = recording.events().map(({ event }) => event);
+  if (!hasInteractiveTerminal(invocation) || globals.json) {
+    for (const event of events) await writeWithBackpressure(io.out, `${formatStreamedClusterEvent(event, flags.plain)}\n`);
+    return 0;
+  }
+  const end = recording.span?.to ?? 0;
+  const driver = new RecordedClusterDriver(recording.statusAt(recording.frameAt(end)), events);
+  return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, trials } });
+}
+
+async function readable(file: string, onStatus: (status: ClusterStatus, time: number) => void): Promise<ClusterRecording> {
+  try {
+    return await loadClusterRecording(file, onStatus);
+  } catch (error) {
+    if (!(error instanceof InvalidRecordingError) && !(error instanceof Error && 'code' in error)) throw error;
+    throw new UsageError(`${file} cannot be replayed: ${error.message}`, {
+      next: 'record save in the console writes such a file',
+    });
+  }
+}

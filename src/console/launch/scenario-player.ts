@@ -1,0 +1,113 @@
+/** `:scenario` in the console: plays a scenario on the console's cluster. Its modules are loaded on first use. */
+
+import { toError } from '../../base/cluster-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ScenarioScript } from '../../lab/scenario/script.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { ScenarioNarrator } from './narrator.ts';
+
+/** Milliseconds for which the result of a scenario stays in the console. */
+const RESULT_MS = 15_000;
+
+interface RunningScenario {
+  readonly leaving: AbortController;
+  /** Resolves when the scenario has ended and its faults are healed. */
+  readonly over: Promise<void>;
+}
+
+export class ConsoleScenarioPlayer {
+  readonly #driver: ClusterDriver;
+  readonly narrator: ScenarioNarrator;
+  #running: RunningScenario | null = null;
+
+  constructor(driver: ClusterDriver, columns: () => number) {
+    this.#driver = driver;
+    this.narrator = new ScenarioNarrator(columns, 1, new AbortController().signal);
+  }
+
+  /**
+   * Starts a scenario on the console's cluster and resolves once it runs. With `ls`, returns the list of scenarios for this
+   * cluster size. Throws a UsageError.
+   */
+  async play(name: string): Promise<string> {
+    const { loadBundledScenarios, readScenarioScript, resolveScenarioPath, scenarioNameFromPath } = await import(
+      '../../lab/commands/scenario-files.ts'
+    );
+    if (name === 'ls') {
+      const count = this.#driver.status().nodes.length;
+      const fitting = loadBundledScenarios().filter(({ shape }) => shape.nodes === count && shape.snapshotEntries === null);
+      return fitting.map(({ file, title }) => `${scenarioNameFromPath(file)}  ${title}`).join('\n');
+    }
+    const { script } = readScenarioScript(resolveScenarioPath(name), null);
+    this.#check(name, script);
+    await this.stop();
+    await this.#start(script);
+    return '';
+  }
+
+  /** Says what a scenario would do to the console's cluster. Throws a UsageError if it does not fit. */
+  async preview(name: string): Promise<string> {
+    const { describeChanges, readScenarioScript, resolveScenarioPath } = await import('../../lab/commands/scenario-files.ts');
+    const { script } = readScenarioScript(resolveScenarioPath(name), null);
+    if (script.shape.nodes !== this.#driver.status().nodes.length) this.#check(name, script);
+    return `in ${this.#driver.status().name} it ${describeChanges(script)} (raftkv-tui scenario ${name} --live uses a cluster of its own)`;
+  }
+
+  async stop(): Promise<void> {
+    const running = this.#running;
+    this.#running = null;
+    running?.leaving.abort();
+    await running?.over;
+  }
+
+  /** Shows the scenario's result in the console for a while, and adds it to the event list. */
+  #end(failure: Error | null): void {
+    this.narrator.end(failure);
+    const running = this.#running;
+    setTimeout(() => {
+      if (this.#running === running) this.narrator.clear();
+    }, RESULT_MS).unref();
+  }
+
+  #check(name: string, { shape }: ScenarioScript): void {
+    const { dir, nodes, faults } = this.#driver.status();
+    const next = `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;
+    if (dir === null) throw new UsageError('a scenario injects faults, so it needs a cluster on this machine', { next });
+    if (shape.nodes !== nodes.length)
+      throw new UsageError(`the scenario has ${shape.nodes} nodes, this cluster has ${nodes.length}`, { next });
+    if (shape.snapshotEntries !== null)
+      throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', { next });
+    if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
+    if (nodes.some(({ state }) => state !== 'up'))
+      throw new UsageError('some nodes are not running', { next: 'run restart all' });
+  }
+
+  async #start(script: ScenarioScript): Promise<void> {
+    const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
+    const { LiveScenarioEnvironment } = await import('../../lab/scenario/live-world.ts');
+    const { runScenarioScript } = await import('../../lab/scenario/run.ts');
+    const leaving = new AbortController();
+    const driver = this.#driver;
+    const world = new LiveScenarioEnvironment({
+      driver,
+      token: await readAccessToken(driver.status().dir ?? '', 'client'),
+      signal: leaving.signal,
+      close: () => Promise.resolve(),
+    });
+    this.narrator.begin(leaving.signal);
+    const run = runScenarioScript(script, () => Promise.resolve(world), { audience: this.narrator.audience, keepsWorld: true });
+    const over = run
+      .then(
+        ({ failure }) => failure,
+        (error: unknown) => toError(error),
+      )
+      .then(async (failure) => {
+        if (leaving.signal.aborted) this.narrator.clear();
+        else this.#end(failure);
+        if (driver.status().faults.length > 0) await driver.act({ type: 'heal', fault: null });
+      })
+      // Errors while healing a scenario's faults are ignored: a cluster that no longer exists has no faults to heal.
+      .catch(() => {});
+    this.#running = { leaving, over };
+  }
+}

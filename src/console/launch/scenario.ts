@@ -1,0 +1,169 @@
+/** `scenario`: plays scenarios in a simulator with virtual time, or on real processes. */
+import { writeFileSync } from 'node:fs';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import {
+  loadBundledScenarios,
+  readScenarioScript,
+  resolveScenarioPath,
+  scenarioNameFromPath,
+} from '../../lab/commands/scenario-files.ts';
+import {
+  createEnterKeyNarrationPacer,
+  createScenarioReadingPacer,
+  NO_NARRATION_DELAY,
+  type ScenarioNarrationPacer,
+} from '../../lab/commands/scenario-pace.ts';
+import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
+import { replaceExpectedScenarioOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
+import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
+import { SimulatedScenarioEnvironment } from '../../lab/scenario/virtual-world.ts';
+import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { hasInteractiveTerminal } from './open-console.ts';
+import { runScenarioInConsole } from './scenario-console.ts';
+
+const BROKEN = 5;
+const MISWRITTEN = 2;
+const INTERRUPTED = 130;
+
+interface Told {
+  readonly script: ScenarioScript;
+  readonly result: ScenarioResult;
+  readonly tookMs: number;
+}
+
+/** How `scenario` plays its scenarios: on which cluster, with which pauses, and until which signal. */
+interface Stagecraft {
+  readonly open: ScenarioEnvironmentFactory;
+  readonly pace: ScenarioNarrationPacer;
+  readonly signal: AbortSignal;
+}
+
+export async function runScenarioCommand(invocation: CliCommandInvocation<'scenario'>): Promise<number> {
+  const { io, args, flags } = invocation;
+  if (args.length === 1 && args[0] === 'ls') return list(invocation);
+  const stepping = flags.step ? createEnterKeyNarrationPacer(io) : null;
+  const interrupt = installInterruptHandler();
+  try {
+    if (isForConsole(invocation)) {
+      const leaving = new AbortController();
+      const { script } = readScenarioScript(resolveScenarioPath(args[0] ?? ''), flags.nodes);
+      const open = await openerOf(invocation, AbortSignal.any([interrupt.signal, leaving.signal]));
+      const result = await runScenarioInConsole(invocation, script, { open, speed: flags.speed ?? 1, leaving });
+      return exitCodeOf([{ result }]);
+    }
+    const open = await openerOf(invocation, interrupt.signal);
+    const pace = stepping?.pace ?? paceOf(invocation);
+    return await tellAll(invocation, { open, pace, signal: interrupt.signal });
+  } catch (error) {
+    if (interrupt.signal.aborted) return INTERRUPTED;
+    throw error;
+  } finally {
+    stepping?.close();
+    interrupt.done();
+  }
+}
+
+async function tellAll(invocation: CliCommandInvocation<'scenario'>, craft: Stagecraft): Promise<number> {
+  const { io, globals, args, flags } = invocation;
+  const update = flags.update;
+  const read = args.map((name) => readScenarioScript(resolveScenarioPath(name), flags.nodes));
+  const told: Told[] = [];
+  for (const { script, text } of read) {
+    const startedAt = performance.now();
+    const prints = read.length === 1 && !globals.json;
+    const result = await runScenarioScript(script, craft.open, { audience: audienceOf(invocation, craft, prints), update });
+    const one = { script, result, tookMs: performance.now() - startedAt };
+    told.push(one);
+    if (update && result.failure === null)
+      writeFileSync(script.file, replaceExpectedScenarioOutputs(script, text, result.outputs));
+    if (!globals.json) await printLinesOrJson(io, globals, summaryOf(one), null);
+  }
+  if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: told.map(toldJson) });
+  return exitCodeOf(told);
+}
+
+/** Whether to play the scenario in the console: one scenario with --live, on a terminal, without an option for text output. */
+function isForConsole(invocation: CliCommandInvocation<'scenario'>): boolean {
+  const { globals, args, flags } = invocation;
+  const plainly = flags.step || flags.plain || flags.update || globals.json;
+  return flags.live && args.length === 1 && !plainly && hasInteractiveTerminal(invocation);
+}
+
+/**
+ * Selects the cluster for scenarios: a simulated one, with --live new processes, or with --live --cluster an existing cluster.
+ */
+async function openerOf(
+  { io, globals, flags }: CliCommandInvocation<'scenario'>,
+  signal: AbortSignal,
+): Promise<ScenarioEnvironmentFactory> {
+  if (!flags.live) return (shape) => SimulatedScenarioEnvironment.open(shape);
+  const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
+  if (globals.named?.cluster == null) return (shape) => startScenarioCluster(shape, signal);
+  return async (shape) => adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);
+}
+
+/**
+ * Selects the pauses between a scenario's sentences: by `--speed`, else at reading speed for `--live` on a terminal, else none.
+ */
+function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): ScenarioNarrationPacer {
+  if (flags.speed !== null) return createScenarioReadingPacer(flags.speed);
+  return flags.live && io.out.isTTY === true ? createScenarioReadingPacer(1) : NO_NARRATION_DELAY;
+}
+
+function audienceOf(
+  { io, globals }: CliCommandInvocation<'scenario'>,
+  { pace, signal }: Stagecraft,
+  prints: boolean,
+): ScenarioCallbacks {
+  return {
+    onSentence: async (sentence) => {
+      signal.throwIfAborted();
+      const { statement, text } = sentence;
+      if (prints) await printLinesOrJson(io, globals, [statement.type === 'say' ? statement.text : `> ${text}`], null);
+      if (statement.type === 'say') await pace(statement.text, statement.asks, signal);
+    },
+    onParagraph: (lines) => pace(lines.join(' '), false, signal),
+    onOutput: async (lines) => {
+      if (prints) await printLinesOrJson(io, globals, [...lines.map((line) => `    ${line}`)], null);
+    },
+  };
+}
+
+async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<number> {
+  const scripts = loadBundledScenarios();
+  const width = Math.max(0, ...scripts.map(({ file }) => scenarioNameFromPath(file).length));
+  const lines = scripts.map(({ file, title }) => `${scenarioNameFromPath(file).padEnd(width)}  ${title}`);
+  await printLinesOrJson(io, globals, lines, {
+    scenarios: scripts.map(({ file, title, shape: { nodes } }) => ({ name: scenarioNameFromPath(file), title, nodes, file })),
+  });
+  return 0;
+}
+
+function summaryOf({ script, result: { failure }, tookMs }: Told): readonly string[] {
+  if (failure !== null) return failure.message.split('\n');
+  return [`ok  ${scenarioNameFromPath(script.file)}  ${formatElapsedTime(tookMs)}`];
+}
+
+function toldJson({ script, result: { failure }, tookMs }: Told): object {
+  const { file, title, shape } = script;
+  const problem =
+    failure === null ? null : { line: failure.line, problem: failure.problem, seen: 'seen' in failure ? failure.seen : [] };
+  return {
+    name: scenarioNameFromPath(file),
+    file,
+    title,
+    nodes: shape.nodes,
+    ok: failure === null,
+    failure: problem,
+    tookMs: Math.round(tookMs),
+  };
+}
+
+function exitCodeOf(told: readonly Pick<Told, 'result'>[]): number {
+  const failures = told.map(({ result: { failure } }) => failure);
+  if (failures.some((failure) => failure instanceof ScenarioScriptError)) return MISWRITTEN;
+  return failures.some((failure) => failure !== null) ? BROKEN : 0;
+}

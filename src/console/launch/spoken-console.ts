@@ -1,0 +1,121 @@
+/** The console for screen readers: prints sentences and a prompt, and repaints nothing. */
+
+import { formatClockTime } from '../../base/text/wording.ts';
+import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import { InteractiveShell } from '../../ops/shell/shell-session.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { summarizeClusterHealth } from '../state/diagnosis.ts';
+import { createFaultPredictionAnnouncer, type ScreenReaderFaultPredictionAnnouncer } from './spoken-predictions.ts';
+
+/** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
+const SETTLE_MS = 1_000;
+
+/** Runs the console for screen readers. Resolves with the exit code when the user leaves. The cluster driver stays open. */
+export async function runScreenReaderConsole(
+  { io, globals }: CliCommandInvocation,
+  driver: ClusterDriver,
+  writable: boolean,
+): Promise<number> {
+  const readOnly = writable ? {} : { readOnly: 'Read-only. To allow changes: attach --write' };
+  const session = new InteractiveShell(io, { ...globals, color: false }, driver, shellCommandHistoryPath(io.env), {
+    ...readOnly,
+    spoken: true,
+  });
+  const speaker = new ScreenReaderAnnouncer(driver, (text) => session.announce(text));
+  speaker.start();
+  try {
+    return await session.run();
+  } finally {
+    speaker.stop();
+  }
+}
+
+/**
+ * For screen readers: announces the state of the cluster after each lasting change, and important events. A fault causes three
+ * announcements: forecast, outcome and resulting state. Its other events appear only in the log.
+ */
+export class ScreenReaderAnnouncer {
+  readonly #driver: ClusterDriver;
+  readonly #say: (text: string) => void;
+  readonly #stops: (() => void)[] = [];
+  readonly #predictions: ScreenReaderFaultPredictionAnnouncer;
+  #pending: ClusterEvent[] = [];
+  #said = '';
+  #timer: NodeJS.Timeout | null = null;
+
+  constructor(driver: ClusterDriver, say: (text: string) => void, wall: () => number = Date.now) {
+    this.#driver = driver;
+    this.#say = say;
+    this.#predictions = createFaultPredictionAnnouncer(say, wall);
+  }
+
+  start(): void {
+    this.#sayState();
+    // True while `onEvent` replays earlier events to the new listener; the screen reader does not announce those.
+    let past = true;
+    this.#stops.push(
+      this.#driver.onEvent((event) => {
+        this.#predictions.event(event);
+        if (!past && isAnnounced(event)) this.#pending.push(event);
+        this.#settle();
+      }),
+      this.#driver.onStatus(() => this.#poll()),
+      () => this.#predictions.stop(),
+    );
+    past = false;
+    this.#predictions.status(this.#driver.status());
+  }
+
+  #poll(): void {
+    this.#predictions.status(this.#driver.status());
+    this.#settle();
+  }
+
+  stop(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    for (const stop of this.#stops) stop();
+  }
+
+  #settle(): void {
+    if (this.#timer !== null || (this.#pending.length === 0 && this.#diagnosis() === this.#said)) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = null;
+      this.#announce();
+    }, SETTLE_MS);
+  }
+
+  #announce(): void {
+    const news = this.#pending.filter(({ time }) => !this.#predictions.explains(time));
+    this.#pending = [];
+    for (const event of news) this.#say(sentenceOf(event));
+    // While the outcome of a fault is pending, the screen reader announces the cluster state only after it.
+    if (this.#predictions.isMeasuring()) this.#settle();
+    else this.#sayState();
+  }
+
+  #diagnosis(): string {
+    return summarizeClusterHealth(this.#driver.status()).text;
+  }
+
+  #sayState(): void {
+    const text = this.#diagnosis();
+    if (text === this.#said) return;
+    this.#said = text;
+    this.#say(text);
+  }
+}
+
+/**
+ * Whether the screen reader announces an event: problems, faults, notes and new leaders. Votes and followers are details, which
+ * `why` explains.
+ */
+function isAnnounced({ kind, severity, raft }: ClusterEvent): boolean {
+  if (kind === 'vote') return false;
+  return severity !== 'info' || kind === 'fault' || kind === 'note' || (raft?.type === 'role' && raft.role === 'leader');
+}
+
+function sentenceOf({ time, node, kind, text }: ClusterEvent): string {
+  const subject = node === null ? '' : `${node} `;
+  return `${formatClockTime(time, false)}, ${kind === 'fault' ? 'fault: ' : ''}${subject}${text}.`;
+}

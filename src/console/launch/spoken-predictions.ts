@@ -1,0 +1,104 @@
+/** For screen readers: announces the forecast of each injected fault, and its outcome as soon as it is known. */
+
+import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
+import { formatFaultForecast } from '../../ops/explain/forecast.ts';
+import { evaluateFaultExperiment, formatFaultPredictionResult } from '../state/outcome.ts';
+import { EMPTY_FAULT_EXPERIMENT_HISTORY, updateFaultExperiments } from '../state/trials.ts';
+import {
+  canFaultExperimentOutcomeChange,
+  findUnreportedFaultExperimentOutcomes,
+  markFaultExperimentReported,
+} from '../update/update-trials.ts';
+
+/**
+ * Interval in milliseconds at which pending forecasts of faults are checked without an event: an outcome may be that nothing
+ * changed.
+ */
+const LOOK_MS = 500;
+const MAX_EVENTS = 1_024;
+
+export interface ScreenReaderFaultPredictionAnnouncer {
+  status(status: ClusterStatus): void;
+  event(event: ClusterEvent): void;
+  /** Whether the outcome of an announced fault is not known yet. The screen reader then announces no cluster state. */
+  isMeasuring(): boolean;
+  /**
+   * Whether an event at this time (milliseconds since 1970) is an effect of an announced fault, and so is not announced itself.
+   */
+  explains(time: number): boolean;
+  stop(): void;
+}
+
+/** The period in which cluster events are effects of one fault. `to` is null until the fault's outcome is known. */
+interface MeasuredPeriod {
+  readonly from: number;
+  readonly to: number | null;
+}
+
+/**
+ * Tolerance in milliseconds for cluster events dated before the fault that caused them: a process exit can be seen before the
+ * fault is recorded.
+ */
+const CLOCK_TOLERANCE_MS = 1_000;
+
+/**
+ * For screen readers: announces forecasts and outcomes of faults through `say`. `wall` returns the time in milliseconds since
+ * 1970.
+ */
+export function createFaultPredictionAnnouncer(
+  say: (text: string) => void,
+  wall: () => number = Date.now,
+): ScreenReaderFaultPredictionAnnouncer {
+  let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
+  let events: readonly ClusterEvent[] = [];
+  let timer: NodeJS.Timeout | null = null;
+  const periods = new Map<number, MeasuredPeriod>();
+
+  const closePeriods = (): void => {
+    for (const trial of trials.list) {
+      const period = periods.get(trial.fault.id);
+      if (period === undefined || period.to !== null) continue;
+      const isOpen =
+        canFaultExperimentOutcomeChange(trial, wall()) && evaluateFaultExperiment(trial, events, wall()).verdict === 'open';
+      if (trial.told !== null || !isOpen) periods.set(trial.fault.id, { ...period, to: wall() });
+    }
+  };
+  const observe = (): void => {
+    for (const { trial, outcome, verdict } of findUnreportedFaultExperimentOutcomes(trials, events, wall())) {
+      trials = markFaultExperimentReported(trials, trial, verdict);
+      say(`${formatFaultPredictionResult(trial, outcome)}.`);
+    }
+    closePeriods();
+    if (timer !== null || !trials.list.some((trial) => trial.told === null && canFaultExperimentOutcomeChange(trial, wall())))
+      return;
+    timer = setTimeout(() => {
+      timer = null;
+      observe();
+    }, LOOK_MS);
+    timer.unref();
+  };
+
+  return {
+    status: (status) => {
+      const before = trials.list;
+      trials = updateFaultExperiments(trials, status, wall());
+      for (const { fault, forecast } of trials.list) {
+        if (before.some((trial) => trial.fault.id === fault.id)) continue;
+        periods.set(fault.id, { from: fault.since - CLOCK_TOLERANCE_MS, to: null });
+        say(`Expected of ${fault.command}: ${formatFaultForecast(forecast)}.`);
+      }
+      observe();
+    },
+    event: (event) => {
+      events = [...events.slice(1 - MAX_EVENTS), event].sort((a, b) => a.time - b.time);
+    },
+    isMeasuring: () => {
+      closePeriods();
+      return [...periods.values()].some(({ to }) => to === null);
+    },
+    explains: (time) => [...periods.values()].some(({ from, to }) => time >= from && time <= (to ?? Number.POSITIVE_INFINITY)),
+    stop: () => {
+      if (timer !== null) clearTimeout(timer);
+    },
+  };
+}

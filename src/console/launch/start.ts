@@ -1,0 +1,168 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LIMITS } from '../../base/limits.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { readClusterConfig } from '../../ops/cluster/files/directory.ts';
+import { resolveClusterDir } from '../../ops/cluster/files/find-cluster.ts';
+import {
+  type ClusterStartProgress,
+  type StartClusterOptions,
+  type StartedCluster,
+  startCluster,
+} from '../../ops/cluster/launch/lifecycle.ts';
+import { parseIntegerInRange } from '../../ops/commands/flag.ts';
+import { nodeSettings } from '../../ops/commands/program-commands.ts';
+import { clusterStatusJson } from '../../ops/commands/status-report.ts';
+import { clusterSelectionFromOptions } from '../../ops/manage/stop.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
+import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
+import { createWriteProtectedCliDriver } from '../../ops/terminal/write-access.ts';
+
+const INTERRUPTED = 130;
+const ANSWER_PATIENCE_MS = 3_000;
+const ANSWER_RETRY_MS = 20;
+
+export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
+  const line = new StderrStatusLine(io.err, globals.quiet);
+  const detach = flags.detach;
+  const interrupt = installInterruptHandler();
+  let started: StartedCluster;
+  try {
+    started = await startCluster(
+      { ...wanted, detach, signal: interrupt.signal },
+      progressTeller(line, () => void preload(invocation, detach).catch(() => {})),
+    );
+  } catch (error) {
+    if (!interrupt.signal.aborted) throw error;
+    line.end();
+    io.err.write('interrupted: stopped the nodes that had started\n');
+    return INTERRUPTED;
+  } finally {
+    line.end();
+    interrupt.done();
+  }
+  if (detach) return summarise(invocation, started);
+  for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
+  if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
+  const [
+    { openLocalClusterOfAnyEngine: openCluster },
+    { waitForInitialClusterStatus: firstPoll, showClusterUntilExit: watchCluster },
+  ] = await looking();
+  const opened = await openCluster(started.file.name, { ...home(globals), ...started.hold });
+  const driver = createWriteProtectedCliDriver(opened, { env: io.env, isOpen: true });
+  await firstPoll(driver);
+  return watchCluster(invocation, driver);
+}
+
+/** Loads the console's modules while the nodes start: both take about the same time. */
+const looking = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('./open-console.ts')]);
+
+/** Loads the modules that `start` needs once the nodes run. A failed load is reported when the modules are used. */
+async function preload(invocation: CliCommandInvocation<'start'>, detach: boolean): Promise<void> {
+  if (!detach) (await looking())[1].preloadConsole(invocation);
+  else if (invocation.globals.json) await import('../../ops/cluster/open-driver.ts');
+}
+
+/** Options of `start` that etcd does not support. */
+const OWN_OPTIONS = ['leaseReads', 'history', 'operationLog'] as const;
+
+/** Selects etcd as the engine if `--engine etcd` is given, or if the existing cluster runs etcd. */
+async function engineOption({ globals, flags }: CliCommandInvocation<'start'>): Promise<Pick<StartClusterOptions, 'engine'>> {
+  const wanted = flags.engine;
+  const found = wanted === 'etcd' ? null : await readClusterConfig(resolveClusterDir(clusterSelectionFromOptions(globals)));
+  if (wanted !== 'etcd' && found?.engine !== 'etcd') return {};
+  const foreign = OWN_OPTIONS.find((name) => flags[name] !== null && flags[name] !== false);
+  if (foreign !== undefined) throw new UsageError(`etcd has no such option: ${foreign}`, { next: 'start --engine etcd --help' });
+  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
+  assertEtcdInstalled();
+  return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
+}
+
+function startOptions({ globals, args: [count], flags }: CliCommandInvocation<'start'>): StartClusterOptions {
+  const { basePort, snapshotEntries, history, operationLog } = flags;
+  return {
+    ...clusterSelectionFromOptions(globals),
+    ...nodeSettings(flags),
+    ...(count !== undefined && { count: parseIntegerInRange(count, 'COUNT', 1, LIMITS.maxNodes) }),
+    ...(basePort !== null && { basePort }),
+    ...(snapshotEntries !== null && { snapshotEntries }),
+    ...(history !== null && { historyChanges: history }),
+    ...(operationLog && { operationLog }),
+  };
+}
+
+function home(globals: CliCommandInvocation['globals']): { readonly home?: string } {
+  return globals.home === null ? {} : { home: globals.home };
+}
+
+/** Returns a callback that prints the progress of a cluster start. It calls `onSpawned` once all nodes are launched. */
+function progressTeller(line: StderrStatusLine, onSpawned: () => void): (progress: ClusterStartProgress) => void {
+  let total = 0;
+  let spawned = 0;
+  const loading = new Map<string, string>();
+  return (progress) => {
+    if (progress.type === 'created' || progress.type === 'resumed') {
+      total = progress.nodes;
+      line.show(`${progress.type} ${progress.dir}`);
+    } else if (progress.type === 'spawned') {
+      spawned += 1;
+      line.show(`nodes up ${spawned}/${total}`);
+      if (spawned === total) onSpawned();
+    } else if (progress.type === 'loading') {
+      loading.set(progress.node, progress.text);
+      line.show([...loading].map(([node, text]) => `${node} ${text}`).join(', '));
+    } else {
+      line.show(`leader ${progress.node}, term ${progress.term}`);
+    }
+  };
+}
+
+async function summarise(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<number> {
+  const { io, globals } = invocation;
+  const { file, leader, term, created, launched, problems, tookMs } = started;
+  const flag = formatClusterSelectionFlags(invocation);
+  const what = launched.length === 0 ? 'was running' : created ? 'created' : 'resumed';
+  const count = file.nodes.length;
+  const nodes = problems.length === 0 ? `${count} nodes` : `${count - problems.length} of ${count} nodes serve`;
+  const reasonOf = (id: string): string => problems.find(({ node }) => node === id)?.reason ?? '';
+  const lines = [
+    `${file.name} ${what}: ${nodes}, ${leader} leads term ${term}, ready in ${formatElapsedTime(tookMs)}`,
+    ...file.nodes.map((node) => `  ${node.id}  ${node.url}  ${reasonOf(node.id)}`.trimEnd()),
+    `  put:    raftkv-tui put hello world${flag}`,
+    `  watch:  raftkv-tui attach${flag}`,
+    `  stop:   raftkv-tui stop${flag}`,
+  ];
+  if (!globals.json) {
+    await printLinesOrJson(io, globals, lines, null);
+    return 0;
+  }
+  const driver = await io.open(globals, { watch: false });
+  try {
+    await refreshAll(driver);
+    await printLinesOrJson(io, globals, [], { ...clusterStatusJson(driver.status()), problems });
+  } finally {
+    await driver.close();
+  }
+  return 0;
+}
+
+/**
+ * Refreshes the cluster status until every running node has answered, for at most 3 s: a majority may serve requests before the
+ * others do.
+ */
+async function refreshAll(driver: ClusterDriver): Promise<void> {
+  const giveUpAt = performance.now() + ANSWER_PATIENCE_MS;
+  for (;;) {
+    await driver.refresh(1_000);
+    const isOpen = driver.status().nodes.some(({ state, status }) => state === 'up' && status === null);
+    if (!isOpen || performance.now() > giveUpAt) return;
+    await sleep(ANSWER_RETRY_MS);
+  }
+}

@@ -1,0 +1,159 @@
+/** `torture`: puts a fresh cluster of real processes under load and faults, and prints a verdict. */
+
+import { randomInt } from 'node:crypto';
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { alignTextColumns } from '../../base/text/columns.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { RecordedOperation } from '../../check/history.ts';
+import { parseTortureFaultKinds, TORTURE_FAULT_KINDS, type TortureFaultKind } from '../../lab/torture/kinds.ts';
+import { startTortureCluster, type TortureCluster } from '../../lab/torture/own-cluster.ts';
+import type { TortureProgress } from '../../lab/torture/progress.ts';
+import { TortureResultWriter } from '../../lab/torture/records.ts';
+import { createTortureReport, type TortureReport, tortureReportRows } from '../../lab/torture/report.ts';
+import type { TortureOptions, TortureResult } from '../../lab/torture/result.ts';
+import { TortureRunner } from '../../lab/torture/run.ts';
+import type { TortureRunContext } from '../../lab/torture/run-context.ts';
+import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
+import { hasInteractiveTerminal } from './open-console.ts';
+import { type CompletedTortureRun, type RunTortureTestFunction, runTortureInConsole } from './torture-console.ts';
+
+interface Wanted extends TortureOptions {
+  readonly nodes: number;
+  readonly clients: number;
+  readonly keep: boolean;
+  readonly out: string | null;
+}
+
+const SHOWN_PROBLEMS = 12;
+/** Interval in milliseconds between the progress lines of `torture` when the output is not a terminal. */
+const PLAIN_EVERY_MS = 2_000;
+
+export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const wanted = wantedOf(flags);
+  const inConsole = flags.console;
+  if (inConsole && !hasInteractiveTerminal(invocation))
+    throw new UsageError('--console needs a terminal for input and output', {
+      next: 'run it without --console: progress is printed in lines',
+    });
+  const interrupt = installInterruptHandler();
+  const line = new StderrStatusLine(io.err, globals.quiet);
+  try {
+    const folder = wanted.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));
+    line.show(`seed ${wanted.seed}: starting ${wanted.nodes} nodes`);
+    const cluster = await startTortureCluster(folder, wanted.nodes, wanted.clients);
+    let done: CompletedTortureRun | null = null;
+    let exit: number;
+    try {
+      const run: RunTortureTestFunction = (onProgress, signal) => runRecorded(wanted, cluster, folder, { onProgress, signal });
+      if (inConsole) {
+        line.end();
+        ({ done, exit } = await runTortureInConsole(invocation, cluster.driver, run, interrupt.signal));
+      } else {
+        done = await run(teller(line), interrupt.signal);
+        exit = done.report.exit;
+      }
+    } finally {
+      const isWell = done !== null && (done.report.exit === 0 || done.report.exit === 130);
+      await cluster.end(wanted.keep || (done !== null && !isWell));
+    }
+    line.end();
+    await printLinesOrJson(io, globals, done.lines, { ...done.report, folder });
+    return exit;
+  } finally {
+    line.end();
+    interrupt.done();
+  }
+}
+
+/** Runs the torture test and writes its report to the run's folder. */
+async function runRecorded(
+  wanted: Wanted,
+  { driver, clients, connect }: TortureCluster,
+  folder: string,
+  looker: Pick<TortureRunContext, 'onProgress' | 'signal'>,
+): Promise<CompletedTortureRun> {
+  const records = await TortureResultWriter.open(folder);
+  const onOperation = (operation: RecordedOperation): void => records.add(operation);
+  const result = await new TortureRunner({ driver, clients, connect, options: wanted, onOperation, ...looker }).run();
+  const report = createTortureReport(result);
+  const lines = reportLines(report, result, wanted, folder);
+  await records.finish(result, report, lines);
+  return { report, lines, folder };
+}
+
+function wantedOf(flags: ProgramFlags['torture']): Wanted {
+  const minPerSecond = flags.least;
+  return {
+    seed: flags.seed ?? randomInt(2 ** 32),
+    seconds: flags.seconds,
+    nodes: flags.nodes,
+    clients: flags.clients,
+    perSecond: flags.rate ?? 2 * Math.max(200, minPerSecond),
+    minPerSecond,
+    kinds: kindsOf(flags.faults),
+    keep: flags.keep,
+    out: flags.out !== null ? resolve(flags.out) : null,
+  };
+}
+
+function kindsOf(text: string | null): readonly TortureFaultKind[] {
+  if (text === null) return TORTURE_FAULT_KINDS;
+  const found = parseTortureFaultKinds(text);
+  if ('kinds' in found) return found.kinds;
+  throw new UsageError(`there is no kind of fault "${found.unknown}"`, {
+    next: `process, network, disk, power, clock, people, members, or one of ${TORTURE_FAULT_KINDS.join(', ')}`,
+  });
+}
+
+function teller(line: StderrStatusLine): (progress: TortureProgress) => void {
+  let told = 0;
+  return (progress) => {
+    const now = performance.now();
+    if (!line.isLive && now - told < PLAIN_EVERY_MS) return;
+    told = now;
+    line.show(progressLine(progress));
+  };
+}
+
+function progressLine(progress: TortureProgress): string {
+  const { phase, epoch, faults, opsPerSecond, acked, unknown, leftMs, leaderChanges, judged, violations } = progress;
+  const parts = [
+    `epoch ${epoch} ${phase}`,
+    faults.length > 0 ? faults.join(' + ') : '',
+    `${opsPerSecond}/s`,
+    `${acked} acked, ${unknown} unknown`,
+    `${leaderChanges} leader changes`,
+    `${judged} histories checked`,
+    violations.length > 0 ? `VIOLATED: ${violations[0]}` : '',
+    `${formatElapsedTime(Math.round(leftMs / 1_000) * 1_000)} left`,
+  ];
+  return parts.filter((part) => part !== '').join('  ');
+}
+
+function reportLines(report: TortureReport, result: TortureResult, wanted: Wanted, folder: string): readonly string[] {
+  const problems = [...report.broken, ...report.failed];
+  const more = problems.length > SHOWN_PROBLEMS ? [`  and ${problems.length - SHOWN_PROBLEMS} more`] : [];
+  const picture = result.pictures[0]?.picture ?? [];
+  return [
+    ...alignTextColumns(tortureReportRows(report)),
+    ...problems.slice(0, SHOWN_PROBLEMS).map((text) => `  ${text}`),
+    ...more,
+    ...(picture.length === 0 ? [] : ['', ...picture]),
+    '',
+    `report, history and events: ${folder}`,
+    `the same faults again: ${replayOf(wanted)} (not the same timing)`,
+  ];
+}
+
+function replayOf({ seed, seconds, nodes, kinds }: Wanted): string {
+  const only = kinds.length === TORTURE_FAULT_KINDS.length ? '' : ` --faults ${kinds.join(',')}`;
+  return `raftkv-tui torture --seed ${seed} --seconds ${seconds} --nodes ${nodes}${only}`;
+}

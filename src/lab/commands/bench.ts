@@ -1,0 +1,115 @@
+/** `bench`: reads the options, runs the benchmark and prints its report. */
+
+import { writeFileSync } from 'node:fs';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { ProgressBar } from '../../ops/terminal/progress.ts';
+import {
+  assertSameBenchmarkLoad,
+  computeBenchmarkRatios,
+  formatBenchmarkComparison,
+  readBenchmarkBaseline,
+} from '../bench/compare.ts';
+import { type BenchmarkOptions, prefillBenchmarkKeys, runBenchmarkLoad } from '../bench/load.ts';
+import { formatBenchmarkReport } from '../bench/report.ts';
+import { BenchmarkResourceUsageMeter, type BenchmarkResourceUsageReport } from '../bench/resource-usage.ts';
+import { type BenchmarkLoadSettings, type BenchmarkResult, describeLocalMachine, LATENCY_PERCENTILES } from '../bench/result.ts';
+import type { BenchmarkMeasurements } from '../bench/tally.ts';
+
+export async function runBenchmarkCommand(invocation: CliCommandInvocation<'bench'>): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const interrupt = installInterruptHandler();
+  const drivers: ClusterDriver[] = [];
+  const progress = new ProgressBar(io.err, globals.quiet);
+  try {
+    const { connections, compare: baselineFile, out, warmUp, valueSize, ...rest } = flags;
+    const load = { ...rest, warmUpSeconds: warmUp, valueBytes: valueSize, signal: interrupt.signal };
+    const baseline = baselineFile === null ? null : readBenchmarkBaseline(baselineFile);
+    const first = await io.open(globals, { watch: false });
+    drivers.push(first);
+    for (let i = 1; i < connections; i += 1) drivers.push(await io.open(globals, { watch: false }));
+    const asked = askedLoad(load, connections, first.status().nodes.length);
+    if (baseline !== null && baselineFile !== null) assertSameBenchmarkLoad(asked, baseline, baselineFile);
+    const { measured, usage } = await measure(drivers, first, load, progress);
+    progress.end();
+    const result = resultOf(asked, measured, usage);
+    const compared = baseline === null ? {} : { comparedWith: baselineFile, ratios: computeBenchmarkRatios(result, baseline) };
+    if (out !== null) writeFileSync(out, `${stringifyTerminalSafeJson(result)}\n`);
+    const lines = formatBenchmarkReport(result, measured, isAscii(io.env));
+    const ratioLines =
+      baseline === null || baselineFile === null ? [] : ['', ...formatBenchmarkComparison(result, baseline, baselineFile)];
+    const saved = out === null ? [] : [`saved in ${out}`];
+    await printLinesOrJson(io, globals, [...lines, ...ratioLines, ...saved], { ...result, ...compared });
+    return result.operations > 0 ? 0 : 4;
+  } finally {
+    progress.end();
+    interrupt.done();
+    await Promise.all(drivers.map((driver) => driver.close()));
+  }
+}
+
+async function measure(
+  drivers: readonly ClusterDriver[],
+  first: ClusterDriver,
+  load: BenchmarkOptions,
+  progress: ProgressBar,
+): Promise<{ readonly measured: BenchmarkMeasurements; readonly usage: BenchmarkResourceUsageReport | null }> {
+  if (load.mix !== 'put') {
+    await prefillBenchmarkKeys(first.kv, load, (done) =>
+      progress.update({ done, total: load.keys, count: done, noun: 'keys filled in' }),
+    );
+  }
+  const meter = new BenchmarkResourceUsageMeter(first);
+  const total = (load.seconds + load.warmUpSeconds) * 1_000;
+  const measured = await runBenchmarkLoad(
+    drivers.map((driver) => driver.kv),
+    load,
+    {
+      progress: (done, count) => progress.update({ done, total, count, noun: 'operations' }),
+      measured: (_, completed) => meter.poll(completed),
+    },
+  );
+  return { measured, usage: meter.report() };
+}
+
+function askedLoad(
+  { clients, keys, mix, rate, readFrom = 'leader', valueBytes }: BenchmarkOptions,
+  connections: number,
+  nodes: number,
+): BenchmarkLoadSettings {
+  return { mix, clients, connections, rate, valueSize: valueBytes, keys, nodes, readFrom };
+}
+
+function resultOf(
+  asked: BenchmarkLoadSettings,
+  measured: BenchmarkMeasurements,
+  usage: BenchmarkResourceUsageReport | null,
+): BenchmarkResult {
+  const { errors, latency, lateness, neverSent, operations, perSecond, seconds, slices } = measured;
+  const at = Object.fromEntries(LATENCY_PERCENTILES.map(([name, fraction]) => [name, round(latency.percentile(fraction))]));
+  return {
+    ...asked,
+    machine: describeLocalMachine(),
+    operations,
+    seconds: round(seconds),
+    throughput: Math.round(perSecond),
+    latencyMs: { mean: round(latency.mean), ...at, max: round(latency.max) } as BenchmarkResult['latencyMs'],
+    neverSent,
+    latenessMs: { p50: round(lateness.percentile(0.5)), p99: round(lateness.percentile(0.99)), max: round(lateness.max) },
+    errors: Object.fromEntries(errors),
+    usage: [...(usage?.rows ?? [])],
+    rolesChanged: usage?.rolesChanged ?? false,
+    slices: slices.map((slice) => ({ perSecond: round(slice.perSecond), p99Ms: round(slice.p99Ms) })),
+  };
+}
+
+function round(value: number): number {
+  return Math.round(value * 1_000) / 1_000;
+}
+
+function isAscii(env: CliCommandInvocation['io']['env']): boolean {
+  return !/utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
+}

@@ -1,0 +1,60 @@
+/** Lists the lessons and the user's progress, as text and as JSON. */
+
+import { measureTextWidth, padEndToWidth, wrapMultilingualText } from '../../base/text/cell-width.ts';
+import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
+import type { Lesson } from '../lesson/lesson.ts';
+import { LESSONS } from '../lesson/lessons.ts';
+import { isLessonStarted } from '../lesson/progress.ts';
+import { bilingual, type LessonLanguage } from '../lesson/text.ts';
+import type { LessonProgressStore } from './lesson-progress.ts';
+
+const DONE = bilingual('done', '已完成');
+const NEW = bilingual('not started', '未开始');
+
+/** Maximum width of a line in the lesson list, in columns. */
+const WIDEST = 74;
+
+/** Formats the list of lessons: name, summary and questions of each, in lines that fit a narrow terminal. */
+export function formatLessonList(progress: LessonProgressStore, language: LessonLanguage): readonly string[] {
+  const names = Math.max(...LESSONS.map(({ name }) => name.length));
+  const states = LESSONS.map((lesson) => stateOf(lesson, progress, language));
+  const widest = Math.max(...states.map(measureTextWidth));
+  return LESSONS.flatMap(({ name, title, summary }, i) => [
+    `${i + 1} ${name.padEnd(names)}  ${padEndToWidth(states[i] ?? '', widest)}  ${title[language]}`,
+    ...wrapMultilingualText(summary[language], WIDEST, '').map((line) => `    ${line}`),
+    ...LESSON_FAQ_ENTRIES.filter(({ lesson }) => lesson === name).map(({ question }) => `    ? ${question[language]}`),
+  ]);
+}
+
+function stateOf(lesson: Lesson, progress: LessonProgressStore, language: LessonLanguage): string {
+  const { done } = progress.of(lesson);
+  const at = placeOf(lesson, progress);
+  if (at !== null) return bilingual(`at ${at.step}/${at.of}`, `到 ${at.step}/${at.of}`)[language];
+  return (done ? DONE : NEW)[language];
+}
+
+/** The page at which an interrupted lesson continues, for the lesson list; null if the lesson was not begun. */
+function placeOf(lesson: Lesson, progress: LessonProgressStore): { readonly step: number; readonly of: number } | null {
+  const now = progress.of(lesson);
+  if (!isLessonStarted(now)) return null;
+  const lengths = lesson.parts.map(({ steps }) => steps.length);
+  const sum = (some: readonly number[]): number => some.reduce((all, each) => all + each, 0);
+  return { step: sum(lengths.slice(0, now.part)) + now.step + 1, of: sum(lengths) };
+}
+
+export function lessonListJson(progress: LessonProgressStore, language: LessonLanguage): readonly object[] {
+  return LESSONS.map((lesson) => {
+    const { name, title, summary, nodes, minutes } = lesson;
+    const { done, verdicts } = progress.of(lesson);
+    const common = { name, title: title[language], summary: summary[language], nodes, minutes };
+    return { ...common, done, goesOnAt: placeOf(lesson, progress), predictions: verdicts };
+  });
+}
+
+/** The lesson to suggest to the user: one that was begun, else the first that was never completed, else the first. */
+export function suggestNextLesson(progress: LessonProgressStore): Lesson {
+  const begun = LESSONS.find((lesson) => isLessonStarted(progress.of(lesson)));
+  const first = begun ?? LESSONS.find((lesson) => !progress.of(lesson).done) ?? LESSONS[0];
+  if (first === undefined) throw new Error('there are no lessons');
+  return first;
+}

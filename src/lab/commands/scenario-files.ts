@@ -1,0 +1,84 @@
+/** Finds scenario files, including those shipped with the program. */
+
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { packageFileUrl } from '../../base/package-files.ts';
+import { splitCommandLine } from '../../base/text/command-line-words.ts';
+import { editedText } from '../../base/text/edited-text.ts';
+import { suggestSimilarWords } from '../../base/text/suggest.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { findCommand } from '../../ops/commands/registry.ts';
+import { parseScenarioScript, type ScenarioScript } from '../scenario/script.ts';
+import { ScenarioScriptError } from '../scenario/script-error.ts';
+
+const SHIPPED = fileURLToPath(packageFileUrl('scenarios/'));
+const MAX_BYTES = 1_048_576;
+
+export interface LoadedScenarioScript {
+  readonly script: ScenarioScript;
+  readonly text: string;
+}
+
+export const scenarioNameFromPath = (file: string): string => basename(file, '.txt');
+
+export function loadBundledScenarios(): readonly ScenarioScript[] {
+  return shippedNames().map((name) => readScenarioScript(join(SHIPPED, `${name}.txt`), null).script);
+}
+
+function shippedNames(): readonly string[] {
+  const files = readdirSync(SHIPPED).filter((file) => file.endsWith('.txt'));
+  return files.map(scenarioNameFromPath).sort();
+}
+
+/**
+ * Returns the path of a scenario file, given by path or by the name of a scenario shipped with the program. Throws a UsageError
+ * if no such scenario is shipped.
+ */
+export function resolveScenarioPath(name: string): string {
+  if (/[/.\\]/.test(name)) return name;
+  const names = shippedNames();
+  if (names.includes(name)) return join(SHIPPED, `${name}.txt`);
+  const [near] = suggestSimilarWords(name, names, 1);
+  const next = near === undefined ? 'scenario ls lists those that are shipped' : `did you mean ${near}?`;
+  throw new UsageError(`there is no scenario "${name}"`, { next });
+}
+
+/** Parses a scenario file. `nodes`, if not null, replaces its number of nodes. Throws a UsageError with the invalid line. */
+export function readScenarioScript(file: string, nodes: number | null): LoadedScenarioScript {
+  const text = readText(file);
+  try {
+    const script = parseScenarioScript(file, text);
+    return { script: nodes === null ? script : { ...script, shape: { ...script.shape, nodes } }, text };
+  } catch (error) {
+    if (!(error instanceof ScenarioScriptError)) throw error;
+    throw new UsageError(`${error.file}:${error.line}: ${error.problem}`, { next: error.next });
+  }
+}
+
+function readText(file: string): string {
+  try {
+    const bytes = statSync(file).size > MAX_BYTES ? null : readFileSync(file);
+    if (bytes !== null && bytes.length <= MAX_BYTES) return editedText(bytes);
+  } catch (error) {
+    throw new UsageError(`cannot read ${file}`, { next: errorMessageOf(error) });
+  }
+  throw new UsageError(`${file} is too long for a scenario`);
+}
+
+/** Lists the commands of a scenario that may change a cluster, without their values: `runs put x, member remove n1`. */
+export function describeChanges({ blocks }: ScenarioScript): string {
+  const changes = blocks
+    .flatMap(({ sentences }) => sentences)
+    .flatMap(({ statement }) => {
+      const command = 'command' in statement ? statement.command : statement;
+      if (command.type !== 'command') return [];
+      const words = splitCommandLine(command.line.replace(/^fault\s+/, '')).map(({ text }) => text);
+      const spec = findCommand(words[0] ?? '');
+      if (spec === null || spec.effect === 'reads') return [];
+      if (spec.group === 'faults') return 'faults';
+      return spec.params.some(({ kind }) => kind === 'value') ? words.slice(0, 2).join(' ') : command.line;
+    });
+  return changes.length === 0 ? 'may change the leader' : `runs ${[...new Set(changes)].join(', ')}`;
+}

@@ -1,0 +1,148 @@
+/** `simulate`: simulates seeds on all cores until all have passed or one has violated an invariant. */
+
+import { randomInt } from 'node:crypto';
+import { closeSync, openSync, writeSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
+import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { printLinesOrJson } from '../../ops/terminal/print.ts';
+import { ProgressBar } from '../../ops/terminal/progress.ts';
+import { generateSimOptions, type SimOptionOverrides } from '../sim/options.ts';
+import { type SimResult, type SimRunOptions, simulateCluster } from '../sim/run.ts';
+import { shrinkFaultSchedule } from '../sim/shrink.ts';
+import type { SimTraceLine } from '../sim/trace.ts';
+import {
+  formatSimulationFailure,
+  formatSimulationOptions,
+  formatSimulationResults,
+  hasSimulationPassed,
+  simulationFailureJson,
+  simulationResultsJson,
+  sumSimulationResults,
+} from './simulate-report.ts';
+import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './simulation-workers.ts';
+
+/**
+ * Exit code of `simulate` when no invariant was violated, but recovery was too slow or too many histories were left unchecked.
+ */
+const NOT_PASSED = 1;
+const BROKEN = 5;
+const INTERRUPTED = 130;
+
+interface Wanted {
+  readonly seed: number;
+  readonly seeds: number;
+  readonly jobs: number;
+  /** Number of histories whose linearizability check may be stopped without a result. With more, the simulation run fails. */
+  readonly givenUp: number;
+  readonly overrides: SimOptionOverrides;
+  readonly trace: string | null;
+}
+
+export async function runSimulationCommand({ io, globals, flags }: CliCommandInvocation<'simulate'>): Promise<number> {
+  const wanted = wantedOf(flags);
+  if (wanted.seeds === 1 && !globals.json)
+    await printLinesOrJson(io, globals, formatSimulationOptions(generateSimOptions(wanted.seed, wanted.overrides)), null);
+  const startedAt = performance.now();
+  const { results, interrupted } = await runAll(wanted, new ProgressBar(io.err, globals.quiet));
+  const elapsedMs = performance.now() - startedAt;
+  // Simulations are deterministic, so the last seed is simulated again to record its trace.
+  if (wanted.trace !== null && results.length > 0)
+    writeTrace(wanted.trace, simulationSeedAt(wanted.seed, results.length - 1), wanted.overrides);
+  const failed = results.find(({ failure }) => failure !== null);
+  if (failed !== undefined) return reportFailure(failed, wanted, { io, globals });
+  const totals = sumSimulationResults(results, { elapsedMs, jobs: wanted.jobs });
+  await printLinesOrJson(io, globals, formatSimulationResults(results, totals), simulationResultsJson(results, totals));
+  if (interrupted) return INTERRUPTED;
+  return hasSimulationPassed(totals, wanted.givenUp) ? 0 : NOT_PASSED;
+}
+
+/**
+ * Simulates seeds until one violates an invariant, all have passed, or the user interrupts. After an interruption, finished seeds
+ * still count.
+ */
+async function runAll(
+  { seed, seeds, jobs, overrides }: Wanted,
+  progress: ProgressBar,
+): Promise<{ readonly results: readonly SimResult[]; readonly interrupted: boolean }> {
+  // With a single seed, Ctrl-C ends the process at once: there is no finished seed to report.
+  const interrupt = seeds > 1 ? installInterruptHandler() : null;
+  const signal = interrupt?.signal ?? new AbortController().signal;
+  try {
+    const onDone = (done: number): void => progress.update({ done, total: seeds, count: done, noun: 'seeds' });
+    const results = await simulateSeedRange(
+      { first: seed, count: seeds, signal, onDone },
+      createSimulationWorkers(jobs, overrides),
+    );
+    return { results, interrupted: signal.aborted };
+  } finally {
+    progress.end();
+    interrupt?.done();
+  }
+}
+
+function wantedOf(flags: ProgramFlags['simulate']): Wanted {
+  const { nodes, seconds, seeds } = flags;
+  return {
+    seed: flags.seed ?? randomInt(2 ** 32),
+    seeds,
+    jobs: Math.min(seeds, flags.jobs ?? availableParallelism()),
+    givenUp: flags.givenUp,
+    overrides: {
+      ...(nodes === null ? {} : { nodes }),
+      ...(seconds === null ? {} : { seconds }),
+      ...(flags.changeMembers ? { changeMembers: true } : {}),
+      ...(flags.transactions ? { transactions: true } : {}),
+    },
+    trace: flags.trace,
+  };
+}
+
+/** Simulates a seed again and writes its trace to a file. */
+function writeTrace(path: string, seed: number, overrides: SimOptionOverrides): void {
+  const file = openSync(path, 'w');
+  const lines: string[] = [];
+  const flush = (): void => {
+    if (lines.length > 0) writeSync(file, `${lines.join('\n')}\n`);
+    lines.length = 0;
+  };
+  try {
+    const onTrace = (line: SimTraceLine): void => {
+      lines.push(JSON.stringify(line));
+      if (lines.length >= 1_000) flush();
+    };
+    simulateCluster({ options: generateSimOptions(seed, overrides), onTrace });
+    flush();
+  } finally {
+    closeSync(file);
+  }
+}
+
+async function reportFailure(
+  failed: SimResult,
+  wanted: Wanted,
+  { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
+): Promise<number> {
+  if (!globals.quiet) io.err.write('an invariant was violated; searching for the faults that cause it\n');
+  const setting: SimRunOptions = { options: failed.options };
+  const shrunk = shrinkFaultSchedule(setting, failed);
+  const replay = replayOf(failed.options.seed, wanted.overrides);
+  await printLinesOrJson(
+    io,
+    globals,
+    formatSimulationFailure(failed, shrunk, replay),
+    simulationFailureJson(failed, shrunk, replay),
+  );
+  return BROKEN;
+}
+
+function replayOf(seed: number, { nodes, seconds, changeMembers, transactions }: SimOptionOverrides): string {
+  const more = [
+    nodes === undefined ? '' : ` --nodes ${nodes}`,
+    seconds === undefined ? '' : ` --seconds ${seconds}`,
+    changeMembers === true ? ' --change-members' : '',
+    transactions === true ? ' --transactions' : '',
+  ];
+  return `raftkv-tui simulate --seed ${seed}${more.join('')}`;
+}

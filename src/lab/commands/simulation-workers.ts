@@ -1,0 +1,103 @@
+/** Runs the seeds of `simulate` on several threads. Results are reported in the order of the seeds. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import { threadModuleUrl } from '../../base/package-files.ts';
+import { generateSimOptions, type SimOptionOverrides } from '../sim/options.ts';
+import { type SimResult, simulateCluster } from '../sim/run.ts';
+
+/** Simulates one seed at a time, on its own thread or on the current one. */
+export interface SimulationWorker {
+  run(seed: number): Promise<SimResult>;
+  close(): void;
+}
+
+export interface SimulationSeedRange {
+  readonly first: number;
+  readonly count: number;
+  /** Ends the simulation run. Seeds that are under way are not counted. */
+  readonly signal: AbortSignal;
+  /** Called with the number of seeds simulated so far. */
+  readonly onDone: (done: number) => void;
+}
+
+export const simulationSeedAt = (first: number, place: number): number => (first + place) % 2 ** 32;
+
+/**
+ * Simulates all seeds in order, up to the first that violates an invariant; every lower seed is complete by then. After an
+ * interruption, returns the results before the first unfinished seed. Rejects when a thread fails.
+ */
+export async function simulateSeedRange(
+  { first, count, signal, onDone }: SimulationSeedRange,
+  lanes: readonly SimulationWorker[],
+): Promise<readonly SimResult[]> {
+  const results = new Map<number, SimResult>();
+  const interrupted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }));
+  let next = 0;
+  let end = count;
+  const work = async (lane: SimulationWorker): Promise<void> => {
+    while (next < end && !signal.aborted) {
+      const place = next;
+      next += 1;
+      const result = await Promise.race([lane.run(simulationSeedAt(first, place)), interrupted]);
+      if (result === null) return;
+      results.set(place, result);
+      if (result.failure !== null) end = Math.min(end, place + 1);
+      onDone(results.size);
+    }
+  };
+  try {
+    await Promise.all(lanes.map(work));
+  } finally {
+    for (const lane of lanes) lane.close();
+  }
+  const inOrder: SimResult[] = [];
+  for (let result = results.get(0); result !== undefined && inOrder.length < end; result = results.get(inOrder.length)) {
+    inOrder.push(result);
+  }
+  return inOrder;
+}
+
+/** Creates the workers of `simulate`: for one job, the current thread; for several jobs, one thread each. */
+export function createSimulationWorkers(jobs: number, overrides: SimOptionOverrides): readonly SimulationWorker[] {
+  return jobs === 1 ? [ownLane(overrides)] : Array.from({ length: jobs }, () => threadLane(overrides));
+}
+
+/** Simulates one seed. Drops the operations of the result, since those of thousands of runs would fill the memory. */
+export function simulateSingleSeed(seed: number, overrides: SimOptionOverrides): SimResult {
+  const result = simulateCluster({ options: generateSimOptions(seed, overrides) });
+  return { ...result, schedule: result.failure === null ? [] : result.schedule, operations: [] };
+}
+
+function ownLane(overrides: SimOptionOverrides): SimulationWorker {
+  return {
+    run: async (seed) => {
+      await nextTurn();
+      return simulateSingleSeed(seed, overrides);
+    },
+    close: () => {},
+  };
+}
+
+function threadLane(overrides: SimOptionOverrides): SimulationWorker {
+  const thread = new Worker(threadModuleUrl('lab/commands/seed-thread'), { workerData: overrides });
+  return {
+    run: (seed) =>
+      new Promise((resolve, reject) => {
+        const settle = (): void => {
+          thread.off('message', onMessage).off('error', onError).off('exit', onExit);
+        };
+        const onMessage = (result: SimResult): void => {
+          settle();
+          resolve(result);
+        };
+        const onError = (error: Error): void => {
+          settle();
+          reject(error);
+        };
+        const onExit = (code: number): void => onError(new Error(`the thread of seed ${seed} ended with code ${code}`));
+        thread.on('message', onMessage).on('error', onError).on('exit', onExit);
+        thread.postMessage(seed);
+      }),
+    close: () => void thread.terminate(),
+  };
+}

@@ -1,0 +1,93 @@
+/** `sh`: runs commands from one line (-c), from a pipe, or from an interactive shell on a terminal. */
+import { isNonUtf8ByteText } from '../../base/byte-text.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
+import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
+import { extractLastFailedConsoleCommand } from '../commands/failure.ts';
+import { createOutputFormatSetting } from '../commands/output.ts';
+import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import { installInterruptHandler } from '../terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printCommandResult, printPartialResult } from '../terminal/print.ts';
+import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
+import { shellCommandHistoryPath } from '../terminal/settings-file.ts';
+import { readLines } from '../terminal/standard-input.ts';
+import { runShellLine } from './run-line.ts';
+
+export async function runClusterShellCommand(invocation: CliCommandInvocation<'sh'>): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const line = flags.command;
+  const interactive = line === null && io.input.isTTY === true && io.out.isTTY === true && io.env['TERM'] !== 'dumb';
+  const driver = await io.open(globals, { watch: interactive });
+  try {
+    await driver.refresh(1_000);
+    if (interactive) {
+      const { InteractiveShell } = await import('./shell-session.ts');
+      return await new InteractiveShell(io, globals, driver, shellCommandHistoryPath(io.env)).run();
+    }
+    const before = new Set(driver.status().faults.map(({ id }) => id));
+    const exit = await runScript(invocation, driver, line);
+    const left = driver.status().faults.filter(({ id, until }) => until === null && !before.has(id));
+    if (left.length > 0 && !globals.quiet)
+      io.err.write(`${escapeForTerminal(leftBehind(left, formatClusterSelectionFlags(invocation)))}\n`);
+    return exit;
+  } finally {
+    await driver.close();
+  }
+}
+
+/** The notice that faults injected by a script of `sh` are still active after it, with the command that ends them. */
+function leftBehind(faults: readonly ActiveFault[], flags: string): string {
+  const [only, ...others] = faults;
+  const listed = faults.map(({ id, command }) => `${id} (${command})`).join(', ');
+  return others.length === 0
+    ? `fault ${listed} stays active. To end it: raftkv-tui fault heal ${only?.id}${flags}`
+    : `faults ${listed} stay active. To end all: raftkv-tui fault heal${flags}`;
+}
+
+/**
+ * Runs the command line `only`, or all lines of standard input if it is null. Resolves with the exit code of the first command
+ * that failed. With --json, prints one document per line.
+ */
+async function runScript(
+  { io, globals }: CliCommandInvocation<'sh'>,
+  driver: ClusterDriver,
+  only: string | null,
+): Promise<number> {
+  const interrupt = installInterruptHandler();
+  const output = createOutputFormatSetting(globals);
+  let lastFailure: LastFailedConsoleCommand | null = null;
+  let exit = 0;
+  try {
+    for await (const line of only === null ? readLines(io.input, interrupt.signal) : [only]) {
+      if (interrupt.signal.aborted) return exit === 0 ? 1 : exit;
+      const text = line.trim();
+      if (text === 'quit' || text === 'exit') break;
+      const result = await runShellLine(line, {
+        driver,
+        marked: [],
+        cursor: null,
+        signal: interrupt.signal,
+        output,
+        lastFailure,
+        emit: (part) => printPartialResult(io, globals, part),
+      });
+      lastFailure = extractLastFailedConsoleCommand(line, result, Date.now()) ?? lastFailure;
+      if (result.lines.length === 0 && result.json === null) continue;
+      // Adds a newline to a value that the shell prints as text, so that the next output begins on its own line. Binary values
+      // are not changed.
+      const raw =
+        result.raw === undefined || result.raw.endsWith('\n') || result.raw === '' || isNonUtf8ByteText(result.raw)
+          ? result
+          : { ...result, raw: `${result.raw}\n` };
+      const code = await printCommandResult(io, globals, raw);
+      if (exit === 0) exit = code;
+      // Refreshes the cluster status after commands that may change the leader or the state of nodes.
+      if (result.json !== null && /^\s*(fault|kill|restart|pause|resume|transfer|elect|heal|undo)/.test(line))
+        await driver.refresh(1_000);
+    }
+    if (interrupt.signal.aborted && exit === 0) exit = 1;
+  } finally {
+    interrupt.done();
+  }
+  return exit;
+}

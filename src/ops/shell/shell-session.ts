@@ -1,0 +1,371 @@
+/** The interactive shell: prompt, line editor, completion, history and results. It redraws only the line of the prompt. */
+
+import stringWidth from 'string-width';
+import { escapeForTerminal } from '../../base/safe.ts';
+import { wrapWithHangingIndent } from '../../base/text/cell-width.ts';
+import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
+import type { CommandContext, CommandResult, OutputFormatSetting, PartialCommandResult } from '../commands/command.ts';
+import { extractLastFailedConsoleCommand } from '../commands/failure.ts';
+import { createOutputFormatSetting } from '../commands/output.ts';
+import { formatCommandResultForTerminal } from '../commands/render-result.ts';
+import type { ActionConsequence } from '../explain/consequence.ts';
+import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
+import { styleDimText } from '../terminal/print.ts';
+import {
+  commonCompletionPrefix,
+  completeCommandLine,
+  remainingArgumentsHint,
+  suggestLineFromCommandHistory,
+} from './completion.ts';
+import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from './job-control.ts';
+import {
+  applyLineEditorInput,
+  clearEditorLine,
+  EMPTY_LINE_EDITOR_STATE,
+  type LineEditorInputEvent,
+  type LineEditorState,
+  replaceEditorText,
+} from './line-editor.ts';
+import { ShellCommandHistory } from './line-history.ts';
+import { parseShellLineToCommand } from './run-line.ts';
+import {
+  arrangeWordsInColumns,
+  fitLineAroundCursor,
+  formatClusterPrompt,
+  formatHistorySearchPrompt,
+  formatInlineSuggestion,
+} from './shell-view.ts';
+import { listenForTerminalKeys } from './terminal-keys.ts';
+
+const PASTE_ON = '\x1b[?2004h';
+const PASTE_OFF = '\x1b[?2004l';
+const MAX_TYPED_AHEAD = 4_096;
+const MAX_UNSAID = 256;
+
+export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnly'> {
+  /** Screen-reader mode of the shell: no inline suggestions, and typed text is appended instead of redrawing the line. */
+  readonly spoken?: boolean;
+}
+
+export class InteractiveShell {
+  readonly #io: CliIo;
+  readonly #color: boolean;
+  readonly #driver: ClusterDriver;
+  readonly #history: ShellCommandHistory;
+  readonly #limits: Pick<CommandContext, 'readOnly'>;
+  readonly #spoken: boolean;
+  readonly #ended = Promise.withResolvers<number>();
+  #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
+  #running: AbortController | null = null;
+  #lastFailure: LastFailedConsoleCommand | null = null;
+  readonly #output: OutputFormatSetting;
+  #answer: ((key: LineEditorInputEvent) => void) | null = null;
+  #shownPrompt = '';
+  #open = false;
+  readonly #unsaid: string[] = [];
+  /** Keys pressed while a shell command runs. They are handled after it. */
+  readonly #typedAhead: LineEditorInputEvent[] = [];
+
+  constructor(
+    io: CliIo,
+    globals: GlobalCliOptions,
+    driver: ClusterDriver,
+    historyFile: string,
+    { spoken = false, ...limits }: InteractiveShellOptions = {},
+  ) {
+    this.#limits = limits;
+    this.#spoken = spoken;
+    this.#io = io;
+    this.#color = globals.color;
+    this.#output = createOutputFormatSetting(globals);
+    this.#driver = driver;
+    this.#history = new ShellCommandHistory(historyFile);
+  }
+
+  /** Runs the interactive shell. When the user leaves, restores the terminal and resolves with the exit code. */
+  async run(): Promise<number> {
+    const { input } = this.#io;
+    const onEnd = (): void => this.#ended.resolve(0);
+    const onSignal = (): void => this.#ended.resolve(143);
+    const stopWatching = this.#driver.onStatus(() => this.#onPicture());
+    const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
+    input.once('end', onEnd);
+    process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
+    this.#raw(true);
+    const ends = this.#driver.ownsNodes ? 'stops the nodes' : 'heals the faults that were set here';
+    this.#write(`${styleDimText(`help lists all commands. Ctrl-D quits and ${ends}.`, this.#color)}\n`);
+    this.#open = true;
+    this.#sayUnsaid();
+    this.#draw();
+    try {
+      return await this.#ended.promise;
+    } finally {
+      this.#open = false;
+      stopWatching();
+      this.#running?.abort();
+      stopListening();
+      input.off('end', onEnd);
+      process.off('SIGTERM', onSignal).off('SIGHUP', onSignal);
+      this.#raw(false);
+      input.pause();
+    }
+  }
+
+  /** Prints a line above the shell's prompt. While a command runs or a question is open, the line is printed afterwards. */
+  announce(text: string): void {
+    if (!this.#open || this.#running !== null || this.#answer !== null) {
+      if (this.#unsaid.length < MAX_UNSAID) this.#unsaid.push(text);
+      return;
+    }
+    this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
+    this.#draw();
+  }
+
+  #sayUnsaid(): void {
+    for (const text of this.#unsaid.splice(0)) this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
+  }
+
+  #raw(on: boolean): void {
+    this.#io.input.setRawMode(on);
+    this.#write(on ? PASTE_ON : PASTE_OFF);
+  }
+
+  #write(text: string): void {
+    this.#io.out.write(text.replace(/\n/g, '\r\n'));
+  }
+
+  #press(key: LineEditorInputEvent): void {
+    const name = key.type === 'key' ? key.name : '';
+    if (this.#answer !== null) this.#answer(key);
+    else if (this.#running !== null) {
+      if (name === 'ctrl-c') this.#stopRunning(this.#running);
+      else if (this.#typedAhead.length < MAX_TYPED_AHEAD) this.#typedAhead.push(key);
+    } else if (name === 'ctrl-z') this.#suspend();
+    else this.#edit(key);
+  }
+
+  #edit(key: LineEditorInputEvent): void {
+    const before = this.#line;
+    const { state, effect } = applyLineEditorInput(this.#acceptGhost(key) ?? before, key, this.#history.lines);
+    this.#line = state;
+    if (effect === 'submit') void this.#submit();
+    else if (effect === 'complete') void this.#complete();
+    else if (effect === 'cancel') this.#cancel();
+    else if (effect === 'end-of-input') this.#leave();
+    else {
+      if (effect === 'redraw') this.#write('\x1b[H\x1b[2J');
+      if (!this.#echo(before)) this.#draw();
+    }
+  }
+
+  /**
+   * For screen readers: writes text typed at the end of the shell's line without redrawing it. False if the line must be redrawn.
+   */
+  #echo(before: LineEditorState): boolean {
+    const { text, cursor } = this.#line;
+    const added = text.slice(before.text.length);
+    const isAtEnd = before.cursor === before.text.length && cursor === text.length && text.startsWith(before.text);
+    if (!this.#spoken || added === '' || !isAtEnd || before.search !== null) return false;
+    if (stringWidth(this.#shownPrompt + escapeForTerminal(text)) >= this.#columns()) return false;
+    this.#write(escapeForTerminal(added));
+    return true;
+  }
+
+  /**
+   * Accepts the shell's dimmed suggestion when the user presses the right arrow or End at the end of the line; else returns null.
+   */
+  #acceptGhost(key: LineEditorInputEvent): LineEditorState | null {
+    const { text, cursor, search } = this.#line;
+    const takes = key.type === 'key' && ['right', 'ctrl-f', 'end', 'ctrl-e'].includes(key.name);
+    if (!takes || this.#spoken || search !== null || cursor !== text.length) return null;
+    return replaceEditorText(this.#line, text + suggestLineFromCommandHistory(text, this.#history.lines));
+  }
+
+  #cancel(): void {
+    const hint = this.#line.text === '' ? styleDimText('  Ctrl-D quits', this.#color) : '';
+    this.#endLine(`^C${hint}`);
+    this.#line = clearEditorLine(this.#line);
+    this.#draw();
+  }
+
+  #leave(): void {
+    this.#endLine('');
+    this.#ended.resolve(0);
+  }
+
+  async #submit(): Promise<void> {
+    const { text } = this.#line;
+    this.#endLine('');
+    this.#line = clearEditorLine(this.#line);
+    this.#history.add(text);
+    const word = text.trim();
+    if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
+    if (word === 'clear') this.#write('\x1b[H\x1b[2J');
+    else await this.#execute(text);
+    this.#sayUnsaid();
+    this.#draw();
+    for (const key of this.#typedAhead.splice(0)) this.#press(key);
+  }
+
+  #stopRunning(running: AbortController): void {
+    this.#typedAhead.length = 0;
+    running.abort();
+  }
+
+  async #execute(text: string): Promise<void> {
+    const controller = new AbortController();
+    this.#running = controller;
+    try {
+      const context = {
+        driver: this.#driver,
+        marked: [],
+        cursor: null,
+        signal: controller.signal,
+        emit: ({ lines }: PartialCommandResult) => this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join('')),
+        confirm: (lines: readonly string[], consequence: ActionConsequence) => {
+          this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
+          return this.#confirm(consequence);
+        },
+        ...this.#limits,
+        output: this.#output,
+        lastFailure: this.#lastFailure,
+      };
+      const prepared = parseShellLineToCommand(text, context);
+      if (!prepared.ok) return this.#show(prepared.problem);
+      const { action, consequence, run } = prepared.line;
+      const question = await prepared.line.question('prompt');
+      if (question !== null && !(await this.#confirm(question))) {
+        return this.#write('nothing was done\n');
+      }
+      if (action !== null && isMembershipChangeAction(action) && question === null && consequence !== null)
+        this.#write(`${escapeForTerminal(consequence.text)}\n`);
+      const result = await run();
+      this.#lastFailure = extractLastFailedConsoleCommand(text, result, Date.now()) ?? this.#lastFailure;
+      this.#show(result);
+    } finally {
+      this.#running = null;
+    }
+  }
+
+  #confirm({ text, level }: ActionConsequence): Promise<boolean> {
+    if (level === 2) return this.#confirmByName(text);
+    this.#write(`${escapeForTerminal(text)}. Continue? y/N `);
+    return new Promise((resolve) => {
+      this.#answer = (key) => {
+        this.#answer = null;
+        const yes = key.type === 'text' && /^y/i.test(key.text);
+        this.#write(yes ? 'y\n' : 'n\n');
+        resolve(yes);
+      };
+    });
+  }
+
+  /** Confirms an irreversible command in the shell: the user must type the cluster's name. */
+  #confirmByName(text: string): Promise<boolean> {
+    const { name } = this.#driver.status();
+    this.#write(`${escapeForTerminal(text)}. Type ${escapeForTerminal(name)} to confirm: `);
+    let typed = '';
+    return new Promise((resolve) => {
+      this.#answer = (key) => {
+        if (key.type === 'text') {
+          typed += key.text;
+          return this.#write(escapeForTerminal(key.text));
+        }
+        if (key.type === 'key' && key.name === 'backspace' && typed !== '') {
+          typed = typed.slice(0, -1);
+          return this.#write('\b \b');
+        }
+        this.#answer = null;
+        this.#write('\n');
+        resolve(key.type === 'key' && key.name === 'enter' && typed === name);
+      };
+    });
+  }
+
+  #show(result: CommandResult): void {
+    const cells = this.#columns();
+    // Whether to wrap a result line between words. Lines with a word wider than the screen are wrapped by the terminal, so that
+    // the word can be copied whole.
+    const breaks = (line: string): boolean =>
+      result.prose === true && line.split(' ').every((word) => stringWidth(word) <= cells);
+    const lines = formatCommandResultForTerminal(result).flatMap((line) =>
+      breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
+    );
+    for (const line of lines) this.#write(`${line}\n`);
+    if (result.trailer !== undefined) this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
+  }
+
+  async #complete(): Promise<void> {
+    const { text, cursor } = this.#line;
+    const found = await completeCommandLine(text, cursor, this.#driver);
+    // The user has typed more meanwhile, so the found completions are outdated.
+    if (this.#line.text !== text || this.#line.cursor !== cursor || this.#running !== null) return;
+    const [only, ...others] = found.candidates;
+    const insert = only !== undefined && others.length === 0 ? `${only.text} ` : commonCompletionPrefix(found, text);
+    if (insert !== null) {
+      const joined = text.slice(0, found.from) + insert + text.slice(found.to);
+      this.#line = replaceEditorText(this.#line, joined, found.from + insert.length);
+    } else if (others.length > 0) {
+      this.#endLine('');
+      const words = found.candidates.map((candidate) => candidate.text);
+      for (const row of arrangeWordsInColumns(words, this.#columns(), 8)) this.#write(`${row}\n`);
+    } else {
+      const hint = remainingArgumentsHint(text);
+      if (hint !== '') {
+        this.#endLine('');
+        this.#write(styleDimText(`${hint}\n`, this.#color));
+      }
+    }
+    this.#draw();
+  }
+
+  #columns(): number {
+    return Math.max(20, this.#io.out.columns ?? 80);
+  }
+
+  #onPicture(): void {
+    // The shell's prompt is not redrawn in screen-reader mode: each new prompt would be read aloud.
+    if (this.#spoken) return;
+    if (this.#running === null && this.#answer === null && this.#prompt() !== this.#shownPrompt) this.#draw();
+  }
+
+  #prompt(): string {
+    return this.#line.search === null ? formatClusterPrompt(this.#driver.status()) : formatHistorySearchPrompt(this.#line.search);
+  }
+
+  #draw(): void {
+    this.#shownPrompt = this.#prompt();
+    const { text, cursor, search } = this.#line;
+    const promptCells = stringWidth(this.#shownPrompt);
+    const cells = Math.max(8, this.#columns() - promptCells - 1);
+    const { shown, cursorCell } = fitLineAroundCursor(text, cursor, cells);
+    const left = cells - stringWidth(shown);
+    const offers = !this.#spoken && search === null && cursor === text.length;
+    const grey = offers
+      ? formatInlineSuggestion(text, suggestLineFromCommandHistory(text, this.#history.lines), remainingArgumentsHint(text), left)
+      : '';
+    const ghost = fitLineAroundCursor(grey, 0, left).shown;
+    this.#write(`\r\x1b[K${this.#shownPrompt}${shown}${styleDimText(ghost, this.#color)}\r\x1b[${promptCells + cursorCell}C`);
+  }
+
+  /** Redraws the shell's command line without its inline suggestion, and moves the cursor to the next line. */
+  #endLine(mark: string): void {
+    const prompt = this.#prompt();
+    const { shown } = fitLineAroundCursor(
+      this.#line.text,
+      this.#line.text.length,
+      Math.max(8, this.#columns() - stringWidth(prompt) - 1),
+    );
+    this.#write(`\r\x1b[K${prompt}${shown}${mark}\n`);
+  }
+
+  #suspend(): void {
+    this.#raw(false);
+    void suspendProcessGroup().then((wasStopped) => {
+      this.#raw(true);
+      if (!wasStopped) this.#write(`\r\x1b[K${styleDimText(NO_PARENT_SHELL_MESSAGE, this.#color)}\n`);
+      this.#draw();
+    });
+  }
+}

@@ -1,0 +1,33 @@
+import { describe, expect, it } from 'vitest';
+import { ConsoleScenarioPlayer } from '../../../src/console/launch/scenario-player.ts';
+import { FakeDriver } from '../../support/fake-driver.ts';
+import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
+
+const playerOn = (status: ReturnType<typeof fakeClusterStatus>): ConsoleScenarioPlayer =>
+  new ConsoleScenarioPlayer(new FakeDriver(status), () => 80);
+
+describe(':scenario', () => {
+  it('lists the scenarios for a cluster of this size', async () => {
+    expect(await playerOn(fakeClusterStatus(5)).play('ls')).toMatch(/^leader-killed {2}/m);
+    expect(await playerOn(fakeClusterStatus(5)).play('ls')).not.toMatch(/^single-node /m);
+    expect(await playerOn(fakeClusterStatus(9)).play('ls')).toBe('');
+  });
+
+  it.each([
+    ['a cluster on other machines', { ...fakeClusterStatus(5), dir: null }, 'needs a cluster on this machine'],
+    ['another size', fakeClusterStatus(3), 'the scenario has 5 nodes, this cluster has 3'],
+    ['an active fault', { ...fakeClusterStatus(5), faults: [fakeFault(1, 'cut n1 n2')] }, 'a fault is active'],
+    ['a node that is down', withNode(fakeClusterStatus(5), 'n2', { state: 'down' }), 'some nodes are not running'],
+  ])('refuses %s, and says what to do', async (_, status, problem) => {
+    await expect(playerOn(status).play('leader-killed')).rejects.toMatchObject({
+      message: expect.stringContaining(problem),
+      next: expect.stringMatching(/\w/),
+    });
+  });
+
+  it('names the nearest scenario for a wrong name', async () => {
+    await expect(playerOn(fakeClusterStatus(5)).play('leader-kiled')).rejects.toMatchObject({
+      next: 'did you mean leader-killed?',
+    });
+  });
+});
