@@ -4,6 +4,7 @@ import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts';
+import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
@@ -129,7 +130,7 @@ export class RetryingCallExecutor {
   }
 
   async #choose(call: ClientCall, attempts: Attempts): Promise<NodeEndpoint | null> {
-    if (call.to === 'leader') return this.#finder.locate(call.deadline);
+    if (call.to === 'leader') return attempts.leader();
     if (call.to === 'each-in-turn') return attempts.nextInTurn((endpoint) => this.#turns.avoids(endpoint));
     if (call.to === 'anyone') return attempts.anyone((endpoint) => this.#pool.current(endpoint) !== null);
     const endpoint = await this.#finder.byId(call.to.node, call.deadline);
@@ -146,6 +147,7 @@ export class RetryingCallExecutor {
         ? unreachable(endpoint, 'no connection in time')
         : this.#ask(endpoint, connection, call);
     } catch (error) {
+      if (isOtherCluster(error)) return { type: 'unreachable', error };
       return unreachable(endpoint, errorMessageOf(error), authErrorKindOf(error));
     }
   }
@@ -266,6 +268,14 @@ class Attempts {
     const left = all.filter((endpoint) => !this.#tried.has(endpoint));
     const good = left.filter((endpoint) => !avoids(endpoint));
     return this.#turns.pick(good.length > 0 ? good : left);
+  }
+
+  async leader(): Promise<NodeEndpoint | null> {
+    try {
+      return await this.#finder.locate(this.#call.deadline);
+    } catch (error) {
+      throw error instanceof RpcError ? this.#final(error) : error;
+    }
   }
 
   outOfTime(closed: boolean): RpcError {

@@ -39,6 +39,8 @@ export interface ClientOptions {
   readonly endpoints: readonly (string | { readonly url: string; readonly id: string })[];
   /** The bearer token: the contents of `client.token`, or of `admin.token` for the administration methods. */
   readonly token: string;
+  /** The only cluster to use: `clusterId` of node.json. Default: the one on which the endpoints agree at the first call. */
+  readonly clusterId?: string | undefined;
   /** Default deadline of calls, in milliseconds. Default 5,000. */
   readonly defaultDeadlineMs?: number;
   /** Default node for reads; see `ReadOptions.readFrom`. Default `leader`. */
@@ -87,6 +89,8 @@ export class ClusterClient extends KvClient {
     if (options.endpoints.length === 0) throw new TypeError('a client needs the url of at least one node');
     this.#pool = new NodeConnectionPool({
       dial: options.dial ?? dialNode,
+      clusterId: options.clusterId,
+      urls: options.endpoints.map((endpoint) => toEndpoint(endpoint).url),
       token: options.token,
       ca: options.tls?.ca ?? null,
       dialTimeoutMs: DIAL_TIMEOUT_MS,

@@ -1,5 +1,7 @@
 /** Holds one connection per node for a client, opened on first use and reopened after it closed. */
+
 import { RpcError } from '../base/errors.ts';
+import { ClusterPin } from './cluster-pin.ts';
 import type { NodeConnection, NodeDialer } from './connection.ts';
 
 /** Address of a node, and its id once the client knows it. */
@@ -10,6 +12,9 @@ export interface NodeEndpoint {
 
 export interface NodeConnectionPoolOptions {
   readonly dial: NodeDialer;
+  readonly clusterId?: string | undefined;
+  /** The endpoints that the program gave. Without `clusterId`, they must agree on the cluster. */
+  readonly urls?: readonly string[];
   readonly token: string;
   readonly ca: string | null;
   readonly dialTimeoutMs: number;
@@ -22,16 +27,21 @@ export class NodeConnectionPool {
   readonly #options: NodeConnectionPoolOptions;
   readonly #open = new Map<NodeEndpoint, NodeConnection>();
   readonly #dialling = new Map<NodeEndpoint, Promise<NodeConnection>>();
+  readonly #pin: ClusterPin;
   #closed = false;
 
   constructor(options: NodeConnectionPoolOptions) {
     this.#options = options;
+    const { ca, clusterId = null, dial, dialTimeoutMs: timeoutMs, token, urls = [] } = options;
+    const probe = (url: string): Promise<NodeConnection> =>
+      dial({ url, token, ca, timeoutMs, onNotification: () => {}, onClose: () => {} });
+    this.#pin = new ClusterPin({ clusterId, urls, probe });
   }
 
   /** Returns the client's open connection to a node, or null; never opens one. */
   current(endpoint: NodeEndpoint): NodeConnection | null {
     const connection = this.#open.get(endpoint);
-    return connection?.open ? connection : null;
+    return connection?.open && this.#pin.refusal === null ? connection : null;
   }
 
   /**
@@ -40,6 +50,8 @@ export class NodeConnectionPool {
    */
   connect(endpoint: NodeEndpoint): Promise<NodeConnection> {
     if (this.#closed) return Promise.reject(closedClient());
+    const { refusal } = this.#pin;
+    if (refusal !== null) return Promise.reject(refusal);
     const current = this.current(endpoint);
     if (current !== null) return Promise.resolve(current);
     const underway = this.#dialling.get(endpoint);
@@ -55,6 +67,7 @@ export class NodeConnectionPool {
 
   close(): void {
     this.#closed = true;
+    this.#pin.close();
     for (const connection of [...this.#open.values()]) connection.close();
     this.#open.clear();
   }
@@ -68,10 +81,13 @@ export class NodeConnectionPool {
       timeoutMs: dialTimeoutMs,
       onNotification: (method, params) => onNotification(endpoint, method, params),
       onClose: () => {
+        // A refused connection may end after the next one has opened.
+        if (this.#open.get(endpoint)?.open === true) return;
         this.#open.delete(endpoint);
         onClose(endpoint);
       },
     });
+    if (!this.#closed) await this.#pin.admit(endpoint.url, connection);
     if (this.#closed) {
       connection.close();
       throw closedClient();

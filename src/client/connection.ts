@@ -3,6 +3,8 @@
 export interface NodeConnection {
   /** Whether the connection to the node is open. False from the moment it closes. */
   readonly open: boolean;
+  /** The node's cluster. Release 0.1.0 reports none. */
+  readonly clusterId?: string | undefined;
   /**
    * Sends one request to the connected node. Rejects with the node's RpcError, or with UNKNOWN_OUTCOME if the connection closed
    * or `timeoutMs` passed before a response: the request may have been carried out.

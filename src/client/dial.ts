@@ -1,7 +1,10 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
-import { connectRpcSocket } from '../store/net/connect.ts';
+import { RpcError } from '../base/errors.ts';
+import { dialWebSocket } from '../store/net/connect.ts';
+import { connectionFeatures } from '../store/net/rpc/connection-features.ts';
 import type { NetworkLogger } from '../store/net/rpc/rpc-handler.ts';
-import type { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
+import { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
+import { parseRpcResult } from '../store/wire/check.ts';
 import type { NodeConnection, NodeDialOptions } from './connection.ts';
 
 const NOTIFICATIONS = ['node.event', 'kv.event'] as const;
@@ -11,9 +14,21 @@ export async function dialNode(request: NodeDialOptions): Promise<NodeConnection
   const { url, token, ca, timeoutMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  return new OpenConnection(
-    await connectRpcSocket({ url, token, tls, timeoutMs }, { handlers, log: SILENT, onClose: () => onClose() }),
-  );
+  const { socket, clusterId, isTold } = await dialWebSocket({ url, token, tls, timeoutMs }, (open) => ({
+    ...connectionFeatures(open),
+    socket: new RpcSocket(open, { role: 'server', handlers, log: SILENT, onClose: () => onClose() }),
+  }));
+  return new OpenConnection(socket, clusterId ?? (isTold ? await askClusterId(socket, request) : undefined));
+}
+
+/** Release 0.2.0 reports its cluster in `cluster.members` only. */
+async function askClusterId(socket: RpcSocket, { url, timeoutMs }: NodeDialOptions): Promise<string | undefined> {
+  try {
+    return parseRpcResult('cluster.members', await socket.request('cluster.members', {}, timeoutMs)).clusterId;
+  } catch {
+    socket.terminate();
+    throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: it did not report its cluster` });
+  }
 }
 
 /** A client logs nothing: its output could appear on the screen of the program that uses it. */
@@ -21,8 +36,10 @@ const SILENT: NetworkLogger = () => {};
 
 class OpenConnection implements NodeConnection {
   readonly #socket: RpcSocket;
+  readonly clusterId: string | undefined;
 
-  constructor(socket: RpcSocket) {
+  constructor(socket: RpcSocket, clusterId: string | undefined) {
+    this.clusterId = clusterId;
     this.#socket = socket;
   }
 

@@ -1,7 +1,7 @@
 /** Finds the cluster's leader for a client, and keeps it in mind for all of its calls. */
 import { z } from 'zod';
-import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
+import { sameUrl } from '../base/same-url.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
@@ -103,7 +103,7 @@ export class LeaderFinder {
       if (this.#target !== null) return this.#target;
       const survey = await deadline.within(this.#ask());
       if (this.#target !== null) return this.#target;
-      if (survey !== DEADLINE_PASSED_RESULT && survey.refusal !== null) throw new RpcError(survey.refusal);
+      if (survey !== DEADLINE_PASSED_RESULT && survey.refusal !== null) throw survey.refusal;
       // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
       // step.
       await deadline.sleep(pauseMs * (0.5 + Math.random() / 2));
@@ -172,10 +172,21 @@ export class LeaderFinder {
     try {
       const { self, members } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
       from.id = self;
+      this.#dropFormer(members);
       for (const member of members) this.#learnMember(member, from);
     } catch {
       // A failed request for the member list is harmless: leader hints and surveys also find the leader, as long as one of the
       // given nodes responds.
+    }
+  }
+
+  /** Drops unused, learned endpoints that are not in the member list, so that there is room for new members. */
+  #dropFormer(members: readonly { readonly id: string; readonly url: string }[]): void {
+    for (const endpoint of [...this.#endpoints]) {
+      const isUsed = this.#given.has(endpoint) || endpoint === this.#target || this.#pool.current(endpoint) !== null;
+      if (isUsed || members.some(({ id, url }) => id === endpoint.id || sameUrl(url, endpoint.url))) continue;
+      this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1);
+      this.#unreachable.delete(endpoint);
     }
   }
 
@@ -250,10 +261,6 @@ const Members = z.object({
   self: z.string().min(1).max(64),
   members: z.array(z.object({ id: z.string().min(1).max(64), url: z.string() })).max(MAX_ENDPOINTS),
 });
-
-function sameUrl(one: string, other: string): boolean {
-  return URL.canParse(one) && URL.canParse(other) && new URL(one).href === new URL(other).href;
-}
 
 /**
  * Whether a client may send the token that it sent to `from` also to `url`: not from TLS to plain text, nor from this machine to

@@ -1,7 +1,9 @@
 /** Asks every node for its Raft role, so that a client finds the leader. */
+
 import { z } from 'zod';
 import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../base/errors.ts';
+import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
 /**
@@ -28,8 +30,8 @@ export interface LeaderSurveyResult {
   readonly failed: readonly NodeEndpoint[];
   /** Reasons why nodes did not respond or cannot elect a leader, for the client's error messages. */
   readonly troubles: readonly string[];
-  /** The error kind if no node responded and at least one permanently refused this client's token; else null. */
-  readonly refusal: ErrorKind | null;
+  /** The error if no node responded and at least one refused the token or belongs to another cluster; else null. */
+  readonly refusal: RpcError | null;
 }
 
 interface Answer {
@@ -37,7 +39,7 @@ interface Answer {
   /** Role and term that the node reported; null if it did not respond. */
   readonly standing: z.infer<typeof Standing> | null;
   readonly trouble: unknown;
-  readonly refusal: ErrorKind | null;
+  readonly refusal: RpcError | null;
 }
 
 /**
@@ -107,8 +109,14 @@ async function askOne(pool: NodeConnectionPool, endpoint: NodeEndpoint): Promise
     endpoint.id = standing.id;
     return { endpoint, standing, trouble: standing.waitsFor ?? null, refusal: null };
   } catch (error) {
-    return { endpoint, standing: null, trouble: error, refusal: authErrorKindOf(error) };
+    return { endpoint, standing: null, trouble: error, refusal: refusalOf(error) };
   }
+}
+
+function refusalOf(error: unknown): RpcError | null {
+  if (isOtherCluster(error)) return error;
+  const kind = authErrorKindOf(error);
+  return kind === null ? null : new RpcError(kind);
 }
 
 /** Groups the nodes that failed by reason, for error messages: `n1, n4: no answer in time`. */

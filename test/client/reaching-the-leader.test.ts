@@ -1,8 +1,11 @@
 /** One url is enough: the client finds whichever node leads, or goes through one that can reach it. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import type { NodeDialer } from '../../src/client/connection.ts';
+import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
+import { LeaderFinder } from '../../src/client/leader-finder.ts';
 import { type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
 
 const clients: ClusterClient[] = [];
@@ -47,6 +50,21 @@ describe('a client with the url of one node', () => {
     lead(nodes, 2, 2);
     await client.put('b', '2', { deadlineMs: 2_000 });
     expect(store.applied).toEqual(['a', 'b']);
+  });
+
+  it('learns new members however many have left', async () => {
+    const { nodes, dial } = fakeCluster(60);
+    const first = at(nodes, 0);
+    const handlers = { onNotification: () => {}, onOpen: () => {}, onClose: () => {} };
+    const pool = new NodeConnectionPool({ dial, token: '', ca: null, dialTimeoutMs: 1_000, ...handlers });
+    const given = { url: first.url, id: null };
+    const finder = new LeaderFinder(pool, [given]);
+    for (const node of nodes.slice(1)) {
+      first.members = [first, node];
+      given.id = null;
+      await finder.learnMembers(given, await pool.connect(given));
+    }
+    expect(finder.endpoints.map(({ id }) => id)).toEqual(['n1', 'n60']);
   });
 
   it('finds another member by its id', async () => {

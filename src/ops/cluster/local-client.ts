@@ -25,7 +25,7 @@ export async function loadLocalClusterClientOptions(
   file: ClusterConfig,
   role: 'client' | 'admin',
 ): Promise<ClientOptions> {
-  return { endpoints: file.nodes, token: await readAccessToken(dir, role), dial: dialOwn(dir, file) };
+  return { endpoints: file.nodes, clusterId: file.clusterId, token: await readAccessToken(dir, role), dial: dialOwn(dir, file) };
 }
 
 /**

@@ -268,7 +268,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
       if (action.type === 'campaign') return await this.#campaign(remote.admin, action.node);
       return await changeRemoteClusterMembers({ ...remote, nodes: () => this.#keeper.status.nodes }, action);
     } catch (error) {
-      if (error instanceof RpcError && error.kind === 'FORBIDDEN')
+      if (error instanceof RpcError && error.kind === 'FORBIDDEN' && error.data.reason === undefined)
         throw new ClusterError('This needs the admin token: give --token-file admin.token.');
       throw error;
     }

@@ -6,6 +6,7 @@ import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/client.ts';
+import { describeClusterMix } from '../../client/cluster-pin.ts';
 import { dialNode } from '../../client/dial.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
@@ -116,10 +117,11 @@ export async function connectClusterByUrls(
     const reasons = answers.flatMap((answer) => ('id' in answer ? [] : [`${answer.url}: ${answer.reason}`]));
     throw new ClusterError(`None of these nodes answers: ${reasons.join('; ')}`);
   }
+  const clusterId = agreedCluster(found, options.operatorDir);
   const nodes = withOthers(found);
-  const client = new ClusterClient({ endpoints: nodes, token, ...tls });
+  const client = new ClusterClient({ endpoints: nodes, clusterId, token, ...tls });
   const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
-  const admin = new ClusterClient({ endpoints: nodes, token: adminToken, ...tls });
+  const admin = new ClusterClient({ endpoints: nodes, clusterId, token: adminToken, ...tls });
   return new RaftkvClusterDriver({
     start: { name: first.cluster, dir: null, nodes },
     client,
@@ -128,6 +130,17 @@ export async function connectClusterByUrls(
     watch: options.watch ?? true,
     ownsNodes: false,
   });
+}
+
+/** The id in the operator's folder cannot decide between two clusters: `recover` runs on another machine, and leaves it behind. */
+function agreedCluster(found: readonly Identified[], operatorDir: string | undefined): string | undefined {
+  const mix = describeClusterMix(found.map(({ clusterId, id, url }) => ({ clusterId, url: `${id} (${url})` })));
+  if (mix === null) return found.find(({ clusterId }) => clusterId !== undefined)?.clusterId;
+  const next =
+    operatorDir === undefined
+      ? 'give only the URLs of the right one.'
+      : `update the folder from a NODE of the right one: raftkv-tui sync NODE --cluster ${operatorDir}`;
+  throw new ClusterError(`Nothing was done. ${mix}\nStop the nodes of the cluster that was given up, and ${next}`);
 }
 
 async function readTokenFile(path: string): Promise<string> {
@@ -140,6 +153,7 @@ interface Identified {
   readonly id: NodeId;
   readonly url: string;
   readonly cluster: string;
+  readonly clusterId: string | undefined;
   /** The cluster's members as this node reports them. A node of release 0.1.0 reports only itself. */
   readonly members: readonly MemberAddress[];
 }
@@ -171,7 +185,7 @@ async function identify(to: {
         .request('cluster.members', {}, to.timeoutMs)
         .then((answer) => parseRpcResult('cluster.members', answer).members)
         .catch(() => []);
-      return { id: status.id, url: to.url, cluster: status.cluster, members };
+      return { id: status.id, url: to.url, cluster: status.cluster, clusterId: connection.clusterId, members };
     } finally {
       connection.close();
     }

@@ -37,6 +37,7 @@ const NEXT_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or give the nodes more: quotaBytes in node.json, or memory',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
   'read-only': null,
+  'other-cluster': null,
 };
 
 /** Advice to the user after a write with unknown outcome. A store without client sessions would apply a repeated write twice. */

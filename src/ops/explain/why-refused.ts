@@ -13,7 +13,7 @@ const REASONS: Partial<Record<ErrorKind, string>> = {
   STORAGE_FULL:
     'The disk of the leader is full, or the data have reached a limit. It accepts only reads and deletes until there is free space, or until another node leads. Nothing was done.',
   UNAUTHENTICATED: 'The token is not that of this cluster. Nothing was done.',
-  FORBIDDEN: 'The token is that of a client, and this needs that of an administrator. Nothing was done.',
+  FORBIDDEN: 'This needs the token of an administrator, or the node belongs to another cluster. Nothing was done.',
   TOO_LARGE: 'A key may have 1,024 bytes and a value 1 MiB. Nothing was done.',
   LEASE_NOT_FOUND:
     'Its owner revoked the lease, or did not keep it alive in time. Keys that were put with it are deleted. Nothing was done.',

@@ -79,6 +79,12 @@ describe('a feature', () => {
     expect(mixed.lacking).toBeNull();
   });
 
+  it('is forgotten for a member that has gone back to release 0.1.0', () => {
+    const mixed = new MixedCluster([TRANSACTIONS_RAFT_FEATURE]);
+    mixed.cluster.step(N1, { type: 'members-told', peer: N3, list: null });
+    expect([...mixed.cluster.core(N1).knownFeatures.keys()]).toEqual([N2]);
+  });
+
   it('is not known of a member that has told nothing yet', () => {
     expect(new MixedCluster(null).lacking).toEqual({ id: N3, isOlder: false });
   });

@@ -1,0 +1,107 @@
+/** Keeps a client with one cluster. After `recover`, two may accept the same token (docs/decisions/0015-identity.md). */
+import { RpcError } from '../base/errors.ts';
+import type { NodeConnection } from './connection.ts';
+
+/** How long the first connection waits for the other endpoints. Later answers count when they arrive. */
+const PROBE_WAIT_MS = 500;
+
+export interface ClusterPinOptions {
+  /** The cluster that the program has named; null for the one that answers first. */
+  readonly clusterId: string | null;
+  readonly urls: readonly string[];
+  readonly probe: (url: string) => Promise<NodeConnection>;
+}
+
+export class ClusterPin {
+  readonly #options: ClusterPinOptions;
+  #id: string | null;
+  #probing: Promise<void> | null = null;
+  /** Connections to another cluster, by URL. They carry no calls, and stay open to show when that node stops. */
+  readonly #foreign = new Map<string, NodeConnection>();
+  #isClosed = false;
+
+  constructor(options: ClusterPinOptions) {
+    this.#options = options;
+    this.#id = options.clusterId;
+  }
+
+  /** Why the client must not call any node at present; null if it may. */
+  get refusal(): RpcError | null {
+    if (this.#foreign.size === 0) return null;
+    for (const [url, connection] of this.#foreign) {
+      if (connection.open) return this.#mismatch(url, connection);
+      this.#foreign.delete(url);
+    }
+    return null;
+  }
+
+  /** Resolves if the client may use a new connection. Otherwise takes the connection over and rejects. */
+  async admit(url: string, connection: NodeConnection): Promise<void> {
+    const { clusterId } = connection;
+    if (clusterId === undefined) return;
+    if (this.#id === null) {
+      this.#probing ??= this.#choose(url, clusterId).finally(() => {
+        this.#probing = null;
+      });
+      await this.#probing.catch((error: unknown) => {
+        connection.close();
+        throw error;
+      });
+    }
+    if (clusterId === this.#id) return;
+    this.#setAside(url, connection);
+    throw this.#mismatch(url, connection);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const connection of this.#foreign.values()) connection.close();
+  }
+
+  /** Takes the cluster of the first connection, unless another endpoint contradicts. */
+  async #choose(first: string, clusterId: string): Promise<void> {
+    const answers = [{ url: first, clusterId }];
+    const ask = async (url: string): Promise<void> => {
+      const connection = await this.#options.probe(url);
+      if (connection.clusterId !== undefined) answers.push({ url, clusterId: connection.clusterId });
+      this.#setAside(url, connection);
+    };
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, PROBE_WAIT_MS);
+      void Promise.allSettled(this.#options.urls.filter((url) => url !== first).map(ask)).then(() => {
+        clearTimeout(timer);
+        resolve();
+      });
+    });
+    const mix = describeClusterMix(answers);
+    if (mix !== null) throw refuse(`${mix} Stop the nodes of the old one, or give only the endpoints of the right one.`);
+    this.#id = clusterId;
+  }
+
+  #setAside(url: string, connection: NodeConnection): void {
+    const isForeign = this.#id !== null && (connection.clusterId ?? this.#id) !== this.#id;
+    const isInDoubt = isForeign && this.#options.clusterId === null && !this.#isClosed;
+    if (isInDoubt && this.#foreign.get(url)?.open !== true) this.#foreign.set(url, connection);
+    else connection.close();
+  }
+
+  #mismatch(url: string, { clusterId }: NodeConnection): RpcError {
+    const next = 'If the cluster was recovered since, open a new client; otherwise stop that node.';
+    return refuse(`${url} belongs to cluster ${clusterId}, this client to cluster ${this.#id}. ${next}`);
+  }
+}
+
+const refuse = (detail: string): RpcError => new RpcError('FORBIDDEN', { detail, reason: 'other-cluster' });
+
+export const isOtherCluster = (error: unknown): error is RpcError =>
+  error instanceof RpcError && error.data.reason === 'other-cluster';
+
+/** Says which endpoints belong to which cluster; null if all that report an id agree. */
+export function describeClusterMix(
+  nodes: readonly { readonly url: string; readonly clusterId: string | undefined }[],
+): string | null {
+  const ids = [...new Set(nodes.flatMap(({ clusterId }) => clusterId ?? []))];
+  if (ids.length < 2) return null;
+  const urlsOf = (id: string): string => nodes.flatMap(({ clusterId, url }) => (clusterId === id ? url : [])).join(', ');
+  return `${ids.length} clusters answer: ${ids.map((id) => `${id} at ${urlsOf(id)}`).join('; ')}.`;
+}

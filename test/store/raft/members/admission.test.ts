@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
+import { isOutgrown, judgePeer } from '../../../../src/store/raft/members/admission.ts';
+
+const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const list = (since: number, voters = [n1, n2]) => ({ since: asLogIndex(since), voters });
+
+it('admits an unknown node only if it knows a newer configuration and can be answered', () => {
+  const own = { self: n1, members: [n1, n2], list: list(5), decidesAlone: false };
+  const claim = { peer: n3, list: list(6), hasAddress: true };
+  expect(judgePeer(own, claim)).toBeNull();
+  for (const other of [{ list: list(5) }, { list: list(4) }, { list: null }, { hasAddress: false }])
+    expect(judgePeer(own, { ...claim, ...other })).toMatch(/^n3 is not a member/);
+  expect(judgePeer({ ...own, decidesAlone: true }, claim)).not.toBeNull();
+});
+
+it('takes the only voter for outgrown unless its own log explains the peer', () => {
+  const alone = (since: number, removed = [n3]) => ({
+    since: asLogIndex(since),
+    current: { voters: [n1], outgoing: [], learners: [], removed },
+  });
+  expect(isOutgrown(alone(0), n2, list(4, [n1]))).toBe(true);
+  expect(isOutgrown(alone(9), n2, list(4))).toBe(true);
+  expect(isOutgrown(alone(9, [n2]), n2, list(4))).toBe(false);
+  expect(isOutgrown(alone(4), n2, list(4, [n1]))).toBe(false);
+  expect(isOutgrown(alone(0), n2, list(0, [n1]))).toBe(false);
+});
