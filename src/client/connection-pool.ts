@@ -74,6 +74,7 @@ export class NodeConnectionPool {
 
   async #dial(endpoint: NodeEndpoint): Promise<NodeConnection> {
     const { dial, token, ca, dialTimeoutMs, onNotification, onOpen, onClose } = this.#options;
+    let isAdmitted = false;
     const connection = await dial({
       url: endpoint.url,
       token,
@@ -81,8 +82,7 @@ export class NodeConnectionPool {
       timeoutMs: dialTimeoutMs,
       onNotification: (method, params) => onNotification(endpoint, method, params),
       onClose: () => {
-        // A refused connection may end after the next one has opened.
-        if (this.#open.get(endpoint)?.open === true) return;
+        if (!isAdmitted) return;
         this.#open.delete(endpoint);
         onClose(endpoint);
       },
@@ -93,6 +93,7 @@ export class NodeConnectionPool {
       throw closedClient();
     }
     if (!connection.open) return connection;
+    isAdmitted = true;
     this.#open.set(endpoint, connection);
     onOpen(endpoint, connection);
     return connection;
