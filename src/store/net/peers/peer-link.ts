@@ -41,6 +41,9 @@ export interface OutboundPeerLinkOptions {
 const FIRST_RETRY_MS = 20;
 const LAST_RETRY_MS = 1_000;
 
+/** Keeps the spelling of a URL, which the leader may record, unless a header cannot carry it. */
+const toHeaderUrl = (url: string): string => (/^[!-~]+$/.test(url) ? url : new URL(url).href);
+
 export class OutboundPeerLink {
   readonly #options: OutboundPeerLinkOptions;
   readonly #stop = new AbortController();
@@ -132,10 +135,7 @@ export class OutboundPeerLink {
       [PEER_HANDSHAKE_HEADERS.node]: self,
       [PEER_HANDSHAKE_HEADERS.target]: peer.id,
       [PEER_HANDSHAKE_HEADERS.leases]: leases ? 'on' : 'off',
-      [PEER_HANDSHAKE_HEADERS.urls]: this.#options
-        .ownUrls()
-        .map((url) => new URL(url).href)
-        .join(' '),
+      [PEER_HANDSHAKE_HEADERS.urls]: this.#options.ownUrls().map(toHeaderUrl).join(' '),
       ...(memberList === undefined ? {} : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
     };
     const onRefused = (reason: string, answered: IncomingHttpHeaders): void => this.#refused(reason, answered);
