@@ -7,6 +7,7 @@ import type { LogIndex, NodeId } from '../base/brand.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { HistoryResult } from '../store/kv/key-history.ts';
 import type { PrefixUsageAnswer } from '../store/net/api/service.ts';
+import { flushQueuedWebSocketFrames } from '../store/net/rpc/frame-writer.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../store/replica/status.ts';
 import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
@@ -58,6 +59,7 @@ interface Subscription {
 
 /** Timeout of a client for opening a connection to a node, in milliseconds. */
 const DIAL_TIMEOUT_MS = 2_000;
+const RELEASE_TIMEOUT_MS = 2_000;
 
 /**
  * Client of a cluster, with one connection per node for any number of concurrent calls. Writes carry a session and a sequence
@@ -213,14 +215,18 @@ export class ClusterClient extends KvClient {
     this.#pool.close();
   }
 
-  /** Sends without a session or a retry, so that the requests leave before the connection closes. */
+  /**
+   * Sends at once, without a session or a retry, since the process may exit next. The connection stays open for the responses:
+   * a busy node drops the waiting calls of a closed one.
+   */
   #sendRevocations(leases: readonly number[]): void {
     if (leases.length === 0) return;
-    const connection = [this.#finder.target, ...this.#finder.endpoints]
-      .map((node) => node && this.#pool.current(node))
-      .find(Boolean);
-    for (const lease of leases)
-      connection?.request('lease.revoke', { lease, forward: true }, LIMITS.requestDeadlineMs).catch(() => {});
+    const node = [this.#finder.target, ...this.#finder.endpoints].find((each) => each && this.#pool.current(each));
+    const connection = node && this.#pool.take(node);
+    if (!connection) return;
+    const sent = leases.map((lease) => connection.request('lease.revoke', { lease, forward: true }, RELEASE_TIMEOUT_MS));
+    flushQueuedWebSocketFrames();
+    void Promise.allSettled(sent).then(() => connection.close());
   }
 
   #call<M extends RpcMethodName>(method: M, params: unknown, options: RouteOptions): Promise<RpcMethodResult<M>> {

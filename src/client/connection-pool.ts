@@ -61,6 +61,13 @@ export class NodeConnectionPool {
     return attempt;
   }
 
+  /** Hands an open connection over to the caller, which must close it. */
+  take(endpoint: NodeEndpoint): NodeConnection | null {
+    const connection = this.current(endpoint);
+    if (connection !== null) this.#open.delete(endpoint);
+    return connection;
+  }
+
   get closed(): boolean {
     return this.#closed;
   }

@@ -113,7 +113,7 @@ class RunningCluster implements TestCluster {
 
   async fault(line: string): Promise<CommandOutput> {
     // The fault before this one may have caused an election.
-    if (/\b(leader|followers?)\b/.test(line)) await this.leader();
+    if (/\b(leader|followers)\b/.test(line)) await this.leader();
     return this.run(`fault ${line}`);
   }
 

@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { ClusterClient } from '../../../src/client/client.ts';
+import { dialNode } from '../../../src/client/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
 import type { MachineService } from '../../support/machine-service.ts';
 import { startStore } from '../../support/start-store.ts';
@@ -131,6 +132,17 @@ describe('a lock among other keys and faults', () => {
     await expect(waiting).rejects.toThrow('closed');
     await untilClaims(service, 'report', 0);
     expect([...service.machine.leases.keys()]).toEqual([lease.id]);
+  });
+
+  it('keeps its connection after close() until the node has answered the release', async () => {
+    const { connect } = await startStore();
+    const dial = vi.fn(dialNode);
+    const kv = connect({ dial });
+    await kv.lock('report');
+    const connection = await dial.mock.results.at(-1)?.value;
+    kv.close();
+    expect(connection.open).toBe(true);
+    await expect.poll(() => connection.open).toBe(false);
   });
 
   it('goes to exactly one of those that try it at once', async () => {
