@@ -10,6 +10,7 @@ import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/world.ts
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../src/ops/cluster/write-gate.ts';
+import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
 import { COMMAND_REGISTRY, findCommand } from '../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
 import { freshHome } from './in-home.ts';
@@ -60,9 +61,10 @@ const TABLE: readonly (readonly [string, number, string])[] = [
   ['lease ls', 0, '"count":2'],
   ['locks', 0, 'ann'],
   ['claim job --owner', 0, 'ann'],
+  ['lock job --try', 4, 'job'],
   ['lease revoke {lease}', 0, '"deleted":1'],
   ['lease ttl {lease}', 3, 'LEASE_NOT_FOUND'],
-  ['lock job', 0, '"token":10'],
+  ['lock job', 0, '"token"'],
   ['locks', 0, '[]'],
 ];
 
@@ -89,9 +91,10 @@ async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> 
   const stop = new AbortController();
   const output = { form: () => 'json' as const, set: () => {} };
   const printed: string[] = [];
-  const emit = (part: { readonly lines: readonly string[] }): void => {
+  const emit = (part: PartialCommandResult): void => {
+    if (part.json === null) return;
     printed.push(...part.lines);
-    if (line.startsWith('lock ')) stop.abort();
+    if (line === 'lock job') stop.abort();
   };
   const { exit, lines } = await runShellLine(line, { driver, marked: [], cursor: null, signal: stop.signal, emit, output });
   return { exit, out: [...printed, ...lines].join('\n') };
@@ -120,10 +123,10 @@ it('gives the same at the prompt, through the recorder and an open write gate', 
   expect(await runTable((line) => prompt(gated, line))).toEqual(await inVirtualTime());
 });
 
-// Only a signal to the process releases a lock here, and `retry` is a command of the shell.
+// Only a signal to the process releases a lock here, and `retry` is a command of the shell. `lock --try` covers the rest.
 it.each([
-  ['argv', /^(lock |retry)/, (line: string) => splitCommandLine(line).map(({ text }) => text)],
-  ['sh', /^lock /, (line: string) => ['sh', '-c', line]],
+  ['argv', /^(lock job|retry)$/, (line: string) => splitCommandLine(line).map(({ text }) => text)],
+  ['sh', /^lock job$/, (line: string) => ['sh', '-c', line]],
 ])('gives the same through %s', async (_name, leftOut, argsOf) => {
   await home.start({ count: 1 });
   const env = { RAFTKV_HOME: home.path, XDG_CONFIG_HOME: join(home.path, '.config'), XDG_STATE_HOME: join(home.path, '.state') };

@@ -6,6 +6,7 @@ import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
+import { findCommand } from '../../ops/commands/registry.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
 import { isScenarioConditionMet } from './judge.ts';
@@ -231,6 +232,6 @@ export class ScenarioInterpreter {
   }
 }
 
-const isRead = (line: string): boolean => /^(?:get|range|scan|keys|history|versions|watch|usage|locks)\b/.test(line);
+const isRead = (line: string): boolean => findCommand(line.split(/\s/)[0] ?? '')?.effect === 'reads';
 const done = (lines: readonly string[] = []): ScenarioStatementResult => ({ lines, problem: null });
 const failed = (problem: string): ScenarioStatementResult => ({ lines: [], problem });
