@@ -56,6 +56,8 @@ export const LIMITS = {
    * is cancelled.
    */
   pinnedVersions: 200_000,
+  /** Backups and exports for which a node keeps a revision at once. Each may hold one old version of every key. */
+  views: 4,
   /** Number of key changes that the store keeps in its revision history. The oldest changes are dropped first. */
   historyChanges: 50_000,
   historyUnits: 16 * 1_024 * 1_024,

@@ -13,7 +13,7 @@ async function commandsUnder(title: string): Promise<readonly string[]> {
   return [...section.matchAll(/```sh\n(.*?)```/gs)].flatMap(([, block = '']) => block.trim().split('\n'));
 }
 
-it('sets up three machines, changes members and upgrades', async () => {
+it('sets up three machines, changes members, upgrades, and replaces a machine, tokens and certificates', async () => {
   const machines = await Machines.create(join(home.path, '.machines'), 5);
   home.atEnd(() => machines.stopAll());
   const [init = '', node = '', put = '', status = '', ...none] = await commandsUnder('A cluster over three machines');
@@ -46,5 +46,14 @@ it('sets up three machines, changes members and upgrades', async () => {
     await machines.untilVoters('n2', 'n3', 'n4');
   }
   expect(await machines.run(versions)).toContain('VERSION');
+
+  await machines.kill('n3');
+  for (const title of ['Replace a dead machine', "Keep the operator's folder current"])
+    for (const line of await commandsUnder(title)) await machines.run(line);
+  const [give = '', sync = '', ...revokeAndRenew] = await commandsUnder('Tokens and certificates');
+  expect(await machines.run(`${give} && ${sync} && cat prod/n5/client.token`)).toMatch(/^[0-9a-f]{64} billing$/m);
+  expect(await machines.run(`${revokeAndRenew.join(' && ')} && cat prod/n5/client.token`)).not.toContain('billing');
+  machines.start('n5');
+  await machines.untilVoters('n2', 'n4', 'n5');
   expect(await machines.run('raftkv-tui get user:42 --cluster ./prod')).toBe('ann');
 }, 300_000);

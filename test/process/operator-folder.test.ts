@@ -102,3 +102,11 @@ it('renews certificates so that old and new ones work together', async () => {
   expect(await prod('put a 2')).toMatchObject(OK);
   expect(json('prod/n1/node.json').joins).toBeUndefined();
 });
+
+it('restores the quota of the backup, unless another is given', async () => {
+  expect(await prod(`backup ${at('saved')}`)).toMatchObject(OK);
+  await cli('restore', at('saved'), '--node', `n1=${second}`, '--out', at('same'));
+  await cli('restore', at('saved'), '--node', `n1=${second}`, '--out', at('less'), '--quota', '2MiB');
+  await cli('restore', at('saved'), '1');
+  expect(['same', 'less', '../default'].map((dir) => json(`${dir}/n1/node.json`).quotaBytes)).toEqual([5e6, 2 ** 21, 5e6]);
+});

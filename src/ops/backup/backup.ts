@@ -8,7 +8,6 @@ import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -16,9 +15,8 @@ import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
+import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
-
-const PAGE_DEADLINE_MS = 30_000;
 
 export async function runBackupCommand(invocation: CliCommandInvocation<'backup'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
@@ -93,21 +91,16 @@ async function writeBackup({ io, globals, args }: CliCommandInvocation, work: Ba
   const { target } = work;
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
-    const made = await retryReadWhenCompacted(async (attempt) => {
-      if (attempt > 1) await target.beginAnew?.();
-      try {
-        return await writePages(work, progress);
-      } catch (error) {
-        const isForgotten = error instanceof RpcError && error.kind === 'COMPACTED';
-        if (isForgotten && target.beginAnew === null && work.revision === null) throw incomplete(error);
-        throw error;
-      }
-    });
+    const made = await copyRevision(work.kv, { ...work, prefix: null }, target, (pages) => writePages(work, pages, progress));
     await target.finish();
     return made;
   } catch (error) {
     await target.discard();
-    if (error instanceof RpcError && error.kind === 'COMPACTED' && work.revision === null) throw tooManyWrites(error);
+    const lost = work.revision === null ? describeLostRevision(error) : null;
+    if (lost !== null) {
+      const result = target.beginAnew === null ? 'the backup is incomplete' : 'no backup was made';
+      throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
+    }
     const isOfSystem = error instanceof Error && 'syscall' in error;
     throw isOfSystem ? new Error(`cannot write ${args[0] ?? '-'}: ${error.message}`) : error;
   } finally {
@@ -115,34 +108,28 @@ async function writeBackup({ io, globals, args }: CliCommandInvocation, work: Ba
   }
 }
 
-function tooManyWrites(error: RpcError): Error {
-  const why = `more was written during the backup than the nodes keep (${error.data.detail ?? error.message})`;
-  return new Error(
-    `no backup was made: ${why}; raise "historyChanges" in each node.json, or repeat the backup with fewer writes`,
-  );
+async function readQuota(kv: KvClient, signal: AbortSignal): Promise<number | undefined> {
+  try {
+    return (await kv.call('node.status', {}, { deadlineMs: PAGE_DEADLINE_MS, signal })).quotaBytes;
+  } catch (error) {
+    // etcd's quota measures something else.
+    if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return undefined;
+    throw error;
+  }
 }
 
-/**
- * Converts the RpcError of an interrupted backup to a plain Error: on COMPACTED a caller would restart the backup,
- * although part of it was already written.
- */
-function incomplete(error: RpcError): Error {
-  const why = `more was written during the backup than the nodes keep (${error.data.detail ?? error.message})`;
-  return new Error(`the backup is incomplete: ${why}; save it to a file, which restarts by itself`);
-}
-
-async function writePages({ kv, target, revision, signal }: BackupWork, progress: ProgressBar): Promise<BackupSummary> {
-  const reading = { deadlineMs: PAGE_DEADLINE_MS, signal, ...(revision === null ? {} : { revision }) };
+async function writePages({ kv, target, signal }: BackupWork, pages: Pages, progress: ProgressBar): Promise<BackupSummary> {
+  const quotaBytes = await readQuota(kv, signal);
   const time = asWallClockTime(Date.now());
   let encoder: BackupEncoder | null = null;
   let at = 0;
   let keys = 0;
   let hasLeases = false;
-  for await (const page of readRangePages(kv, {}, reading)) {
+  for await (const page of pages()) {
     if (encoder === null) {
       at = page.revision;
       encoder = new BackupEncoder(asRevision(at), time);
-      await target.write(encoder.begin());
+      await target.write(encoder.begin(quotaBytes));
     }
     const bytes = encoder.add(page.kvs);
     if (bytes.length > 0) await target.write(bytes);

@@ -1,13 +1,16 @@
 /** `restore FILE`: creates a new cluster with the keys of a backup. */
 import { LIMITS } from '../../base/limits.ts';
+import { formatByteSize } from '../../base/text/short-numbers.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
+import { findCluster } from '../cluster/files/find-cluster.ts';
 import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createNodeDeploymentFolders } from '../cluster/files/machine-folders.ts';
 import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
+import { nodeSettings } from '../commands/program-commands.ts';
 import { describeNodeDeploymentFolders } from '../manage/init.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -31,8 +34,13 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   const count = args[1] === undefined ? DEFAULT_NODES : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
   const which = clusterSelectionFromOptions(globals);
   if (!globals.yes) await assertClusterNameFree(which);
-  const restored = await load(invocation);
-  const { dir, file } = await createClusterFromBackup({ ...which, count, replaces: globals.yes }, restored.seed);
+  // A snapshot, or a backup of release 0.2.0, has no quota.
+  const replaced = await findCluster(which).catch(() => null);
+  const restored = await load(invocation, replaced?.file.options.quotaBytes);
+  const { dir, file } = await createClusterFromBackup(
+    { ...which, ...restored.settings, count, replaces: globals.yes },
+    restored.seed,
+  );
   const lines = [...describe(restored, file.name), `  start:     raftkv-tui start${formatClusterSelectionFlags(invocation)}`];
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
   await printLinesOrJson(io, globals, lines, { ...cluster, ...jsonOf(restored) });
@@ -53,6 +61,7 @@ async function restoreForMachines(
   const created = await createNodeDeploymentFolders({
     out,
     machines,
+    settings: restored.settings,
     fillDataDir: (dataDir, { id, clusterId }) => writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
   });
   const lines = [...describe(restored, created.clusterName), ...describeNodeDeploymentFolders(created, machines)];
@@ -63,19 +72,29 @@ async function restoreForMachines(
 interface LoadedBackup {
   readonly description: BackupDescription;
   readonly seed: RestoredClusterInitialData;
+  readonly settings: ReturnType<typeof nodeSettings>;
 }
 
-async function load({ io, args }: CliCommandInvocation<'restore'>): Promise<LoadedBackup> {
+async function load(
+  { io, args, flags }: CliCommandInvocation<'restore'>,
+  formerQuota: number | null = null,
+): Promise<LoadedBackup> {
   const { machine, description } = await loadBackupFile(args[0] ?? '-', io.input);
-  return { description, seed: createSeed({ machine, index: description.last.index, time: description.time }, Date.now()) };
+  const settings = nodeSettings({ ...flags, quota: flags.quota ?? description.quotaBytes ?? formerQuota });
+  return {
+    description,
+    settings,
+    seed: createSeed({ machine, index: description.last.index, time: description.time }, Date.now()),
+  };
 }
 
-function describe({ description, seed }: LoadedBackup, cluster: string): readonly string[] {
+function describe({ description, seed, settings }: LoadedBackup, cluster: string): readonly string[] {
   const { keys, keysHash, revision, time } = description;
   const what = `${formatCountWithNoun(keys, 'key')} of ${new Date(time).toISOString()}`;
   return [
     `restored ${what} to ${cluster}, hash ${keysHash}`,
     `  revision:  ${seed.machine.revision} (was ${revision}), so that watches do not mix the two clusters`,
+    ...(settings.quotaBytes === undefined ? [] : [`  quota:     ${formatByteSize(settings.quotaBytes)}`]),
   ];
 }
 

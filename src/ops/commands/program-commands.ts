@@ -264,6 +264,8 @@ export const PROGRAM_COMMANDS = [
     flags: {
       node: flag.list('a node on another machine, as init takes it; one for each machine', 'name=host:port'),
       out: flag.file('with --node: the folder to make; nothing is overwritten', 'dir'),
+      ...NODE_FLAGS,
+      quota: flag.size('memory for the data, like 512MiB (default: the quota in the backup)'),
     },
     examples: [
       'restore monday.backup 3 --cluster monday',

@@ -1,13 +1,11 @@
 /** `export FILE`: writes all keys in the order of their bytes, as they were at one revision. */
 
-import { RpcError } from '../../base/errors.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
-import type { RangeResult } from '../../store/kv/commands.ts';
+import { readRangePages } from '../../client/range-pages.ts';
 import { EXPORT_FORMATS } from '../commands/program-commands.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -21,8 +19,7 @@ import {
 } from './export-formats.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
-
-const PAGE_DEADLINE_MS = 30_000;
+import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from './revision-reader.ts';
 
 export async function runExportCommand(invocation: CliCommandInvocation<'export'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
@@ -94,22 +91,20 @@ interface Exported {
 }
 
 async function copy(invocation: CliCommandInvocation<'export'>, work: Export): Promise<Exported> {
-  const { target } = work;
+  const { kv, signal, target } = work;
+  const { anyRevision, prefix } = invocation.flags;
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
   try {
-    const exported = await retryReadWhenCompacted(async (attempt) => {
-      if (attempt > 1) await target.beginAnew?.();
-      try {
-        return await writePages(invocation, work, progress);
-      } catch (error) {
-        if (target.beginAnew === null && error instanceof RpcError && error.kind === 'COMPACTED') throw incomplete(error);
-        throw error;
-      }
-    });
+    const write = (pages: Pages): Promise<Exported> => writePages(work, pages, !anyRevision, progress);
+    const exported = await (anyRevision
+      ? write(() => readRangePages(kv, { prefix }, { deadlineMs: PAGE_DEADLINE_MS, signal }, undefined, false))
+      : copyRevision(kv, { prefix, revision: null, signal }, target, write));
     await target.finish();
     return exported;
   } catch (error) {
     await target.discard();
+    const lost = target.beginAnew === null ? describeLostRevision(error) : null;
+    if (lost !== null) throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
     const isOfSystem = error instanceof Error && 'syscall' in error;
     throw isOfSystem ? new Error(`cannot write ${invocation.args[0] ?? '-'}: ${error.message}`) : error;
   } finally {
@@ -117,33 +112,14 @@ async function copy(invocation: CliCommandInvocation<'export'>, work: Export): P
   }
 }
 
-/**
- * Converts the RpcError of an interrupted export to a plain Error: on COMPACTED a caller would restart the export,
- * although part of it was already written.
- */
-function incomplete(error: RpcError): Error {
-  const why = `more was written meanwhile than the nodes remember (${error.data.detail ?? error.message})`;
-  return new Error(`the output is incomplete: ${why}; export to a file, which begins anew, or add --any-revision`);
-}
-
-async function writePages(
-  { flags }: CliCommandInvocation<'export'>,
-  { kv, format, target, signal }: Export,
-  progress: ProgressBar,
-): Promise<Exported> {
-  const prefix = flags.prefix;
-  const isPinned = !flags.anyRevision;
-  const pages = (revision: number | null): AsyncGenerator<RangeResult> => {
-    const reading = { deadlineMs: PAGE_DEADLINE_MS, signal, ...(revision === null ? {} : { revision }) };
-    return readRangePages(kv, { prefix }, reading, undefined, isPinned);
-  };
-  const special = needsAllKeysBeforeExport(format) ? await findSpecialKey(format, pages(null)) : { revision: null, found: false };
-  const shape = selectExportLayout(format, special.found || (format === 'csv' && !isPinned));
+async function writePages({ format, target }: Export, pages: Pages, isPinned: boolean, progress: ProgressBar): Promise<Exported> {
+  const hasSpecial = needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages));
+  const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
   let keys = 0;
   let leased = 0;
   let total: number | null = null;
   let revision: number | null = null;
-  for await (const page of pages(isPinned ? special.revision : null)) {
+  for await (const page of pages()) {
     revision ??= page.revision;
     total ??= page.count;
     const rows = page.kvs.map((each, i) => (keys + i === 0 ? '' : shape.between) + shape.row(each)).join('');
@@ -157,14 +133,7 @@ async function writePages(
   return { keys, leased, revision: isPinned ? revision : null };
 }
 
-async function findSpecialKey(
-  format: ExportFormat,
-  pages: AsyncIterable<RangeResult>,
-): Promise<{ readonly revision: number | null; readonly found: boolean }> {
-  let revision: number | null = null;
-  for await (const page of pages) {
-    revision ??= page.revision;
-    if (page.kvs.some((kv) => needsEscapingInExportFormat(format, kv))) return { revision, found: true };
-  }
-  return { revision, found: false };
+async function hasSpecialKey(format: ExportFormat, pages: Pages): Promise<boolean> {
+  for await (const { kvs } of pages()) if (kvs.some((kv) => needsEscapingInExportFormat(format, kv))) return true;
+  return false;
 }

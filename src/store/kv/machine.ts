@@ -31,8 +31,8 @@ import { type Lease, LeaseTable } from './leases.ts';
 import { type StoredValue, storedValue } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past/past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
-import { DEFAULT_RANGE_LIMITS, type RangeLimits, readCurrentRange } from './range.ts';
-import { type KvRevisionView, PinnedRevisionView } from './revision-view.ts';
+import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
+import { RevisionView } from './revision-view.ts';
 import { type ClientSessionLimits, ClientSessionTable } from './sessions.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
@@ -212,9 +212,10 @@ export class KvStateMachine {
     this.#history = new RevisionHistory(this.#revision, limits);
   }
 
-  /** Returns a view of the store at its current revision, which later writes do not change. Dispose of the view after use. */
-  view(): KvRevisionView {
-    return new PinnedRevisionView(this.#versions, this.#revision);
+  /** Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use. */
+  view(range: KeyRangeBounds, at: Revision): RevisionView {
+    this.#checkKnown(at);
+    return new RevisionView(this.#versions, this.#history, range, at);
   }
 
   /**

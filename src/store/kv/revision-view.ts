@@ -1,58 +1,65 @@
-/** Reads the key-value store at one revision while writes go on. */
-import type { Revision } from '../../base/brand.ts';
-import { RpcError } from '../../base/errors.ts';
-import type { KeyValue } from './commands.ts';
-import type { RevisionPin, VersionedKeyStore } from './versions.ts';
-
 /**
- * A view of the key-value store at one revision, which later writes do not change. Dispose of it after use. The store ends a view
- * that requires too many old versions.
+ * Reads a range of keys at one revision for as long as it takes. Like a snapshot, a view does not depend on the history: the store
+ * keeps the one version of each key that the view sees, however often the key is written.
  */
-export interface KvRevisionView extends Disposable {
-  readonly revision: Revision;
-  /** Returns the key as it was at the view's revision. Throws RpcError COMPACTED when the store has ended the view. */
-  get(key: string): KeyValue | null;
-  /**
-   * Iterates over the view's keys in [start, end) in ascending order. A null `end` means no upper bound. Throws like `get`, also
-   * during the iteration.
-   */
-  scan(start: string, end: string | null): IterableIterator<KeyValue>;
+import type { Revision } from '../../base/brand.ts';
+import type { KeyValue } from './commands.ts';
+import type { ReadonlyRevisionHistory } from './history.ts';
+import { compareKeys, smallestKeyAfter } from './key-order.ts';
+import { DEFAULT_RANGE_LIMITS, isInRange, type KeyRangeBounds, type RangeLimits, responseBytes } from './range.ts';
+import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
+
+export interface ViewPage {
+  /** May be empty before the end, where many keys are newer than the view. */
+  readonly kvs: readonly KeyValue[];
+  /** Where the next page starts; null after the last one. */
+  readonly next: string | null;
 }
 
-export class PinnedRevisionView implements KvRevisionView {
+export class RevisionView implements Disposable {
+  readonly revision: Revision;
   readonly #versions: VersionedKeyStore;
+  readonly #range: KeyRangeBounds;
   readonly #pin: RevisionPin;
-  #ended = false;
+  /** The versions that were replaced between `revision` and the pin, in key order. */
+  readonly #replaced: readonly KeyValue[];
 
-  constructor(versions: VersionedKeyStore, now: Revision) {
+  constructor(versions: VersionedKeyStore, history: ReadonlyRevisionHistory, range: KeyRangeBounds, at: Revision) {
+    this.revision = at;
     this.#versions = versions;
-    this.#pin = versions.pin(now);
-  }
-
-  get revision(): Revision {
-    return this.#pin.revision;
-  }
-
-  get(key: string): KeyValue | null {
-    this.#check();
-    return this.#versions.getAt(key, this.#pin);
-  }
-
-  *scan(start: string, end: string | null): IterableIterator<KeyValue> {
-    this.#check();
-    const next = this.#versions.walkAt(this.#pin);
-    for (let kv = next(start, end); kv !== null; kv = next(`${kv.key}\0`, end)) {
-      yield kv;
-      this.#check();
+    this.#range = range;
+    const changed = new Set<string>();
+    for (let later = at + 1; later <= history.newest; later += 1) {
+      for (const key of history.keysOf(later)) if (isInRange(key, range)) changed.add(key);
     }
+    this.#replaced = [...changed].sort(compareKeys).flatMap((key) => history.at(key, versions.get(key), at) ?? []);
+    this.#pin = versions.pin(history.newest, true);
+  }
+
+  page(start: string, limits: RangeLimits = DEFAULT_RANGE_LIMITS): ViewPage {
+    const walk = this.#versions.walkAt(this.#pin);
+    const kvs: KeyValue[] = [];
+    let from = compareKeys(start, this.#range.start) > 0 ? start : this.#range.start;
+    let replacedAt = this.#replaced.findIndex(({ key }) => compareKeys(key, from) >= 0);
+    let pinned = walk(from, this.#range.end);
+    for (let bytes = 0, steps = 0; steps < limits.rows; steps += 1) {
+      const pinnedKey = pinned instanceof PausedKeyScan ? pinned.from : (pinned?.key ?? null);
+      const old = this.#replaced[replacedAt];
+      const kv = old !== undefined && (pinnedKey === null || compareKeys(old.key, pinnedKey) <= 0) ? old : pinned;
+      if (kv === null || kv instanceof PausedKeyScan) return { kvs, next: pinnedKey };
+      if (kv.modRevision <= this.revision) {
+        bytes += responseBytes(kv);
+        if (bytes > limits.bytes && kvs.length > 0) break;
+        kvs.push(kv);
+      }
+      from = smallestKeyAfter(kv.key);
+      if (kv === old) replacedAt += 1;
+      if (kv.key === pinnedKey) pinned = walk(from, this.#range.end);
+    }
+    return { kvs, next: from };
   }
 
   [Symbol.dispose](): void {
-    this.#ended = true;
     this.#versions.unpin(this.#pin);
-  }
-
-  #check(): void {
-    if (this.#ended || this.#pin.lapsed) throw new RpcError('COMPACTED', { detail: 'the view of an older revision has ended' });
   }
 }

@@ -255,27 +255,20 @@ export class VersionedKeyStore {
 
   /**
    * Returns a function that iterates over the keys that existed at the revision of `pin`. Each call returns the first
-   * key at or after `from`, or null if there is none before `end`. `from` must not decrease between calls.
+   * key at or after `from`, or null if there is none before `end`. `from` must not decrease between calls. After skipping
+   * many keys that are newer than the pin, a call returns the key to continue from, so that the event loop is not blocked.
    */
-  walkAt(pin: RevisionPin): (from: string, end: string | null) => KeyValue | null {
-    const next = this.#walk(
+  walkAt(pin: RevisionPin): (from: string, end: string | null) => KeyValue | PausedKeyScan | null {
+    return this.#walk(
       pin,
       (slot, key) => this.#values.get(slot, key),
       (kv) => kv,
     );
-    return (start, end) => {
-      for (let from = start; ; ) {
-        const found = next(from, end);
-        if (!(found instanceof PausedKeyScan)) return found;
-        ({ from } = found);
-      }
-    };
   }
 
   /**
-   * Like `walkAt`, but returns the values as bytes, which are valid until the next change of the store. After skipping
-   * many keys that are newer than the pin, a call returns the key to continue from, so that the event loop is not
-   * blocked. The pin serves only this iteration: old versions of keys before `from` are dropped.
+   * Like `walkAt`, but returns the values as bytes, which are valid until the next change of the store.
+   * The pin serves only this iteration: old versions of keys before `from` are dropped.
    */
   packedWalkAt(pin: RevisionPin): (from: string, end: string | null) => PackedKeyValue | PausedKeyScan | null {
     const held = this.#pins.find((each) => each === pin);

@@ -39,6 +39,7 @@ import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
 import { memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';
 import { TRANSACTION_METHOD_SPECS } from './transaction-methods.ts';
+import { VIEW_METHOD_SPECS } from './view-methods.ts';
 
 /**
  * The role that may call an RPC method. An admin may also call all client methods. `server` marks notifications that nodes send
@@ -218,6 +219,7 @@ export const RPC_METHODS = {
   }),
   ...TRANSACTION_METHOD_SPECS,
   ...LEASE_METHOD_SPECS,
+  ...VIEW_METHOD_SPECS,
   'session.open': defineRpcMethodWithLazySchemas({
     params: () => z.strictObject(commonRpcParamSchemas),
     result: () => z.object({ session: positiveIntSchema }),

@@ -304,33 +304,3 @@ describe('a range', () => {
     );
   });
 });
-
-describe('a view', () => {
-  it('stands still while writers go on', () => {
-    const { store, put, del } = machine();
-    put('a', '1');
-    put('b', '1');
-    using view = store.view();
-    del('a');
-    put('b', '2');
-    put('c', '2');
-    expect([view.get('a')?.value, view.get('b')?.value, view.get('c')]).toEqual(['1', '1', null]);
-    expect([...view.scan('', null)].map(({ key, value }) => key + value)).toEqual(['a1', 'b1']);
-    expect([...view.scan('a\0', 'c')].map(({ key }) => key)).toEqual(['b']);
-    expect(view.revision).toBe(2);
-    expect(keysOf(store.range(ALL))).toEqual(['b', 'c']);
-  });
-
-  it('refuses to be read after its end, also in the middle of a scan', () => {
-    const { store, put } = machine();
-    put('a');
-    put('b');
-    const view = store.view();
-    const scan = view.scan('', null);
-    expect(scan.next().value).toMatchObject({ key: 'a' });
-    view[Symbol.dispose]();
-    view[Symbol.dispose]();
-    expect(() => scan.next()).toThrow('has ended');
-    expect(() => view.get('a')).toThrow('has ended');
-  });
-});

@@ -23,7 +23,7 @@ const steps = fc.array(
 function scan(versions: VersionedKeyStore, pin: RevisionPin, from = '', end: string | null = null): KeyValue[] {
   const next = versions.walkAt(pin);
   const found: KeyValue[] = [];
-  for (let kv = next(from, end); kv !== null; kv = next(`${kv.key}\0`, end)) found.push(kv);
+  for (let kv = next(from, end); kv !== null && 'key' in kv; kv = next(`${kv.key}\0`, end)) found.push(kv);
   return found;
 }
 
@@ -72,7 +72,7 @@ describe('versions', () => {
     for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) versions.put(key, 'old', asRevision(i + 1));
     const pin = versions.pin(asRevision(4));
     const next = versions.walkAt(pin);
-    expect(next('', null)?.key).toBe('a');
+    expect(next('', null)).toMatchObject({ key: 'a' });
     versions.delete('b', asRevision(5));
     versions.put('bb', 'new', asRevision(6));
     versions.put('c', 'new', asRevision(7));

@@ -29,7 +29,7 @@ export interface DetachedCliOptions {
 }
 
 /** The built entry file of raftkv-tui, also when this module runs from its TypeScript source. */
-const PROGRAM_FILE = fileURLToPath(packageFileUrl('dist/cli/main.js'));
+export const PROGRAM_FILE = fileURLToPath(packageFileUrl('dist/cli/main.js'));
 
 /**
  * Starts `raftkv-tui ARGS` in a session of its own: signals of this terminal do not reach it, its output goes only to

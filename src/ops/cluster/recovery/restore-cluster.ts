@@ -10,10 +10,12 @@ import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, resolveClusterDir, resolveClustersHome } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createPrivateFile, fsyncDir } from '../files/private-files.ts';
-import { createClusterFolder, removeCluster } from '../launch/lifecycle.ts';
+import { createClusterFolder, removeCluster, type StartClusterOptions } from '../launch/lifecycle.ts';
 import { type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
 
-export interface RestoreClusterOptions extends ClusterSelector {
+export interface RestoreClusterOptions
+  extends ClusterSelector,
+    Pick<StartClusterOptions, 'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads'> {
   readonly count: number;
   /** True: an existing cluster with the name of the restored one is deleted, once the new one is complete. */
   readonly replaces: boolean;

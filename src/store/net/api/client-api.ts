@@ -22,6 +22,7 @@ import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } f
 import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
 import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
+import { createViewHandlers } from './view-api.ts';
 import { KeyWatchRegistry } from './watches.ts';
 
 export interface PublicRpcHandlerDependencies {
@@ -53,6 +54,7 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
     ...createTransactionRpcHandlers(options.service, calls),
     ...createLeaseRpcHandlers(options.service, calls),
     ...watchMethods(options.service),
+    ...createViewHandlers(options.self, options.service),
     ...nodeMethods(options),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),

@@ -43,9 +43,9 @@ export class BackupEncoder {
     this.#time = time;
   }
 
-  begin(): Buffer {
+  begin(quotaBytes?: number): Buffer {
     this.#chunk.state(this.#revision);
-    return this.#hashed(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER));
+    return this.#hashed(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER, quotaBytes));
   }
 
   /** Adds keys to the backup. Returns the frames that are complete, which may be none. */
@@ -102,6 +102,7 @@ export interface BackupDescription extends SnapshotContentSummary {
   readonly time: WallClockTime;
   /** Id of the last log entry that a node's snapshot covers. A backup belongs to no log and has index 0. */
   readonly last: SnapshotFooter['last'];
+  readonly quotaBytes: number | null;
 }
 
 /** Checks every byte of a backup, or of a snapshot of any cluster, without building its state. */
@@ -132,6 +133,6 @@ export class BackupVerifier {
     if (!isAnnounced || (counts.hash !== null && counts.hash !== summary.stateHash)) {
       throw new RangeError('its content is not what its end says');
     }
-    return { ...summary, last, time: asWallClockTime(time) };
+    return { ...summary, last, time: asWallClockTime(time), quotaBytes: this.#parser.quotaBytes };
   }
 }

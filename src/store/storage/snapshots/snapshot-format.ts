@@ -4,7 +4,7 @@
  * stands after its byte offset.
  *
  *    header   0 magic u32   4 checksum over bytes 8..63   8 version u32   16 index   24 term   32 time
- *             40 cluster id, 16 bytes
+ *             40 cluster id, 16 bytes   56 in a backup, the cluster's quota u64, or 0
  *    frame    0 bytes of body u32, the top bit set in a footer   4 checksum u32   8 body
  *
  * The checksum of a frame is seeded with that of the previous frame, and that of the first frame with the header's: a
@@ -69,6 +69,7 @@ export interface EncodedSnapshotFrame {
 export function encodeSnapshotHeader(
   { last, time }: Pick<SnapshotMetadata, 'last' | 'time'>,
   clusterId: string,
+  quotaBytes = 0,
 ): EncodedSnapshotFrame {
   const bytes = Buffer.alloc(SNAPSHOT_HEADER_BYTES);
   bytes.writeUInt32LE(MAGIC, 0);
@@ -77,6 +78,7 @@ export function encodeSnapshotHeader(
   writeNeverAllZeroInteger(bytes, 24, last.term);
   writeNeverAllZeroInteger(bytes, 32, time);
   bytes.write(clusterId, 40, 'hex');
+  bytes.writeBigUInt64LE(BigInt(quotaBytes), 56);
   const chain = seededCrc32(bytes.subarray(8), 0);
   bytes.writeUInt32LE(chain, 4);
   return { bytes, chain };
@@ -128,6 +130,8 @@ export class SnapshotCorruptionError extends Error {
  * per portion, since many external buffers would make V8 collect garbage.
  */
 export class SnapshotParser {
+  /** The quota in the header of a backup; null if it has none. */
+  quotaBytes: number | null = null;
   readonly #clusterId: string | null;
   readonly #onChunk: (chunk: Buffer) => void;
   readonly #hash = createHash('sha256');
@@ -212,6 +216,7 @@ export class SnapshotParser {
     const clusterId = bytes.toString('hex', 40, 56);
     if (this.#clusterId !== null && clusterId !== this.#clusterId) this.#fail(`it belongs to cluster ${clusterId}`);
     const last = { index: asLogIndex(readNeverAllZeroInteger(bytes, 16)), term: asTerm(readNeverAllZeroInteger(bytes, 24)) };
+    this.quotaBytes = Number(bytes.readBigUInt64LE(56)) || null;
     this.#head = { last, time: asWallClockTime(readNeverAllZeroInteger(bytes, 32)) };
     this.#chain = chain;
     this.#hash.update(bytes.subarray(0, SNAPSHOT_HEADER_BYTES));

@@ -1,0 +1,93 @@
+/**
+ * Reads all keys at one revision, for `backup` and `export`. A node keeps a view of the revision. Without a view (etcd, nodes up
+ * to release 0.2.0, a node that fails meanwhile), pages come from the history, which heavy writes can outrun.
+ */
+import { asRevision, type Revision } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
+import { decodeWireKeyValues } from '../../client/values.ts';
+import type { RangeResult } from '../../store/kv/commands.ts';
+import type { RpcMethodResult } from '../../store/wire/methods.ts';
+import type { ExportTarget } from './export-target.ts';
+
+export const PAGE_DEADLINE_MS = 30_000;
+
+export interface Selection {
+  readonly prefix: string | null;
+  /** Null: the newest. */
+  readonly revision: number | null;
+  readonly signal: AbortSignal;
+}
+
+/** Each call reads the same keys from the start. */
+export type Pages = () => AsyncIterable<RangeResult>;
+
+/** Lets `write` copy the pages to `target`. If the revision is lost, a file starts again at a newer one. */
+export async function copyRevision<T>(
+  kv: KvClient,
+  selection: Selection,
+  target: ExportTarget,
+  write: (pages: Pages) => Promise<T>,
+): Promise<T> {
+  const copy = async (attempt: number): Promise<T> => {
+    if (attempt > 1) await target.beginAnew?.();
+    const reader = new RevisionReader(kv, selection);
+    await reader.open();
+    return write(() => reader.pages()).finally(() => reader.close());
+  };
+  return selection.revision === null && target.beginAnew !== null ? retryReadWhenCompacted(copy) : copy(1);
+}
+
+/** Explains the COMPACTED of a copy of the newest revision; null for any other error. */
+export function describeLostRevision(error: unknown): string | null {
+  if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') return null;
+  return `no node kept its revision, and more was written meanwhile than the history holds (${error.data.detail ?? error.message})`;
+}
+
+class RevisionReader {
+  readonly #kv: KvClient;
+  readonly #prefix: string | null;
+  readonly #options: { readonly deadlineMs: number; readonly signal: AbortSignal };
+  #at: { readonly revision?: Revision };
+  #view: RpcMethodResult<'view.open'> | null = null;
+
+  constructor(kv: KvClient, { prefix, revision, signal }: Selection) {
+    this.#kv = kv;
+    this.#prefix = prefix;
+    this.#options = { deadlineMs: PAGE_DEADLINE_MS, signal };
+    this.#at = revision === null ? {} : { revision: asRevision(revision) };
+  }
+
+  async open(): Promise<void> {
+    try {
+      this.#view = await this.#kv.call('view.open', { prefix: this.#prefix ?? '', ...this.#at }, this.#options);
+      this.#at = { revision: this.#view.revision };
+    } catch (error) {
+      if (!(error instanceof RpcError) || (error.kind !== 'METHOD_NOT_FOUND' && error.kind !== 'OVERLOADED')) throw error;
+    }
+  }
+
+  async *pages(): AsyncGenerator<RangeResult> {
+    let start = '';
+    while (this.#view !== null) {
+      const { count, node, revision } = this.#view;
+      const page = await this.#kv
+        .call('view.read', { revision, start }, { ...this.#options, node, retry: false })
+        .catch(() => null);
+      if (page === null) break;
+      const more = page.next !== null;
+      if (page.kvs.length > 0 || !more) yield { kvs: decodeWireKeyValues(page.kvs), count, more, revision };
+      if (page.next === null) return;
+      start = page.next;
+    }
+    for await (const page of readRangePages(this.#kv, { prefix: this.#prefix, start }, { ...this.#options, ...this.#at })) {
+      this.#at = { revision: page.revision };
+      yield page;
+    }
+  }
+
+  async close(): Promise<void> {
+    if (this.#view !== null) await this.#kv.call('view.close', {}, { node: this.#view.node, retry: false }).catch(() => null);
+  }
+}

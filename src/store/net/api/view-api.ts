@@ -1,0 +1,64 @@
+/** Handlers of the `view.*` methods. A view belongs to its connection, so these calls are never forwarded. */
+import type { NodeId } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { resolveKeyRange } from '../../kv/range.ts';
+import type { RevisionView } from '../../kv/revision-view.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import type { VIEW_METHOD_SPECS } from '../../wire/view-methods.ts';
+import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import { encodeResponseKeyValue } from './byte-values.ts';
+import type { NodeKvService } from './service.ts';
+
+type Connection = Pick<RpcSocket, 'whenClosed'>;
+type Handlers = {
+  readonly [M in keyof typeof VIEW_METHOD_SPECS]: (
+    params: RpcMethodParams<M>,
+    connection: Connection,
+  ) => Promise<RpcMethodResult<M>>;
+};
+
+export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'read' | 'store'>): Handlers {
+  const views = new Map<Connection, RevisionView>();
+  const close = (connection: Connection): void => {
+    views.get(connection)?.[Symbol.dispose]();
+    views.delete(connection);
+  };
+  const known = new WeakSet<Connection>();
+  const closed = new WeakSet<Connection>();
+  return {
+    'view.open': async ({ prefix = null, revision, deadlineMs = LIMITS.requestDeadlineMs, forward }, connection) => {
+      if (!known.has(connection)) {
+        known.add(connection);
+        connection.whenClosed(() => {
+          closed.add(connection);
+          close(connection);
+        });
+      }
+      await service.read(deadlineMs, forward ? 'here' : 'leader');
+      close(connection);
+      if (views.size >= LIMITS.views)
+        throw new RpcError('OVERLOADED', {
+          detail: `${node} serves ${views.size} backups or exports already.`,
+          retryAfterMs: 500,
+        });
+      const store = service.store();
+      const at = revision ?? store.revision;
+      const query = { start: '', end: null, prefix, limit: 0, reverse: false, keysOnly: true, countOnly: true };
+      const { count } = store.rangeAt(query, at);
+      if (!closed.has(connection)) views.set(connection, store.view(resolveKeyRange(query), at));
+      return { node, revision: at, count };
+    },
+    'view.read': async ({ revision, start }, connection) => {
+      const view = views.get(connection);
+      if (view?.revision !== revision)
+        throw new RpcError('COMPACTED', { detail: `this connection has no view of revision ${revision}` });
+      const { kvs, next } = view.page(start);
+      return { kvs: kvs.map(encodeResponseKeyValue), next };
+    },
+    'view.close': async (_, connection) => {
+      close(connection);
+      return {};
+    },
+  };
+}

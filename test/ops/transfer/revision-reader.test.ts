@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import { dispatch } from '../../../src/client/call.ts';
+import { createViewHandlers } from '../../../src/store/net/api/view-api.ts';
+import { parseRpcParams } from '../../../src/store/wire/check.ts';
+import { cli } from '../../cli/fake-io.ts';
+import { changingStore } from '../../support/changing-store.ts';
+
+/** A store of 2,500 keys, of which 50 change after each page. */
+function storeWithViews(historyChanges: number, losesConnection = false) {
+  const { cluster, machine, write } = changingStore(historyChanges, () => {});
+  for (let i = 0; i < 2_500; i += 1) write(`k${i}`, 'old');
+  const handlers = createViewHandlers(asNodeId('n1'), { read: async () => {}, store: () => machine });
+  const listeners: (() => void)[] = [];
+  const connection = { whenClosed: (listener: () => void) => void listeners.push(listener) };
+  const kv = cluster.kv.wrap((call) =>
+    dispatch(
+      {
+        'view.open': (params) => handlers['view.open'](parseRpcParams('view.open', params), connection),
+        'view.close': () => handlers['view.close']({}, connection),
+        'view.read': async (params) => {
+          const page = await handlers['view.read'](parseRpcParams('view.read', params), connection);
+          for (let i = 0; i < 2_500; i += 50) write(`k${i}`, 'new');
+          if (losesConnection) listeners[0]?.();
+          return page;
+        },
+      },
+      call,
+    ),
+  );
+  return { cluster: { ...cluster, kv: Object.assign(kv, { range: cluster.kv.range }) }, versions: machine.parts().versions };
+}
+
+it.each(['backup -', 'export -', 'export - --format csv'])('%s outlasts the history', async (line) => {
+  const { cluster, versions } = storeWithViews(10);
+  const run = await cli(line.split(' '), { cluster });
+  expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/2,?500 keys at revision 2500/) });
+  expect([run.out.includes('new'), versions.pins]).toEqual([false, 0]);
+});
+
+it('continues from the history when the view is lost with its connection', async () => {
+  const { out } = await cli(['export', '-'], storeWithViews(100, true));
+  expect(out.match(/old/g)).toHaveLength(2_500);
+  expect(await cli(['export', '-'], storeWithViews(10, true))).toMatchObject({ exit: 1 });
+});
