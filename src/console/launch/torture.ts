@@ -9,6 +9,7 @@ import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { RecordedOperation } from '../../check/history.ts';
 import { parseTortureFaultKinds, TORTURE_FAULT_KINDS, type TortureFaultKind } from '../../lab/torture/kinds.ts';
+import { runOperatorCommand } from '../../lab/torture/operator/command.ts';
 import { startTortureCluster, type TortureCluster } from '../../lab/torture/own-cluster.ts';
 import type { TortureProgress } from '../../lab/torture/progress.ts';
 import { TortureResultWriter } from '../../lab/torture/records.ts';
@@ -37,6 +38,9 @@ const PLAIN_EVERY_MS = 2_000;
 
 export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {
   const { io, globals, flags } = invocation;
+  if (flags.operator) return runOperatorCommand(invocation);
+  if (flags.steps !== null || flags.procedures !== null)
+    throw new UsageError('--steps and --procedures belong to the operator mode', { next: 'add --operator' });
   const wanted = wantedOf(flags);
   const inConsole = flags.console;
   if (inConsole && !hasInteractiveTerminal(invocation))

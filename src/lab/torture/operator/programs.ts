@@ -1,0 +1,141 @@
+/** The applications of an operator run: real clients that write, watch and hold locks while the operator works. */
+import { readFileSync } from 'node:fs';
+import { RpcError } from '../../../base/errors.ts';
+import { pause } from '../../../base/wait.ts';
+import { type ClientOptions, ClusterClient } from '../../../client/client.ts';
+import type { NodeDialer } from '../../../client/connection.ts';
+import { dialNode } from '../../../client/dial.ts';
+import { type ClusterConnectionConfig, operatorFolderPaths as paths } from '../../../ops/cluster/files/operator-folder.ts';
+import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
+import { parseRpcResult } from '../../../store/wire/check.ts';
+import { LongLivedClients } from '../long-lived.ts';
+import { LEDGER_PREFIX, Ledger } from './ledger.ts';
+
+const WRITE_PAUSE_MS = 400;
+const ERROR_PAUSE_MS = 1_000;
+
+interface Writer {
+  readonly client: ClusterClient;
+  write(): Promise<void>;
+}
+
+export class Programs {
+  readonly ledger = new Ledger();
+  /** URLs that the programs cannot reach. */
+  readonly blocked = new Set<string>();
+  readonly #dir: string;
+  #writers = 0;
+  #stops: (() => Promise<void>)[] = [];
+  /** The clients of the present cluster. */
+  #clients: ClusterClient[] = [];
+  #longLived: { readonly clients: LongLivedClients; readonly rest: () => Promise<void> } | null = null;
+
+  constructor(operatorDir: string) {
+    this.#dir = operatorDir;
+  }
+
+  get access(): ClusterConnectionConfig {
+    return JSON.parse(readFileSync(paths.access(this.#dir), 'utf8'));
+  }
+
+  credentials(role: 'client' | 'admin'): { readonly token: string; readonly ca: string } {
+    const token = parseFirstAccessToken(readFileSync(paths.token(this.#dir, role), 'utf8'));
+    return { token, ca: readFileSync(paths.authority(this.#dir), 'utf8') };
+  }
+
+  /** A client with what the operator's folder says at this moment. The caller closes it. */
+  connect(options: Partial<ClientOptions> = {}): ClusterClient {
+    const { token, ca } = this.credentials('client');
+    return new ClusterClient({ endpoints: this.access.members, token, tls: { ca }, dial: this.#dial, ...options });
+  }
+
+  /** A client whose writes go into the ledger. One that `ignoresIds` acts as clients up to release 0.2.0 do. */
+  createWriter(ignoresIds = false): Writer {
+    this.#writers += 1;
+    const name = `client-${this.#writers}`;
+    let [cluster, count] = ['', 0];
+    const dial: NodeDialer = async (options) => {
+      const connection = await this.#dial(options);
+      // The witness does not depend on the client's own check of the cluster id.
+      const members = await connection.request('cluster.members', {}, options.timeoutMs).catch(() => {
+        connection.close();
+        throw new RpcError('NO_QUORUM');
+      });
+      return {
+        get open(): boolean {
+          return connection.open;
+        },
+        clusterId: ignoresIds ? undefined : connection.clusterId,
+        close: () => connection.close(),
+        request: async (method, params, timeoutMs) => {
+          const result = await connection.request(method, params, timeoutMs);
+          if (method === 'kv.put') cluster = parseRpcResult('cluster.members', members).clusterId ?? '';
+          return result;
+        },
+      };
+    };
+    const client = this.connect({ dial });
+    const write = async (): Promise<void> => {
+      count += 1;
+      const key = `${LEDGER_PREFIX}${name}/${count}`;
+      const written = await client.put(key, '');
+      this.ledger.add(ignoresIds ? null : name, { ...written, key, cluster });
+    };
+    return { client, write };
+  }
+
+  /** Starts the programs of a new cluster. The writers of a former one continue until `stopWriters`. */
+  start(checkMs: number): void {
+    this.#clients = [false, true].map((ignoresIds) => this.#keepWriting(this.createWriter(ignoresIds)));
+    const connect = (): ClusterClient => {
+      const client = this.connect();
+      this.#clients.push(client);
+      return client;
+    };
+    const clients = new LongLivedClients(connect, checkMs);
+    this.#longLived = { clients, rest: clients.work() };
+  }
+
+  /** Gives the programs the addresses in the operator's folder. */
+  reconfigure(): void {
+    for (const client of this.#clients) client.replaceMembers(this.access.members);
+  }
+
+  async checkWatchesAndLocks(signal: AbortSignal): Promise<readonly string[]> {
+    if (this.#longLived === null) return [];
+    const { clients, rest } = this.#longLived;
+    await rest();
+    const violations = await clients.check(signal);
+    this.#longLived = { clients, rest: clients.work() };
+    return violations;
+  }
+
+  async stopWatchesAndLocks(): Promise<void> {
+    await Promise.all([this.#longLived?.rest(), this.#longLived?.clients.stop()]);
+    this.#longLived = null;
+  }
+
+  async stopWriters(): Promise<void> {
+    await Promise.all(this.#stops.splice(0).map((stop) => stop()));
+  }
+
+  readonly #dial: NodeDialer = (options) =>
+    this.blocked.has(options.url) ? Promise.reject(new RpcError('NO_QUORUM')) : dialNode(options);
+
+  #keepWriting({ client, write }: Writer): ClusterClient {
+    const stop = new AbortController();
+    const loop = async (): Promise<void> => {
+      while (!stop.signal.aborted) {
+        await write().catch(() => pause(ERROR_PAUSE_MS, stop.signal));
+        await pause(WRITE_PAUSE_MS, stop.signal);
+      }
+    };
+    const done = loop();
+    this.#stops.push(() => {
+      stop.abort();
+      client.close();
+      return done;
+    });
+    return client;
+  }
+}
