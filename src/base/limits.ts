@@ -129,7 +129,7 @@ export const LIMITS = {
    * OVERLOADED.
    */
   uncommittedEntries: 4_096,
-  uncommittedBytes: 8 * 1_024 * 1_024,
+  uncommittedBytes: 2 * INFLIGHT_BYTES,
   /**
    * Number of newest committed log entries kept as objects in memory; older ones are packed into bytes
    * (store/raft/log/packed-entries.ts).
@@ -137,6 +137,8 @@ export const LIMITS = {
   looseEntries: 256,
   /** Maximum number of committed entries that the Raft core returns at once (in one Ready) to be applied. */
   committedPerReady: 4_096,
+  /** Size of the log entries that are packed, or unpacked to be applied, in one step. */
+  logStepBytes: 4 * VALUE_BYTES,
 
   // The limits from this line on apply to one node: its queues, request deadlines and status data.
   proposalQueue: 4_096,
@@ -145,6 +147,8 @@ export const LIMITS = {
   maxRequestDeadlineMs: 60_000,
   eventRing: 4_096,
   logTailEntries: 64,
+  /** A response of `node.log` ends after entries of this size, since each is decoded for its row. */
+  logPageBytes: 8 * VALUE_BYTES,
   /** Maximum number of messages that injected faults hold back at one node. Further messages are dropped. */
   heldMessages: 4_096,
 
@@ -178,7 +182,8 @@ export const LIMITS = {
   /** Maximum number of outgoing requests on one connection that wait for a response. */
   pendingRequests: 4_096,
   inflightPerConnection: 512,
-  inflightPerConnectionBytes: FRAME_BYTES,
+  /** Half of `uncommittedBytes`: one client with large writes is slowed down before the leader has to refuse them. */
+  inflightPerConnectionBytes: INFLIGHT_BYTES,
   /**
    * Lower bound of the limit on client calls in flight at one node. The limit adapts so that calls are answered within
    * `admissionTargetMs` (store/net/rpc/call-admission.ts).
@@ -191,6 +196,8 @@ export const LIMITS = {
   /** Maximum number of client calls started in one turn of the event loop; fewer if turns take longer than `turnMs`. */
   turnFrames: 256,
   turnMs: 10,
+  /** Size of the client frames after which no more are started in one turn. */
+  turnBytes: VALUE_BYTES,
   /**
    * Client calls that wait longer than this many milliseconds are refused with OVERLOADED. `refusalShare` limits the share of a
    * node's time that refusals may take. With a larger share, goodput under a flood falls below its peak.
@@ -202,6 +209,8 @@ export const LIMITS = {
   headerBytes: 8_192,
   handshakeMs: 3_000,
   pingMs: 5_000,
+  /** Events and responses to reads wait while this many bytes are unread on their connection. */
+  fullConnectionBytes: VALUE_BYTES,
   /** Nothing more is sent on a connection while this many bytes are unread. */
   sendBufferBytes: 8 * 1_024 * 1_024,
   peerSendBufferBytes: MAX_JSON_BYTES_PER_UNIT * INFLIGHT_BYTES + PEER_FRAME_BYTES,

@@ -5,7 +5,7 @@
 
 import type { KvClient } from '../../client/kv-client.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../store/kv/key-order.ts';
-import { keyPrefixOneLevelBelow } from '../../store/kv/prefix-usage.ts';
+import { prefixFinder } from '../../store/kv/prefix-usage.ts';
 import type { KeyStorageUsageByPrefix } from '../cluster/driver.ts';
 
 /** Characters that separate the levels of the hierarchy of etcd keys, as in the usage report of raftkv-tui's own store. */
@@ -34,7 +34,7 @@ export async function readEtcdKeyTreeLevel(kv: Pick<KvClient, 'range'>, parent: 
         behind = page.count - place;
         break;
       }
-      const prefix = keyPrefixOneLevelBelow(key, parent, SEPARATORS);
+      const prefix = prefixFinder(parent, SEPARATORS)(key);
       found.push({ prefix, keysFrom: page.count - place });
       behind = 0;
       // If more keys can share the found prefix, the search continues after all of them; otherwise with the next key.

@@ -17,7 +17,7 @@ import { PackedKeyChanges } from './memory/packed-changes.ts';
 export type { KeyChange, KeyChangeOrigin } from './change.ts';
 
 import { replaceValue } from './commands.ts';
-import { compareKeys, rankIn } from './key-order.ts';
+import { rankIn, sortKeys } from './key-order.ts';
 import { storedValue } from './memory/value-bytes.ts';
 import { KeyLog } from './past/key-log.ts';
 import { isInRange, type KeyRangeBounds } from './range.ts';
@@ -66,13 +66,13 @@ const FORGOTTEN_AT_ONCE = 1_024;
 /** A hold ends once this much is written during it, in UTF-16 units. Replaced values do not count: they were in memory before. */
 const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
 const UNITS_PER_HELD_CHANGE = 256;
-/** A revision with more changes keeps its sorted keys once they were needed. */
-const MAX_UNSORTED = 8;
+/** A revision with more changes keeps the index of its keys once it was needed. */
+const MAX_UNINDEXED = 8;
 
-/** The keys of a revision in order, and the index of each key's change. */
-interface SortedKeys {
-  readonly keys: readonly string[];
-  readonly order: readonly number[];
+interface RevisionKeys {
+  /** The index of each key's change. */
+  readonly which: ReadonlyMap<string, number>;
+  sorted: readonly string[] | null;
 }
 
 /** The key changes of one revision as objects: the change itself if there is only one, else an array. */
@@ -104,7 +104,7 @@ export class RevisionHistory {
   #heldUnits = 0;
   readonly #created = new KeyLog();
   readonly #deleted = new KeyLog();
-  readonly #sorted = new Map<number, SortedKeys>();
+  readonly #indexes = new Map<number, RevisionKeys>();
   /** Keys whose newest change is a deletion that is still in the history, with the revision of the deletion. */
   readonly #deletions = new Map<string, Revision>();
 
@@ -174,14 +174,21 @@ export class RevisionHistory {
 
   /** The keys that revision `at` changed, sorted. */
   keysOf(at: number): readonly string[] {
-    return this.countOf(at) === 1 ? [this.#keyOf(at, 0)] : this.#sortedKeys(at).keys;
+    if (this.countOf(at) === 1) return [this.#keyOf(at, 0)];
+    const keys = this.#indexOf(at);
+    keys.sorted ??= sortKeys(keys.which.keys());
+    return keys.sorted;
   }
 
   /** The indexes of those changes of revision `at` whose keys are in the range, ascending. */
   select(at: number, range: KeyRangeBounds): readonly number[] {
     if (this.countOf(at) === 1) return isInRange(this.#keyOf(at, 0), range) ? [0] : [];
-    const { keys, order } = this.#sortedKeys(at);
-    return order.slice(rankIn(keys, range.start), rankIn(keys, range.end)).sort((a, b) => a - b);
+    const keys = this.keysOf(at);
+    const { which } = this.#indexOf(at);
+    return keys
+      .slice(rankIn(keys, range.start), rankIn(keys, range.end))
+      .map((key) => which.get(key) ?? 0)
+      .sort((a, b) => a - b);
   }
 
   /** The keys that were created and deleted after revision `at`, as sorted runs. */
@@ -294,23 +301,20 @@ export class RevisionHistory {
   /** The index of the change of `key`, which revision `at` must have. */
   #whichOf(at: number, key: string): number {
     const count = this.#countOf(at);
-    if (count > MAX_UNSORTED) {
-      const { keys, order } = this.#sortedKeys(at);
-      return order[rankIn(keys, key)] ?? 0;
-    }
+    if (count > MAX_UNINDEXED) return this.#indexOf(at).which.get(key) ?? 0;
     let which = 0;
     while (which < count - 1 && this.#keyOf(at, which) !== key) which += 1;
     return which;
   }
 
-  #sortedKeys(at: number): SortedKeys {
-    const known = this.#sorted.get(at);
+  #indexOf(at: number): RevisionKeys {
+    const known = this.#indexes.get(at);
     if (known !== undefined) return known;
-    const keys = Array.from({ length: this.countOf(at) }, (_, which) => this.#keyOf(at, which));
-    const order = keys.map((_, which) => which).sort((a, b) => compareKeys(keys[a] ?? '', keys[b] ?? ''));
-    const sorted = { keys: order.map((which) => keys[which] ?? ''), order };
-    if (keys.length > MAX_UNSORTED) this.#sorted.set(at, sorted);
-    return sorted;
+    const count = this.countOf(at);
+    const keys = { which: new Map<string, number>(), sorted: null };
+    for (let which = 0; which < count; which += 1) keys.which.set(this.#keyOf(at, which), which);
+    if (count > MAX_UNINDEXED) this.#indexes.set(at, keys);
+    return keys;
   }
 
   /** Returns the key of a change in the history without decoding the whole change. */
@@ -378,7 +382,7 @@ export class RevisionHistory {
     assert(oldest <= this.#newest, 'what is kept can be forgotten', () => [oldest, this.#newest]);
     if (this.#packed.length === 0) this.#forgetLoose(oldest);
     else this.#forgetPacked(oldest);
-    if (this.#sorted.size > 0) this.#sorted.delete(oldest);
+    if (this.#indexes.size > 0) this.#indexes.delete(oldest);
     this.#base = oldest;
   }
 

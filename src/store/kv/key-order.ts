@@ -47,6 +47,11 @@ export function canCompareAsUtf16(key: string): boolean {
   return true;
 }
 
+export function sortKeys(keys: Iterable<string>): string[] {
+  const all = [...keys];
+  return all.every(canCompareAsUtf16) ? all.sort() : all.sort(compareKeys);
+}
+
 /** Binary search: the first index in [from, to) for which `isBefore` is false, or `to`. */
 export function bisect(from: number, to: number, isBefore: (at: number) => boolean): number {
   let low = from;

@@ -45,7 +45,7 @@ export class LeaseTable {
     return id;
   }
 
-  /** Removes an ended lease from the table. Its keys must already be detached or deleted. */
+  /** Removes an ended lease from the table. The caller deletes its keys. */
   remove(id: number): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;

@@ -26,7 +26,7 @@ import {
   type RevisionHistoryLimits,
 } from './history.ts';
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
-import { compareKeys } from './key-order.ts';
+import { sortKeys } from './key-order.ts';
 import { type Lease, LeaseTable } from './leases.ts';
 import { type StoredValue, storedValue } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past/past-range.ts';
@@ -333,9 +333,9 @@ export class KvStateMachine {
     const lease = this.leases.get(id);
     // The lease's keys are sorted, because the lease can have them in another order on each replica, while the changes must have
     // the same order.
-    const keys = [...(lease?.keys ?? [])].sort(compareKeys);
-    const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
+    const keys = sortKeys(lease?.keys ?? []);
     this.#leases.remove(id);
+    const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
     const reply = { type: 'revoked' as const, revoked: lease !== undefined, deleted: changes.length, revision: this.#revision };
     return { reply, changes };
   }

@@ -49,7 +49,8 @@ export function measurePrefixUsage(
   const end = prefixRangeEnd(parent);
   const first = keys.rank(parent);
   const last = end === null ? keys.size : keys.rank(end);
-  const writes = countRecentWrites(history, parent, separators);
+  const prefixOf = prefixFinder(parent, separators);
+  const writes = countRecentWrites(history, parent, prefixOf);
   const rows: PrefixUsage[] = [];
   const add = (prefix: string, from: number, to: number): void => {
     const { total = 0, sessions = new Map() } = writes.byPrefix.get(prefix) ?? {};
@@ -58,7 +59,7 @@ export function measurePrefixUsage(
   };
   let from = first;
   while (from < last && rows.length < MAX_PREFIXES) {
-    const prefix = keyPrefixOneLevelBelow(keys.at(from).key, parent, separators);
+    const prefix = prefixOf(keys.at(from).key);
     const behind = prefixRangeEnd(prefix);
     const isKey = !separators.includes(prefix.at(-1) ?? '') || prefix === parent;
     const to = isKey ? from + 1 : Math.min(last, behind === null ? last : keys.rank(behind));
@@ -71,12 +72,16 @@ export function measurePrefixUsage(
 }
 
 /**
- * Returns the prefix of `key` one level below `parent`, for example `user:` for `user:7:name` below the empty prefix. It is the
+ * Creates a function that returns the prefix of a key one level below `parent`, for example `user:` for `user:7:name` below the empty prefix. It is the
  * whole key if no separator follows.
  */
-export function keyPrefixOneLevelBelow(key: string, parent: string, separators: string): string {
-  for (let i = parent.length; i < key.length; i += 1) if (separators.includes(key.charAt(i))) return key.slice(0, i + 1);
-  return key;
+export function prefixFinder(parent: string, separators: string): (key: string) => string {
+  const escaped = separators.split('').map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const separator = new RegExp(`[${escaped.join('')}]`);
+  return (key) => {
+    const at = key.slice(parent.length).search(separator);
+    return at < 0 ? key : key.slice(0, parent.length + at + 1);
+  };
 }
 
 function estimateBytes(keys: KeyRankIndex, from: number, to: number): number {
@@ -95,7 +100,7 @@ interface PrefixWrites {
   readonly sessions: Map<number | null, number>;
 }
 
-function countRecentWrites(history: ReadonlyRevisionHistory, parent: string, separators: string) {
+function countRecentWrites(history: ReadonlyRevisionHistory, parent: string, prefixOf: (key: string) => string) {
   const byPrefix = new Map<string, PrefixWrites>();
   let looked = 0;
   let since: number | null = null;
@@ -105,7 +110,7 @@ function countRecentWrites(history: ReadonlyRevisionHistory, parent: string, sep
     since = change.origin.time;
     const key = getChangedKey(change);
     if (!key.startsWith(parent)) continue;
-    const prefix = keyPrefixOneLevelBelow(key, parent, separators);
+    const prefix = prefixOf(key);
     const writes = byPrefix.get(prefix) ?? { total: 0, sessions: new Map() };
     writes.total += 1;
     writes.sessions.set(change.origin.session, (writes.sessions.get(change.origin.session) ?? 0) + 1);

@@ -96,7 +96,7 @@ export function replicaStatus(
     keys: replica.machine.size,
     sessions: replica.machine.sessionCount,
     leases: replica.machine.leases.size,
-    tail: { first, terms: replica.entries(first, LIMITS.logTailEntries).map((entry) => entry.term) },
+    tail: { first, terms: replica.terms(first, core.lastIndex) },
     checkpoints: replica.checkpoints(),
     ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
     queues: replica.queues(),
@@ -223,7 +223,14 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
   logRows(from: LogIndex, limit: number): readonly LogRow[] {
     const { compactedIndex } = this.#parts.replica.coreStatus();
     if (from <= compactedIndex) throw new RpcError('COMPACTED', { detail: `the log is compacted up to entry ${compactedIndex}` });
-    return this.#parts.replica.entries(from, limit).map(formatRaftLogRow);
+    const rows: LogRow[] = [];
+    for (let units = 0; rows.length < limit && units < LIMITS.logPageBytes; ) {
+      const [entry] = this.#parts.replica.entries(asLogIndex(from + rows.length), 1);
+      if (entry === undefined) break;
+      units += entry.data.length;
+      rows.push(formatRaftLogRow(entry));
+    }
+    return rows;
   }
 
   subscribe(topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void {

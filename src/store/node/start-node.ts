@@ -10,6 +10,7 @@ import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
 import { revisionHistoryLimitsForChanges } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { LeaderForwarder } from '../net/api/forwarder.ts';
+import { ReadPacer } from '../net/api/read-pacer.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
 import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
@@ -178,7 +179,14 @@ class NodeParts implements RunningNode {
       log,
     });
     const service = new ReplicaRequestService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
-    this.#handlers = createPublicRpcHandlers({ self: this.id, clusterId, service, admin: service, forwarder: this.#forwarder });
+    this.#handlers = createPublicRpcHandlers({
+      self: this.id,
+      clusterId,
+      service,
+      admin: service,
+      pace: new ReadPacer().run,
+      forwarder: this.#forwarder,
+    });
   }
 
   get port(): number {

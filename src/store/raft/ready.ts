@@ -1,5 +1,6 @@
 /** Assembles each Ready of the Raft core: what must be written, sent, applied and answered since the last one. */
 import { asLogIndex, type LogIndex, logIndexAfter } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { isSameHardState } from './durability.ts';
 import type { RaftPersistBatch, RaftReady } from './messages.ts';
 import type { RaftState } from './state.ts';
@@ -79,8 +80,8 @@ export class RaftReadyAssembler {
     const { commitIndex, limits, log } = this.#state;
     const count = Math.min(limits.committedPerReady, commitIndex - this.#deliveredIndex);
     if (count === 0) return NO_ENTRIES;
-    const entries = log.slice(logIndexAfter(this.#deliveredIndex, 1), count);
-    this.#deliveredIndex = logIndexAfter(this.#deliveredIndex, count);
+    const { entries } = log.batch(logIndexAfter(this.#deliveredIndex, 1), count, LIMITS.logStepBytes);
+    this.#deliveredIndex = logIndexAfter(this.#deliveredIndex, entries.length);
     log.pack(this.#deliveredIndex, limits.looseEntries);
     return entries;
   }

@@ -1,6 +1,7 @@
 /** The state machine with all applied entries, and the committed entries that are not applied yet. */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
 import { createEmptyStateMachineParts, KvStateMachine } from '../kv/machine.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
@@ -61,7 +62,7 @@ export class ReplicaAppliedState {
    * ones are applied.
    */
   get takesCommitted(): boolean {
-    return this.#backlog.length < this.#entriesPerTurn;
+    return this.#backlog.length < this.#entriesPerTurn && this.#backlog.units < LIMITS.logStepBytes;
   }
 
   addCommitted(entries: readonly LogEntry[]): void {

@@ -3,16 +3,21 @@ import type { LogEntry } from '../raft/stored-state.ts';
 import type { ReplicaClock } from './ports.ts';
 
 /**
- * Milliseconds after which a turn stops applying entries, so that heartbeats are not delayed. The clock is read every
- * `LOOK_EVERY` entries.
+ * Milliseconds after which a turn stops applying entries, so that heartbeats are not delayed. The clock is read after each
+ * entry: even a short one may delete thousands of keys.
  */
 const SLICE_MS = 10;
-const LOOK_EVERY = 32;
 
 export class UnappliedEntryQueue {
   #entries: LogEntry[] = [];
   /** Position in `#entries` of the oldest committed entry that is not applied yet. */
   #next = 0;
+  #units = 0;
+
+  /** Size of the entries in UTF-16 units. */
+  get units(): number {
+    return this.#units;
+  }
 
   get length(): number {
     return this.#entries.length - this.#next;
@@ -22,7 +27,10 @@ export class UnappliedEntryQueue {
     if (entries.length === 0) return;
     if (this.#next > 0) this.#entries = this.#entries.slice(this.#next);
     this.#next = 0;
-    for (const entry of entries) this.#entries.push(entry);
+    for (const entry of entries) {
+      this.#entries.push(entry);
+      this.#units += entry.data.length;
+    }
   }
 
   /** Removes and returns the oldest committed entry that is not applied yet; null if there is none. */
@@ -30,6 +38,7 @@ export class UnappliedEntryQueue {
     const entry = this.#entries[this.#next] ?? null;
     if (entry === null) return null;
     this.#next += 1;
+    this.#units -= entry.data.length;
     if (this.#next === this.#entries.length) this.clear();
     return entry;
   }
@@ -41,12 +50,13 @@ export class UnappliedEntryQueue {
       const entry = this.shift();
       if (entry === null) break;
       apply(entry);
-      if (left % LOOK_EVERY === 0 && clock.now() - startedAt > SLICE_MS) break;
+      if (clock.now() - startedAt > SLICE_MS) break;
     }
   }
 
   clear(): void {
     this.#entries = [];
+    this.#units = 0;
     this.#next = 0;
   }
 }

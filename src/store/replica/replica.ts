@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../base/assert.ts';
-import { asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
+import { asMillis, asTerm, type LogIndex, logIndexAfter, type Millis, type NodeId, type Term } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -285,6 +285,11 @@ export class KvReplica {
 
   entries(from: LogIndex, limit: number): readonly LogEntry[] {
     return this.#core.entries(from, limit);
+  }
+
+  /** The terms of the entries from `from` to `to`, which must be in the log. Their data is not read. */
+  terms(from: LogIndex, to: LogIndex): readonly Term[] {
+    return Array.from({ length: to - from + 1 }, (_, at) => this.#core.termAt(logIndexAfter(from, at)) ?? asTerm(0));
   }
 
   /**

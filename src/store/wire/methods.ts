@@ -238,7 +238,7 @@ export const RPC_METHODS = {
     params: () => z.strictObject({ from: logIndexSchema, limit: positiveIntSchema.max(256) }),
     result: () => z.object({ rows: z.array(raftLogRowSchema()).max(256) }),
     role: 'client',
-    summary: 'Shows rows of the log of the asked node, committed or not.',
+    summary: 'Shows rows of the log of the asked node, committed or not; fewer than `limit` if the entries are large.',
     errors: ['COMPACTED'],
   }),
   'node.subscribe': defineRpcMethodWithLazySchemas({

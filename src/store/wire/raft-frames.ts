@@ -52,9 +52,15 @@ function decodeNotification({ id, method, params }: JsonRpcRequest, peer: NodeId
   return decodeRaftMessage(method, params, peer, self);
 }
 
-let lastEntries: readonly LogEntry[] = [];
-let lastText = '[]';
-let lastRoomBytes = 0;
+interface EncodedBatch {
+  readonly entries: readonly LogEntry[];
+  readonly roomBytes: number;
+  readonly text: string;
+}
+
+/** A leader fills the window of one follower before that of the next, which takes this many batches of large entries. */
+const CACHED_BATCHES = LIMITS.inflightBytes / LIMITS.appendBytes;
+const recent: EncodedBatch[] = [];
 
 /** Encodes a leader's AppendEntries request. It usually sends the same entries to all followers, so their JSON text is cached. */
 function encodeAppendFrame(message: AppendRequest): string {
@@ -62,12 +68,20 @@ function encodeAppendFrame(message: AppendRequest): string {
   const { entries: _, ...rest } = params;
   const head = JSON.stringify({ jsonrpc: '2.0', method, params: rest });
   const roomBytes = LIMITS.peerFrameBytes - head.length - ',"entries":'.length;
-  if (message.entries !== lastEntries || roomBytes !== lastRoomBytes) {
-    lastText = JSON.stringify(message.entries.map((entry) => encodeToFit(entry, roomBytes)));
-    lastEntries = message.entries;
-    lastRoomBytes = roomBytes;
-  }
-  return `${head.slice(0, -'}}'.length)},"entries":${lastText}}}`;
+  return `${head.slice(0, -'}}'.length)},"entries":${encodeEntries(message.entries, roomBytes)}}}`;
+}
+
+function encodeEntries(entries: readonly LogEntry[], roomBytes: number): string {
+  const known = recent.findLast(
+    (batch) =>
+      batch.roomBytes === roomBytes &&
+      batch.entries.length === entries.length &&
+      batch.entries.every((entry, at) => entry === entries[at]),
+  );
+  if (known !== undefined) return known.text;
+  const text = JSON.stringify(entries.map((entry) => encodeToFit(entry, roomBytes)));
+  if (recent.push({ entries, roomBytes, text }) > CACHED_BATCHES) recent.shift();
+  return text;
 }
 
 /** An entry above `appendBytes` travels alone. It becomes base64, which release 0.2.0 cannot read, only if nothing else fits. */

@@ -21,11 +21,5 @@ export function exceedsUtf8Bytes(text: string, limitBytes: number): boolean {
   // A UTF-16 unit takes one to three bytes of UTF-8, so the length alone often decides.
   if (text.length > limitBytes) return true;
   if (text.length * 3 <= limitBytes) return false;
-  let bytes = 0;
-  for (let i = 0; i < text.length; i += 1) {
-    const unit = text.charCodeAt(i);
-    // Each half of a surrogate pair counts as two bytes of UTF-8, since the pair takes four.
-    bytes += unit < 0x80 ? 1 : unit < 0x800 || (unit >= 0xd800 && unit <= 0xdfff) ? 2 : 3;
-  }
-  return bytes > limitBytes;
+  return Buffer.byteLength(text) > limitBytes;
 }

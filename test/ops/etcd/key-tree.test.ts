@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readEtcdKeyTreeLevel } from '../../../src/ops/etcd/key-tree.ts';
-import { keyPrefixOneLevelBelow } from '../../../src/store/kv/prefix-usage.ts';
+import { prefixFinder } from '../../../src/store/kv/prefix-usage.ts';
 import { FakeKv } from '../../support/fake-kv.ts';
 
 function storeOf(keys: readonly string[]): FakeKv {
@@ -31,7 +31,7 @@ it('misses no key, whatever the keys are', async () => {
       const below = keys.filter((each) => each.startsWith(parent));
       const expected = new Map<string, number>();
       for (const each of below) {
-        const prefix = keyPrefixOneLevelBelow(each, parent, '/:');
+        const prefix = prefixFinder(parent, '/:')(each);
         expected.set(prefix, (expected.get(prefix) ?? 0) + 1);
       }
       const found = await countsOf(storeOf(keys), parent);

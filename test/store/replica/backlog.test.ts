@@ -48,6 +48,6 @@ describe('a backlog', () => {
       now += 1;
     });
     expect(now).toBeGreaterThan(10);
-    expect(500 - backlog.length).toBeLessThanOrEqual(10 + 32);
+    expect(500 - backlog.length).toBe(11);
   });
 });

@@ -34,8 +34,12 @@ export class ValueBytes {
 export function toStoredValue(value: StoredValue): StoredValue {
   if (typeof value !== 'string') return value;
   if (isNonUtf8ByteText(value)) return new ValueBytes(textToBytes(value), false);
-  const isShort = 3 * value.length <= MAX_COPIED_BYTES || Buffer.byteLength(value) <= MAX_COPIED_BYTES;
-  return isShort ? value : new ValueBytes(Buffer.from(value), true, value.length);
+  if (3 * value.length <= MAX_COPIED_BYTES) return value;
+  const size = Buffer.byteLength(value);
+  if (size <= MAX_COPIED_BYTES) return value;
+  const bytes = Buffer.allocUnsafeSlow(size);
+  bytes.write(value);
+  return new ValueBytes(bytes, true, value.length);
 }
 
 export function isBinary(value: StoredValue): boolean {

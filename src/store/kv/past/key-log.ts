@@ -1,4 +1,4 @@
-import { compareKeys } from '../key-order.ts';
+import { sortKeys } from '../key-order.ts';
 
 const BLOCK_KEYS = 512;
 
@@ -36,8 +36,8 @@ export class KeyLog {
     const first = this.#blocks.findLastIndex(({ revisions }) => (revisions.at(-1) ?? 0) <= revision) + 1;
     return this.#blocks.slice(first).map((block) => {
       const from = block.revisions.findIndex((each) => each > revision);
-      if (from > 0) return block.keys.slice(from).sort(compareKeys);
-      block.sorted ??= block.keys.toSorted(compareKeys);
+      if (from > 0) return sortKeys(block.keys.slice(from));
+      block.sorted ??= sortKeys(block.keys);
       return block.sorted;
     });
   }

@@ -40,22 +40,24 @@ export function readRangeAtRevision(
     from: rank(start),
     to: rank(end),
   });
-  const runs = [
+  const scan = new MergedScan(
     runOf((rank) => list.keyAt(list.placeOf(rank)), listRank),
-    ...deleted.map((keys) =>
+    deleted.map((keys) =>
       runOf(
         (rank) => keys[rank] ?? '',
         (key) => rankIn(keys, key),
       ),
     ),
-  ];
-  const scan = new MergedScan(runs, query.reverse);
+    query.reverse,
+  );
   const maxRows = maxRangeRows(count, query, limits);
   const rows: KeyValue[] = [];
   for (let misses = 0; rows.length < maxRows; ) {
-    const key = scan.next();
-    if (key === null) break;
-    const kv = history.at(key, versions.get(key, query.keysOnly), at, query.keysOnly);
+    const found = scan.next();
+    if (found === null) break;
+    const { key, wasDeleted } = found;
+    const isNewer = !wasDeleted && (versions.get(key, true)?.createRevision ?? 0) > at;
+    const kv = isNewer ? null : history.at(key, versions.get(key, query.keysOnly), at, query.keysOnly);
     if (kv !== null) rows.push(kv);
     misses = kv === null ? misses + 1 : 0;
     if (misses > 0 && misses % MAX_MISSES === 0) scan.skipGap(pastRank);
@@ -69,19 +71,29 @@ function rankInAll(runs: readonly (readonly string[])[], key: string | null): nu
 
 /** Returns the keys of several runs in order, each once. */
 class MergedScan {
+  readonly #existing: Run;
   readonly #isReverse: boolean;
   /** The runs that have keys left, in the order of their next keys. */
   readonly #heads: { readonly key: string; readonly run: Run }[] = [];
 
-  constructor(runs: readonly Run[], isReverse: boolean) {
+  constructor(existing: Run, deleted: readonly Run[], isReverse: boolean) {
+    this.#existing = existing;
     this.#isReverse = isReverse;
-    for (const run of runs) this.#enter(run);
+    for (const run of [existing, ...deleted]) this.#enter(run);
   }
 
-  next(): string | null {
-    const key = this.#heads[0]?.key ?? null;
-    if (key !== null) this.#moveTo(this.#isReverse ? key : smallestKeyAfter(key));
-    return key;
+  next(): { readonly key: string; readonly wasDeleted: boolean } | null {
+    const key = this.#heads[0]?.key;
+    if (key === undefined) return null;
+    let wasDeleted = false;
+    for (let head = this.#heads[0]; head?.key === key; head = this.#heads[0]) {
+      this.#heads.shift();
+      wasDeleted ||= head.run !== this.#existing;
+      if (this.#isReverse) head.run.to -= 1;
+      else head.run.from += 1;
+      this.#enter(head.run);
+    }
+    return { key, wasDeleted };
   }
 
   /** Skips keys for as long as `pastRank` stays the same: none of them existed. */

@@ -18,6 +18,7 @@ import { encodeCasCurrentValue, encodeResponseKeyValue } from './byte-values.ts'
 import type { LeaderForwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
+import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } from './replicated-calls.ts';
 import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
@@ -32,6 +33,8 @@ export interface PublicRpcHandlerDependencies {
   readonly admin: NodeAdminService;
   /** Null: the node neither forwards a call nor waits for a leader. */
   readonly forwarder: Pick<LeaderForwarder, 'call'> | null;
+  /** Default: reads are answered at once. */
+  readonly pace?: PaceRead;
 }
 
 type Methods = {
@@ -48,14 +51,15 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
       ? { run: (_method, params, _effect, local) => local(params.deadlineMs ?? LIMITS.requestDeadlineMs) }
       : new LeaderCallRouter(options.self, options.service, options.forwarder);
   const calls = new ReplicatedCallRunner(options.service, router);
+  const { pace = (_, answer) => answer() } = options;
   const methods: Methods = {
-    ...readMethods(options.service, router),
+    ...readMethods(options.service, router, pace),
     ...writeMethods(options.service, calls),
-    ...createTransactionRpcHandlers(options.service, calls),
-    ...createLeaseRpcHandlers(options.service, calls),
+    ...createTransactionRpcHandlers(options.service, calls, pace),
+    ...createLeaseRpcHandlers(options.service, calls, pace),
     ...watchMethods(options.service),
     ...createViewHandlers(options.self, options.service),
-    ...nodeMethods(options),
+    ...nodeMethods(options, pace),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),
   };
@@ -78,37 +82,42 @@ function guarded(name: keyof Methods, run: (...args: never[]) => unknown): RpcHa
 
 type KvReadMethodName = 'kv.get' | 'kv.range' | 'kv.history';
 
-function readMethods(service: NodeKvService, router: Pick<LeaderCallRouter, 'run'>): Pick<Methods, KvReadMethodName> {
+function readMethods(
+  service: NodeKvService,
+  router: Pick<LeaderCallRouter, 'run'>,
+  pace: PaceRead,
+): Pick<Methods, KvReadMethodName> {
   const read = <M extends KvReadMethodName>(
     method: M,
     params: RpcMethodParams<M>,
+    connection: RpcSocket,
     answer: (store: ReadableStore) => RpcMethodResult<M>,
   ) => {
     if (params.consistency === 'stale') {
       const unfitness = 'diverged' in params && params.diverged === true ? null : service.unfitness();
       if (unfitness !== null) throw unfitness;
-      return answer(service.store());
+      return pace(connection, () => answer(service.store()));
     }
     return router.run(method, params, 'read', async (deadlineMs) => {
       await service.read(deadlineMs, pathOf(params));
-      return answer(service.store());
+      return pace(connection, () => answer(service.store()));
     }) as Promise<RpcMethodResult<M>>;
   };
   return {
-    'kv.get': (params) =>
-      read('kv.get', params, (store) => {
+    'kv.get': (params, connection) =>
+      read('kv.get', params, connection, (store) => {
         const kv = params.revision === undefined ? store.get(params.key) : store.getAt(params.key, params.revision);
         return { kv: kv && encodeResponseKeyValue(kv), revision: params.revision ?? store.revision };
       }),
-    'kv.range': (params) =>
-      read('kv.range', params, (store) => {
+    'kv.range': (params, connection) =>
+      read('kv.range', params, connection, (store) => {
         const query = rangeQueryOf(params);
         const { kvs, count, more, revision } =
           params.revision === undefined ? store.range(query) : store.rangeAt(query, params.revision);
         return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision };
       }),
-    'kv.history': (params) =>
-      read('kv.history', params, (store) => {
+    'kv.history': (params, connection) =>
+      read('kv.history', params, connection, (store) => {
         const { versions, ...rest } = store.keyHistory({
           key: params.key,
           limit: params.limit ?? 0,
@@ -189,14 +198,14 @@ const DEFAULT_SEPARATORS = '/:.';
 
 type NodeMethodName = 'kv.usage' | 'node.status' | 'node.log' | 'node.subscribe' | 'cluster.members' | 'rpc.discover';
 
-function nodeMethods({ clusterId, self, service }: PublicRpcHandlerDependencies): Pick<Methods, NodeMethodName> {
+function nodeMethods({ clusterId, self, service }: PublicRpcHandlerDependencies, pace: PaceRead): Pick<Methods, NodeMethodName> {
   const subscriptions = new NodeEventSubscriptionRegistry(service);
   return {
     // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
     'node.status': () => service.status() as RpcMethodResult<'node.status'>,
-    'kv.usage': ({ prefix = '', separators = DEFAULT_SEPARATORS }) =>
-      service.usage(prefix, separators) as RpcMethodResult<'kv.usage'>,
-    'node.log': ({ from, limit }) => ({ rows: [...service.logRows(from, limit)] }),
+    'kv.usage': ({ prefix = '', separators = DEFAULT_SEPARATORS }, connection) =>
+      pace(connection, () => service.usage(prefix, separators) as RpcMethodResult<'kv.usage'>),
+    'node.log': ({ from, limit }, connection) => pace(connection, () => ({ rows: [...service.logRows(from, limit)] })),
     'node.subscribe': ({ topics }, connection) => {
       subscriptions.replace(connection, topics);
       return { subscribed: topics };

@@ -2,19 +2,25 @@
 import { asMillis } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { compareKeys } from '../../kv/key-order.ts';
+import { sortKeys } from '../../kv/key-order.ts';
 import { maxJsonStringBytes } from '../../kv/range.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCallRunner } from './replicated-calls.ts';
 import type { GrantedLeaseStatus, NodeKvService } from './service.ts';
 
 type LeaseMethods = {
-  readonly [M in Extract<RpcMethodName, `lease.${string}`>]: (params: RpcMethodParams<M>) => Promise<RpcMethodResult<M>>;
+  readonly [M in Extract<RpcMethodName, `lease.${string}`>]: (
+    params: RpcMethodParams<M>,
+    connection: RpcSocket,
+  ) => Promise<RpcMethodResult<M>>;
 };
 
 export function createLeaseRpcHandlers(
   service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases'>,
   calls: ReplicatedCallRunner,
+  pace: PaceRead,
 ): LeaseMethods {
   return {
     'lease.grant': (params) =>
@@ -41,11 +47,11 @@ export function createLeaseRpcHandlers(
       calls.read('lease.keepAlive', params, async (deadlineMs) => ({
         leases: [...(await service.keepAlive(params.leases, deadlineMs))],
       })),
-    'lease.timeToLive': (params) =>
+    'lease.timeToLive': (params, connection) =>
       calls.read('lease.timeToLive', params, async (deadlineMs) => {
         const status = await service.lease(params.lease, deadlineMs);
         if (status === null) throw new RpcError('LEASE_NOT_FOUND');
-        return params.keys === true ? { ...rowOf(status), keys: keysOf(status) } : rowOf(status);
+        return params.keys === true ? pace(connection, () => ({ ...rowOf(status), keys: keysOf(status) })) : rowOf(status);
       }),
     'lease.list': (params) =>
       calls.read('lease.list', params, async (deadlineMs) => {
@@ -63,7 +69,7 @@ function rowOf({ lease, ttlMs, remainingMs, keys }: GrantedLeaseStatus) {
 /** Returns the sorted keys of a lease, at most as many as fit into one response. */
 function keysOf({ keys }: GrantedLeaseStatus): string[] {
   let bytes = 0;
-  const sorted = [...keys].sort(compareKeys);
+  const sorted = sortKeys(keys);
   const tooMany = sorted.findIndex((key) => {
     bytes += maxJsonStringBytes(key);
     return bytes > LIMITS.rangeBytes;

@@ -13,21 +13,27 @@ import { singleKeyRange } from '../../kv/key-order.ts';
 import { isBinary, withValue } from '../../kv/memory/value-bytes.ts';
 import { resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
+import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCallRunner } from './replicated-calls.ts';
 import type { NodeKvService } from './service.ts';
 
 type PutCommand = Extract<KvCommand, { readonly type: 'put' }>;
 type TransactionParams = RpcMethodParams<'kv.txn'>;
 
-export function createTransactionRpcHandlers(service: Pick<NodeKvService, 'read' | 'store'>, calls: ReplicatedCallRunner) {
+export function createTransactionRpcHandlers(
+  service: Pick<NodeKvService, 'read' | 'store'>,
+  calls: ReplicatedCallRunner,
+  pace: PaceRead,
+) {
   return {
-    'kv.txn': (params: TransactionParams): Promise<RpcMethodResult<'kv.txn'>> => {
+    'kv.txn': (params: TransactionParams, connection: RpcSocket): Promise<RpcMethodResult<'kv.txn'>> => {
       const command = createReplicatedTransactionCommand(params);
       if (!isReadOnlyTransaction(command)) return calls.write('kv.txn', params, command, encodeTransactionReply);
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
-        return encodeTransactionReply(service.store().readTransaction(command));
+        return pace(connection, () => encodeTransactionReply(service.store().readTransaction(command)));
       });
     },
     'kv.compact': (params: RpcMethodParams<'kv.compact'>): Promise<RpcMethodResult<'kv.compact'>> =>

@@ -38,8 +38,6 @@ export interface KeyWatchServerTimings {
 }
 const TIMES: KeyWatchServerTimings = { tickMs: 50, leaderlessMs: 3_000 };
 
-/** Limit for unsent bytes to a client that watches keys. Above it, the client gets no further events until they are sent. */
-const FULL_BYTES = 1_048_576;
 /** A watch without events is sent the current revision this often, so that its client can resume from there. */
 const PROGRESS_MS = 1_000;
 /** A watch ends when it has needed compacted revisions for this long. */
@@ -241,7 +239,7 @@ export class KeyWatchRegistry {
     const next = watch.cursor.next(this.#indexed);
     watch.heldSince = next > history.compactedBelow ? null : (watch.heldSince ?? now);
     if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS) this.#endCompacted(watch, history);
-    else if (watch.connection.bufferedBytes > FULL_BYTES || !this.#send(watch, history)) this.#blocked.add(watch);
+    else if (watch.connection.bufferedBytes > LIMITS.fullConnectionBytes || !this.#send(watch, history)) this.#blocked.add(watch);
   }
 
   /** Returns false if the connection did not take the notification. */

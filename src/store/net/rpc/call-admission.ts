@@ -69,6 +69,7 @@ export class CallAdmissionController {
    */
   #turnFrames: number;
   #framesLeft: number;
+  #turnBytes = 0;
   #turnScheduled = false;
   #turnSince = 0;
   #refusing = false;
@@ -131,10 +132,14 @@ export class CallAdmissionController {
   }
 
   /** Adds calls that have started to the number of client calls in flight. */
-  began(calls: number): void {
+  began(calls: number, bytes: number): void {
     this.#calls += calls;
     // A frame's first call was counted when the frame was admitted; the further calls of a batch are counted now.
     this.#framesLeft -= Math.max(0, calls - 1);
+    this.#turnBytes += bytes;
+    if (this.#turnBytes < LIMITS.turnBytes) return;
+    this.#framesLeft = 0;
+    this.#scheduleTurn();
   }
 
   /** Subtracts calls that have ended from the number of client calls in flight. */
@@ -166,6 +171,7 @@ export class CallAdmissionController {
     this.#adapt(now - this.#turnSince - this.#refusalMs);
     this.#countEnded(now);
     this.#framesLeft = this.#turnFrames;
+    this.#turnBytes = 0;
     if (this.#waiting.length > 0) this.#serveWaiting(now);
   };
 

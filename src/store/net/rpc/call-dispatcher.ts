@@ -2,11 +2,16 @@
  * Runs the calls that one connection receives, with the server part of the library json-rpc-2.0, and serializes the responses.
  */
 import { randomUUID } from 'node:crypto';
-import { type JSONRPCErrorResponse, JSONRPCServer } from 'json-rpc-2.0';
+import { type JSONRPCErrorResponse, type JSONRPCResponse, JSONRPCServer } from 'json-rpc-2.0';
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
+import { estimateJsonUnits } from '../../../base/json-size.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import type { InvalidJsonRpcRequest, JsonRpcId, JsonRpcRequest, ParsedRpcFrame } from '../../wire/guard.ts';
 import type { RpcCallContext, RpcSocketOptions } from './rpc-handler.ts';
 import { buildRpcErrorResponse } from './wire-errors.ts';
+
+/** A batch of such responses fits into `syntaxBytes`. */
+const SMALL_RESPONSE_UNITS = 1_024;
 
 export type RpcCallFrame = Extract<ParsedRpcFrame, { readonly type: 'calls' }>;
 
@@ -71,7 +76,7 @@ export class IncomingCallDispatcher {
     const answers = calls.length === 0 ? null : await this.#server.receive([...calls], this.#options.context);
     const all = [answers ?? [], refused.map(refusalOf)].flat(2);
     // The response to a JSON-RPC batch is an array, even if only one call gets a response. A batch of notifications gets none.
-    if (all.length > 0) this.#reply(all, false);
+    if (all.length > 0) this.#reply(withinFrame(all), false);
   }
 
   #reply(answer: object, joins: boolean): void {
@@ -100,6 +105,18 @@ export class IncomingCallDispatcher {
     this.#options.onBug?.(error);
     return errorResponse(id, 'INTERNAL', { detail: `incident ${incident}` });
   }
+}
+
+/** Replaces the responses of a batch that do not fit into its one frame. Their calls have run, so the error is not definite. */
+function withinFrame(answers: readonly JSONRPCResponse[]): readonly JSONRPCResponse[] {
+  const detail = 'The responses of this batch do not fit into one frame: send this call by itself.';
+  let roomBytes = LIMITS.replyFrameBytes - LIMITS.syntaxBytes;
+  return answers.map((answer) => {
+    const units = estimateJsonUnits(answer);
+    if (units <= SMALL_RESPONSE_UNITS) return answer;
+    roomBytes -= units > roomBytes ? units : Buffer.byteLength(JSON.stringify(answer));
+    return roomBytes >= 0 ? answer : errorResponse(answer.id, 'UNKNOWN_OUTCOME', { detail });
+  });
 }
 
 function errorResponse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData = {}): JSONRPCErrorResponse {

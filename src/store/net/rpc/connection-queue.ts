@@ -22,7 +22,7 @@ interface AdmissionController {
   readonly enqueue: (queue: ConnectionAdmissionQueue) => void;
   /** Removes the queue of a closed connection from admission control, so that its frames are no longer served. */
   readonly forget: (queue: ConnectionAdmissionQueue) => void;
-  readonly began: (calls: number) => void;
+  readonly began: (calls: number, bytes: number) => void;
   readonly ended: (calls: number) => void;
 }
 
@@ -85,9 +85,9 @@ export class ConnectionAdmissionQueue {
     this.#controller.enqueue(this);
   }
 
-  began(calls: number): void {
+  began(calls: number, bytes = 0): void {
     this.#calls += calls;
-    this.#controller.began(calls);
+    this.#controller.began(calls, bytes);
   }
 
   ended(calls: number): void {

@@ -52,10 +52,10 @@ export class ConnectionFrameAdmission {
    */
   begin(calls: number, bytes: number): boolean {
     const { calls: maxCalls, bytes: maxBytes } = this.#limits;
-    if (this.#calls + calls > 2 * maxCalls || this.#bytes + bytes > 2 * maxBytes) return false;
+    if (this.#calls + calls > 2 * maxCalls || this.#bytes > 2 * maxBytes) return false;
     this.#calls += calls;
     this.#bytes += bytes;
-    this.#queue?.began(calls);
+    this.#queue?.began(calls, bytes);
     if (this.#calls > maxCalls || this.#bytes > maxBytes) {
       this.#queue?.paused();
       this.#socket.pause();

@@ -107,7 +107,8 @@ export class RpcSocket {
    */
   request(method: string, params: object, deadlineMs: number = LIMITS.requestDeadlineMs): Promise<unknown> {
     if (!this.isOpen) return Promise.reject(new RpcError('NO_QUORUM', { detail: 'The connection is closed; nothing was sent.' }));
-    if (this.#calls.size >= this.#limits.pendingRequests)
+    // The buffer is checked before the call is serialized, so that retries of large calls cost nothing while it is full.
+    if (this.#calls.size >= this.#limits.pendingRequests || this.bufferedBytes > this.#limits.sendBufferBytes)
       return Promise.reject(new RpcError('OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS }));
     return this.#calls.request(method, params, deadlineMs);
   }

@@ -12,6 +12,7 @@ import {
   type Term,
   type WallClockTime,
 } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
 import { PackedLogEntries } from './packed-entries.ts';
 import { type LogEntrySequence, PackedLogEntrySequence } from './packed-row.ts';
@@ -157,7 +158,8 @@ export class RaftLog {
   pack(upTo: LogIndex, loose: number): void {
     const count = upTo - loose - this.#packedTo;
     if (count <= loose >>> 2) return;
-    for (const entry of this.#entries.splice(0, count)) this.#packed.push(entry);
+    const { entries } = this.batch(asLogIndex(this.#packedTo + 1), count, LIMITS.logStepBytes);
+    for (const entry of this.#entries.splice(0, entries.length)) this.#packed.push(entry);
   }
 
   /** Removes the log entries up to `upTo`. The term of the last one stays known. */

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { afterEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
+import { LIMITS } from '../../../../src/base/limits.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
@@ -35,6 +36,22 @@ async function startWithStore(): Promise<{ readonly node: FakeNode; readonly cli
 const BYTES = Buffer.from([0, 0xff, 0x80]).toString('base64');
 
 describe('a transaction on the wire', () => {
+  it('may have all lists full, with every field given', async () => {
+    const { client } = await startWithStore();
+    const range = { type: 'range', start: '', end: 'z', prefix: '', limit: 1, reverse: true, keysOnly: true, countOnly: true };
+    const success = Array(LIMITS.transactionOperations).fill(range);
+    const compare = Array(LIMITS.transactionComparisons).fill({ key: 'a', target: 'value', result: 'less', value: '' });
+    expect(await client.request('kv.txn', { compare, success, failure: success })).toMatchObject({ succeeded: false });
+  });
+
+  it('is refused if another kind of write has used its sequence', async () => {
+    const { client } = await startWithStore();
+    await client.request('session.open', {});
+    const params = { key: 'a', session: 1, sequence: 1 };
+    await client.request('kv.delete', params);
+    await expect(client.request('kv.put', { ...params, base64: BYTES })).rejects.toMatchObject({ kind: 'INVALID_PARAMS' });
+  });
+
   it('carries out one of its lists, and answers for each operation', async () => {
     const { client } = await startWithStore();
     const create = {

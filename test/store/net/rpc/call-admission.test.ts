@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
+import { LIMITS } from '../../../../src/base/limits.ts';
 import { CallAdmissionController, type CallAdmissionLimits } from '../../../../src/store/net/rpc/call-admission.ts';
 import type { ConnectionAdmissionQueue } from '../../../../src/store/net/rpc/connection-queue.ts';
 
@@ -304,4 +305,13 @@ describe('a connection that is gone', () => {
     world.pass(500);
     expect([gone.refused, gone.served.length]).toEqual([[], 20]);
   });
+});
+
+it('a large frame is the last that is started in its turn', () => {
+  const world = new World();
+  const { queue } = new Connection(world);
+  queue.began(1, LIMITS.valueBytes);
+  expect(queue.admits()).toBe(false);
+  world.turn();
+  expect(queue.admits()).toBe(true);
 });

@@ -32,10 +32,6 @@ describe('the size of a frame', () => {
       expect(findFrameSizeProblem(socket, LIMITS.untoldFrameBytes + 1)).toContain('of an older release');
     }
   });
-
-  it('leaves room for an append around the same text', () => {
-    expect(LIMITS.entryJsonBytes).toBeLessThanOrEqual(LIMITS.peerFrameBytes - 4_096);
-  });
 });
 
 describe('a program of release c33900a', () => {

@@ -242,15 +242,18 @@ describe('overload', () => {
     release();
   });
 
-  it('closes a connection with twice as many bytes', async () => {
-    const { handler, release } = held();
+  it('takes one frame of any legal size, but closes a connection that continues above twice as many bytes', async () => {
+    const { handler, release, called } = held();
     const node = await serve({ slow: handler }, { inflightBytes: 1_000 });
     const raw = await RawClient.upgraded(node.server.port);
-    const payload = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'slow', params: { text: 'x'.repeat(2_000) } });
-    raw.write(frame({ payload }));
-    await raw.closed;
-    expect(raw.closeCode).toBe(1013);
+    const call = frame({
+      payload: JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'slow', params: { text: 'x'.repeat(2_000) } }),
+    });
+    raw.write(Buffer.concat([call, call]));
+    await expect.poll(() => raw.closeCode).toBe(1013);
+    expect(called()).toBe(1);
     release();
+    raw.destroy();
   });
 
   it('refuses with a hint what the node as a whole has no room for, and serves who asks for little', async () => {

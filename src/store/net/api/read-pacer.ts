@@ -1,0 +1,101 @@
+import { RpcError } from '../../../base/errors.ts';
+import { estimateJsonUnits } from '../../../base/json-size.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { RpcSocket } from '../rpc/rpc-socket.ts';
+
+type Reader = Pick<RpcSocket, 'bufferedBytes' | 'isOpen'>;
+
+/** Runs the part of a read that builds its response, now or later. */
+export type PaceRead = <Result>(connection: Reader, answer: () => Result) => Result | Promise<Result>;
+
+/** Size of the responses after which further reads wait for the next turn of the event loop. */
+const TURN_UNITS = LIMITS.rangeBytes / 4;
+const RETRY_MS = 2;
+
+interface Queue {
+  readonly reads: (() => void)[];
+  servedAt: number;
+}
+
+/**
+ * Spreads costly reads over turns of the event loop, and delays them while their connection is full. Admission control cannot:
+ * a small request may have a large response, and one round of heartbeats releases hundreds of reads at once.
+ */
+export class ReadPacer {
+  /** In the order in which the connections are served. */
+  readonly #queues = new Map<Reader, Queue>();
+  #units = 0;
+  #spentMs = 0;
+  #isScheduled = false;
+  #retry: NodeJS.Timeout | undefined;
+
+  readonly run: PaceRead = (connection, answer) => {
+    this.#schedule();
+    if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection)) return this.#measure(answer);
+    const queue = this.#queues.get(connection) ?? { reads: [], servedAt: performance.now() };
+    this.#queues.set(connection, queue);
+    return new Promise((resolve, reject) => {
+      queue.reads.push(() => {
+        try {
+          if (!connection.isOpen) throw new RpcError('NO_QUORUM', { detail: 'The connection is closed.' });
+          resolve(this.#measure(answer));
+        } catch (error) {
+          reject(error);
+        }
+      });
+    });
+  };
+
+  get #hasBudget(): boolean {
+    return this.#units < TURN_UNITS && this.#spentMs < LIMITS.turnMs;
+  }
+
+  #measure<Result>(answer: () => Result): Result {
+    const startedAt = performance.now();
+    try {
+      const result = answer();
+      this.#units += estimateJsonUnits(result);
+      return result;
+    } finally {
+      this.#spentMs += performance.now() - startedAt;
+    }
+  }
+
+  /** The budget is renewed after the next check phase, so that timers and sockets are served between two budgets. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() =>
+      setImmediate(() => {
+        this.#isScheduled = false;
+        this.#turn();
+      }),
+    );
+  }
+
+  #turn(): void {
+    clearTimeout(this.#retry);
+    this.#units = 0;
+    this.#spentMs = 0;
+    this.#serve();
+    if (this.#spentMs > 0 || this.#units > 0) this.#schedule();
+    else if (this.#queues.size > 0) this.#retry = setTimeout(() => this.#schedule(), RETRY_MS);
+  }
+
+  #serve(): void {
+    const now = performance.now();
+    for (const [connection, queue] of this.#queues) {
+      // A client that reads nothing is not waited for: its responses then fill the send buffer, which closes the connection.
+      if (!isFull(connection)) queue.servedAt = now;
+      else if (now - queue.servedAt < LIMITS.requestDeadlineMs) continue;
+      queue.reads.shift()?.();
+      this.#queues.delete(connection);
+      if (queue.reads.length > 0) this.#queues.set(connection, queue);
+      if (!this.#hasBudget) return;
+    }
+  }
+}
+
+function isFull({ bufferedBytes, isOpen }: Reader): boolean {
+  return isOpen && bufferedBytes > LIMITS.fullConnectionBytes;
+}

@@ -1,0 +1,108 @@
+/** Whatever a node accepts, the cluster can carry. EDGE_SEEDS=2,3 runs other seeds. */
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { RpcError } from '../../src/base/errors.ts';
+import { LIMITS } from '../../src/base/limits.ts';
+import { createSeededRandom } from '../../src/base/random.ts';
+import type { KeyValue } from '../../src/store/kv/commands.ts';
+import { isRpcMethodName, RPC_METHODS } from '../../src/store/wire/methods.ts';
+import { EdgeValues } from '../support/edge-values.ts';
+import { RawCluster } from '../support/raw-cluster.ts';
+import { freshHome } from './in-home.ts';
+import { runCommand } from './run-command.ts';
+
+const home = freshHome();
+const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
+const METHODS = Object.keys(RPC_METHODS)
+  .filter(isRpcMethodName)
+  .filter((method) => RPC_METHODS[method].role === 'client');
+/** Errors that follow from the state of the store. */
+const REFUSALS = ['INVALID_PARAMS', 'COMPACTED', 'LEASE_NOT_FOUND', 'SESSION_EXPIRED'];
+
+type Params = Record<string, unknown>;
+
+function isExpected(error: unknown, method: string, { deadlineMs, forward }: Params): boolean {
+  if (!(error instanceof RpcError)) return false;
+  if (error.kind === 'TOO_LARGE') return method === 'kv.txn' || method === 'kv.cas';
+  if (error.kind === 'NOT_LEADER') return forward === false;
+  return REFUSALS.includes(error.kind) || (deadlineMs === 1 && ['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(error.kind));
+}
+
+async function start(): Promise<RawCluster> {
+  const { dir, file } = await home.start({ snapshotEntries: 50, electionMs: 3_000 });
+  return RawCluster.open(dir, file.nodes);
+}
+
+async function expectState(cluster: RawCluster, kvs: ReadonlyMap<string, KeyValue>): Promise<number | undefined> {
+  const statuses = await cluster.settle();
+  const hashes = statuses.map(({ checkpoints }) => checkpoints.at(-1)?.hash);
+  expect(hashes).toEqual([expect.any(Number), hashes[0], hashes[0]]);
+  for (const [node, { keys }] of statuses.entries()) {
+    expect(keys).toBe(kvs.size);
+    for (const [key, kv] of kvs) expect((await cluster.call('kv.get', { key, consistency: 'stale' }, node)).kv).toEqual(kv);
+  }
+  return hashes[0];
+}
+
+it.each(SEEDS)(
+  'every field at its edges is replicated, watched, backed up and restarted from (seed %i)',
+  async (seed) => {
+    const random = createSeededRandom(seed);
+    using cluster = await start();
+    const watched = new Map<string, KeyValue>();
+    let progress: object = {};
+    const watcher = await cluster.connect((cluster.leader + 1) % 3, ({ events, revision, ended }) => {
+      for (const event of events) {
+        if (event.type === 'put') watched.set(event.kv.key, event.kv);
+        else watched.delete(event.key);
+      }
+      progress = { revision, ended };
+    });
+    await watcher.request('kv.watch', { prefix: '', prevKv: true });
+    const { lease } = await cluster.call('lease.grant', { ttlMs: LIMITS.leaseTtlMostMs });
+    const newSession = 7_777;
+    const edges = new EdgeValues(random, {
+      lease: () => lease,
+      session: () => newSession,
+      sequence: () => (random.next() < 0.5 ? 1 : Number.MAX_SAFE_INTEGER),
+      deadlineMs: () => LIMITS.maxRequestDeadlineMs,
+      forward: () => true,
+    });
+    const calls = METHODS.flatMap((method) =>
+      // Revocations come late, so that most writes find the lease.
+      edges
+        .of(RPC_METHODS[method].params)
+        .map((params) => ({ method, params: params as Params, order: method === 'lease.revoke' ? 0.9 : random.next() })),
+    ).sort((a, b) => a.order - b.order);
+
+    let accepted = 0;
+    for (const { method, params } of calls) {
+      const node = random.integer(0, 3);
+      if (params['session'] === newSession) params['session'] = (await cluster.call('session.open', {})).session;
+      try {
+        const result: Params | null = await cluster.call(method, params, node);
+        if (method === 'kv.watch') await cluster.call('kv.unwatch', { watch: result?.['watch'] }, node);
+        accepted += 1;
+      } catch (error) {
+        if (!isExpected(error, method, params))
+          throw new Error(`${method} ${JSON.stringify(params).slice(0, 300)}`, { cause: error });
+      }
+    }
+    expect(accepted / calls.length).toBeGreaterThan(0.6);
+
+    // Deletes may have left few keys, and a lease that expires would change the hash.
+    for (const [at, value] of edges.of(RPC_METHODS['kv.put'].params.shape.base64).entries())
+      await cluster.call('kv.put', { key: `last${at}`, base64: value });
+    for (const { lease, ttlMs } of (await cluster.call('lease.list', {})).leases)
+      if (ttlMs < 2 ** 32) await cluster.call('lease.revoke', { lease });
+    const { revision } = await cluster.call('kv.range', { countOnly: true });
+    await expect.poll(() => progress, { timeout: 30_000 }).toEqual({ revision });
+    const hash = await expectState(cluster, watched);
+    await cluster.snapshot();
+    expect(await runCommand(['backup', join(home.path, 'backup')], { RAFTKV_HOME: home.path })).toMatchObject({ exit: 0 });
+    await home.stop();
+    using restarted = await start();
+    expect(await expectState(restarted, watched)).toBe(hash);
+  },
+  300_000,
+);

@@ -1,0 +1,47 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { LIMITS } from '../../../../src/base/limits.ts';
+import { ReadPacer } from '../../../../src/store/net/api/read-pacer.ts';
+
+const connection = (bufferedBytes = 0) => ({ bufferedBytes, isOpen: true });
+
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+describe('the read pacer', () => {
+  it('builds one large response in a turn, and lets connections take turns', async () => {
+    const { run } = new ReadPacer();
+    const readers = { a: connection(), b: connection() };
+    let order = '';
+    const reads = (['a', 'a', 'a', 'b'] as const).map((name) =>
+      run(readers[name], () => {
+        order += name;
+        return { value: 'x'.repeat(LIMITS.valueBytes) };
+      }),
+    );
+    for (let turn = 0; turn < 12; turn += 1) {
+      order += ' ';
+      await nextTurn();
+    }
+    await Promise.all(reads);
+    expect(order.trim().split(/ +/)).toEqual(['a', 'a', 'b', 'a']);
+  });
+
+  it('delays only the reads of a full connection, until it has room, closes or has read nothing for long', async () => {
+    vi.useFakeTimers();
+    const { run } = new ReadPacer();
+    const [slow, closed, stuck] = [connection(2 ** 21), connection(2 ** 21), connection(2 ** 21)];
+    const answer = vi.fn(() => 1);
+    const reads = Promise.allSettled([slow, closed, stuck, connection()].map((each) => run(each, answer)));
+    vi.advanceTimersByTime(100);
+    expect(answer).toHaveBeenCalledTimes(1);
+    slow.bufferedBytes = 0;
+    closed.isOpen = false;
+    vi.advanceTimersByTime(100);
+    expect(answer).toHaveBeenCalledTimes(2);
+    vi.advanceTimersByTime(LIMITS.requestDeadlineMs);
+    expect((await reads).map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled', 'fulfilled']);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});

@@ -1,0 +1,61 @@
+import { describe, expect, it } from 'vitest';
+import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import type { AppendRequest } from '../../../src/store/raft/messages.ts';
+import { type Proposal, toProposal } from '../../../src/store/replica/proposal.ts';
+import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../../src/store/wire/raft-frames.ts';
+import { ReplicaWorld } from '../../support/replica-world.ts';
+
+const put = (value: string, sequence = 1): Proposal =>
+  toProposal({ type: 'put', key: 'k', value, request: { session: 1, sequence, acknowledged: 0 } });
+const LARGEST = LIMITS.recordBytes - put('').data.length;
+
+/** Checks that the entry reaches a peer unchanged, and returns its frame. */
+function replicate({ data }: Proposal): string {
+  const [from, to, term, index] = [asNodeId('n1'), asNodeId('n2'), asTerm(1), asLogIndex(2 ** 52)];
+  const entries = [{ index: asLogIndex(index + 1), term, time: asWallClockTime(1), kind: 'command', data } as const];
+  const message: AppendRequest = {
+    type: 'append-request',
+    from,
+    to,
+    term,
+    previous: { index, term },
+    entries,
+    commit: index,
+    readRound: 0,
+  };
+  const frame = encodeRaftMessageAsJsonRpc(message);
+  expect(Buffer.byteLength(frame)).toBeLessThanOrEqual(LIMITS.peerFrameBytes);
+  expect(decodeRaftMessagesFromJsonRpc(frame, from, to)).toEqual({ ok: true, messages: [message] });
+  return frame;
+}
+
+describe('a proposal', () => {
+  it.each(['x', '\n', '"', '\0'])('of the largest size, filled with %j, fits into a peer frame', (character) => {
+    const proposal = put(character.repeat(LARGEST));
+    expect(proposal.needsWideFeature).toBe(character === '\0');
+    expect(replicate(proposal).includes('base64')).toBe(proposal.needsWideFeature);
+    expect(() => put(character.repeat(LARGEST + 1))).toThrow(expect.objectContaining({ kind: 'TOO_LARGE' }));
+  });
+
+  it('travels as base64 only if release 0.2.0 could not send it', () => {
+    const zeros = '\0'.repeat(690_000);
+    const full = zeros + 'x'.repeat(LIMITS.peerFrameBytes - replicate(put(zeros)).length);
+    expect([full, `${full}x`].map((value) => replicate(put(value)).includes('base64'))).toEqual([false, true]);
+  });
+
+  it('with a sequence above 48 bits is refused until all members report that they can store it', () => {
+    const world = new ReplicaWorld(3, 1, {}, true);
+    world.isolate(asNodeId('n3'));
+    const leader = world.elect();
+    const outcomeOf = (proposal: Proposal) => {
+      const answer = world.propose(leader, proposal.data, 5_000, proposal);
+      world.until('an answer', () => answer.outcome !== null);
+      return answer.outcome;
+    };
+    expect(outcomeOf(put('', 2 ** 48 - 1))).toMatchObject({ ok: true });
+    expect(outcomeOf(put('', 2 ** 48))).toMatchObject({ error: 'UPGRADE_NEEDED', detail: expect.stringContaining('2^48') });
+    world.cut.clear();
+    expect(outcomeOf(put('', 2 ** 48))).toMatchObject({ ok: true });
+  });
+});

@@ -1,0 +1,91 @@
+/** Derives legal values at the edges of a zod schema. It knows no method: each field's own schema selects among candidates. */
+import { z } from 'zod';
+import { LIMITS } from '../../src/base/limits.ts';
+import type { RandomSource } from '../../src/base/random.ts';
+import { zodToJsonSchema } from '../../src/store/wire/openrpc.ts';
+
+type Schema = z.core.$ZodType;
+
+const NUMBERS = [0, 1, 2 ** 32, 2 ** 48 - 1, 2 ** 48];
+/** The least and the most bytes in JSON, and the last character. */
+const CHARACTERS = ['x', '\0', '\u{10ffff}'];
+const SIZES = [LIMITS.valueBytes, 4_096, LIMITS.keyBytes];
+const ATTEMPTS = 500;
+
+const accepts = (schema: Schema, value: unknown): boolean => z.safeParse(schema, value).success;
+const isWrapper = (schema: Schema) =>
+  schema instanceof z.ZodOptional || schema instanceof z.ZodDefault || schema instanceof z.ZodNullable;
+
+export class EdgeValues {
+  readonly #random: RandomSource;
+  readonly #usual: Readonly<Record<string, () => unknown>>;
+
+  /** `usual`: values for fields by name, such as the id of a session that exists. */
+  constructor(random: RandomSource, usual: Readonly<Record<string, () => unknown>>) {
+    this.#random = random;
+    this.#usual = usual;
+  }
+
+  /** Each edge of each field at least once, beside random other fields. Now and then a second field is at an edge too. */
+  of(schema: Schema): unknown[] {
+    if (isWrapper(schema)) return [...this.of(schema.unwrap()), ...(accepts(schema, null) ? [null] : [])];
+    if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => this.of(option));
+    if (schema instanceof z.ZodObject) return this.#objects(schema);
+    if (schema instanceof z.ZodArray) {
+      const length = Number(zodToJsonSchema(schema, 'input')['maxItems']);
+      const items = this.of(schema.element);
+      const small = items.filter((item) => JSON.stringify(item).length < LIMITS.recordBytes / length);
+      const full = [() => this.#pick(small), () => this.#ordinary(schema.element)].map((make) => Array.from({ length }, make));
+      return [[], ...items.map((item) => [item]), ...full].filter((list) => accepts(schema, list));
+    }
+    return [...new Set(candidates(schema))].filter((value) => accepts(schema, value));
+  }
+
+  #objects(schema: z.ZodObject): unknown[] {
+    const fields = Object.entries(schema.shape).map(([name, field]) => this.of(field).map((value) => ({ [name]: value })));
+    if (fields.length === 0) return [{}];
+    return fields.flat().flatMap((edge) => {
+      const pair = this.#random.next() < 0.25 ? this.#complete(schema, { ...this.#pick(this.#pick(fields)), ...edge }) : [];
+      return [...this.#complete(schema, edge), ...pair];
+    });
+  }
+
+  /** Returns one object with the given fields, or none if the rules between fields allow none. */
+  #complete(schema: z.ZodObject, given: object): object[] {
+    const isLarge = Object.values(given).some((value) => typeof value === 'string' && value.length > 4_096);
+    for (let attempt = 0; attempt < (isLarge ? ATTEMPTS / 10 : ATTEMPTS); attempt += 1) {
+      const fields = Object.entries(schema.shape).filter(([, field]) => !accepts(field, undefined) || this.#random.next() < 0.5);
+      const value = { ...Object.fromEntries(fields.map(([name, field]) => [name, this.#ordinary(field, name)])), ...given };
+      if (accepts(schema, value)) return [value];
+    }
+    return [];
+  }
+
+  #ordinary(schema: Schema, name = ''): unknown {
+    if (isWrapper(schema)) return this.#ordinary(schema.unwrap(), name);
+    if (schema instanceof z.ZodUnion) return this.#ordinary(this.#pick(schema.options));
+    if (schema instanceof z.ZodObject) return this.#complete(schema, {})[0];
+    if (schema instanceof z.ZodArray) return [this.#ordinary(schema.element, name)];
+    const usual = this.#usual[name];
+    if (usual !== undefined) return usual();
+    if (schema instanceof z.ZodNumber) return schema.minValue;
+    return accepts(schema, 'key0') ? `key${this.#random.integer(0, 4)}` : this.#pick(candidates(schema));
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[this.#random.integer(0, items.length)] as T;
+  }
+}
+
+function candidates(schema: Schema): readonly unknown[] {
+  if (schema instanceof z.ZodBoolean) return [false, true];
+  if (schema instanceof z.ZodEnum) return schema.options;
+  if (schema instanceof z.ZodLiteral) return [...schema.values];
+  if (schema instanceof z.ZodNumber) return [schema.minValue, ...NUMBERS, schema.maxValue];
+  if (schema instanceof z.ZodBase64)
+    return ['', '/w==', ...[0, 0xff].map((byte) => Buffer.alloc(LIMITS.valueBytes, byte).toString('base64'))];
+  if (!(schema instanceof z.ZodString)) throw new Error(`Add the edges of ${schema.constructor.name}.`);
+  const size = SIZES.find((bytes) => accepts(schema, 'x'.repeat(bytes))) ?? 0;
+  if (accepts(schema, 'x'.repeat(size + 1))) throw new Error('A text has a limit that SIZES does not list.');
+  return ['', '\0', ...CHARACTERS.map((character) => character.repeat(size / Buffer.byteLength(character)))];
+}
