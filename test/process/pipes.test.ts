@@ -91,9 +91,7 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     expect((await run('$RAFTKV range')).out).toBe('a\t1\nb\t2\n');
   });
 
-  it
-    .runIf(process.platform === 'linux')
-    .each(['import pipe', 'import - < <(sleep 60 2>/dev/null)', 'export pipe', 'sh < <(sleep 60 2>/dev/null)'])(
+  it.runIf(process.platform === 'linux').each(['import pipe', 'import - <> pipe', 'export pipe', 'sh <> pipe'])(
     'let %s end on SIGTERM while nothing comes from the other end',
     async (command) => {
       execFileSync('mkfifo', [join(folder, 'pipe')]);
