@@ -101,7 +101,7 @@ function addFlags(command: Command, own: Flags, given: GivenFlag[]): void {
   for (const { key, name, short, kind, placeholder, choices, summary, isPromptOnly } of listFlags({ ...own, ...GLOBAL_FLAGS })) {
     if (isPromptOnly === true) continue;
     const usage = `${short === undefined ? '' : `-${short}, `}--${name}${kind === null ? '' : ` <${placeholder ?? kind}>`}`;
-    const option = new Option(usage, choices === undefined ? summary : `${summary} [${choices.join('|')}]`);
+    const option = new Option(usage, choices === undefined ? summary : `${choices.join(', ')}: ${summary}`);
     command.addOption(option.hideHelp(command.parent !== null && !(key in own)));
     command.on(`option:${name}`, (text = '') => given.push({ key, text }));
   }
