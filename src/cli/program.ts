@@ -12,6 +12,7 @@ import type { ParsedArgv } from './dispatch.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 
 const SPECS = listAvailableCommands('argv', null);
+const GLOBALS = listFlags(GLOBAL_FLAGS);
 const EXAMPLES = ['start 5', 'put user:42 ann', 'get user:42', 'fault kill leader', 'status --json'];
 
 /**
@@ -98,7 +99,8 @@ function describeStandardInput({ kind, name }: CommandParamSpec): string {
 
 /** Adds a command's own flags and the global ones. Their occurrences are collected in `given`, as text. */
 function addFlags(command: Command, own: Flags, given: GivenFlag[]): void {
-  for (const { key, name, short, kind, placeholder, choices, summary, isPromptOnly } of listFlags({ ...own, ...GLOBAL_FLAGS })) {
+  const flags = [...listFlags(own), ...GLOBALS.filter(({ key }) => !(key in own))];
+  for (const { key, name, short, kind, placeholder, choices, summary, isPromptOnly } of flags) {
     if (isPromptOnly === true) continue;
     const usage = `${short === undefined ? '' : `-${short}, `}--${name}${kind === null ? '' : ` <${placeholder ?? kind}>`}`;
     const option = new Option(usage, choices === undefined ? summary : `${choices.join(', ')}: ${summary}`);
