@@ -4,7 +4,8 @@ import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { describeSimFault, SIM_FAULT_KINDS, type SimFaultKind } from '../sim/faults/faults.ts';
-import { formatSimOptions, type SimOptions } from '../sim/options.ts';
+import { MIN_SEEDS_FOR_WINDOWS, sumWindowCounts, WINDOWS, type Window, type WindowCounts } from '../sim/faults/windows.ts';
+import { formatSimOptions, type SimOptionOverrides, type SimOptions } from '../sim/options.ts';
 import { computeSimRecoveryP99Ms, MIN_SEEDS_FOR_RECOVERY_P99, SIM_RECOVERY_P99_LIMIT_MS } from '../sim/recovery.ts';
 import type { SimInvariantViolation, SimResult } from '../sim/run.ts';
 import type { ShrunkSimFaultSchedule } from '../sim/shrink.ts';
@@ -17,6 +18,9 @@ export interface SimulationTotals {
   readonly elapsedMs: number;
   readonly virtualMs: number;
   readonly faults: Readonly<Partial<Record<SimFaultKind, number>>>;
+  readonly windows: WindowCounts;
+  /** Windows that no fault hit, which fail the run; null if it is too short or too narrow to expect all. */
+  readonly missedWindows: readonly Window[] | null;
   readonly ok: number;
   readonly failed: number;
   readonly unknown: number;
@@ -41,15 +45,17 @@ export interface SimulationTotals {
   readonly recoveryLimitMs: number | null;
 }
 
-export type SimulationVerdict = 'kept' | 'gave-up' | 'slow';
+export type SimulationVerdict = 'kept' | 'gave-up' | 'slow' | 'missed';
 
-/** The verdict on a simulation run without invariant violations: passed, histories left unchecked, or recovery too slow. */
+/** The verdict on a simulation run without invariant violations: passed, histories left unchecked, slow recovery, a window missed. */
 export function determineSimulationVerdict({
+  missedWindows,
   historiesGivenUp,
   recoveryP99Ms,
   recoveryLimitMs,
 }: SimulationTotals): SimulationVerdict {
   if (recoveryP99Ms !== null && recoveryLimitMs !== null && recoveryP99Ms > recoveryLimitMs) return 'slow';
+  if (missedWindows !== null && missedWindows.length > 0) return 'missed';
   return historiesGivenUp > 0 ? 'gave-up' : 'kept';
 }
 
@@ -58,12 +64,13 @@ export function determineSimulationVerdict({
  * check result.
  */
 export function hasSimulationPassed(totals: SimulationTotals, givenUp: number): boolean {
-  return determineSimulationVerdict(totals) !== 'slow' && totals.historiesGivenUp <= givenUp;
+  return ['kept', 'gave-up'].includes(determineSimulationVerdict(totals)) && totals.historiesGivenUp <= givenUp;
 }
 
 const VERDICT_WORDS: Readonly<Record<SimulationVerdict, string>> = {
   kept: 'no invariant was violated',
   'gave-up': 'no violation found, but some histories are undecided',
+  missed: 'no invariant was violated, but some windows were never hit',
   slow: 'no invariant was violated, but clusters recover too slowly',
 };
 
@@ -72,7 +79,11 @@ const GIVEN_UP_NAMED = 10;
 
 export function sumSimulationResults(
   results: readonly SimResult[],
-  { elapsedMs, jobs }: { readonly elapsedMs: number; readonly jobs: number },
+  {
+    elapsedMs,
+    jobs,
+    overrides = {},
+  }: { readonly elapsedMs: number; readonly jobs: number; readonly overrides?: SimOptionOverrides },
 ): SimulationTotals {
   const sum = (part: (result: SimResult) => number): number => results.reduce((total, result) => total + part(result), 0);
   const faults: Partial<Record<SimFaultKind, number>> = {};
@@ -85,6 +96,8 @@ export function sumSimulationResults(
     const recoveryMs = Math.round((figures.progressMs ?? 0) + (figures.convergenceMs ?? 0));
     if (recoveryMs > (slowest?.recoveryMs ?? -1)) slowest = { seed: options.seed, recoveryMs };
   }
+  const windows = sumWindowCounts(results.map(({ figures }) => figures.windows));
+  const expectsAll = results.length >= MIN_SEEDS_FOR_WINDOWS && overrides.nodes === undefined && overrides.seconds === undefined;
   const givenUp = results.filter(({ figures }) => figures.historyChecked !== true);
   return {
     seeds: results.length,
@@ -92,6 +105,8 @@ export function sumSimulationResults(
     elapsedMs: Math.round(elapsedMs),
     virtualMs: Math.round(sum(({ figures }) => figures.virtualMs)),
     faults,
+    windows,
+    missedWindows: expectsAll ? WINDOWS.filter((name) => windows[name].hit === 0) : null,
     ok: sum(({ figures }) => figures.operations.ok),
     failed: sum(({ figures }) => figures.operations.failed),
     unknown: sum(({ figures }) => figures.operations.unknown),
@@ -131,6 +146,7 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
       `${formatWithCommas(totals.snapshotsTaken)} taken, ${formatWithCommas(totals.snapshotsInstalled)} installed from a leader`,
     ],
     ['faults', faultsWords(totals)],
+    ...WINDOWS.map((name, place): [string, string] => [place === 0 ? 'windows' : '', windowWords(name, totals)]),
     ['recovery', recoveryWords(totals)],
     ['slowest recovery', totals.slowest === null ? 'none' : `${totals.slowest.recoveryMs} ms, seed ${totals.slowest.seed}`],
     ...(results.length === 1 && only !== undefined ? ([['trace hash', only.hash]] satisfies [string, string][]) : []),
@@ -138,6 +154,11 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
     ['verdict', VERDICT_WORDS[determineSimulationVerdict(totals)]],
   ];
   return alignTextColumns(rows);
+}
+
+function windowWords(name: Window, { missedWindows, windows }: SimulationTotals): string {
+  const { hit, reached } = windows[name];
+  return `${name}: ${formatWithCommas(reached)} reached, ${formatWithCommas(hit)} hit${missedWindows?.includes(name) ? ', which is not a pass' : ''}`;
 }
 
 function recoveryWords({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals): string {

@@ -24,7 +24,7 @@ import {
 import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './simulation-workers.ts';
 
 /**
- * Exit code of `simulate` when no invariant was violated, but recovery was too slow or too many histories were left unchecked.
+ * Exit code of `simulate` when no invariant was violated, but recovery was slow, a window missed or histories undecided.
  */
 const NOT_PASSED = 1;
 const BROKEN = 5;
@@ -52,7 +52,7 @@ export async function runSimulationCommand({ io, globals, flags }: CliCommandInv
     writeTrace(wanted.trace, simulationSeedAt(wanted.seed, results.length - 1), wanted.overrides);
   const failed = results.find(({ failure }) => failure !== null);
   if (failed !== undefined) return reportFailure(failed, wanted, { io, globals });
-  const totals = sumSimulationResults(results, { elapsedMs, jobs: wanted.jobs });
+  const totals = sumSimulationResults(results, { elapsedMs, jobs: wanted.jobs, overrides: wanted.overrides });
   await printLinesOrJson(io, globals, formatSimulationResults(results, totals), simulationResultsJson(results, totals));
   if (interrupted) return INTERRUPTED;
   return hasSimulationPassed(totals, wanted.givenUp) ? 0 : NOT_PASSED;

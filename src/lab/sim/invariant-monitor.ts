@@ -6,13 +6,14 @@ import type { KeyValue, KvCommandReply, RangeResult } from '../../store/kv/comma
 import { createEmptyStateMachineParts, KvStateMachine } from '../../store/kv/machine.ts';
 import type { ClientSessionLimits } from '../../store/kv/sessions.ts';
 import { ClusterInvariantChecker } from '../../store/raft/invariants/invariants.ts';
-import type { RaftMessage } from '../../store/raft/messages.ts';
+import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { SimReferenceStoreModel } from './clients/model.ts';
 import { SimLeaseLifetimeChecker } from './lease-monitor.ts';
 import type { SimNode } from './machine/node.ts';
+import { MembershipMonitor } from './membership-monitor.ts';
 
 /** Name of the simulation's reference state machine in messages about nodes with different states. */
 const REFERENCE = 'one machine that applies the log once';
@@ -21,6 +22,7 @@ export class SimInvariantMonitor {
   readonly model: SimReferenceStoreModel;
   readonly leases: SimLeaseLifetimeChecker;
   readonly #checker = new ClusterInvariantChecker();
+  readonly membership = new MembershipMonitor((id) => this.#checker.isCommitted(id));
   /**
    * The simulation's reference state machine: it applies every committed entry once, in order. Each node's state must have the
    * same hash.
@@ -57,8 +59,13 @@ export class SimInvariantMonitor {
     return this.#checker.commitIndex;
   }
 
+  isCommitted(id: LogEntryId): boolean {
+    return this.#checker.isCommitted(id);
+  }
+
   sent(message: RaftMessage): void {
     this.#checker.sent(message);
+    this.membership.sent(message);
     const isVote = message.type === 'vote-reply' && !message.preVote && message.granted;
     if (isVote) this.#votes.set(message.from, { term: message.term, candidate: message.to });
     if (message.type === 'append-reply' && message.matched !== null)
@@ -102,13 +109,13 @@ export class SimInvariantMonitor {
   }
 
   /** Checks the invariants on a simulated node after each turn of its event loop. */
-  observe(node: SimNode): void {
+  observe(node: SimNode, status: RaftStatus): void {
     const { id, replica } = node;
     if (replica === null) return;
-    const status = replica.coreStatus();
     this.leases.observe(node, replica, status.term);
     const entries = (from: LogIndex, limit: number) => replica.entries(from, limit);
     this.#checker.observe({ status, entries });
+    this.membership.observe(status, replica);
     for (let next = asLogIndex(this.model.index + 1); next <= status.commitIndex; next = logIndexAfter(next)) {
       const [entry] = replica.entries(next, 1);
       assert(entry !== undefined, 'a committed entry is in the log', () => ({ id, index: next }));

@@ -64,6 +64,10 @@ export interface SimOptions {
   readonly logTailUnits: number;
   readonly faults: number;
   readonly faultKinds: readonly SimFaultKind[];
+  /** Whether further faults wait for windows (faults/aimed-faults.ts). */
+  readonly aimsFaults: boolean;
+  /** Quota of each node until the faults are healed. */
+  readonly quotaBytes: number | null;
   readonly firstStart: SimClusterFirstStartPlan;
   readonly memberChanges: number;
   readonly lostDisks: SimDiskLossExtent;
@@ -127,7 +131,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
   const seconds = overrides.seconds ?? SECONDS;
   const leases = drawLeases(seed);
   const nodes = overrides.nodes ?? drawFewNodes(seed) ?? pick([3, 3, 4, 5, 5, 6, 7]);
-  const usual: SimOptions = {
+  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes'> = {
     seed,
     nodes,
     seconds,
@@ -172,7 +176,19 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return fitLogToClients(randomizeSimSmallLimits(randomizeSimSessionSharing(usual, seed), seed));
+  return fitLogToClients(randomizeSimSmallLimits(randomizeSimSessionSharing({ ...usual, ...drawAims(usual) }, seed), seed));
+}
+
+/** The quota is about the usual size of the data, so that puts and deletes cross it again and again. */
+function drawAims({
+  seed,
+  keys,
+  valueUnits,
+  memberChanges,
+}: Pick<SimOptions, 'seed' | 'keys' | 'valueUnits' | 'memberChanges'>): Pick<SimOptions, 'aimsFaults' | 'quotaBytes'> {
+  const random = createSeededRandom(seed).fork('aims');
+  const quotaBytes = random.next() < 0.1 ? Math.ceil(keys * (128 + valueUnits / 2) * (0.5 + random.next() / 2)) : null;
+  return { quotaBytes, aimsFaults: random.next() < (memberChanges > 0 || quotaBytes !== null ? 0.9 : 0.5) };
 }
 
 const MANY_CLIENTS = 32;
@@ -360,6 +376,8 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
       `every ${options.snapshotEntries} entries or ${options.snapshotUnits} characters; ${options.logTail} entries or ${options.logTailUnits} characters kept behind them`,
     ],
     ['faults', `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`],
+    ['aimed faults', options.aimsFaults ? 'yes' : 'no'],
+    ['quota', options.quotaBytes === null ? 'none' : `${options.quotaBytes} bytes`],
     ['first start', firstStartWords(options.firstStart)],
     ['lost disks', options.lostDisks === 'none' ? 'none' : `of a ${options.lostDisks}`],
     ['member changes', String(options.memberChanges)],

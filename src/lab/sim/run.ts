@@ -3,12 +3,11 @@
  * equal.
  */
 import { assert } from '../../base/assert.ts';
-import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/check.ts';
-import type { RaftMessage, RaftRole } from '../../store/raft/messages.ts';
+import type { RaftMessage } from '../../store/raft/messages.ts';
 import type { InjectedSimClientBugs } from './clients/client-attempt.ts';
 import {
   convertSimOperationsForChecker,
@@ -21,6 +20,7 @@ import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
 import { SimFaultInjector } from './faults/injector.ts';
 import { generateSimFaultSchedule } from './faults/nemesis.ts';
+import type { WindowCounts } from './faults/windows.ts';
 import { SimCluster } from './machine/cluster.ts';
 import type { SimNode } from './machine/node.ts';
 import type { SimOptions } from './options.ts';
@@ -58,6 +58,7 @@ export interface SimStatistics {
   readonly steps: number;
   readonly virtualMs: number;
   readonly faults: Readonly<Partial<Record<SimFaultKind, number>>>;
+  readonly windows: WindowCounts;
   readonly operations: SimOperationOutcomeCounts;
   readonly committed: number;
   readonly elections: number;
@@ -138,10 +139,16 @@ class Simulation {
       ...memberLimits,
       ...(leases === null ? {} : { leaseMs: leases.leaseMs }),
     };
-    const onRole = (id: NodeId, role: RaftRole): void => this.#injector.began(id, role);
-    const onTurn = (node: SimNode): void => this.#injector.turned(node);
     const parts = { random, nodes, differences: options.differences, latencyMs, syncMs, segmentBytes, snapshotPolicy, knobs };
-    const cluster = new SimCluster({ ...parts, note, onDown, onRole, onTurn });
+    const cluster = new SimCluster({
+      ...parts,
+      quotaBytes: options.quotaBytes,
+      note,
+      onDown,
+      onRole: (id, role) => this.#injector.began(id, role),
+      onTurn: (node, status) => this.#injector.turned(node, status),
+      onDiskStep: (node, step) => this.#injector.diskStepped(node, step),
+    });
     this.#cluster = cluster;
     this.#trace = new SimTrace(() => cluster.queue.now, setting.onTrace ?? null);
     this.#injector = new SimFaultInjector({ cluster, random: random.fork('injector'), note });
@@ -202,6 +209,7 @@ class Simulation {
     if (this.#setting.options.lastCrash) this.#crashLeader();
     const quietAt = this.#cluster.queue.now;
     this.#until('healed nodes become equal', () => this.#cluster.areEqual());
+    this.#until('a healed cluster completes its change of members', () => this.#cluster.isSettled && this.#cluster.areEqual());
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
     this.#waitForLeases();
   }
@@ -344,6 +352,7 @@ class Simulation {
       steps: this.#trace.steps,
       virtualMs: this.#cluster.queue.now,
       faults: Object.fromEntries(this.#injector.counts),
+      windows: this.#injector.windows,
       operations: this.#workload.counts(),
       committed: this.#cluster.referee.commitIndex,
       elections: this.#cluster.elections,

@@ -216,6 +216,12 @@ export class KvReplica {
     this.#accept({ type: 'transfer-leadership', to });
   }
 
+  /** Takes a snapshot as soon as possible, however little the log has grown. */
+  requestSnapshot(): void {
+    this.#snapshotter.request();
+    this.#turns.schedule();
+  }
+
   campaign(): void {
     this.#accept({ type: 'campaign' });
   }

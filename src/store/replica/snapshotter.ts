@@ -102,6 +102,7 @@ export class SnapshotManager {
   /** States of snapshots received from a leader, until the Raft core installs or drops them. */
   readonly #received = new Map<LogIndex, KvStateMachine>();
   readonly #toSend: SnapshotPieceToSend[] = [];
+  #isRequested = false;
   #stopped = false;
 
   constructor(parts: SnapshotManagerOptions) {
@@ -113,6 +114,10 @@ export class SnapshotManager {
   stop(): void {
     this.#stopped = true;
     this.#taking?.();
+  }
+
+  request(): void {
+    this.#isRequested = true;
   }
 
   applied({ data }: LogEntry): void {
@@ -138,6 +143,7 @@ export class SnapshotManager {
       if (error !== null) onTrouble(error);
       else if (snapshot !== null) this.#taken(snapshot, bytesBefore);
     });
+    this.#isRequested = false;
     this.#triedAt = appliedIndex;
     if (!isOver) this.#taking = cancel;
   }
@@ -207,6 +213,7 @@ export class SnapshotManager {
   #isDue(appliedIndex: LogIndex, patience: number): boolean {
     const { entries, logBytes, share } = this.#policy;
     const grown = appliedIndex - this.#triedAt;
+    if (this.#isRequested) return grown > 0;
     const part = patience * (this.#triedAt === 0 ? this.#policy.first : 1);
     const isLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
     return isLong && this.#bytesSince >= patience * share * (this.#parts.store.newest?.sizeBytes ?? 0);

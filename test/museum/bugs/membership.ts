@@ -1,9 +1,33 @@
 /** Mistakes in changes of the members (docs/decisions/0012-membership.md). */
 import type { Bug } from '../bug.ts';
 
-const CHANGES = 'store/raft/members/membership-change.test.ts';
-
 export const MEMBERSHIP_BUGS: readonly Bug[] = [
+  {
+    name: 'commit-by-new-voters-alone',
+    title: 'In a joint configuration, the new voters alone commit an entry',
+    source: 'Raft §6',
+    edits: [
+      {
+        file: 'store/raft/quorum.ts',
+        find: 'asLogIndex(highestQuorumValue(configuration, match))',
+        replace: 'asLogIndex(majorityValue(configuration.voters, match))',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /new voters commits/, seed: null },
+  },
+  {
+    name: 'elected-by-new-voters-alone',
+    title: 'In a joint configuration, the new voters alone elect a leader',
+    source: 'Raft §6',
+    edits: [
+      {
+        file: 'store/raft/quorum.ts',
+        find: 'if (configuration.outgoing.length === 0) return incoming;',
+        replace: 'if (configuration.outgoing.length >= 0) return incoming;',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /new voters elects/, seed: null },
+  },
   {
     name: 'change-before-own-commit',
     title: 'A new leader changes the members before an entry of its own term is committed',
@@ -15,7 +39,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'return log.termAt(commitIndex) !== null || term > 0;',
       },
     ],
-    caught: { by: 'test', file: CHANGES, name: 'a change of the members > waits for the first commit of a leader' },
+    caught: { by: 'simulation', breaks: /commits in its own term/, seed: null },
   },
   {
     name: 'two-changes-at-once',
@@ -28,7 +52,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (this.#isUnderWay && this.#state.now < 0)',
       },
     ],
-    caught: { by: 'test', file: CHANGES, name: 'a change of the members > is one at a time' },
+    caught: { by: 'simulation', breaks: /one step at a time/, seed: null },
   },
   {
     name: 'configuration-not-rolled-back',
@@ -41,11 +65,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: {
-      by: 'test',
-      file: 'store/raft/log/membership.test.ts',
-      name: 'membership > is the newest configuration in the log',
-    },
+    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: null },
   },
   {
     name: 'joint-left-half-done',
@@ -59,7 +79,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
           'if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;\n    if (this.#state.log.termAt(membership.since) !== this.#state.term) return false;',
       },
     ],
-    caught: { by: 'test', file: CHANGES, name: 'a change of the members > is completed by the next leader' },
+    caught: { by: 'simulation', breaks: /completes its change/, seed: null },
   },
   {
     name: 'removed-leader-stays',
@@ -72,7 +92,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (!current.voters.includes(id)) return false;',
       },
     ],
-    caught: { by: 'test', file: CHANGES, name: 'a change of the members > removes a leader that no other node takes over from' },
+    caught: { by: 'simulation', breaks: /completes its change/, seed: null },
   },
   {
     name: 'leaving-voter-never-stands',
@@ -85,11 +105,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'this.isVoter;',
       },
     ],
-    caught: {
-      by: 'test',
-      file: 'store/raft/members/member-storms.test.ts',
-      name: 'members that change in any weather > lose no committed entry',
-    },
+    caught: { by: 'simulation', breaks: /makes progress/, seed: null },
   },
   {
     name: 'former-member-returns',
@@ -102,7 +118,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (current.removed?.includes(id) === null)',
       },
     ],
-    caught: { by: 'test', file: CHANGES, name: 'a change of the members > is refused where it makes no sense' },
+    caught: { by: 'simulation', breaks: /name of a former member/, seed: null },
   },
   {
     name: 'repairing-voter-takes-any-log',
@@ -115,10 +131,6 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'return this.#newestLog !== null && last.index >= 0;',
       },
     ],
-    caught: {
-      by: 'test',
-      file: 'store/raft/empty-disk-storms.test.ts',
-      name: 'Nodes that come back with an empty disk > cost 3 nodes',
-    },
+    caught: { by: 'simulation', breaks: /holds everything committed/, seed: null },
   },
 ];

@@ -7,6 +7,7 @@ import type { SimFaultRandomizer } from './kinds/draw.ts';
 import { SIM_ELECTION_DISTURBANCE_FAULTS, SIM_ELECTION_FAULTS } from './kinds/leadership.ts';
 import { SIM_LINK_FAULTS } from './kinds/link.ts';
 import { SIM_MEMBER_FAULTS } from './kinds/members.ts';
+import type { Window } from './windows.ts';
 
 const SIM_FAULTS = {
   ...SIM_PROCESS_FAULTS,
@@ -26,8 +27,8 @@ export type SimFaultAction = {
   [Kind in SimFaultKind]: { readonly kind: Kind } & OptionsOf<(typeof SIM_FAULTS)[Kind]>;
 }[SimFaultKind];
 
-/** A simulated fault and the virtual time in milliseconds at which it begins. */
-export type ScheduledSimFault = SimFaultAction & { readonly atMs: number };
+/** A simulated fault and the virtual time in milliseconds at which it begins, or from which it waits for the window `when`. */
+export type ScheduledSimFault = SimFaultAction & { readonly atMs: number; readonly when?: Window };
 
 /** The same descriptors as `SIM_FAULTS`, typed for kinds of simulated faults that are known at run time only. */
 const DESCRIPTORS: Readonly<Record<SimFaultKind, AnySimFaultDescriptor>> = SIM_FAULTS;
@@ -41,7 +42,7 @@ export const SIM_FAULT_KINDS = Object.keys(SIM_FAULTS) as readonly SimFaultKind[
 
 /**
  * Kinds of simulated faults of which each seed draws some. Schedules of their own add the other kinds (new-disks.ts,
- * file-errors.ts, member-changes.ts).
+ * file-errors.ts, member-changes.ts, aimed-faults.ts).
  */
 export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.filter(
   (kind) => DESCRIPTORS[kind].draw !== undefined,

@@ -2,13 +2,15 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { LinkFault } from '../../../store/fault/plan.ts';
-import type { RaftRole } from '../../../store/raft/messages.ts';
+import type { RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
+import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 import { describeSimFault, injectSimFault, type ScheduledSimFault, type SimFaultKind } from './faults.ts';
 import type { SimFaultContext } from './kinds/descriptor.ts';
 import { SimLeaderChurnInjector } from './leader-churn.ts';
 import { SimMemberChangeInjector } from './member-change-injector.ts';
+import { sumWindowCounts, type Window, windowOfDisk, windowsOfLeader } from './windows.ts';
 
 export interface SimFaultInjectorDependencies {
   readonly cluster: SimCluster;
@@ -22,6 +24,12 @@ export class SimFaultInjector {
   readonly #links = new Set<readonly LinkFault[]>();
   readonly #counts = new Map<SimFaultKind, number>();
   readonly #context: SimFaultContext;
+  readonly windows = sumWindowCounts([]);
+  /** The windows that each node was in after its last turn. */
+  readonly #inside = new Map<SimNode, readonly Window[]>();
+  /** Faults that wait for their window, oldest first. */
+  #armed: ScheduledSimFault[] = [];
+  #trigger: SimNode | null = null;
   #healed = false;
 
   constructor(parts: SimFaultInjectorDependencies) {
@@ -32,7 +40,10 @@ export class SimFaultInjector {
       note,
       leaderChurn: new SimLeaderChurnInjector(cluster, random),
       memberChanges: new SimMemberChangeInjector(cluster, note),
-      find: (target) => (target === 'leader' ? cluster.leader() : (cluster.nodes.get(target) ?? null)),
+      find: (target) => {
+        if (target === 'trigger') return this.#trigger;
+        return target === 'leader' ? cluster.leader() : (cluster.nodes.get(target) ?? null);
+      },
       later: (delayMs, run) => this.#later(delayMs, run),
       disturbLinks: (faults, forMs) => this.#disturbLinks(faults, forMs),
     };
@@ -44,21 +55,24 @@ export class SimFaultInjector {
   }
 
   schedule(faults: readonly ScheduledSimFault[]): void {
-    for (const fault of faults) this.#parts.cluster.queue.after(fault.atMs, () => this.#healed || this.#inject(fault));
+    for (const fault of faults)
+      this.#later(fault.atMs, () => (fault.when === undefined ? this.#inject(fault) : this.#armed.push(fault)));
   }
 
   /**
-   * Ends all simulated faults: messages arrive, disks work, clocks run at the same rate, and stopped nodes start. Flipped bits
-   * stay.
+   * Ends all simulated faults: messages arrive, disks work, quotas are lifted, clocks run at the same rate, and stopped nodes start.
+   * Flipped bits stay.
    */
   heal(): void {
     this.#healed = true;
     this.#parts.note('sim', 'heal');
+    this.#armed = [];
     this.#links.clear();
     this.#applyLinks();
     this.#context.leaderChurn.heal();
     this.#context.memberChanges.heal();
     this.#parts.cluster.network.echo = null;
+    this.#parts.cluster.network.losesHandovers = false;
     for (const node of this.#parts.cluster.nodes.values()) {
       node.disk.slow(null);
       node.disk.fill(false);
@@ -66,6 +80,7 @@ export class SimFaultInjector {
       node.disk.disarmCrash();
       node.disk.hang(false);
       node.clock.heal();
+      node.setQuota(null);
       node.resume();
       node.start();
     }
@@ -81,8 +96,39 @@ export class SimFaultInjector {
   }
 
   /** Called after each turn of a simulated node's event loop: some faults hit a leader after its first commit. */
-  turned(node: SimNode): void {
+  turned(node: SimNode, status: RaftStatus): void {
     this.#context.leaderChurn.turned(node);
+    const { id, replica } = node;
+    if (status.role !== 'leader' || replica === null) {
+      this.#inside.delete(node);
+      return;
+    }
+    const { referee } = this.#parts.cluster;
+    const hasCommitted = referee.isCommitted({ index: status.commitIndex, term: status.term });
+    const configurations = referee.membership.heldBy(id);
+    const inside = windowsOfLeader({ status, replica, configurations, hasCommitted, isQuotaFull: node.isQuotaFull });
+    for (const window of inside) if (!this.#inside.get(node)?.includes(window)) this.#entered(node, window);
+    this.#inside.set(node, inside);
+  }
+
+  diskStepped(node: SimNode, step: PendingSimDiskOperation): void {
+    const window = windowOfDisk(step);
+    if (window !== null) this.#entered(node, window);
+  }
+
+  /** Starts the faults that have waited longest for this window, before any virtual time passes. */
+  #entered(node: SimNode, window: Window): void {
+    this.windows[window].reached += 1;
+    const first = this.#armed.find(({ when }) => when === window);
+    if (first === undefined) return;
+    this.windows[window].hit += 1;
+    const due = this.#armed.filter(({ atMs, when }) => when === window && atMs === first.atMs);
+    this.#armed = this.#armed.filter((fault) => !due.includes(fault));
+    this.#later(0, () => {
+      this.#parts.note(node.id, `enters the window ${window}`);
+      this.#trigger = node;
+      for (const fault of due) this.#inject(fault);
+    });
   }
 
   /** Restarts the process of a simulated node that stopped by itself, as a supervisor would. */

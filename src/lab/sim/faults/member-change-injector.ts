@@ -21,6 +21,7 @@ export class SimMemberChangeInjector {
   /** Requests that a simulated leader has not answered, with the process that received each. */
   readonly #unanswered = new Set<{ readonly node: SimNode; readonly life: number }>();
   #isHealed = false;
+  #removed: NodeId | null = null;
 
   constructor(cluster: SimCluster, note: (who: string, what: string) => void) {
     this.#cluster = cluster;
@@ -48,6 +49,18 @@ export class SimMemberChangeInjector {
     this.#change(node, (id) => ({ type: 'remove', id }));
   }
 
+  promote(id: NodeId, isForced: boolean): void {
+    this.#ask(() => ({ type: 'promote', id }), MAX_ATTEMPTS, isForced);
+  }
+
+  reuseName(): void {
+    this.#ask(
+      () =>
+        this.#removed === null ? null : { type: 'add', id: this.#removed, url: `ws://${this.#removed}`, staysLearner: false },
+      MAX_ATTEMPTS,
+    );
+  }
+
   /** Gives a member of the simulated cluster another address. */
   update(node: NodeId | 'leader'): void {
     this.#change(node, (id) => ({ type: 'update', id, url: `ws://${id}/moved` }));
@@ -65,12 +78,12 @@ export class SimMemberChangeInjector {
     }, MAX_ATTEMPTS);
   }
 
-  #ask(changeOf: () => MembershipChange | null, attempts: number): void {
+  #ask(changeOf: () => MembershipChange | null, attempts: number, isForced = false): void {
     if (this.#isHealed) return;
     const leader = this.#cluster.leader();
     const change = changeOf();
     const again = (): void => {
-      if (attempts > 1) this.#cluster.queue.after(ASK_AGAIN_MS, () => this.#ask(changeOf, attempts - 1));
+      if (attempts > 1) this.#cluster.queue.after(ASK_AGAIN_MS, () => this.#ask(changeOf, attempts - 1, isForced));
     };
     if (leader === null || change === null || leader.state !== 'up') {
       again();
@@ -81,10 +94,11 @@ export class SimMemberChangeInjector {
     leader.enter(leader.life, () =>
       leader.replica?.members.change({
         change,
-        isForced: false,
+        isForced,
         deadline: asMillis(leader.clock.now() + PATIENCE_MS),
         done: (outcome) => {
           this.#unanswered.delete(request);
+          if (outcome.ok && change.type === 'remove') this.#removed = change.id;
           const word = outcome.ok ? 'done' : (outcome.refusal?.reason ?? outcome.error);
           this.#note('operator', `${change.type} ${change.id}: ${word}`);
           const isOpen = !outcome.ok && (outcome.refusal === null || outcome.refusal.reason === 'change-under-way');

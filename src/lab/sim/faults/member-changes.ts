@@ -26,6 +26,10 @@ export function generateSimMemberChangeFaults(
   const present = [...members];
   const anyone = (): NodeId | undefined => present[random.integer(0, present.length)];
   const times = Array.from({ length: count }, () => random.integer(fromMs, endMs)).toSorted((a, b) => a - b);
+  // Some clusters shrink to their last voter, one leader after the other: with two voters left, each is needed.
+  if (members.length <= 4 && random.fork('shrinks').next() < 0.3)
+    return members.map(() => ({ kind: 'remove-member', node: 'leader', atMs: random.integer(fromMs, (fromMs + endMs) >> 1) }));
+  const later = random.fork('later');
   let named = members.length;
   return times.flatMap((atMs): readonly ScheduledSimFault[] => {
     const pick = random.next();
@@ -34,11 +38,14 @@ export function generateSimMemberChangeFaults(
     if (pick < 0.5 && node !== undefined && present.length > 1) {
       const leaves = random.next() < 0.4 ? 'leader' : node;
       if (leaves !== 'leader') present.splice(present.indexOf(leaves), 1);
-      return [{ kind: 'remove-member', node: leaves, atMs }];
+      const removal: ScheduledSimFault = { kind: 'remove-member', node: leaves, atMs };
+      return later.next() < 0.5 ? [removal] : [removal, { kind: 'reuse-name', atMs: later.integer(atMs, endMs) }];
     }
     named += 1;
     const added = asNodeId(`n${named}`);
     present.push(added);
-    return [{ kind: 'add-member', node: added, staysLearner: random.next() < 0.15, atMs }];
+    const addition: ScheduledSimFault = { kind: 'add-member', node: added, staysLearner: random.next() < 0.15, atMs };
+    if (later.next() < 0.5) return [addition];
+    return [addition, { kind: 'promote-member', node: added, isForced: later.next() < 0.3, atMs: later.integer(atMs, endMs) }];
   });
 }

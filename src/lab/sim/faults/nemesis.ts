@@ -2,6 +2,7 @@
 import type { RandomSource } from '../../../base/random.ts';
 import { createSimNodeIds } from '../machine/node-settings.ts';
 import type { SimOptions } from '../options.ts';
+import { drawAimedFaults } from './aimed-faults.ts';
 import { generateRandomSimFault, type ScheduledSimFault } from './faults.ts';
 import { generateSimFileErrorFaults } from './file-errors.ts';
 import { SimFaultRandomizer } from './kinds/draw.ts';
@@ -39,5 +40,5 @@ export function generateSimFaultSchedule(options: SimOptions, random: RandomSour
   const between = { fromMs: QUIET_MS, endMs };
   faults.push(...generateSimMemberChangeFaults(options.memberChanges, random.fork('members'), members.all, between));
   const all = options.leases === null ? faults : scheduleSimIsolationsOfSlowLeader(faults, options.differences, options.seconds);
-  return all.toSorted((a, b) => a.atMs - b.atMs);
+  return [...all, ...drawAimedFaults(options, draw, endMs)].toSorted((a, b) => a.atMs - b.atMs);
 }

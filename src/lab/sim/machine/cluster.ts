@@ -2,10 +2,11 @@
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
-import type { RaftEvent, RaftMessage, RaftRole } from '../../../store/raft/messages.ts';
+import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { RaftTransport } from '../../../store/replica/ports.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
+import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource, SimPeerHandshakes } from '../faults/differences.ts';
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
@@ -27,6 +28,7 @@ export interface SimClusterOptions {
    * false.
    */
   readonly valuesRepeat?: boolean;
+  readonly quotaBytes?: number | null;
   readonly knobs?: SimReplicaSettings;
   /** Configuration differences between simulated nodes. Absent: all nodes are configured alike. */
   readonly differences?: SimNodeConfigDifferences;
@@ -37,7 +39,8 @@ export interface SimClusterOptions {
   readonly onEvent?: (id: NodeId, event: RaftEvent) => void;
   readonly onRole?: (id: NodeId, role: RaftRole) => void;
   /** Called after each turn of a simulated node's event loop, once the node has passed all checks. */
-  readonly onTurn?: (node: SimNode) => void;
+  readonly onTurn?: (node: SimNode, status: RaftStatus) => void;
+  readonly onDiskStep?: (node: SimNode, step: PendingSimDiskOperation) => void;
   /** Called when the process of a simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
   readonly onDown?: (node: SimNode, byItself: boolean) => void;
 }
@@ -113,7 +116,8 @@ export class SimCluster {
 
   /** Whether the simulated cluster has a leader and no member change in progress. */
   get isSettled(): boolean {
-    return this.leader()?.replica?.coreStatus().configuration.outgoing.length === 0;
+    const status = this.leader()?.replica?.coreStatus();
+    return status?.configuration.outgoing.length === 0 && status.configuration.voters.includes(status.id);
   }
 
   /** The members of the simulated cluster that may vote: all that are not learners. */
@@ -301,7 +305,7 @@ export class SimCluster {
   }
 
   #createNode(id: NodeId): SimNode {
-    const { random, syncMs, segmentBytes, snapshotPolicy = {}, knobs, note, onEvent, onRole, onTurn } = this.#parts;
+    const { random, syncMs, segmentBytes, snapshotPolicy = {}, knobs, note, onEvent, onRole } = this.#parts;
     const { transport } = this.network;
     const watched: RaftTransport = {
       send: (message) => {
@@ -319,16 +323,15 @@ export class SimCluster {
       snapshotPolicy,
       network: watched,
       knobs: knobs ?? {},
+      quotaBytes: this.#parts.quotaBytes ?? null,
       onRecovered: (_, recovered) => {
         this.referee.restarted(id, recovered);
         if (recovered.damage === null) return;
         this.#repairs.begun += 1;
         note(id, `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`);
       },
-      onTurn: (node) => {
-        this.referee.observe(node);
-        onTurn?.(node);
-      },
+      onTurn: (node) => this.#onTurn(node),
+      onDiskStep: (node, step) => this.#parts.onDiskStep?.(node, step),
       onEvent: (_, event) => {
         onEvent?.(id, event);
         if (event.type === 'repair' && event.state === 'done') {
@@ -347,6 +350,13 @@ export class SimCluster {
       onTrouble: (_, error) => note(id, `snapshot failed: ${error.message}`),
       onDown: (node, why, byItself) => this.#onDown(node, why, byItself),
     });
+  }
+
+  #onTurn(node: SimNode): void {
+    const status = node.replica?.coreStatus();
+    if (status === undefined) return;
+    this.referee.observe(node, status);
+    this.#parts.onTurn?.(node, status);
   }
 
   #onDown(node: SimNode, why: string, byItself: boolean): void {

@@ -23,6 +23,7 @@ export interface SimDiskOptions {
   readonly enter: (run: () => void) => void;
   /** Called when an operation of the simulated disk reaches the armed crash point. The process must end before that operation. */
   readonly onCrashPoint: () => void;
+  readonly onStep?: (step: PendingSimDiskOperation) => void;
 }
 
 export class SimDisk {
@@ -161,6 +162,7 @@ export class SimDisk {
       }
       point.left -= 1;
     }
+    this.#parts.onStep?.(step);
     memory.carryOut(step);
   }
 

@@ -35,6 +35,7 @@ export class SimNetwork {
   readonly #severed = new Map<string, number>();
   /** Probability and delay with which the simulated network delivers second copies of messages; null: none. */
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
+  losesHandovers = false;
   sent = 0;
 
   constructor(parts: SimNetworkDependencies) {
@@ -47,6 +48,7 @@ export class SimNetwork {
    */
   readonly transport: RaftTransport = {
     send: (message) => {
+      if (this.losesHandovers && message.type === 'timeout-now') return;
       const { from, to } = message;
       const { method, params } = encodeRaftMessage(message);
       const text = this.sent % TEXT_EVERY === 0 ? JSON.stringify(params) : null;

@@ -6,11 +6,13 @@ import type { RandomSource } from '../../../base/random.ts';
 import { FaultyRaftTransport } from '../../../store/fault/faulty-transport.ts';
 import { LinkFaultApplier } from '../../../store/fault/link-filter.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import { StorageGrowthGuard } from '../../../store/replica/growth-guard.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { ReplicaOptions } from '../../../store/replica/options.ts';
 import type { CancelFunction, RaftTransport, RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
 import { KvReplica } from '../../../store/replica/replica.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
+import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore, type RaftLogStoreOptions } from '../../../store/storage/open-log-store.ts';
 import { StorageError } from '../../../store/storage/storage-error.ts';
 import type { SimReplicaResourceLimits } from '../faults/small-limits.ts';
@@ -33,10 +35,12 @@ export interface SimNodeOptions {
   readonly segmentBytes: number;
   readonly snapshotPolicy: Partial<SnapshotPolicy>;
   readonly network: RaftTransport;
+  readonly quotaBytes: number | null;
   readonly knobs: SimReplicaSettings;
   readonly onRecovered: (id: NodeId, recovered: RecoveredNodeState) => void;
   /** Called after each turn of the simulated node's event loop. */
   readonly onTurn: (node: SimNode) => void;
+  readonly onDiskStep: (node: SimNode, step: PendingSimDiskOperation) => void;
   readonly onEvent: (id: NodeId, event: RaftEvent) => void;
   /** Called when a snapshot of the simulated node failed for an acceptable reason, such as an injected disk error. */
   readonly onTrouble: (id: NodeId, error: Error) => void;
@@ -70,6 +74,7 @@ export class SimNode {
   #ledger: SimDiskDurabilityChecker;
   #isNewCluster = false;
   #life = 0;
+  #growth: StorageGrowthGuard | null = null;
   #replica: KvReplica | null = null;
   #filter: LinkFaultApplier | null = null;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
@@ -86,11 +91,13 @@ export class SimNode {
     this.#parts = parts;
     this.clock = new SimClock(queue, 1_000 + Math.floor(random.next() * 1e6));
     this.#ledger = new SimDiskDurabilityChecker(id);
+    this.setQuota(parts.quotaBytes);
     this.disk = new SimDisk({
       queue,
       random: random.fork('disk'),
       syncMs,
       enter: (run) => this.enter(this.#life, run),
+      onStep: (step) => parts.onDiskStep(this, step),
       onCrashPoint: () => this.#atCrashPoint(),
     });
   }
@@ -218,6 +225,15 @@ export class SimNode {
     this.#isNewCluster = false;
   }
 
+  get isQuotaFull(): boolean {
+    return this.#growth?.refuses(this.#replica?.machine.dataBytes ?? 0) === true;
+  }
+
+  setQuota(quotaBytes: number | null): void {
+    const options = { id: this.id, quotaBytes, now: () => this.clock.now(), readMemory: () => [], onChange: () => {} };
+    this.#growth = quotaBytes === null ? null : new StorageGrowthGuard(options);
+  }
+
   pause(): void {
     if (this.isRunning) this.#held ??= [];
   }
@@ -254,6 +270,7 @@ export class SimNode {
       snapshots,
       snapshotPolicy,
       transport: new FaultyRaftTransport(network, this.#filter, clock),
+      refusesGrowth: (dataBytes) => this.#growth?.refuses(dataBytes) === true,
       incarnation: life,
       isNewCluster: this.#isNewCluster,
       heartbeatMs,

@@ -1,5 +1,4 @@
 /** Faults of simulated processes: crashes, power loss, pauses. */
-import type { NodeId } from '../../../../base/brand.ts';
 import { defineSimFault, defineSimNodeFault } from './descriptor.ts';
 import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
 
@@ -54,7 +53,7 @@ export const SIM_PROCESS_FAULTS = {
   }),
 
   /** Simulated fault: machines lose power. Peers see no connection close, and any part of the unsynced data is lost. */
-  'power-loss': defineSimFault<{ readonly nodes: readonly NodeId[]; readonly downMs: number }>({
+  'power-loss': defineSimFault<{ readonly nodes: readonly SimFaultTarget[]; readonly downMs: number }>({
     draw: (draw) => ({ nodes: draw.someNodes(), downMs: draw.ms(50, 2_000) }),
     inject: ({ nodes: ids, downMs }, { find, later }) => {
       const nodes = ids.flatMap((id) => find(id) ?? []);

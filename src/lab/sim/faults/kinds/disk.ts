@@ -69,6 +69,8 @@ export const SIM_DISK_FAULTS = {
     },
   }),
 
+  snapshot: defineSimNodeFault<SimDiskFaultOptions>({ inject: ({ replica }) => replica?.requestSnapshot() }),
+
   'sync-error': defineWriteError('sync'),
   'write-error': defineWriteError('write'),
 

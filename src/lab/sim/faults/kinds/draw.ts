@@ -2,8 +2,8 @@
 import type { NodeId } from '../../../../base/brand.ts';
 import type { RandomSource } from '../../../../base/random.ts';
 
-/** The simulated node that a fault hits: a node by its id, or the node that leads when the fault begins. */
-export type SimFaultTarget = NodeId | 'leader';
+/** The simulated node that a fault hits: by its id, the leader when the fault begins, or the node that entered its window. */
+export type SimFaultTarget = NodeId | 'leader' | 'trigger';
 
 export interface SimFaultRandomizerOptions {
   readonly nodes: readonly NodeId[];
@@ -26,7 +26,7 @@ export class SimFaultRandomizer {
   }
 
   /** Draws the node that a simulated fault hits: the leader in 4 of 10 cases, otherwise any node. */
-  target(): SimFaultTarget {
+  target(): NodeId | 'leader' {
     const id = this.nodes[this.random.integer(0, this.nodes.length)];
     return id === undefined || this.random.next() < 0.4 ? 'leader' : id;
   }

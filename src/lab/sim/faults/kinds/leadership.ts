@@ -54,6 +54,16 @@ export const SIM_ELECTION_FAULTS = {
     inject: ({ id }, _, { cluster }) => cluster.leader()?.replica?.transferLeadership(id),
   }),
 
+  /** The network loses each message that tells the target of a transfer to campaign. */
+  'lost-handover': defineSimFault<{ readonly forMs: number }>({
+    inject: ({ forMs }, { cluster: { network }, later }) => {
+      network.losesHandovers = true;
+      later(forMs, () => {
+        network.losesHandovers = false;
+      });
+    },
+  }),
+
   campaign: defineSimNodeFault<{ readonly node: NodeId }>({
     draw: (draw) => {
       const { id } = draw.nodeValues();

@@ -1,5 +1,6 @@
 /** Faults of the network between simulated nodes: partitions, lost, late, repeated and reordered messages, closed connections. */
 import type { NodeId } from '../../../../base/brand.ts';
+import { majority } from '../../../../base/majority.ts';
 import type { LinkFault } from '../../../../store/fault/plan.ts';
 import {
   createLinkFault,
@@ -9,7 +10,7 @@ import {
 } from '../../../../store/fault/presets.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
 import { SIM_EXTREME_CLOCK_RATES, setSimNodeClockRate } from './clock-rate.ts';
-import { defineSimFault, type SimFaultDescriptor } from './descriptor.ts';
+import { defineSimFault, defineSimNodeFault, type SimFaultDescriptor } from './descriptor.ts';
 import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
 
 export interface SimPartitionOptions {
@@ -28,7 +29,12 @@ const definePartition = (hasBridge: boolean): SimFaultDescriptor<SimPartitionOpt
       const { forMs } = draw.linkValues();
       return draw.nodes.length < 3 ? null : { groups: draw.twoGroups(hasBridge), forMs };
     },
-    inject: ({ groups, forMs }, { disturbLinks }) => disturbLinks(createPartitionFaults(groups), forMs),
+    inject: ({ groups, forMs }, { cluster, disturbLinks }) => {
+      // Nodes that joined later are dealt out to the groups.
+      const joined = [...cluster.nodes.keys()].filter((id) => !groups.flat().includes(id));
+      const all = groups.map((group, place) => [...group, ...joined.filter((_, i) => i % groups.length === place)]);
+      disturbLinks(createPartitionFaults(all), forMs);
+    },
   });
 
 /** Defines a fault that hits each message of the simulated cluster with the same probability or delay. */
@@ -69,6 +75,26 @@ export const SIM_LINK_FAULTS = {
   partition: definePartition(false),
   /** Simulated fault: a network partition in which one node reaches both groups. */
   bridge: definePartition(true),
+
+  /**
+   * A partition that also loses the messages in transit. The node stays alone, or with a bare majority of one half of its
+   * configuration that has as few voters of the other half as possible.
+   */
+  split: defineSimNodeFault<{
+    readonly node: SimFaultTarget;
+    readonly keeps: 'none' | 'voters' | 'outgoing';
+    readonly forMs: number;
+  }>({
+    inject: (node, { keeps, forMs }, { cluster, disturbLinks }) => {
+      const { voters = [], outgoing = [] } = node.replica?.coreStatus().configuration ?? {};
+      const half = { none: [], voters, outgoing }[keeps];
+      const rank = (id: NodeId): number => (id === node.id ? -1 : Number(voters.includes(id) && outgoing.includes(id)));
+      const near = [node.id, ...half.toSorted((a, b) => rank(a) - rank(b)).slice(0, majority(half.length))];
+      const far = [...cluster.nodes.keys()].filter((id) => !near.includes(id));
+      for (const a of near) for (const b of far) cluster.network.reset(a, b);
+      disturbLinks(createPartitionFaults([near, far]), forMs);
+    },
+  }),
 
   /** Simulated fault: the network drops all messages that a node sends, or all that it receives. */
   'one-way': defineSimFault<{ readonly node: SimFaultTarget; readonly direction: 'out' | 'in'; readonly forMs: number }>({

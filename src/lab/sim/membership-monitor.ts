@@ -1,0 +1,139 @@
+/**
+ * Checks the rules of joint consensus (docs/decisions/0012-membership.md) from the logs and messages of simulated nodes. A broken
+ * rule loses data only after several more faults, so the rule itself is checked. Majorities are counted without raft/quorum.ts.
+ */
+import { assert } from '../../base/assert.ts';
+import { asLogIndex, type NodeId } from '../../base/brand.ts';
+import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
+import type { LogEntry, LogEntryId, MembershipConfiguration } from '../../store/raft/stored-state.ts';
+import type { KvReplica } from '../../store/replica/replica.ts';
+
+export interface ConfigEntry extends LogEntryId {
+  readonly configuration: MembershipConfiguration;
+}
+
+type Log = Pick<KvReplica, 'entries'>;
+
+interface TermRecord {
+  /** Last index of this term that was searched for configurations. */
+  readIndex: number;
+  readonly acknowledged: Map<NodeId, number>;
+  readonly votes: Set<string>;
+  /** Status of the term's leader after its previous turn. */
+  leader: RaftStatus | null;
+}
+
+export class MembershipMonitor {
+  readonly #isCommitted: (id: LogEntryId) => boolean;
+  readonly #terms: TermRecord[] = [];
+  /** The configurations of all logs, in the order in which leaders appended them. */
+  readonly #entries: ConfigEntry[] = [];
+  readonly #held = new Map<NodeId, readonly ConfigEntry[]>();
+
+  constructor(isCommitted: (id: LogEntryId) => boolean) {
+    this.#isCommitted = isCommitted;
+  }
+
+  /** The configurations in a node's snapshot and log after its last turn, oldest first. */
+  heldBy(id: NodeId): readonly ConfigEntry[] {
+    return this.#held.get(id) ?? [];
+  }
+
+  sent(message: RaftMessage): void {
+    const { from, term, to } = message;
+    if (message.type === 'vote-reply' && message.granted && !message.preVote) this.#of(term).votes.add(`${from}>${to}`);
+    if (message.type !== 'append-reply' || message.matched === null) return;
+    const { acknowledged } = this.#of(term);
+    acknowledged.set(from, Math.max(acknowledged.get(from) ?? 0, message.matched));
+  }
+
+  observe(status: RaftStatus, log: Log): void {
+    if (status.role === 'leader') this.#checkJointQuorums(status);
+    for (const entry of this.#newEntries(status, log)) if (entry.kind === 'config') this.#appended(entry, status, log);
+    if (this.#entries.length === 0) return;
+    const { id, configuration } = status;
+    const held = this.#find(status, log);
+    this.#held.set(id, held);
+    const newest = held.at(-1);
+    const isNewest = newest === undefined || rolesOf(newest.configuration) === rolesOf(configuration);
+    assert(isNewest, 'a node uses the newest configuration in its log', () => ({ id, configuration, newest }));
+  }
+
+  #checkJointQuorums(status: RaftStatus): void {
+    const { id, term, commitIndex, durableIndex } = status;
+    const record = this.#of(term);
+    const before = record.leader;
+    record.leader = status;
+    // In a turn, a leader counts acknowledgements before it appends a configuration.
+    const { configuration } = before ?? status;
+    const detail = (): unknown => ({ id, term, commitIndex, configuration });
+    if (configuration.outgoing.length === 0) return;
+    if (before === null) {
+      const hasVoted = (voter: NodeId): boolean => voter === id || record.votes.has(`${voter}>${id}`);
+      assert(hasQuorum(configuration, hasVoted), 'a majority of the old and of the new voters elects a leader', detail);
+    } else if (commitIndex > before.commitIndex) {
+      const hasStored = (voter: NodeId): boolean =>
+        (voter === id ? durableIndex : (record.acknowledged.get(voter) ?? 0)) >= commitIndex;
+      assert(hasQuorum(configuration, hasStored), 'a majority of the old and of the new voters commits an entry', detail);
+    }
+  }
+
+  /** Entries that no node had before, so this one has appended them as leader. */
+  #newEntries({ compactedIndex, lastIndex, lastTerm }: RaftStatus, log: Log): readonly LogEntry[] {
+    const record = this.#of(lastTerm);
+    const entries: LogEntry[] = [];
+    for (let index: number = lastIndex; index > Math.max(record.readIndex, compactedIndex); index -= 1) {
+      const [entry] = log.entries(asLogIndex(index), 1);
+      if (entry?.term !== lastTerm) break;
+      entries.unshift(entry);
+    }
+    record.readIndex = Math.max(record.readIndex, lastIndex);
+    return entries;
+  }
+
+  #appended({ data, index, term }: LogEntry, status: RaftStatus, log: Log): void {
+    const { id, commitIndex } = status;
+    const configuration: MembershipConfiguration = JSON.parse(data);
+    const held = this.#find(status, log);
+    const previous = held.at(-1);
+    this.#entries.push({ index, term, configuration });
+    const detail = (): unknown => ({ id, index, term, commitIndex, configuration, previous });
+    assert(
+      this.#isCommitted({ index: commitIndex, term }),
+      'a leader commits in its own term before it changes the members',
+      detail,
+    );
+    if (previous === undefined) return;
+    const { outgoing, voters } = previous.configuration;
+    // Voters change only on entering a joint configuration, which keeps the former ones as its other half.
+    const kept = outgoing.length === 0 && configuration.outgoing.length > 0 ? configuration.outgoing : configuration.voters;
+    assert(previous.index <= commitIndex && kept.join() === voters.join(), 'members change one step at a time', detail);
+    const added = membersOf(configuration).filter((member) => !membersOf(previous.configuration).includes(member));
+    const isReused = held.some((entry) => membersOf(entry.configuration).some((member) => added.includes(member)));
+    assert(!isReused, 'the name of a former member is not used again', detail);
+  }
+
+  #find({ compactedIndex, lastIndex }: RaftStatus, log: Log): readonly ConfigEntry[] {
+    return this.#entries.filter((entry) => {
+      if (entry.index <= compactedIndex) return this.#isCommitted(entry);
+      return entry.index <= lastIndex && log.entries(entry.index, 1)[0]?.term === entry.term;
+    });
+  }
+
+  #of(term: number): TermRecord {
+    this.#terms[term] ??= { readIndex: 0, acknowledged: new Map(), votes: new Set(), leader: null };
+    return this.#terms[term];
+  }
+}
+
+function hasQuorum({ outgoing, voters }: MembershipConfiguration, agrees: (voter: NodeId) => boolean): boolean {
+  return [voters, outgoing].every((half) => 2 * half.filter(agrees).length > half.length);
+}
+
+const membersOf = ({ learners, outgoing, voters }: MembershipConfiguration): readonly NodeId[] => [
+  ...voters,
+  ...outgoing,
+  ...learners,
+];
+
+const rolesOf = ({ learners, outgoing, voters }: MembershipConfiguration): string => `${voters} / ${outgoing} / ${learners}`;
