@@ -407,3 +407,47 @@ describe('a compaction', () => {
     expect(machine.getAt('k', asRevision(5_002))).toMatchObject({ version: 1 });
   });
 });
+
+describe('the steps of a transaction together', () => {
+  const puts = (count: number, from = 0, value = '', lease: number | null = null): TransactionOperation[] =>
+    Array.from({ length: count }, (_, i) => ({ type: 'put', key: `k${from + i}`, value, lease }));
+  const readAll: TransactionOperation = {
+    type: 'range',
+    query: { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false },
+  };
+
+  /** A store with lease 1. Returns whether a transaction's comparisons held, or why it was refused. */
+  function open(): (success: TransactionOperation[], compares?: TransactionKeyComparison[]) => unknown {
+    const machine = new KvStateMachine();
+    let index = 0;
+    const apply = (each: KvCommand): KvCommandReply =>
+      machine.apply(asLogIndex(++index), encodeKvCommand(each), asWallClockTime(0)).reply;
+    apply({ type: 'grant-lease', ttlMs: 1_000, request: null });
+    return (success, compares = []) => {
+      const reply = apply({ type: 'transaction', compares, success, failure: [], request: null });
+      return reply.type === 'refused' ? reply.reason : reply.type === 'transaction' && reply.succeeded;
+    };
+  }
+
+  it.each([
+    ['rows', 100, 0, 10],
+    ['bytes', 1, 1_000_000, 4],
+  ])('share one budget of %s', (_, keys, bytes, fitting) => {
+    const run = open();
+    run(puts(keys, 0, 'x'.repeat(bytes)));
+    expect([fitting, fitting + 1].map((reads) => run(Array(reads).fill(readAll)))).toEqual([true, 'reads-too-large']);
+  });
+
+  it('attach no more keys to a lease than its end can delete', () => {
+    const run = open();
+    for (let from = 0; from < LIMITS.changesPerRevision; from += 100) run(puts(from === 0 ? 99 : 100, from, '', 1));
+    expect([2, 1].map((count) => run(puts(count, -2, '', 1)))).toEqual(['too-many-changes', true]);
+  });
+
+  it('tell the creation of a key from its last change', () => {
+    const run = open();
+    run(puts(1));
+    run(puts(1));
+    expect(run([], [{ key: 'k0', target: 'create-revision', result: 'equal', operand: 1 }])).toBe(true);
+  });
+});

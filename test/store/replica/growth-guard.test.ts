@@ -61,3 +61,9 @@ describe('a node whose data grow', () => {
     expect(uses[0]?.usedBytes).toBeGreaterThan(10 * MIB);
   });
 });
+
+it('names the quota when the quota and the memory are both used up', () => {
+  const { guard, use } = guardWith(MIB);
+  use(0.99);
+  expect(guard.shortage(MIB)?.detail).toContain('quota');
+});

@@ -270,3 +270,36 @@ describe('whatever happens, a lease', () => {
     );
   });
 });
+
+describe('an expired lease', () => {
+  function granted(): Leader {
+    const leader = new Leader();
+    leader.leases.set(1, { ttlMs: 500 });
+    leader.keeper.setLeadership(asTerm(1));
+    leader.keeper.applied(asTerm(1), null);
+    leader.now += 500;
+    return leader;
+  }
+
+  it('is not revoked again after a client has revoked it', () => {
+    const { keeper, leases, now, revocations } = granted();
+    leases.delete(1);
+    keeper.turn(asMillis(now));
+    expect([revocations, keeper.deadline]).toEqual([[], Number.POSITIVE_INFINITY]);
+  });
+
+  it('waits after a refused revocation', () => {
+    const leader = granted();
+    const { keeper, now, revocations } = leader;
+    leader.onRevoke = () => revocations.length === 1 && revocations[0]?.done(false);
+    keeper.setLeadership(asTerm(1));
+    keeper.turn(asMillis(now));
+    expect([revocations.length, keeper.deadline]).toEqual([1, now + RETRY_MS]);
+  });
+
+  it('gets no new time from a repeated grant', () => {
+    const { keeper } = granted();
+    keeper.applied(asTerm(1), { type: 'lease', lease: 1, ttlMs: 500 });
+    expect(keeper.remainingMs(1)).toBe(0);
+  });
+});

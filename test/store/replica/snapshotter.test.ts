@@ -3,7 +3,12 @@ import { asLogIndex, asNodeId, asTerm, type LogIndex } from '../../../src/base/b
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import type { SnapshotMetadata, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 import type { SnapshotStore } from '../../../src/store/replica/ports.ts';
-import { SnapshotManager, type SnapshotPolicy, staggeredSnapshotPolicy } from '../../../src/store/replica/snapshotter.ts';
+import {
+  SnapshotManager,
+  type SnapshotPolicy,
+  staggeredSnapshotPolicy,
+  trimRecoveredLogBeforeSnapshot,
+} from '../../../src/store/replica/snapshotter.ts';
 
 const configuration = { voters: [asNodeId('n1')], outgoing: [], learners: [] };
 
@@ -92,5 +97,111 @@ describe('a member with more urgent things to do', () => {
     expect(takenAt({ entries: 20, share: 0 }, 100, 25)).toEqual([26, 46, 66, 86]);
     expect(takenAt({ entries: 1_000, logBytes: 200, share: 0 }, 45, 100)).toEqual([40]);
     expect(takenAt({ entries: 10, share: 2 }, 85, 100)).toEqual([20, 60]);
+  });
+});
+
+describe('snapshots and the log', () => {
+  const snapshot = { last: { index: 20, term: 1 } } as StoredSnapshot;
+  const machine = new KvStateMachine();
+  const error = new Error('EIO');
+
+  /** A manager whose disk operations wait until `finish` completes the oldest one. Each entry has 10 units. */
+  function manual(policy: Partial<SnapshotPolicy> = {}) {
+    const pending: { readonly name: string; readonly args: unknown[] }[] = [];
+    const later =
+      (name: string) =>
+      (...args: unknown[]) => {
+        pending.push({ name, args });
+        return () => {};
+      };
+    const out: unknown[] = [];
+    const tell = (what: unknown): number => out.push(what);
+    const log = { commitIndex: 0, durableIndex: 40, unitsAt: () => 10, snapshotHead: (): object | null => snapshot };
+    const store = {
+      newest: null,
+      write: later('write'),
+      read: later('read'),
+      receive: later('receive'),
+      retire: later('retire'),
+    };
+    const manager = new SnapshotManager({
+      store,
+      log,
+      logStore: { compact: later('compact') },
+      policy: { entries: 20, ...policy },
+      isBusy: () => false,
+      send: tell,
+      accept: tell,
+      onTrouble: tell,
+    } as never);
+    const finish = (name: string, ...result: unknown[]): unknown => {
+      const { args = [], name: oldest } = pending.shift() ?? {};
+      expect(oldest).toBe(name);
+      (args.at(-1) as (...result: unknown[]) => void)(...result);
+      return args[0];
+    };
+    return { manager, log, out, pending, finish, consider: (index: number) => manager.consider(machine, asLogIndex(index)) };
+  }
+
+  it('takes one at a time, of durable entries with a known configuration, and deletes nothing if it fails', () => {
+    const { consider, finish, log, out, pending } = manual();
+    for (const index of [41, 20, 40]) consider(index);
+    finish('write', error, null);
+    expect([out, pending]).toEqual([[error], []]);
+    consider(100);
+    log.snapshotHead = () => null;
+    consider(40);
+    expect(pending).toEqual([]);
+  });
+
+  it.each([
+    [{ tailEntries: 5 }, 15],
+    [{ tailBytes: 30 }, 17],
+  ])('keeps the tail %j in memory, and on disk what the older snapshot needs', (policy, upTo) => {
+    const { consider, finish, out } = manual(policy);
+    consider(20);
+    finish('write', null, snapshot);
+    finish('retire', null, 7);
+    expect(finish('compact', error)).toBe(7);
+    expect(out).toEqual([{ type: 'snapshot-taken', snapshot, upTo }, error]);
+  });
+
+  it('keeps a received state until the log has passed it, and the log if older snapshots cannot be retired', () => {
+    const { consider, finish, log, manager, out, pending } = manual();
+    for (const result of [[error], [null, { loaded: null, next: 3 }], [null, { loaded: { snapshot, machine } }]]) {
+      manager.receivePiece({ snapshot, data: '' } as never);
+      finish('receive', ...result);
+    }
+    consider(0);
+    expect(manager.restored(snapshot)).toBe(machine);
+    finish('retire', error, null);
+    expect([out, pending]).toMatchObject([[error, { next: 3 }, { type: 'snapshot-received' }, error], []]);
+    log.commitIndex = 20;
+    consider(20);
+    expect(manager.restored(snapshot)).toBeNull();
+  });
+
+  it('sends pieces in order, and none that is short or read after a stop', () => {
+    const { finish, manager, out, pending } = manual();
+    for (const offset of [0, 2, 4]) manager.sendPiece({ snapshot, offset, count: 2 } as never);
+    expect(pending).toHaveLength(1);
+    finish('read', null, Buffer.alloc(2));
+    finish('read', null, Buffer.alloc(1));
+    manager.stop();
+    finish('read', null, Buffer.alloc(2));
+    expect(out).toMatchObject([{ offset: 0, data: 'AAA=' }, expect.any(Error), { type: 'snapshot-unreadable' }]);
+  });
+
+  it.each([
+    [0, 20],
+    [3, 17],
+    [15, 10],
+  ])('starts with a tail of %i entries after index %i', (tailEntries, index) => {
+    const all = Array.from({ length: 21 }, (_, i) => ({ index: i, term: i }));
+    const recovered = { offset: all[10], entries: all.slice(11), snapshot: { snapshot } };
+    expect(trimRecoveredLogBeforeSnapshot(recovered as never, { tailEntries })).toEqual({
+      offset: all[index],
+      entries: all.slice(index + 1),
+    });
   });
 });

@@ -61,3 +61,45 @@ describe('membership', () => {
     fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => void parseMembershipConfiguration(text)));
   });
 });
+
+describe('the history of configurations', () => {
+  const [A, B] = [asNodeId('a'), asNodeId('b')];
+  const entries = [entry(3, JSON.stringify(configuration('a', 'b'))), entry(5, JSON.stringify(configuration('b')))];
+  const history = (): MembershipHistory => new MembershipHistory(configuration('a'), entries);
+
+  it('gives a snapshot the one in force at its index, also after a compaction', () => {
+    const membership = history();
+    expect(membership.at(asLogIndex(2))).toStrictEqual({ configuration: configuration('a') });
+    membership.compact(asLogIndex(4));
+    expect([3, 4, 5].map((index) => membership.at(asLogIndex(index)).configuredAt)).toEqual([3, 3, 5]);
+  });
+
+  it('counts a removed voter until its removal is committed', () => {
+    expect([0, 4, 5].map((commit) => history().wasVoterSince(asLogIndex(commit), A))).toEqual([true, true, false]);
+  });
+
+  it('trusts the initial one only in a founding voter that has a leader', () => {
+    expect([A, B, null].map((led) => history().isProven(asLogIndex(2), led))).toEqual([true, false, false]);
+    expect(history().isProven(asLogIndex(3), null)).toBe(true);
+    const told = history();
+    told.assume(configuration('a', 'c'), asLogIndex(7));
+    expect([told.members, told.isProven(asLogIndex(2), A)]).toEqual([['a', 'c'], false]);
+  });
+
+  it('begins at a snapshot, whatever the log has before it or loses after it', () => {
+    const membership = new MembershipHistory(configuration('c'), entries, asLogIndex(5));
+    expect(membership.members).toEqual(['c']);
+    membership.restore({ configuration: configuration('d'), last: entry(9, ''), time: asWallClockTime(0) });
+    expect(membership.members).toEqual(['d']);
+    membership.truncate(asLogIndex(1));
+    expect(membership.members).toEqual(['d']);
+  });
+
+  it('takes nine voters, but neither a voter twice nor a command that looks like a configuration', () => {
+    const membership = history();
+    membership.append(entry(6, JSON.stringify(configuration(...'abcdefghi'))));
+    membership.append(entry(7, JSON.stringify(configuration('a', 'a'))));
+    membership.append({ ...entry(8, JSON.stringify(configuration('z'))), kind: 'command' });
+    expect(membership.since).toBe(6);
+  });
+});

@@ -1,0 +1,109 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import type { MembershipChange } from '../../../../src/store/raft/members/change.ts';
+import { SUPPORTED_RAFT_FEATURES } from '../../../../src/store/raft/members/features.ts';
+import { MembershipChanger } from '../../../../src/store/raft/roles/membership-changer.ts';
+import type { MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
+import { ids, membersOf } from '../../../support/configurations.ts';
+
+const change = (type: 'promote' | 'remove', id: string): MembershipChange => ({ type, id: asNodeId(id) });
+
+/** Leader `a`, whose peers all answer and have all entries unless `peers` says otherwise. */
+function leader(current: MembershipConfiguration, peers: Record<string, object> = {}) {
+  const peer = (id: string) => ({
+    matchIndex: 50,
+    heardAt: state.now,
+    readRound: 1,
+    state: 'replicate',
+    lacks: false,
+    features: SUPPORTED_RAFT_FEATURES,
+    ...peers[id],
+  });
+  const state = {
+    id: 'a',
+    now: 1_000,
+    term: 2,
+    commitIndex: 50,
+    electionMs: 500,
+    limits: { appendEntries: 10 },
+    log: { termAt: () => 2 },
+    requiredFeatures: new Set(),
+    membership: { current, since: 0 },
+  };
+  const hellos = { featuresOf: (id: string) => peer(id).features, lacksEntries: (id: string) => peer(id).lacks };
+  const appended: unknown[] = [];
+  const ports = {
+    rounds: 0,
+    transferTo: null as string | null,
+    progressOf: peer,
+    append: (data: string) => appended.push(JSON.parse(data)),
+    handOver: (to: string) => {
+      ports.transferTo = to;
+    },
+    startRound: () => ++ports.rounds,
+  };
+  const changer = new MembershipChanger(Object.assign(state, { hellos }) as never, ports as never);
+  const ask = (asked: MembershipChange, afterMs = 0, isForced = false): string => {
+    state.now += afterMs;
+    const result = changer.propose(asked, isForced);
+    return result.ok ? 'ok' : result.reason;
+  };
+  return { changer, state, ports, appended, ask };
+}
+
+describe('a leader that changes the members', () => {
+  it.each([
+    [{ x: { matchIndex: 40 } }, 'ok'],
+    [{ x: { matchIndex: 39 } }, 'not-caught-up'],
+    [{ x: { state: 'probe' } }, 'not-caught-up'],
+    [{ x: { heardAt: 0 } }, 'not-caught-up'],
+    [{ b: { heardAt: 0 }, c: { heardAt: 0 } }, 'would-stop-writes'],
+  ])('promotes a learner, asked or by itself, with %j: %s', (peers, verdict) => {
+    const { appended, ask, changer } = leader({ ...membersOf('abc', '', 'x'), joining: ids('x') }, peers);
+    changer.advance();
+    expect(appended).toHaveLength(verdict === 'ok' ? 1 : 0);
+    expect([ask(change('promote', 'x')), ask(change('promote', 'x'), 0, true)]).toEqual([verdict, 'ok']);
+  });
+
+  it.each([{ readRound: 0 }, { lacks: true, matchIndex: 49 }])('does not rely on a remaining voter with %j', (b) => {
+    const { ask } = leader(membersOf('abc'), { b });
+    expect(ask(change('remove', 'c'), 0, true)).toBe('ok');
+    expect([0, 499, 1].map((ms) => ask(change('remove', 'c'), ms))).toEqual(['not-yet', 'not-yet', 'would-stop-writes']);
+  });
+
+  it('asks the voters again when their answers are old', () => {
+    const b = { readRound: 0 };
+    const { ask } = leader(membersOf('abc'), { b });
+    ask(change('remove', 'c'));
+    b.readRound = 1;
+    expect(ask(change('remove', 'c'), 1_001)).toBe('not-yet');
+    b.readRound = 2;
+    expect(ask(change('remove', 'c'))).toBe('ok');
+  });
+
+  it('waits for the features of a voter, and then changes nothing but to remove it', () => {
+    const { ask, state } = leader(membersOf('abc', '', 'x'), { c: { features: null } });
+    state.membership.since = 1;
+    expect([0, 500].map((ms) => ask(change('remove', 'x'), ms))).toEqual(['not-yet', 'not-understood']);
+    expect(ask({ type: 'update', id: asNodeId('c'), url: 'C' })).toBe('not-understood');
+    expect(ask(change('remove', 'c'))).toBe('ok');
+  });
+
+  it('trusts an absent voter that took part in an earlier change', () => {
+    const { ask, state } = leader(membersOf('abc', '', 'x'), { c: { features: null, heardAt: 0 } });
+    expect(ask(change('remove', 'x'), 500)).toBe('not-understood');
+    state.membership.since = 1;
+    expect([ask(change('remove', 'x')), ask(change('remove', 'z'))]).toEqual(['ok', 'unknown-member']);
+  });
+
+  it('hands over to the answering voter with the longest log, and completes its removal only if that fails', () => {
+    const { appended, ask, changer, ports } = leader(membersOf('bcd', 'abcd'), { b: { matchIndex: 1 }, c: { heardAt: 0 } });
+    expect(ask(change('remove', 'b'))).toBe('change-under-way');
+    changer.advance();
+    changer.advance();
+    expect([ports.transferTo, appended, ask(change('remove', 'b'))]).toEqual(['d', [], 'not-yet']);
+    ports.transferTo = null;
+    changer.advance();
+    expect(appended).toMatchObject([membersOf('bcd')]);
+  });
+});

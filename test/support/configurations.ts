@@ -1,0 +1,9 @@
+import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import type { MembershipConfiguration } from '../../src/store/raft/stored-state.ts';
+
+/** One node for each letter. */
+export const ids = (letters: string): NodeId[] => [...letters].map(asNodeId);
+
+export function membersOf(voters: string, outgoing = '', learners = ''): MembershipConfiguration {
+  return { voters: ids(voters), outgoing: ids(outgoing), learners: ids(learners) };
+}
