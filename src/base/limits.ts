@@ -211,6 +211,8 @@ export const LIMITS = {
   pingMs: 5_000,
   /** Events and responses to reads wait while this many bytes are unread on their connection. */
   fullConnectionBytes: VALUE_BYTES,
+  /** A node stays connected to a removed member for this long, so that the member learns of its removal. */
+  farewellMs: 5_000,
   /** Nothing more is sent on a connection while this many bytes are unread. */
   sendBufferBytes: 8 * 1_024 * 1_024,
   peerSendBufferBytes: MAX_JSON_BYTES_PER_UNIT * INFLIGHT_BYTES + PEER_FRAME_BYTES,

@@ -11,6 +11,7 @@ import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { SimReferenceStoreModel } from './clients/model.ts';
+import { FeatureMonitor } from './feature-monitor.ts';
 import { SimLeaseLifetimeChecker } from './lease-monitor.ts';
 import type { SimNode } from './machine/node.ts';
 import { MembershipMonitor } from './membership-monitor.ts';
@@ -22,6 +23,7 @@ export class SimInvariantMonitor {
   readonly model: SimReferenceStoreModel;
   readonly leases: SimLeaseLifetimeChecker;
   readonly #checker = new ClusterInvariantChecker();
+  readonly features = new FeatureMonitor();
   readonly membership = new MembershipMonitor((id) => this.#checker.isCommitted(id));
   /**
    * The simulation's reference state machine: it applies every committed entry once, in order. Each node's state must have the
@@ -101,6 +103,7 @@ export class SimInvariantMonitor {
     this.#votes.delete(id);
     this.#acknowledgements.delete(id);
     this.#checker.diskLost(id);
+    this.features.diskLost(id);
   }
 
   ended(id: NodeId): void {
@@ -115,11 +118,13 @@ export class SimInvariantMonitor {
     this.leases.observe(node, replica, status.term);
     const entries = (from: LogIndex, limit: number) => replica.entries(from, limit);
     this.#checker.observe({ status, entries });
+    this.features.turned(id);
     this.membership.observe(status, replica);
     for (let next = asLogIndex(this.model.index + 1); next <= status.commitIndex; next = logIndexAfter(next)) {
       const [entry] = replica.entries(next, 1);
       assert(entry !== undefined, 'a committed entry is in the log', () => ({ id, index: next }));
       const command = this.model.apply(entry);
+      if (command !== null) this.features.committed(command, status);
       // A lease revocation by a client has a request id; that of a leader, for an expired lease, has none.
       if (command?.type === 'revoke-lease' && command.request === null) this.#leaseEnded(command.lease, entry);
       if (entry.kind === 'command') this.#reference.apply(entry.index, entry.data, entry.time);

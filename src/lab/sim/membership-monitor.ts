@@ -48,7 +48,10 @@ export class MembershipMonitor {
   }
 
   observe(status: RaftStatus, log: Log): void {
-    if (status.role === 'leader') this.#checkJointQuorums(status);
+    if (status.role === 'leader') {
+      this.#checkRemoved(status);
+      this.#checkJointQuorums(status);
+    }
     for (const entry of this.#newEntries(status, log)) if (entry.kind === 'config') this.#appended(entry, status, log);
     if (this.#entries.length === 0) return;
     const { id, configuration } = status;
@@ -57,6 +60,16 @@ export class MembershipMonitor {
     const newest = held.at(-1);
     const isNewest = newest === undefined || rolesOf(newest.configuration) === rolesOf(configuration);
     assert(isNewest, 'a node uses the newest configuration in its log', () => ({ id, configuration, newest }));
+  }
+
+  #checkRemoved({ id, lastIndex, term }: RaftStatus): void {
+    const before = this.#of(term).leader;
+    const newest = this.heldBy(id).at(-1);
+    if (before === null || newest?.term !== term || newest.index > before.commitIndex || lastIndex === before.lastIndex) return;
+    assert(membersOf(newest.configuration).includes(id), 'a leader steps down when its removal is committed', () => ({
+      id,
+      newest,
+    }));
   }
 
   #checkJointQuorums(status: RaftStatus): void {

@@ -1,7 +1,10 @@
 /** The options of a simulated run, drawn from its seed: cluster size, load, machines and faults. */
+
+import { asNodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import type { RaftCoreLimits } from '../../store/raft/core.ts';
+import { TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { generateSimTransactionalLoadOptions, type SimTransactionalLoadOptions } from './clients/store-use.ts';
 import {
@@ -66,6 +69,8 @@ export interface SimOptions {
   readonly faultKinds: readonly SimFaultKind[];
   /** Whether further faults wait for windows (faults/aimed-faults.ts). */
   readonly aimsFaults: boolean;
+  /** Whether clients also write keys, values, transactions and sequence numbers at the limits (clients/edges.ts). */
+  readonly drawsEdges: boolean;
   /** Quota of each node until the faults are healed. */
   readonly quotaBytes: number | null;
   readonly firstStart: SimClusterFirstStartPlan;
@@ -131,7 +136,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
   const seconds = overrides.seconds ?? SECONDS;
   const leases = drawLeases(seed);
   const nodes = overrides.nodes ?? drawFewNodes(seed) ?? pick([3, 3, 4, 5, 5, 6, 7]);
-  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes'> = {
+  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes' | 'drawsEdges'> = {
     seed,
     nodes,
     seconds,
@@ -176,7 +181,27 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return fitLogToClients(randomizeSimSmallLimits(randomizeSimSessionSharing({ ...usual, ...drawAims(usual) }, seed), seed));
+  return vary({ ...usual, ...drawAims(usual), drawsEdges: false });
+}
+
+/** Gives some seeds an older release, and either values at the real limits or small limits and shared sessions. */
+function vary(usual: SimOptions): SimOptions {
+  const { differences, limits, nodes, seed, snapshotEntries, transactions } = usual;
+  const random = createSeededRandom(seed).fork('edges');
+  const drawsEdges = random.next() < 0.025;
+  const older = {
+    node: asNodeId(`n${random.integer(1, nodes + 1)}`),
+    lacks: drawsEdges ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE,
+  };
+  const hasOlder = (drawsEdges || transactions !== null) && random.next() < 0.1;
+  const options = hasOlder ? { ...usual, differences: { ...differences, older } } : usual;
+  if (!drawsEdges) return fitLogToClients(randomizeSimSmallLimits(randomizeSimSessionSharing(options, seed), seed));
+  return {
+    ...options,
+    drawsEdges,
+    snapshotEntries: Math.min(snapshotEntries, 40),
+    limits: { ...limits, snapshotPieceBytes: LIMITS.snapshotPieceBytes },
+  };
 }
 
 /** The quota is about the usual size of the data, so that puts and deletes cross it again and again. */
@@ -213,12 +238,16 @@ function drawMembers(
   hasLeases: boolean,
   changeMembers: boolean,
 ): Pick<SimOptions, 'differences' | 'firstStart' | 'lostDisks' | 'memberChanges'> {
-  const drawn = generateSimConfigDifferences(seed, createSimNodeIds(nodes), hasLeases);
-  const differences = changeMembers ? { ...drawn, wrongList: null } : drawn;
+  const differences = generateSimConfigDifferences(seed, createSimNodeIds(nodes), hasLeases);
   // The other nodes refuse a simulated node with a wrong member list, so it stays empty. It cannot confirm that the cluster is
   // new, and it already counts as a lost disk.
   if (differences.wrongList !== null)
-    return { differences, firstStart: SIM_IMMEDIATE_FIRST_START, lostDisks: 'none', memberChanges: 0 };
+    return {
+      differences,
+      firstStart: SIM_IMMEDIATE_FIRST_START,
+      lostDisks: 'none',
+      memberChanges: generateSimMemberChangeCount(seed, changeMembers),
+    };
   const drawnLoss = chooseSimDiskLossExtent(seed, nodes);
   // The simulation's check that a cluster halts after a majority lost its disks only works while the members stay the same.
   const lostDisks = changeMembers && drawnLoss === 'majority' ? 'minority' : drawnLoss;
@@ -336,7 +365,7 @@ function transactionWords({ transactions }: SimOptions): string {
 /** Formats the options of a simulated run, one name and value per line. */
 export function formatSimOptions(options: SimOptions): readonly (readonly [name: string, value: string])[] {
   const span = ([from, to]: MillisecondRange, unit: string): string => `${from} to ${to} ${unit}`;
-  const { ailment, leases } = options;
+  const { leases } = options;
   const { sessionLimits, historyLimits, queueLimits } = options.memberLimits;
   const limits = Object.entries(options.limits).map(([name, limit]) => `${name} ${limit}`);
   const mix = Object.entries(options.mix).map(([name, share]) => `${name} ${Math.round(share * 100)} %`);
@@ -363,6 +392,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ],
     ['differences', describeSimConfigDifferences(options.differences)],
     ['keys', `${options.keys}, values up to ${options.valueUnits} characters`],
+['values at the limits', options.drawsEdges ? 'yes' : 'no'],
     ['latency', span(options.latencyMs, 'ms')],
     ['sync', span(options.syncMs, 'ms')],
     ['segment', `${options.segmentBytes} bytes`],
@@ -375,6 +405,13 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
       'snapshots',
       `every ${options.snapshotEntries} entries or ${options.snapshotUnits} characters; ${options.logTail} entries or ${options.logTailUnits} characters kept behind them`,
     ],
+...faultRows(options),
+];
+}
+
+function faultRows(options: SimOptions): readonly (readonly [name: string, value: string])[] {
+const { ailment } = options;
+return [
     ['faults', `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`],
     ['aimed faults', options.aimsFaults ? 'yes' : 'no'],
     ['quota', options.quotaBytes === null ? 'none' : `${options.quotaBytes} bytes`],

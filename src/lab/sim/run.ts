@@ -165,11 +165,10 @@ class Simulation {
   run(): SimResult {
     let failure: SimInvariantViolation | null = null;
     try {
-      const { firstStart, seconds } = this.#setting.options;
+      const { aimsFaults, firstStart, seconds } = this.#setting.options;
       this.#cluster.start(firstStart);
-      // If no operator confirms that the simulated cluster is new, faults start only once every node has entries. Before its
-      // first entry a node cannot prove that its disk has lost nothing, and too many such nodes would stop the cluster.
-      if (!firstStart.isConfirmed)
+      // In the other seeds, faults begin while the nodes still ask each other whether their cluster is new.
+      if (!firstStart.isConfirmed && !aimsFaults)
         this.#until('nodes find out by themselves that their cluster is new', () => this.#cluster.isFilled());
       this.#injector.schedule(this.#schedule);
       const end = this.#cluster.queue.now + seconds * 1_000;
@@ -191,14 +190,11 @@ class Simulation {
    */
   #recover(): void {
     this.#injector.heal();
-    this.#cluster.correctLists();
+    this.#cluster.correctNodes();
     this.#workload.calm();
     this.#bearAilment();
     const healedAt = this.#cluster.queue.now;
     if (this.#setting.options.lostDisks === 'majority' && this.#checkHalt()) return;
-    // With shared sessions there are dozens of simulated clients. If the log accepts only one small entry at a time, it serves
-    // them in time only without large writes such as transactions.
-    this.#workload.allowTransactions(this.#setting.options.clientsPerSession === 1);
     this.#workload.expectProgress();
     this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
     this.#progressMs = this.#cluster.queue.now - healedAt;
@@ -267,12 +263,8 @@ class Simulation {
     const { queue } = this.#cluster;
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
     const sinceMs = queue.now;
-    // Simulated clients may use transactions only if the cluster already does: the first transaction needs a confirmation from
-    // every member, also from the faulty one.
-    const nodes = [...this.#cluster.nodes.values()];
-    this.#workload.allowTransactions(nodes.some(({ replica }) => replica?.machine.usesTransactions === true));
     this.#workload.expectProgress();
-    this.#until('a cluster with one ailing part makes progress', () => this.#workload.hasProgressed(sinceMs));
+    this.#until('a cluster with one ailing part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
     this.#cluster.until(() => false, SETTLING_MS);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
     this.#until('a cluster with one ailing part is led', () => this.#cluster.isLed());

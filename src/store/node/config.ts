@@ -82,7 +82,11 @@ export const NodeConfig = z.strictObject({
 export type NodeConfig = z.infer<typeof NodeConfig>;
 
 /** Returns the cluster membership with which a new node starts. It applies until the node's log contains another one. */
-export function initialMembershipConfiguration({ id, joins = false, members }: NodeConfig): MembershipConfiguration {
+export function initialMembershipConfiguration({
+  id,
+  joins = false,
+  members,
+}: Pick<NodeConfig, 'id' | 'joins' | 'members'>): MembershipConfiguration {
   const ids = members.map((member) => asNodeId(member.id));
   return {
     voters: joins ? ids.filter((member) => member !== id) : ids,

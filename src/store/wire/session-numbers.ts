@@ -36,8 +36,9 @@ export class SessionNumbers {
     return this.#session === null ? 0 : WINDOW - (this.#session.last - this.#session.acknowledged);
   }
 
-  opened(id: number): void {
-    this.#session = { id, last: 0, acknowledged: 0, settled: new Set() };
+  /** The first write gets the number after `last`. */
+  opened(id: number, last = 0): void {
+    this.#session = { id, last, acknowledged: last, settled: new Set() };
   }
 
   /** Called when the store does not know session `id`. Returns whether that was the open one. */

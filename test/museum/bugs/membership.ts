@@ -92,7 +92,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (!current.voters.includes(id)) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /completes its change/, seed: null },
+    caught: { by: 'simulation', breaks: /steps down when its removal|completes its change/, seed: null },
   },
   {
     name: 'leaving-voter-never-stands',

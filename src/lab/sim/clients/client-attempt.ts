@@ -2,15 +2,20 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { ErrorKind } from '../../../base/errors.ts';
 import type { KvCommand, KvCommandReply, RangeResult, SessionRequestId } from '../../../store/kv/commands.ts';
+import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import type { LinearizableReadMode } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { Proposal } from '../../../store/replica/proposal.ts';
 import type { KvReplica } from '../../../store/replica/replica.ts';
 import type { WriteTicket } from '../../../store/wire/session-numbers.ts';
+import type { EdgeRequest } from './edges.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } from './history.ts';
 
 /** An operation of a simulated client in progress; `action` is null while the client opens a session. */
 export interface SimClientOperationInProgress {
-  readonly action: SimClientRequest | null;
+  readonly action: EdgeRequest | null;
+  /** What a node proposes for the operation; null for a read. */
+  readonly proposal: Proposal | null;
   /** Session and sequence number of a simulated client's write; null for a read and for the opening of a session. */
   readonly ticket: WriteTicket | null;
   readonly callMs: number;
@@ -31,7 +36,7 @@ export type SimClientAttemptResult =
   | { readonly type: 'written'; readonly at: LogEntryId; readonly reply: KvCommandReply }
   | {
       readonly type: 'read';
-      readonly result: Extract<SimOperationResult, { type: 'get' | 'range' }>;
+      readonly result: Extract<SimOperationResult, { type: 'get' | 'range' | 'transaction' }>;
       readonly range: RangeResult | null;
     }
   /** Response to a simulated client's lease keep-alive. `ttlMs` is null if the lease has ended. */
@@ -45,7 +50,16 @@ export function readFromSimReplica(replica: KvReplica, action: SimClientRequest 
   if (action?.type === 'get') {
     return { type: 'read', result: { outcome: 'ok', type: 'get', kv: replica.machine.get(action.key), revision }, range: null };
   }
-  const range = replica.machine.range(SIM_ALL_KEYS_QUERY);
+  if (action?.type === 'transaction') {
+    const reply = replica.machine.readTransaction({ ...action, request: null });
+    if (reply.type !== 'transaction') return { type: 'error', error: 'TOO_LARGE', leader: null };
+    return { type: 'read', result: { outcome: 'ok', ...reply }, range: null };
+  }
+  let range = replica.machine.range(SIM_ALL_KEYS_QUERY);
+  while (range.more) {
+    const page = replica.machine.range({ ...SIM_ALL_KEYS_QUERY, start: smallestKeyAfter(range.kvs.at(-1)?.key ?? '') });
+    range = { ...range, more: page.more, kvs: [...range.kvs, ...page.kvs] };
+  }
   return { type: 'read', result: { outcome: 'ok', type: 'range', kvs: range.kvs, revision }, range };
 }
 
@@ -60,9 +74,9 @@ export function simOperationCommand(
   bugs: InjectedSimClientBugs,
 ): KvCommand | null {
   if (action === null) return { type: 'open-session' };
+  if (ticket === null) return null;
   const plant = bugs.request;
-  const named = ticket?.request ?? null;
-  const request = named !== null && plant !== undefined ? plant(named) : named;
+  const request = plant === undefined ? ticket.request : plant(ticket.request);
   switch (action.type) {
     case 'put':
       return { type: 'put', key: action.key, value: action.value, request };

@@ -2,12 +2,13 @@
  * A simulated client: it has one operation at a time, numbered within a session and retried until its outcome is known or the
  * client gives up.
  */
+
+import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
-import { type ErrorKind, RPC_ERRORS } from '../../../base/errors.ts';
+import { type ErrorKind, RPC_ERRORS, RpcError } from '../../../base/errors.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { encodeKvCommand } from '../../../store/kv/command-text.ts';
 import {
-  isTransactionLeaseOrCompactCommand,
+  isReadOnlyTransaction,
   type KvCommandReply,
   type TransactionOperation,
   type TransactionReply,
@@ -20,6 +21,7 @@ import type { MillisecondRange } from '../machine/disk.ts';
 import type { VirtualTimeQueue } from '../machine/event-queue.ts';
 import { type SimNode, simDeadlineFromNow } from '../machine/node.ts';
 import type { SimOptions } from '../options.ts';
+import { admit } from './admit.ts';
 import {
   type InjectedSimClientBugs,
   readFromSimReplica,
@@ -27,6 +29,7 @@ import {
   type SimClientOperationInProgress,
   simOperationCommand,
 } from './client-attempt.ts';
+import type { EdgeRequest } from './edges.ts';
 import type { SimClientRequest, SimHistoryOperation, SimOperationResult } from './history.ts';
 import type { SharedSession } from './shared-sessions.ts';
 import type { SimClientObservations } from './store-use.ts';
@@ -49,15 +52,21 @@ export interface SimClientDependencies {
    * Draws the simulated client's next operation. `place` is the number of the operation, `known` what the client has observed so
    * far.
    */
-  readonly draw: (random: RandomSource, place: number, known: SimClientObservations) => SimClientRequest;
+  readonly draw: (random: RandomSource, place: number, known: SimClientObservations) => EdgeRequest;
+  /** The sequence number after which each session of this client begins. */
+  readonly sequenceBase: number;
   readonly onOperation: (operation: SimHistoryOperation) => void;
   readonly plants: InjectedSimClientBugs;
 }
 
 const READS: ReadonlySet<SimClientRequest['type']> = new Set(['get', 'range', 'keep-alive']);
+const isRead = (action: SimClientRequest): boolean =>
+  action.type === 'transaction' ? isReadOnlyTransaction({ ...action, request: null }) : READS.has(action.type);
 const BACK_OFF: MillisecondRange = [2, 40];
 const LATE: MillisecondRange = [20, 1_500];
 const SHORT_PAUSE: MillisecondRange = [0, 400];
+/** Two comparisons with a value at the limit would not fit into a log record. */
+const MAX_COMPARED_UNITS = 8_192;
 const CALM = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0, strayShare: 0 };
 
 export class SimClient {
@@ -75,6 +84,8 @@ export class SimClient {
   #expectedSince = Number.NEGATIVE_INFINITY;
   /** Virtual time at which the simulated client began its last successful operation; -1 if there is none. */
   succeededFrom = -1;
+  /** The same for its last operation that a leader had reason to refuse. */
+  excusedFrom = -1;
 
   constructor(name: string, parts: SimClientDependencies) {
     this.#name = name;
@@ -130,17 +141,34 @@ export class SimClient {
     session.isOpening = !session.isOpen;
     const action = session.isOpening ? null : draw(random, this.#count, this.#knowledge());
     this.#count += 1;
-    const writes = action !== null && !READS.has(action.type);
+    const writes = action !== null && !isRead(action);
     const ticket = writes ? session.next() : null;
     const path = action === null || writes || action.type === 'keep-alive' ? 'leader' : this.#drawPath();
-    const current = { action, ticket, path, callMs: queue.now, floor: referee.newestRevision, attempts: 0, open: false };
+    const command = simOperationCommand({ action, ticket }, this.#parts.plants);
+    const admitted = command && admit(command);
+    const isRefused = admitted instanceof RpcError;
+    assert(isRefused === (action?.isLegal === false), 'a node accepts exactly the requests within its limits', () => ({
+      type: action?.type,
+      refusal: isRefused && admitted.message,
+    }));
+    const current = {
+      action,
+      proposal: isRefused ? null : admitted,
+      ticket,
+      path,
+      callMs: queue.now,
+      floor: referee.newestRevision,
+      attempts: 0,
+      open: false,
+    };
     this.#current = current;
-    this.#attempt(current);
+    if (isRefused) this.#giveUp(current);
+    else this.#attempt(current);
   }
 
   #knowledge(): SimClientObservations {
     const newestRevision = this.#parts.referee.newestRevision;
-    return { valueOf: (key) => this.#known.get(key) ?? null, lease: this.#lease, newestRevision };
+    return { valueOf: (key) => this.#known.get(key)?.slice(0, MAX_COMPARED_UNITS) ?? null, lease: this.#lease, newestRevision };
   }
 
   #attempt(current: SimClientOperationInProgress): void {
@@ -181,21 +209,24 @@ export class SimClient {
         this.#keepAlive(node, replica, current.action.lease, answer, fail);
         return;
       }
-      const command = simOperationCommand(current, this.#parts.plants);
-      if (command === null) {
+      const { proposal } = current;
+      if (proposal === null) {
         return replica.read(
           deadline,
           (outcome) => (outcome.ok ? answer(readFromSimReplica(replica, current.action)) : fail(outcome.error)),
           current.path,
         );
       }
+      const { isQuotaFull } = node;
       const answered = (outcome: ProposalOutcome): void => {
+        if (isQuotaFull) checkFullQuota(node, current.action, outcome);
         if (outcome.ok) answer({ type: 'written', at: outcome.at, reply: outcome.reply });
         else fail(outcome.error);
       };
-      replica.propose(encodeKvCommand(command), deadline, answered, {
-        needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
-      });
+      // The refusal of a feature is the right answer while a member has not reported it, so it counts as service.
+      const needsFeature = proposal.needsTransactionFeature || proposal.needsWideFeature;
+      if (needsFeature && this.#parts.referee.features.mayRefuse(replica.coreStatus())) this.excusedFrom = current.callMs;
+      replica.propose(proposal.data, deadline, answered, proposal);
     });
   }
 
@@ -259,10 +290,16 @@ export class SimClient {
     const { referee, session } = this.#parts;
     const { action } = current;
     referee.acknowledged(at, reply, current.floor);
-    if (reply.type === 'session') session.opened(reply.session);
+    if (reply.type === 'session') session.opened(reply.session, this.#parts.sequenceBase);
     if (reply.type === 'session-expired') {
       session.expired(current.ticket?.request.session ?? 0);
       this.#giveUp(current);
+      return;
+    }
+    // A node turns the put of a value that is not text into a transaction.
+    if (action?.type === 'put' && reply.type === 'transaction') {
+      referee.checkHappened(action.value, reply.revision);
+      this.#end(current, { outcome: 'ok', type: 'put', revision: reply.revision });
       return;
     }
     if (this.#isStoreUse(current, reply)) return;
@@ -382,4 +419,12 @@ export class SimClient {
   #drawn([from, to]: MillisecondRange): number {
     return from + this.#parts.random.next() * (to - from);
   }
+}
+
+/** Checks the answer to a write that reached a node whose quota was full. */
+function checkFullQuota({ disk, id }: SimNode, action: SimClientRequest | null, outcome: ProposalOutcome): void {
+  const steps = action?.type === 'transaction' ? [...action.success, ...action.failure] : [action];
+  const grows = steps.some((step) => ['put', 'cas', 'grant-lease'].includes(step?.type ?? ''));
+  const isRight = outcome.ok ? !grows : grows || outcome.error !== 'STORAGE_FULL' || disk.failed;
+  assert(isRight, 'a full quota stops exactly the writes that need room', () => ({ id, type: action?.type, ok: outcome.ok }));
 }

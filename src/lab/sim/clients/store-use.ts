@@ -65,7 +65,7 @@ export function generateSimTransactionalOperation(
   if (kind < 0.5) return drawTransaction(draw, random);
   if (kind < 0.9) return drawLeaseUse(draw, random);
   if (kind < 0.95) return createTransactionAction(drawRangeDeletion(draw, random));
-  return { type: 'compact', revision: asRevision(Math.max(0, draw.known.newestRevision - random.integer(0, 20))) };
+  return { type: 'compact', revision: asRevision(Math.max(1, draw.known.newestRevision - random.integer(0, 20))) };
 }
 
 /** Draws an operation of a simulated client that keeps its lease alive, or grants one if it has none. */

@@ -3,6 +3,7 @@ import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { SimOptions } from '../options.ts';
 import { SimClient, type SimClientDependencies } from './client.ts';
+import { drawEdge, drawLargeValue, type EdgeRequest } from './edges.ts';
 import type { SimClientRequest, SimHistoryOperation } from './history.ts';
 import { SharedSession } from './shared-sessions.ts';
 import {
@@ -19,6 +20,10 @@ export interface SimOperationOutcomeCounts {
   readonly unknown: number;
 }
 
+const EDGE_SHARE = 0.08;
+/** Just below the numbers that need more bytes in a snapshot, and near the largest one. */
+const SEQUENCE_BASES = [2 ** 32 - 5, 2 ** 48 - 5, Number.MAX_SAFE_INTEGER - 1e7];
+
 export class SimClientWorkload {
   readonly #clients: readonly SimClient[];
   readonly #operations: SimHistoryOperation[] = [];
@@ -27,12 +32,13 @@ export class SimClientWorkload {
    * refuses all writes.
    */
   #wroteFrom = Number.NEGATIVE_INFINITY;
-  #allowsTransactions = true;
+  /** Large values are slow to simulate, so a run writes few. */
+  #largeLeft = 2;
 
   constructor(
     options: SimOptions,
     random: RandomSource,
-    parts: Omit<SimClientDependencies, 'random' | 'readRandom' | 'draw' | 'options' | 'session'>,
+    parts: Omit<SimClientDependencies, 'random' | 'readRandom' | 'draw' | 'options' | 'session' | 'sequenceBase'>,
   ) {
     const onOperation = (operation: SimHistoryOperation): void => {
       this.#operations.push(operation);
@@ -47,8 +53,8 @@ export class SimClientWorkload {
       const draw: SimClientDependencies['draw'] = (from, place, known) => {
         const action = drawAction(options, from, `${name}.${place}`, known);
         const { keys, transactions: use } = options;
-        if (use === null) return action;
-        if (!this.#allowsTransactions) return expectsBytes(action) ? { type: 'get', key: action.key } : action;
+        if (options.drawsEdges && useRandom.next() < EDGE_SHARE) return this.#drawEdge(`${name}.${place}`, useRandom);
+        if (use === null) return withBytes(action);
         // In some seeds the first simulated client does little but keep its lease alive, and so stays connected to an isolated
         // leader.
         if (i === 0 && useRandom.next() < use.keepAlives) return generateSimLeaseKeepAlive(use, known, useRandom);
@@ -58,6 +64,7 @@ export class SimClientWorkload {
       return new SimClient(name, {
         ...parts,
         session,
+        sequenceBase: options.drawsEdges && i === 0 ? (SEQUENCE_BASES[options.seed % SEQUENCE_BASES.length] ?? 0) : 0,
         onOperation,
         random: random.fork(name),
         readRandom: random.fork(`${name} reads`),
@@ -65,6 +72,12 @@ export class SimClientWorkload {
         options,
       });
     });
+  }
+
+  #drawEdge(name: string, random: RandomSource): EdgeRequest {
+    if (this.#largeLeft === 0 || this.#wroteFrom < 0) return drawEdge(name, random);
+    this.#largeLeft -= 1;
+    return drawLargeValue(name, random);
   }
 
   get operations(): readonly SimHistoryOperation[] {
@@ -82,18 +95,15 @@ export class SimClientWorkload {
   }
 
   /** Whether every simulated client has succeeded with an operation begun after `sinceMs`, and one of them with a put. */
-  hasProgressed(sinceMs: number): boolean {
-    return this.#wroteFrom >= sinceMs && this.#clients.every((client) => client.succeededFrom >= sinceMs);
+  hasProgressed(sinceMs: number, isMemberAway = false): boolean {
+    const isExcused = (client: SimClient): boolean => isMemberAway && client.excusedFrom >= sinceMs;
+    const hasWritten = this.#wroteFrom >= sinceMs || this.#clients.every(isExcused);
+    return hasWritten && this.#clients.every((client) => client.succeededFrom >= sinceMs || isExcused(client));
   }
 
   /** Called when all simulated faults are healed: the clients' own connections then lose no more messages either. */
   calm(): void {
     for (const client of this.#clients) client.calm();
-  }
-
-  /** Sets whether simulated clients may begin transactions, lease operations, range deletions and compactions. */
-  allowTransactions(areAllowed: boolean): void {
-    this.#allowsTransactions = areAllowed;
   }
 
   /** Makes simulated clients with long pauses begin a new operation soon, since the run waits for a success of each client. */

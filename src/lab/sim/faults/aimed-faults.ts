@@ -39,8 +39,10 @@ export function drawAimedFaults(options: SimOptions, draw: SimFaultRandomizer, e
   for (const window of MEMBER_WINDOWS) aim(window, 0.6);
   for (const window of ['new-leader', 'uncommitted-configuration'] as const)
     aim(window, 0.3, [{ kind: random.next() < 0.5 ? 'remove-member' : 'update-member', node: draw.target() }]);
+  // The leader then has the only copy of the entry that removes it, and the other voter cannot win without it.
+  faults.push({ kind: 'split', node: 'trigger', keeps: 'none', forMs: draw.ms(600, 1_500), atMs: 0, when: 'removed-from-pair' });
   // A leader completes its own removal only if no other node takes over.
-  if (random.next() < 0.5) faults.push({ kind: 'lost-handover', forMs: endMs, atMs: 0 });
+  if (random.next() < 0.7) faults.push({ kind: 'lost-handover', forMs: endMs, atMs: 0 });
   return faults;
 }
 

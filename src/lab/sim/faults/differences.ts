@@ -6,9 +6,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import { hasVoterListConflict } from '../../../store/raft/member-list.ts';
-import type { RaftMessage } from '../../../store/raft/messages.ts';
-import type { SimNode } from '../machine/node.ts';
+import { SUPPORTED_RAFT_FEATURES } from '../../../store/raft/members/features.ts';
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
 export interface SimNodeConfigDifferences {
@@ -18,6 +16,8 @@ export interface SimNodeConfigDifferences {
   readonly timeouts: 'none' | 'each process' | NodeId;
   /** The simulated node with a wrong member list; null: all nodes have the same list. */
   readonly wrongList: SimWrongMemberListFault | null;
+  /** A node that does not report one feature until it is updated, as one of an older release. */
+  readonly older?: { readonly node: NodeId; readonly lacks: string };
 }
 
 /** A simulated node with a wrong member list. About half of its processes start with `voters`, until the list is corrected. */
@@ -53,16 +53,21 @@ export function generateSimConfigDifferences(seed: number, ids: readonly NodeId[
 }
 
 /** Describes the configuration differences between simulated nodes in words. */
-export function describeSimConfigDifferences({ timeouts, wrongList }: SimNodeConfigDifferences): string {
+export function describeSimConfigDifferences({ older, timeouts, wrongList }: SimNodeConfigDifferences): string {
   const lists =
     wrongList === null ? [] : [`${wrongList.node} counts only ${wrongList.voters.join(', ')} in half of its processes`];
-  return [`other timeouts: ${timeouts}`, ...lists].join('; ');
+  return [
+    `other timeouts: ${timeouts}`,
+    ...lists,
+    ...(older === undefined ? [] : [`${older.node} lacks the feature ${older.lacks}`]),
+  ].join('; ');
 }
 
 export class SimNodeRaftSettingsSource {
   readonly #ids: readonly NodeId[];
   readonly #differences: SimNodeConfigDifferences;
   readonly #random: RandomSource;
+  readonly #joined = new Map<NodeId, readonly NodeId[]>();
   #isCorrected = false;
 
   constructor(ids: readonly NodeId[], differences: SimNodeConfigDifferences, random: RandomSource) {
@@ -73,49 +78,31 @@ export class SimNodeRaftSettingsSource {
 
   /** Settings that process number `life` of simulated node `id` reads from its node.json. */
   of(id: NodeId, life: number): SimNodeRaftSettings {
-    const { timeouts, wrongList } = this.#differences;
+    const { older, timeouts, wrongList } = this.#differences;
     const random = this.#random.fork(`${id} ${life}`);
     const pick = (choices: readonly number[], usual: number): number => choices[random.integer(0, choices.length)] ?? usual;
     const own = { heartbeatMs: pick(HEARTBEATS_MS, USUAL.heartbeatMs), electionMs: pick(ELECTIONS_MS, USUAL.electionMs) };
     const slow = { ...USUAL, electionMs: 3 * USUAL.electionMs };
     const times = timeouts === 'each process' ? own : timeouts === id ? slow : USUAL;
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
-    return { ...times, voters: isWrong ? wrongList.voters : this.#ids, learners: this.#ids.includes(id) ? [] : [id] };
+    const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
+    const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
+    const features = SUPPORTED_RAFT_FEATURES.filter((feature) => feature !== lacks);
+    return {
+      ...times,
+      members: listed.map((member) => ({ id: member, url: `ws://${member}` })),
+      joins: this.#joined.has(id),
+      features,
+    };
   }
 
-  /** Corrects the wrong member list of a simulated node. Processes that start later get the right one. */
+  /** Writes the node.json of a node that joins these members. */
+  join(id: NodeId, members: readonly NodeId[]): void {
+    this.#joined.set(id, [...members, id]);
+  }
+
+  /** Processes that start later get the right member list and the current release. */
   correct(): void {
     this.#isCorrected = true;
-  }
-}
-
-/**
- * Simulates the handshakes of connections between nodes: processes with contradictory member lists refuse each other
- * (store/net/handshake.ts).
- */
-export class SimPeerHandshakes {
-  readonly #nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly #admitted = new Map<string, boolean>();
-
-  constructor(nodes: ReadonlyMap<NodeId, SimNode>) {
-    this.#nodes = nodes;
-  }
-
-  /**
-   * Whether a Raft message arrives in the simulated network. It does not if the sender or the receiver has ended, or if their
-   * member lists contradict each other.
-   */
-  admits({ from, to }: RaftMessage): boolean {
-    const [sender, receiver] = [this.#nodes.get(from), this.#nodes.get(to)];
-    const name = `${from} ${sender?.life} ${to} ${receiver?.life}`;
-    const known = this.#admitted.get(name);
-    if (known !== undefined) return known;
-    const [theirs, ours] = [sender?.replica?.memberList, receiver?.replica?.memberList];
-    if (theirs === undefined || ours === undefined) return false;
-    const isAdmitted = !hasVoterListConflict(theirs, ours);
-    this.#admitted.set(name, isAdmitted);
-    receiver?.replica?.membersTold(from, theirs);
-    if (!isAdmitted) sender?.replica?.membersTold(to, ours);
-    return isAdmitted;
   }
 }

@@ -27,8 +27,12 @@ export function generateSimMemberChangeFaults(
   const anyone = (): NodeId | undefined => present[random.integer(0, present.length)];
   const times = Array.from({ length: count }, () => random.integer(fromMs, endMs)).toSorted((a, b) => a - b);
   // Some clusters shrink to their last voter, one leader after the other: with two voters left, each is needed.
-  if (members.length <= 4 && random.fork('shrinks').next() < 0.3)
-    return members.map(() => ({ kind: 'remove-member', node: 'leader', atMs: random.integer(fromMs, (fromMs + endMs) >> 1) }));
+  if (members.length <= 3 && random.fork('shrinks').next() < 0.45)
+    return Array.from({ length: 6 }, (_, i) => ({
+      kind: 'remove-member',
+      node: 'leader',
+      atMs: Math.floor(fromMs + (i * (endMs - fromMs)) / 6),
+    }));
   const later = random.fork('later');
   let named = members.length;
   return times.flatMap((atMs): readonly ScheduledSimFault[] => {

@@ -22,6 +22,12 @@ const LEADER_WINDOWS = {
     (configurations.findLast(({ index }) => index <= status.commitIndex)?.configuration.outgoing.length ?? 0) > 0,
   'removed-leader': ({ status: { id, configuration } }) =>
     configuration.outgoing.length === 0 && !configuration.voters.includes(id),
+  'removed-from-pair': ({
+    status: {
+      id,
+      configuration: { outgoing, voters },
+    },
+  }) => outgoing.length === 0 && voters.length === 1 && voters[0] !== id,
   'bare-quorum': ({
     status: {
       commitIndex,

@@ -7,14 +7,14 @@ import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { RaftTransport } from '../../../store/replica/ports.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
-import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource, SimPeerHandshakes } from '../faults/differences.ts';
+import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource } from '../faults/differences.ts';
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
 import type { MillisecondRange } from './disk.ts';
 import { VirtualTimeQueue } from './event-queue.ts';
 import { SimNetwork } from './network.ts';
 import { SimNode, type SimReplicaSettings } from './node.ts';
-import { createSimNodeIds } from './node-settings.ts';
+import { createSimNodeIds, type SimNodeRaftSettings } from './node-settings.ts';
 
 export interface SimClusterOptions {
   readonly random: RandomSource;
@@ -56,8 +56,6 @@ export class SimCluster {
   readonly network: SimNetwork;
   readonly #parts: SimClusterOptions;
   readonly #settings: SimNodeRaftSettingsSource;
-  /** Handshakes between simulated nodes with different member lists; null if all nodes have the same list. */
-  readonly #handshakes: SimPeerHandshakes | null;
   #links: readonly LinkFault[] = [];
   #membersMayChange = false;
   #highestNumber: number;
@@ -75,7 +73,6 @@ export class SimCluster {
     const differences = parts.differences ?? ({ timeouts: 'none', wrongList: null } as const);
     this.#settings = new SimNodeRaftSettingsSource(ids, differences, parts.random.fork('settings'));
     this.#nodes = new Map(ids.map((id) => [id, this.#createNode(id)]));
-    this.#handshakes = differences.wrongList === null ? null : new SimPeerHandshakes(this.nodes);
   }
 
   /** All machines of the simulated cluster, including those that are not members. */
@@ -96,6 +93,11 @@ export class SimCluster {
   /** Adds a machine to the simulated cluster. Its node is not a member yet. */
   addNode(id: NodeId): SimNode {
     this.#highestNumber = Math.max(this.#highestNumber, Number(id.slice(1)));
+    if (!this.#nodes.has(id))
+      this.#settings.join(
+        id,
+        this.members.map((member) => member.id),
+      );
     const node = this.#nodes.get(id) ?? this.#createNode(id);
     this.#nodes.set(id, node);
     return node;
@@ -264,13 +266,15 @@ export class SimCluster {
     });
   }
 
-  /** Corrects the wrong member list of a simulated node, if there is one, and restarts that node, as an operator would. */
-  correctLists(): void {
-    const { wrongList = null } = this.#parts.differences ?? {};
-    const node = wrongList === null ? undefined : this.nodes.get(wrongList.node);
+  /** Corrects a wrong member list and updates an older release, with a restart, as an operator would. */
+  correctNodes(): void {
+    const { older, wrongList } = this.#parts.differences ?? {};
     this.#settings.correct();
-    node?.crash('its member list is corrected');
-    node?.start();
+    for (const node of this.nodes.values()) {
+      if (node.id !== wrongList?.node && node.id !== older?.node) continue;
+      node.crash('its member list or release is corrected');
+      node.start();
+    }
   }
 
   /** Replaces the rules by which the simulated network drops or delays messages. */
@@ -287,21 +291,27 @@ export class SimCluster {
   }
 
   #createNetwork(): SimNetwork {
-    const { random, latencyMs, note } = this.#parts;
+    const { random, latencyMs } = this.#parts;
     return new SimNetwork({
       queue: this.queue,
       random: random.fork('network'),
       latencyMs,
       lifeOf: (id) => this.nodes.get(id)?.life ?? 0,
-      deliver: (message) => {
-        const node = this.nodes.get(message.to);
-        node?.enter(node.life, () => {
-          if (this.#handshakes?.admits(message) === false) return;
-          note(message.to, message);
-          node.replica?.receive(message);
-        });
-      },
+      connect: (from, to) => this.#connect(from, to),
     });
+  }
+
+  #connect(from: NodeId, to: NodeId): (message: RaftMessage) => void {
+    const link = this.nodes.get(from)?.peers?.dial(to, this.nodes.get(to)?.peers ?? null) ?? null;
+    return (message) => {
+      const node = this.nodes.get(to);
+      node?.enter(node.life, () => {
+        if (link === null || node.peers?.admits(link) !== true) return;
+        this.#parts.note(to, message);
+        this.referee.features.delivered(message);
+        node.replica?.receive(message);
+      });
+    };
   }
 
   #createNode(id: NodeId): SimNode {
@@ -317,7 +327,7 @@ export class SimCluster {
       id,
       queue: this.queue,
       random: random.fork(id),
-      settingsOf: (life) => this.#settings.of(id, life),
+      settingsOf: (life) => this.#settingsOf(id, life),
       syncMs,
       segmentBytes,
       snapshotPolicy,
@@ -350,6 +360,12 @@ export class SimCluster {
       onTrouble: (_, error) => note(id, `snapshot failed: ${error.message}`),
       onDown: (node, why, byItself) => this.#onDown(node, why, byItself),
     });
+  }
+
+  #settingsOf(id: NodeId, life: number): SimNodeRaftSettings {
+    const settings = this.#settings.of(id, life);
+    this.referee.features.started(id, settings.features);
+    return settings;
   }
 
   #onTurn(node: SimNode): void {

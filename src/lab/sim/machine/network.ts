@@ -3,10 +3,13 @@
  */
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { lazyValue } from '../../../base/once.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
 import type { RaftTransport } from '../../../store/replica/ports.ts';
 import { decodeRaftMessage, encodeRaftMessage } from '../../../store/wire/raft-codec.ts';
+import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../../store/wire/raft-frames.ts';
 import type { MillisecondRange } from './disk.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 
@@ -16,7 +19,8 @@ export interface SimNetworkDependencies {
   readonly latencyMs: MillisecondRange;
   /** Returns the number of a simulated node's current process. Messages to an earlier process of the node are lost. */
   readonly lifeOf: (id: NodeId) => number;
-  readonly deliver: (message: RaftMessage) => void;
+  /** Called when a message is sent. Returns what takes it on arrival. */
+  readonly connect: (from: NodeId, to: NodeId) => (message: RaftMessage) => void;
 }
 
 /**
@@ -24,6 +28,7 @@ export interface SimNetworkDependencies {
  * eighth is enough to find errors of the codec.
  */
 const TEXT_EVERY = 8;
+const LARGE_UNITS = 64 * 1_024;
 
 export class SimNetwork {
   readonly #parts: SimNetworkDependencies;
@@ -50,17 +55,15 @@ export class SimNetwork {
     send: (message) => {
       if (this.losesHandovers && message.type === 'timeout-now') return;
       const { from, to } = message;
-      const { method, params } = encodeRaftMessage(message);
-      const text = this.sent % TEXT_EVERY === 0 ? JSON.stringify(params) : null;
+      const receive = encode(message, this.sent % TEXT_EVERY === 0);
+      const deliver = this.#parts.connect(from, to);
       const life = this.#parts.lifeOf(to);
       const connection = this.#connection(from, to);
       this.sent += 1;
       const arrive = (): void => {
         if (this.#parts.lifeOf(to) !== life || this.#connection(from, to) !== connection) return;
         if (this.#severed.has(`${from}>${to}`)) return;
-        const decoded = decodeRaftMessage(method, text === null ? params : JSON.parse(text), from, to);
-        assert(decoded.ok, 'what a node sends, its peer can read', () => decoded);
-        this.#parts.deliver(decoded.message);
+        deliver(receive());
       };
       this.#parts.queue.after(this.#travelMs(from, to), arrive);
       if (this.echo !== null && this.#parts.random.next() < this.echo.probability)
@@ -104,6 +107,28 @@ export class SimNetwork {
   #connection(a: NodeId, b: NodeId): number {
     return this.#connections.get(pair(a, b)) ?? 0;
   }
+}
+
+/** Returns a function that decodes the message again. A large one always becomes a frame, whose size is checked. */
+function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
+  const { from, to, type } = message;
+  const isLarge = type === 'append-request' && message.entries.some(({ data }) => data.length > LARGE_UNITS);
+  if (!asFrame && !isLarge) {
+    const { method, params } = encodeRaftMessage(message);
+    return () => {
+      const decoded = decodeRaftMessage(method, params, from, to);
+      assert(decoded.ok, 'what a node sends, its peer can read', () => decoded);
+      return decoded.message;
+    };
+  }
+  const frame = encodeRaftMessageAsJsonRpc(message);
+  const bytes = Buffer.byteLength(frame);
+  assert(bytes <= LIMITS.peerFrameBytes, 'a message fits into a frame', () => ({ from, to, type, bytes }));
+  return lazyValue(() => {
+    const decoded = decodeRaftMessagesFromJsonRpc(frame, from, to);
+    assert(decoded.ok && decoded.messages[0] !== undefined, 'what a node sends, its peer can read', () => decoded);
+    return decoded.messages[0];
+  });
 }
 
 const pair = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);

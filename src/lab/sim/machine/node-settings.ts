@@ -1,12 +1,11 @@
 /** Settings that a simulated node reads from its configuration, and the names of nodes. */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import type { NodeConfig } from '../../../store/node/config.ts';
 
-export interface SimNodeRaftSettings {
+export interface SimNodeRaftSettings extends Pick<NodeConfig, 'joins' | 'members'> {
   readonly heartbeatMs: number;
   readonly electionMs: number;
-  readonly voters: readonly NodeId[];
-  /** Contains only the simulated node itself if it joins a running cluster; otherwise empty. */
-  readonly learners: readonly NodeId[];
+  readonly features: readonly string[];
 }
 
 /** Names the first nodes of a simulated cluster: n1, n2 and so on. */

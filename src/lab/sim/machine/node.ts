@@ -6,8 +6,11 @@ import type { RandomSource } from '../../../base/random.ts';
 import { FaultyRaftTransport } from '../../../store/fault/faulty-transport.ts';
 import { LinkFaultApplier } from '../../../store/fault/link-filter.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
-import { StorageGrowthGuard } from '../../../store/replica/growth-guard.ts';
+import { initialMembershipConfiguration } from '../../../store/node/config.ts';
+import { chooseInitialMembers, type MembersFileContents } from '../../../store/node/members-file.ts';
+import type { KnownFeatures } from '../../../store/raft/members/features.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
+import { StorageGrowthGuard } from '../../../store/replica/growth-guard.ts';
 import type { ReplicaOptions } from '../../../store/replica/options.ts';
 import type { CancelFunction, RaftTransport, RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
 import { KvReplica } from '../../../store/replica/replica.ts';
@@ -21,6 +24,7 @@ import { type MillisecondRange, SimDisk } from './disk.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 import { SimDiskDurabilityChecker } from './ledger.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
+import { SimPeers } from './peers.ts';
 
 /** Settings of a simulated node's replica that differ from the defaults. */
 export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> & Partial<SimReplicaResourceLimits>;
@@ -74,6 +78,10 @@ export class SimNode {
   #ledger: SimDiskDurabilityChecker;
   #isNewCluster = false;
   #life = 0;
+  #peers: SimPeers | null = null;
+  /** Lies beside node.json, so it outlives the disk. */
+  #membersFile: MembersFileContents | null = null;
+  #knownFeatures: KnownFeatures = new Map();
   #growth: StorageGrowthGuard | null = null;
   #replica: KvReplica | null = null;
   #filter: LinkFaultApplier | null = null;
@@ -119,6 +127,10 @@ export class SimNode {
     return this.#state === 'opening' || this.#state === 'up';
   }
 
+  get peers(): SimPeers | null {
+    return this.#peers;
+  }
+
   get replica(): KvReplica | null {
     return this.#replica;
   }
@@ -147,7 +159,7 @@ export class SimNode {
     const { sessionLimits, tailEntries } = knobs;
     const disk = this.disk.port;
     const limits = { segmentBytes, aheadBytes: segmentBytes >> 2 };
-    const alone = settings.voters.length + settings.learners.length === 1;
+    const alone = chooseInitialMembers(settings.members, this.#membersFile).length === 1;
     const pauseOf =
       (ms: number) =>
       (again: () => void): void => {
@@ -222,6 +234,7 @@ export class SimNode {
     this.disk.renew();
     this.#ledger = new SimDiskDurabilityChecker(this.id);
     this.#damagedSnapshots = 0;
+    this.#knownFeatures = new Map();
     this.#isNewCluster = false;
   }
 
@@ -250,7 +263,7 @@ export class SimNode {
   }
 
   #serve(life: number, { store, snapshots, recovered }: OpenedRaftLogStore, settings: SimNodeRaftSettings): void {
-    const { electionMs, heartbeatMs, learners, voters } = settings;
+    const { electionMs, heartbeatMs } = settings;
     const { id, random, network, knobs, snapshotPolicy, onEvent, onTrouble } = this.#parts;
     const { leaseMs, ...rest } = knobs;
     const clock = this.#clockOf(life);
@@ -262,7 +275,7 @@ export class SimNode {
       ...rest,
       ...(leaseMs === undefined ? {} : { leaseMs: (leaseMs * electionMs) / LIMITS.electionMs }),
       id,
-      configuration: { voters, outgoing: [], learners },
+      ...this.#memberOptions(settings),
       recovered,
       clock,
       random: lifeRandom.fork('raft'),
@@ -283,6 +296,30 @@ export class SimNode {
       },
       onFatal: (error) => this.#fatal(error),
     });
+    this.#peers = new SimPeers(id, this.#replica, () => this.#parts.queue.now);
+  }
+
+  #memberOptions({
+    features,
+    joins,
+    members: configured,
+  }: SimNodeRaftSettings): Pick<ReplicaOptions, 'configuration' | 'onMembers' | 'features' | 'knownFeatures' | 'onFeatures'> {
+    return {
+      configuration: initialMembershipConfiguration({
+        id: this.id,
+        joins,
+        members: chooseInitialMembers(configured, this.#membersFile),
+      }),
+      onMembers: (members) => {
+        this.#peers?.follow(members);
+        this.#membersFile = { configured, members: [...members].map(([id, url]) => ({ id, url })) };
+      },
+      features,
+      knownFeatures: this.#knownFeatures,
+      onFeatures: (known) => {
+        this.#knownFeatures = known;
+      },
+    };
   }
 
   #clockOf(life: number): ReplicaClock {
@@ -331,6 +368,7 @@ export class SimNode {
     this.#state = 'down';
     this.#replica = null;
     this.#filter = null;
+    this.#peers = null;
     this.#held = null;
     this.#parts.onDown(this, why, byItself);
   }

@@ -3,6 +3,7 @@
 import type { WebSocket } from 'ws';
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { sameUrl } from '../../../base/same-url.ts';
 import type { VoterList } from '../../raft/member-list.ts';
@@ -51,7 +52,6 @@ export interface PeerTransportOptions {
 }
 
 const PING_MS = 1_000;
-const FAREWELL_MS = 5_000;
 
 interface Peer {
   readonly link: OutboundPeerLink;
@@ -207,7 +207,7 @@ export class PeerTransport implements RaftTransport {
   }
 
   #dismiss(id: NodeId, peer: Peer): void {
-    peer.farewell ??= setTimeout(() => this.#removePeer(id, peer), this.#options.farewellMs ?? FAREWELL_MS).unref();
+    peer.farewell ??= setTimeout(() => this.#removePeer(id, peer), this.#options.farewellMs ?? LIMITS.farewellMs).unref();
   }
 
   #removePeer(id: NodeId, peer: Peer): void {

@@ -148,6 +148,8 @@ export const SIM_LINK_FAULTS = {
     inject: ({ from, to }, { cluster, find }) => {
       cluster.network.reset(from, to);
       const [a, b] = [find(from), find(to)];
+      a?.peers?.close(to);
+      b?.peers?.close(from);
       a?.enter(a.life, () => a.replica?.peerClosed(to));
       b?.enter(b.life, () => b.replica?.peerClosed(from));
     },
