@@ -10,9 +10,9 @@ const [JOINT, FINAL] = [membersOf('a', 'ab'), membersOf('a')];
 function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN' | null = null) {
   const core = { changeMembers: () => result, configuration: JOINT, addresses: new Map() };
   const told: unknown[] = [];
-  const changer = new ReplicaMembershipChanger(core as never, {
+  const changer: ReplicaMembershipChanger = new ReplicaMembershipChanger(core as never, {
     refusal: () => refusal,
-    schedule: () => {},
+    schedule: () => changer.turn(asMillis(0)),
     onMembers: (members) => told.push(members),
   });
   const answers: unknown[] = [];
@@ -22,7 +22,6 @@ function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN
     deadline: asMillis(100),
     done: (outcome) => answers.push(outcome.ok ? outcome.configuration : outcome.error),
   });
-  changer.turn(asMillis(0));
   const apply = (index: number, term: number, configuration: object): void =>
     changer.applied({ ...at(index, term), kind: 'config', time: asWallClockTime(0), data: JSON.stringify(configuration) });
   return { changer, answers, apply, told };

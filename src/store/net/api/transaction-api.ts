@@ -64,7 +64,7 @@ export function createReplicatedPutCommand(params: RpcMethodParams<'kv.put'>): P
   };
 }
 
-function createReplicatedTransactionCommand(params: TransactionParams): TransactionCommand {
+export function createReplicatedTransactionCommand(params: TransactionParams): TransactionCommand {
   const { compare, failure, success } = params;
   return {
     type: 'transaction',

@@ -107,3 +107,8 @@ describe('a leader that changes the members', () => {
     expect(appended).toMatchObject([membersOf('bcd')]);
   });
 });
+
+it('steps down at once after its removal if no voter answers', () => {
+const { changer, ports } = leader(membersOf('b'), { b: { heardAt: 0 } });
+expect([changer.advance(), ports.transferTo]).toEqual([true, null]);
+});
