@@ -36,10 +36,11 @@ export class PeerConnectionMembershipUpdater {
   }
 
   /** Updates the node's connections to a new list of cluster members. `server` is null until the node listens on its port. */
-  follow(members: Members, server: NodeWebSocketServer | null): void {
+  follow(members: Members, isCommitted: boolean, server: NodeWebSocketServer | null): void {
     const options = this.serverOptions(members);
     this.#peers.replaceMembers(members);
     server?.replaceMembers(options.members, options.hostNames);
-    this.#file?.update(members);
+    // The next start takes the file for the truth, so it must not hold a change that may be undone.
+    if (isCommitted) this.#file?.update(members);
   }
 }

@@ -384,7 +384,7 @@ class NodeParts implements RunningNode {
       divergence,
       knownFeatures: readFeatures(this.#loaded.dataDir),
       onFeatures: (known) => this.#opened.features.set(encodeFeatures(known)),
-      onMembers: (members) => this.#membership.follow(members, this.#server),
+      onMembers: (members, isCommitted) => this.#membership.follow(members, isCommitted, this.#server),
       onDivergence: (divergence) => this.#tellDivergence(divergence),
       onChange: () => this.#publisher.changed(),
       onEvent: (event) => {

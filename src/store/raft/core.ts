@@ -210,6 +210,10 @@ export class RaftCore {
    * The newest member configuration in this node's log. A change of the members replaces the object, so it can be detected by
    * identity.
    */
+  get isConfigurationCommitted(): boolean {
+    return this.#state.membership.since <= this.#state.commitIndex;
+  }
+
   get configuration(): MembershipConfiguration {
     return this.#state.membership.current;
   }

@@ -34,14 +34,15 @@ export interface ReplicaMembershipDependencies {
   readonly refusal: () => ErrorKind | null;
   /** Requests a turn of the replica's loop, which proposes the queued membership changes. */
   readonly schedule: () => void;
-  readonly onMembers: (members: ReadonlyMap<NodeId, string>) => void;
+  readonly onMembers: (members: ReadonlyMap<NodeId, string>, isCommitted: boolean) => void;
 }
 
 export class ReplicaMembershipChanger {
   readonly #core: RaftCore;
   readonly #ports: ReplicaMembershipDependencies;
-  /** The newest cluster configuration that was reported to `onMembers`, so that each is reported once. */
+  /** The newest cluster configuration that was reported to `onMembers`. */
   #toldConfiguration: MembershipConfiguration | null = null;
+  #toldCommitted = false;
   #addresses: ReadonlyMap<NodeId, string>;
   #queued: QueuedMembershipChangeRequest[] = [];
   #proposed: ProposedChange[] = [];
@@ -76,11 +77,12 @@ export class ReplicaMembershipChanger {
    * Reports a new cluster configuration to `onMembers`. This comes before messages are sent, since some may be for new members.
    */
   tell(): void {
-    const { configuration } = this.#core;
-    if (configuration === this.#toldConfiguration) return;
+    const { configuration, isConfigurationCommitted: isCommitted } = this.#core;
+    if (configuration === this.#toldConfiguration && isCommitted === this.#toldCommitted) return;
+    this.#toldCommitted = isCommitted;
     this.#toldConfiguration = configuration;
     this.#addresses = this.#core.addresses;
-    this.#ports.onMembers(this.#addresses);
+    this.#ports.onMembers(this.#addresses, isCommitted);
   }
 
   /** Proposes the queued membership changes. Called in each turn, since a new leader accepts them only after its first commit. */

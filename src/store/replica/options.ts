@@ -66,9 +66,9 @@ export interface ReplicaOptions {
   readonly applySlice?: number;
   /**
    * Called when the cluster's configuration has changed, with the URL of each member including this one. Also called in the first
-   * turn, and always before messages are sent under the new configuration.
+   * turn, and always before messages are sent under the new configuration. Called again when it is committed.
    */
-  readonly onMembers?: (members: ReadonlyMap<NodeId, string>) => void;
+  readonly onMembers?: (members: ReadonlyMap<NodeId, string>, isCommitted: boolean) => void;
   /** Called when the store has a new revision, at most once in each turn of the replica's loop. */
   readonly onChange?: () => void;
   /**

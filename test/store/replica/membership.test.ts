@@ -8,12 +8,12 @@ const [JOINT, FINAL] = [membersOf('a', 'ab'), membersOf('a')];
 
 /** A change with the deadline 100, after the turn in which the core has answered it with `result`. */
 function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN' | null = null) {
-  const core = { changeMembers: () => result, configuration: JOINT, addresses: new Map() };
+  const core = { changeMembers: () => result, configuration: JOINT, isConfigurationCommitted: false, addresses: new Map() };
   const told: unknown[] = [];
   const changer: ReplicaMembershipChanger = new ReplicaMembershipChanger(core as never, {
     refusal: () => refusal,
     schedule: () => changer.turn(asMillis(0)),
-    onMembers: (members) => told.push(members),
+    onMembers: (_, isCommitted) => told.push(isCommitted),
   });
   const answers: unknown[] = [];
   changer.change({
@@ -24,7 +24,7 @@ function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN
   });
   const apply = (index: number, term: number, configuration: object): void =>
     changer.applied({ ...at(index, term), kind: 'config', time: asWallClockTime(0), data: JSON.stringify(configuration) });
-  return { changer, answers, apply, told };
+  return { changer, answers, apply, told, core };
 }
 
 describe('the caller of a member change', () => {
@@ -75,9 +75,11 @@ describe('the caller of a member change', () => {
   });
 });
 
-it('reports each configuration to the node once', () => {
-  const { changer, told } = asked();
+it('reports each configuration to the node once, and again when it is committed', () => {
+  const { changer, core, told } = asked();
   changer.tell();
   changer.tell();
-  expect(told).toHaveLength(1);
+  core.isConfigurationCommitted = true;
+  changer.tell();
+  expect(told).toEqual([false, true]);
 });

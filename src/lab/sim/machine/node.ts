@@ -310,9 +310,9 @@ export class SimNode {
         joins,
         members: chooseInitialMembers(configured, this.#membersFile),
       }),
-      onMembers: (members) => {
+      onMembers: (members, isCommitted) => {
         this.#peers?.follow(members);
-        this.#membersFile = { configured, members: [...members].map(([id, url]) => ({ id, url })) };
+        if (isCommitted) this.#membersFile = { configured, members: [...members].map(([id, url]) => ({ id, url })) };
       },
       features,
       knownFeatures: this.#knownFeatures,

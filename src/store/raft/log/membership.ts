@@ -69,7 +69,11 @@ export class MembershipHistory {
   /** The list of voters in the newest committed configuration, which this member sends to the others. */
   committedList(commitIndex: LogIndex): VoterList {
     const { since, configuration } = this.#inForceAt(commitIndex);
-    return { since, voters: configuration.voters };
+    // The node may have been started with a later list. The first change still shows the voters before it.
+    const [, second] = this.#history;
+    if (since > 0 || second === undefined) return { since, voters: configuration.voters };
+    const { outgoing, voters } = second.configuration;
+    return { since, voters: outgoing.length > 0 ? outgoing : voters };
   }
 
   /** Replaces all known configurations by that of a snapshot, after which the log restarts (openraft#1808). */

@@ -74,6 +74,16 @@ describe('the history of configurations', () => {
     expect([3, 4, 5].map((index) => membership.at(asLogIndex(index)).configuredAt)).toEqual([3, 3, 5]);
   });
 
+  it('reports the founders until the first change is known to be committed, whatever the node was started with', () => {
+    for (const first of [
+      { ...configuration('a', 'b'), learners: ['c'] },
+      { ...configuration('a'), outgoing: ['a', 'b'] },
+    ]) {
+      const membership = new MembershipHistory(configuration('a', 'b', 'c'), [entry(3, JSON.stringify(first))]);
+      expect(membership.committedList(asLogIndex(2))).toEqual({ since: 0, voters: ['a', 'b'] });
+    }
+  });
+
   it('counts a removed voter until its removal is committed', () => {
     expect([0, 4, 5].map((commit) => history().wasVoterSince(asLogIndex(commit), A))).toEqual([true, true, false]);
   });
