@@ -2,7 +2,7 @@
  * `npm run museum`: plants each famous bug in turn and shows that our checks catch it. Exit code 1 when one is not caught.
  *
  *   --only NAME    this one alone (may be repeated)      --jobs N    processes at a time (default: the processors)
- *   --seeds N      the most seeds for each (200)         --search    search from seed 1, not from the remembered one
+ *   --seeds N      the most seeds for each (300)         --search    search from seed 1, not from the remembered one
  *   --json         one line of JSON for each bug     --remember  write the seeds that were found into the exhibits
  */
 import { spawn } from 'node:child_process';
@@ -20,7 +20,7 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string', multiple: true, default: [] },
     jobs: { type: 'string', default: String(availableParallelism()) },
-    seeds: { type: 'string', default: '200' },
+    seeds: { type: 'string', default: '300' },
     search: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     remember: { type: 'boolean', default: false },

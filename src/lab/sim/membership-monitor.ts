@@ -12,6 +12,8 @@ export interface ConfigEntry extends LogEntryId {
   readonly configuration: MembershipConfiguration;
 }
 
+const ROLES = ['voters', 'outgoing', 'learners'] as const;
+
 type Log = Pick<KvReplica, 'entries'>;
 
 interface TermRecord {
@@ -39,6 +41,11 @@ export class MembershipMonitor {
     return this.#held.get(id) ?? [];
   }
 
+  /** The newest committed configuration; null before the first change. */
+  get committed(): ConfigEntry | null {
+    return this.#entries.findLast(this.#isCommitted) ?? null;
+  }
+
   sent(message: RaftMessage): void {
     const { from, term, to } = message;
     if (message.type === 'vote-reply' && message.granted && !message.preVote) this.#of(term).votes.add(`${from}>${to}`);
@@ -58,7 +65,7 @@ export class MembershipMonitor {
     const held = this.#find(status, log);
     this.#held.set(id, held);
     const newest = held.at(-1);
-    const isNewest = newest === undefined || rolesOf(newest.configuration) === rolesOf(configuration);
+    const isNewest = newest === undefined || ROLES.every((role) => isSameList(newest.configuration[role], configuration[role]));
     assert(isNewest, 'a node uses the newest configuration in its log', () => ({ id, configuration, newest }));
   }
 
@@ -120,7 +127,7 @@ export class MembershipMonitor {
     const { outgoing, voters } = previous.configuration;
     // Voters change only on entering a joint configuration, which keeps the former ones as its other half.
     const kept = outgoing.length === 0 && configuration.outgoing.length > 0 ? configuration.outgoing : configuration.voters;
-    assert(previous.index <= commitIndex && kept.join() === voters.join(), 'members change one step at a time', detail);
+    assert(previous.index <= commitIndex && isSameList(kept, voters), 'members change one step at a time', detail);
     const added = membersOf(configuration).filter((member) => !membersOf(previous.configuration).includes(member));
     const isReused = held.some((entry) => membersOf(entry.configuration).some((member) => added.includes(member)));
     assert(!isReused, 'the name of a former member is not used again', detail);
@@ -149,4 +156,5 @@ const membersOf = ({ learners, outgoing, voters }: MembershipConfiguration): rea
   ...learners,
 ];
 
-const rolesOf = ({ learners, outgoing, voters }: MembershipConfiguration): string => `${voters} / ${outgoing} / ${learners}`;
+const isSameList = (a: readonly NodeId[], b: readonly NodeId[]): boolean =>
+  a.length === b.length && a.every((id, i) => id === b[i]);

@@ -248,10 +248,8 @@ function drawMembers(
       lostDisks: 'none',
       memberChanges: generateSimMemberChangeCount(seed, changeMembers),
     };
-  const drawnLoss = chooseSimDiskLossExtent(seed, nodes);
-  // The simulation's check that a cluster halts after a majority lost its disks only works while the members stay the same.
-  const lostDisks = changeMembers && drawnLoss === 'majority' ? 'minority' : drawnLoss;
-  const memberChanges = lostDisks === 'majority' ? 0 : generateSimMemberChangeCount(seed, changeMembers);
+  const lostDisks = chooseSimDiskLossExtent(seed, nodes);
+  const memberChanges = generateSimMemberChangeCount(seed, changeMembers);
   return { differences, firstStart: generateSimFirstStartPlan(seed, nodes), lostDisks, memberChanges };
 }
 
@@ -392,7 +390,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ],
     ['differences', describeSimConfigDifferences(options.differences)],
     ['keys', `${options.keys}, values up to ${options.valueUnits} characters`],
-['values at the limits', options.drawsEdges ? 'yes' : 'no'],
+    ['values at the limits', options.drawsEdges ? 'yes' : 'no'],
     ['latency', span(options.latencyMs, 'ms')],
     ['sync', span(options.syncMs, 'ms')],
     ['segment', `${options.segmentBytes} bytes`],
@@ -405,13 +403,13 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
       'snapshots',
       `every ${options.snapshotEntries} entries or ${options.snapshotUnits} characters; ${options.logTail} entries or ${options.logTailUnits} characters kept behind them`,
     ],
-...faultRows(options),
-];
+    ...faultRows(options),
+  ];
 }
 
 function faultRows(options: SimOptions): readonly (readonly [name: string, value: string])[] {
-const { ailment } = options;
-return [
+  const { ailment } = options;
+  return [
     ['faults', `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`],
     ['aimed faults', options.aimsFaults ? 'yes' : 'no'],
     ['quota', options.quotaBytes === null ? 'none' : `${options.quotaBytes} bytes`],

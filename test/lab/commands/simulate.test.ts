@@ -96,7 +96,7 @@ describe('simulate', () => {
         ...result,
         figures: { ...result.figures, progressMs: progressMs(seed) },
       }));
-      return sumSimulationResults(results, { elapsedMs: 1, jobs: 1 });
+      return sumSimulationResults(results, { elapsedMs: 1, jobs: 1, overrides: { seconds: 1 } });
     };
     expect(hasSimulationPassed(totalsWith(10), 0)).toBe(true);
     const slow = totalsWith(11);
@@ -107,6 +107,16 @@ describe('simulate', () => {
     expect(text).toMatch(/^verdict .* recover too slowly$/m);
     // Of a few seeds, one that splits its votes again and again decides it.
     expect(hasSimulationPassed(totalsWith(11, 999), 0)).toBe(true);
+  });
+
+  it('does not pass when 300 seeds leave a window without a fault', () => {
+    const result = simulateCluster({ options: generateSimOptions(1, { seconds: 1 }) });
+    const totalsOf = (seeds: number) => sumSimulationResults(Array(seeds).fill(result), { elapsedMs: 1, jobs: 1 });
+    for (const counts of Object.values(result.figures.windows)) counts.hit = 1;
+    expect(hasSimulationPassed(totalsOf(300), 0)).toBe(true);
+    result.figures.windows['full-quota'] = { reached: 0, hit: 0 };
+    expect([299, 300].map((seeds) => hasSimulationPassed(totalsOf(seeds), 0))).toEqual([true, false]);
+    expect(formatSimulationResults([], totalsOf(300)).join()).toContain('full-quota: 0 reached, 0 hit, which is not a pass');
   });
 
   it('says of a broken promise which one, when, by which faults, and how to see it again', () => {

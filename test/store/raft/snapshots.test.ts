@@ -374,10 +374,11 @@ describe('a leader whose log begins after a snapshot', () => {
 });
 
 it('keeps an installed snapshot when an older one of its own is finished later, and compacts nothing beyond it', () => {
-const { core } = new Member({ term: 1, snapshot: snapshotAt(20, 1), entries: run(21, 25, 1), commit: 22 });
-const taken = (index: number, upTo: number): void => core.step(asMillis(1_000), { type: 'snapshot-taken', snapshot: snapshotAt(index, 1), upTo: asLogIndex(upTo) });
-taken(10, 10);
-expect(core.status(asMillis(1_000)).snapshotIndex).toBe(20);
-expect(() => taken(21, 22)).toThrow('only what is in a snapshot');
-expect(() => taken(23, 21)).toThrow('only what is in a snapshot');
+  const { core } = new Member({ term: 1, snapshot: snapshotAt(20, 1), entries: run(21, 25, 1), commit: 22 });
+  const taken = (index: number, upTo: number): void =>
+    core.step(asMillis(1_000), { type: 'snapshot-taken', snapshot: snapshotAt(index, 1), upTo: asLogIndex(upTo) });
+  taken(10, 10);
+  expect(core.status(asMillis(1_000)).snapshotIndex).toBe(20);
+  expect(() => taken(21, 22)).toThrow('only what is in a snapshot');
+  expect(() => taken(23, 21)).toThrow('only what is in a snapshot');
 });

@@ -186,7 +186,7 @@ describe('snapshots and the log', () => {
     for (const offset of [0, 2, 4]) manager.sendPiece({ snapshot, offset, count: 2 } as never);
     expect(pending).toHaveLength(1);
     finish('read', null, Buffer.alloc(2));
-expect(pending[0]?.args[1]).toBe(2);
+    expect(pending[0]?.args[1]).toBe(2);
     finish('read', null, Buffer.alloc(1));
     manager.stop();
     finish('read', null, Buffer.alloc(2));

@@ -4,6 +4,7 @@
  */
 import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import type {
   KeyValue,
   KvCommandRefusalReason,
@@ -67,6 +68,7 @@ export class SimReferenceTransactionDraft {
       } else if (operation.type === 'delete') {
         results.push({ type: 'delete', deleted: this.delete(({ key }) => isWithin(key, operation)) });
       } else results.push(this.#range(operation.query));
+      if (readBytes(results) > LIMITS.transactionReadBytes) return 'reads-too-large';
     }
     return { succeeded, results };
   }
@@ -83,6 +85,12 @@ export class SimReferenceTransactionDraft {
     const keys = [...new Set([...this.#keys.keys(), ...this.changes.keys()])].sort();
     return keys.map((key) => this.get(key)).filter((kv) => kv !== null);
   }
+}
+
+/** Size of the values as JSON, with two bytes for each that is not UTF-8. Simulated reads stay well below or above the limit. */
+function readBytes(results: readonly TransactionOperationResult[]): number {
+  const values = results.flatMap((result) => (result.type === 'range' ? result.kvs.map(({ value }) => value) : []));
+  return values.reduce((sum, value) => sum + (value.isWellFormed() ? JSON.stringify(value).length : 2 * value.length), 0);
 }
 
 function isWithin(key: string, { start, end }: { readonly start: string; readonly end: string | null }): boolean {

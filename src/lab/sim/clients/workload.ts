@@ -32,8 +32,8 @@ export class SimClientWorkload {
    * refuses all writes.
    */
   #wroteFrom = Number.NEGATIVE_INFINITY;
-  /** Large values are slow to simulate, so a run writes few. */
-  #largeLeft = 2;
+  /** Large values are slow to simulate, so a run writes one. */
+  #hasDrawnLarge = false;
 
   constructor(
     options: SimOptions,
@@ -75,8 +75,8 @@ export class SimClientWorkload {
   }
 
   #drawEdge(name: string, random: RandomSource): EdgeRequest {
-    if (this.#largeLeft === 0 || this.#wroteFrom < 0) return drawEdge(name, random);
-    this.#largeLeft -= 1;
+    if (this.#hasDrawnLarge || this.#wroteFrom < 0) return drawEdge(name, random);
+    this.#hasDrawnLarge = true;
     return drawLargeValue(name, random);
   }
 

@@ -17,6 +17,15 @@ export function generateSimMemberChangeCount(seed: number, inEverySeed = false):
   return random.next() < 0.35 || inEverySeed ? random.integer(1, MAX_CHANGES + 1) : 0;
 }
 
+/** Time that a cluster gets to shrink before faults at random times begin. */
+export const SHRINK_MS = 3_500;
+
+/** Removes one leader after the other, down to the last voter. No other node takes over, so each completes its own removal. */
+export const SHRINK_FAULTS: readonly ScheduledSimFault[] = [
+{ kind: 'lost-handover', forMs: 3 * SHRINK_MS, atMs: 0 },
+...[300, 1_500, 2_500, 5_000].map((atMs) => ({ kind: 'remove-member', node: 'leader', atMs }) as const),
+];
+
 export function generateSimMemberChangeFaults(
   count: number,
   random: RandomSource,
@@ -26,13 +35,6 @@ export function generateSimMemberChangeFaults(
   const present = [...members];
   const anyone = (): NodeId | undefined => present[random.integer(0, present.length)];
   const times = Array.from({ length: count }, () => random.integer(fromMs, endMs)).toSorted((a, b) => a - b);
-  // Some clusters shrink to their last voter, one leader after the other: with two voters left, each is needed.
-  if (members.length <= 3 && random.fork('shrinks').next() < 0.45)
-    return Array.from({ length: 6 }, (_, i) => ({
-      kind: 'remove-member',
-      node: 'leader',
-      atMs: Math.floor(fromMs + (i * (endMs - fromMs)) / 6),
-    }));
   const later = random.fork('later');
   let named = members.length;
   return times.flatMap((atMs): readonly ScheduledSimFault[] => {

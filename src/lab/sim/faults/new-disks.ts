@@ -30,7 +30,9 @@ export function generateSimDiskLossFaults(
   const away = (nodes: readonly NodeId[]): readonly number[] => nodes.map(() => random.integer(5, 1_500));
   if (lost === 'majority') {
     const nodes = all.slice(0, majority(all.length));
-    return [{ kind: 'new-disk', nodes, awayMs: away(nodes), atMs: random.integer((fromMs + endMs) >> 1, endMs) }];
+    return [
+      { kind: 'new-disk', isMajority: true, nodes, awayMs: away(nodes), atMs: random.integer((fromMs + endMs) >> 1, endMs) },
+    ];
   }
   const faults: ScheduledSimFault[] = [];
   for (let left = random.integer(1, MAX_LOSSES + 1); left > 0; left -= 1) {

@@ -85,19 +85,24 @@ export class SimCluster {
     this.#membersMayChange = true;
   }
 
+  get membersMayChange(): boolean {
+    return this.#membersMayChange;
+  }
+
   /** A node id that no machine of the simulated cluster has ever had. */
   get unusedNodeId(): NodeId {
     return asNodeId(`n${this.#highestNumber + 1}`);
   }
 
+  get committedMembers(): readonly NodeId[] {
+    const { committed } = this.referee.membership;
+    return committed === null ? createSimNodeIds(this.#parts.nodes) : listMemberIds(committed.configuration);
+  }
+
   /** Adds a machine to the simulated cluster. Its node is not a member yet. */
   addNode(id: NodeId): SimNode {
     this.#highestNumber = Math.max(this.#highestNumber, Number(id.slice(1)));
-    if (!this.#nodes.has(id))
-      this.#settings.join(
-        id,
-        this.members.map((member) => member.id),
-      );
+    if (!this.#nodes.has(id)) this.#settings.join(id, this.committedMembers);
     const node = this.#nodes.get(id) ?? this.#createNode(id);
     this.#nodes.set(id, node);
     return node;
@@ -251,9 +256,9 @@ export class SimCluster {
    * entries.
    */
   mayHaveForgotten(): boolean {
-    const statuses = [...this.nodes.values()].map(({ replica }) => replica?.coreStatus());
+    const statuses = this.committedMembers.map((id) => this.nodes.get(id)?.replica?.coreStatus());
     const waiting = statuses.filter((status) => status?.waitsFor !== undefined);
-    return waiting.length > this.nodes.size / 2 && statuses.some((status) => (status?.lastIndex ?? 0) > 0);
+    return waiting.length > statuses.length / 2 && statuses.some((status) => (status?.lastIndex ?? 0) > 0);
   }
 
   /** Raft role and log indexes of each simulated node, for an error message. */

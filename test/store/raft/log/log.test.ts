@@ -260,9 +260,9 @@ describe('a log that is packed on the way', () => {
 });
 
 it('keeps the packed entries after a second compaction', () => {
-const entries = entriesOf([1, 2, 3, 4, 5, 6]);
-const log = new RaftLog(entries);
-log.pack(asLogIndex(6), 0);
-for (const upTo of [1, 3]) log.compact(asLogIndex(upTo));
-expect([log.entry(asLogIndex(4)), log.lastIndex]).toEqual([entries[3], 6]);
+  const entries = entriesOf([1, 2, 3, 4, 5, 6]);
+  const log = new RaftLog(entries);
+  log.pack(asLogIndex(6), 0);
+  for (const upTo of [1, 3]) log.compact(asLogIndex(upTo));
+  expect([log.entry(asLogIndex(4)), log.lastIndex]).toEqual([entries[3], 6]);
 });

@@ -109,6 +109,6 @@ describe('a leader that changes the members', () => {
 });
 
 it('steps down at once after its removal if no voter answers', () => {
-const { changer, ports } = leader(membersOf('b'), { b: { heardAt: 0 } });
-expect([changer.advance(), ports.transferTo]).toEqual([true, null]);
+  const { changer, ports } = leader(membersOf('b'), { b: { heardAt: 0 } });
+  expect([changer.advance(), ports.transferTo]).toEqual([true, null]);
 });

@@ -356,14 +356,14 @@ describe('a snapshot that is received', () => {
 });
 
 it('deletes an old snapshot once, and releases no log if the directory cannot be synced', () => {
-const disk = new CrashableMemoryDisk();
-const store = storeOn(disk);
-for (const index of [10, 20, 30]) take(store, disk, machineOf(index), index);
-const answers: unknown[] = [];
-for (const failing of ['syncDir', 'unlink']) {
-disk.fault = (operation) => (operation === failing ? new Error('EIO') : null);
-store.retire((_, upTo) => answers.push(upTo));
-disk.run();
-}
-expect(answers).toEqual([null, 20]);
+  const disk = new CrashableMemoryDisk();
+  const store = storeOn(disk);
+  for (const index of [10, 20, 30]) take(store, disk, machineOf(index), index);
+  const answers: unknown[] = [];
+  for (const failing of ['syncDir', 'unlink']) {
+    disk.fault = (operation) => (operation === failing ? new Error('EIO') : null);
+    store.retire((_, upTo) => answers.push(upTo));
+    disk.run();
+  }
+  expect(answers).toEqual([null, 20]);
 });

@@ -332,18 +332,18 @@ describe('a full disk', () => {
 });
 
 it.each(['failed', 'closed'])('deletes no segment of a log that has %s', (state) => {
-const { disk, store } = begin();
-for (let index = 1; index <= 40; index += 1) {
-store.append({ ...batch(index, 1, 1, index), entries: [entry(index, 'x'.repeat(1_000))] }, () => {});
-disk.run();
-}
-disk.fault = (operation) => (state === 'failed' && operation === 'write' ? createSimFileSystemError('EIO') : null);
-if (state === 'failed') store.append(batch(41), () => {});
-else store.close(() => {});
-disk.run();
-const paths = disk.paths();
-expect(paths.filter((path) => path.endsWith('.log')).length).toBeGreaterThan(2);
-store.compact(asLogIndex(40), () => {});
-disk.run();
-expect(disk.paths()).toEqual(paths);
+  const { disk, store } = begin();
+  for (let index = 1; index <= 40; index += 1) {
+    store.append({ ...batch(index, 1, 1, index), entries: [entry(index, 'x'.repeat(1_000))] }, () => {});
+    disk.run();
+  }
+  disk.fault = (operation) => (state === 'failed' && operation === 'write' ? createSimFileSystemError('EIO') : null);
+  if (state === 'failed') store.append(batch(41), () => {});
+  else store.close(() => {});
+  disk.run();
+  const paths = disk.paths();
+  expect(paths.filter((path) => path.endsWith('.log')).length).toBeGreaterThan(2);
+  store.compact(asLogIndex(40), () => {});
+  disk.run();
+  expect(disk.paths()).toEqual(paths);
 });

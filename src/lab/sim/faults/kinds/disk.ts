@@ -1,8 +1,9 @@
 /** Faults of the disks of simulated nodes: slow, hung and full disks, I/O errors, bit rot, and lost disks. */
 import type { NodeId } from '../../../../base/brand.ts';
+import { majority } from '../../../../base/majority.ts';
 import type { SimDiskOperationKind } from '../../../../store/storage/memory/memory-disk.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
-import { defineSimFault, defineSimNodeFault, type SimFaultDescriptor } from './descriptor.ts';
+import { defineSimFault, defineSimNodeFault, type SimFaultContext, type SimFaultDescriptor } from './descriptor.ts';
 import type { SimFaultTarget } from './draw.ts';
 
 export interface SimDiskFaultOptions {
@@ -40,6 +41,32 @@ const defineFileError = (
       later(downMs, () => node.start());
     },
   });
+
+/** Waits until all members run and know the last change, so that it is clear which disks are a majority. */
+function loseMostDisks(awayMs: readonly number[], context: SimFaultContext): void {
+  const { cluster, find, later, memberChanges } = context;
+  const { membership } = cluster.referee;
+  const nodes = cluster.committedMembers.flatMap((id) => find(id) ?? []);
+  const isSettled = nodes.every(({ id, replica, hasEntries }) => {
+    const status = replica?.coreStatus();
+    const changedAt = Math.max(membership.heldBy(id).at(-1)?.index ?? 0, membership.committed?.index ?? 0);
+    return (
+      hasEntries &&
+      status?.repairing === false &&
+      status.commitIndex >= changedAt &&
+      status.configuration.voters.length === nodes.length
+    );
+  });
+  memberChanges.heal();
+  if (!isSettled || nodes.length < 3 || memberChanges.hasPendingRequest) {
+    later(100, () => loseMostDisks(awayMs, context));
+    return;
+  }
+  for (const [i, node] of nodes.slice(-majority(nodes.length)).entries()) {
+    cluster.replaceDisk(node);
+    later(awayMs[i] ?? 0, () => node.start());
+  }
+}
 
 export const SIM_DISK_FAULTS = {
   'slow-disk': defineSimNodeFault<SimDiskFaultOptions & { readonly delayMs: MillisecondRange; readonly forMs: number }>({
@@ -113,8 +140,14 @@ export const SIM_DISK_FAULTS = {
    * Simulated fault: machines end and come back with empty disks, each after its time in `awayMs`. Nothing happens unless another
    * node has entries.
    */
-  'new-disk': defineSimFault<{ readonly nodes: readonly NodeId[]; readonly awayMs: readonly number[] }>({
-    inject: ({ nodes: ids, awayMs }, { cluster, find, later }) => {
+  'new-disk': defineSimFault<{
+    readonly nodes: readonly NodeId[];
+    readonly awayMs: readonly number[];
+    readonly isMajority?: true;
+  }>({
+    inject: ({ nodes: ids, awayMs, isMajority }, context) => {
+      const { cluster, find, later } = context;
+      if (isMajority && cluster.membersMayChange) return loseMostDisks(awayMs, context);
       const nodes = [...cluster.nodes.values()];
       const others = nodes.filter(({ id }) => !ids.includes(id));
       // Simulated nodes that never stored anything count as lost disks, too.
@@ -122,6 +155,7 @@ export const SIM_DISK_FAULTS = {
       const isMinority = (few: number): boolean => few <= Math.max(1, (nodes.length - 1) >> 1);
       const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
       if (withEntries === 0 || !staysInScope || !cluster.canSpareDisks(ids)) return;
+      if (isMajority) context.memberChanges.heal();
       for (const [i, id] of ids.entries()) {
         const node = find(id);
         if (node === null) continue;
