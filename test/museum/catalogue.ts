@@ -1,5 +1,6 @@
 import type { Bug } from './bug.ts';
 import { CLUSTER_BUGS } from './bugs/clusters.ts';
+import { EDGE_BUGS } from './bugs/edges.ts';
 import { ELECTION_BUGS } from './bugs/elections.ts';
 import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
 import { LEASE_BUGS } from './bugs/leases.ts';
@@ -22,6 +23,7 @@ export const BUGS: readonly Bug[] = [
   ...STORAGE_BUGS,
   ...REPAIR_BUGS,
   ...MEMBERSHIP_BUGS,
+  ...EDGE_BUGS,
   ...SNAPSHOT_BUGS,
   ...WIRE_BUGS,
   ...CLUSTER_BUGS,

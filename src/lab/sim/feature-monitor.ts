@@ -1,4 +1,4 @@
-/** Checks that a cluster uses a feature only when all members have it, and refuses it only while a report is missing. */
+/** Checks that a cluster uses a feature only when all members have it, and knows when a leader may refuse one. */
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';

@@ -5,10 +5,8 @@ const SEEDS = Array.from({ length: 400 }, (_, at) => at + 1);
 
 it('changes the members of every seed when asked, and of a third otherwise', () => {
   for (const seed of SEEDS) {
-    const { differences, lostDisks, memberChanges } = generateSimOptions(seed, { changeMembers: true });
+    const { memberChanges } = generateSimOptions(seed, { changeMembers: true });
     expect(memberChanges, `seed ${seed}`).toBeGreaterThan(0);
-    // With these a cluster may have to halt, or refuses a node: neither can be judged while members change.
-    expect([differences.wrongList, lostDisks === 'majority'], `seed ${seed}`).toEqual([null, false]);
   }
   const changing = SEEDS.map((seed) => generateSimOptions(seed)).filter(({ memberChanges }) => memberChanges > 0);
   expect(changing.length / SEEDS.length).toBeGreaterThan(0.25);

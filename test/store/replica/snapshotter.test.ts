@@ -181,6 +181,17 @@ describe('snapshots and the log', () => {
     expect(manager.restored(snapshot)).toBeNull();
   });
 
+  it('takes one on request, and then lets go of the revision that it has read', () => {
+    const { consider, finish, manager, pending } = manual();
+    const { versions } = machine.parts();
+    const { pins } = versions;
+    manager.request();
+    consider(1);
+    finish('write', null, null);
+    consider(2);
+    expect([pending, versions.pins]).toEqual([[], pins]);
+  });
+
   it('sends pieces in order, and none that is short or read after a stop', () => {
     const { finish, manager, out, pending } = manual();
     for (const offset of [0, 2, 4]) manager.sendPiece({ snapshot, offset, count: 2 } as never);

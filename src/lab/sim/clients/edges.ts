@@ -9,7 +9,7 @@ import { createTransactionAction } from './store-use.ts';
 export type EdgeRequest = SimClientRequest & { readonly isLegal?: boolean };
 
 /** Plain text, the longest escape of JSON, a short escape, and a byte that is not UTF-8. */
-const FILLERS = [0x78, 0, 0, 0x22, 0xff] as const;
+const FILLERS = [0x78, 0, 0, 0, 0x22, 0xff] as const;
 
 /** `name` makes the value unique. */
 export function drawLargeValue(name: string, random: RandomSource): EdgeRequest {

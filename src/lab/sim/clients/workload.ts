@@ -20,7 +20,7 @@ export interface SimOperationOutcomeCounts {
   readonly unknown: number;
 }
 
-const EDGE_SHARE = 0.08;
+const EDGE_SHARE = 0.12;
 /** Just below the numbers that need more bytes in a snapshot, and near the largest one. */
 const SEQUENCE_BASES = [2 ** 32 - 5, 2 ** 48 - 5, Number.MAX_SAFE_INTEGER - 1e7];
 
@@ -32,8 +32,9 @@ export class SimClientWorkload {
    * refuses all writes.
    */
   #wroteFrom = Number.NEGATIVE_INFINITY;
-  /** Large values are slow to simulate, so a run writes one. */
-  #hasDrawnLarge = false;
+  /** Large values are slow to simulate, so a run tries few, one at a time, until one is acknowledged. */
+  #largeLeft = 3;
+  #large: SimClientRequest | null = null;
 
   constructor(
     options: SimOptions,
@@ -42,6 +43,10 @@ export class SimClientWorkload {
   ) {
     const onOperation = (operation: SimHistoryOperation): void => {
       this.#operations.push(operation);
+      if (operation.action === this.#large) {
+        this.#large = null;
+        if (operation.result.outcome === 'ok') this.#largeLeft = 0;
+      }
       if (isSuccessfulPut(operation)) this.#wroteFrom = Math.max(this.#wroteFrom, operation.callMs);
       parts.onOperation(operation);
     };
@@ -75,9 +80,10 @@ export class SimClientWorkload {
   }
 
   #drawEdge(name: string, random: RandomSource): EdgeRequest {
-    if (this.#hasDrawnLarge || this.#wroteFrom < 0) return drawEdge(name, random);
-    this.#hasDrawnLarge = true;
-    return drawLargeValue(name, random);
+    if (this.#largeLeft === 0 || this.#large !== null || this.#wroteFrom < 0) return drawEdge(name, random);
+    this.#largeLeft -= 1;
+    this.#large = drawLargeValue(name, random);
+    return this.#large;
   }
 
   get operations(): readonly SimHistoryOperation[] {

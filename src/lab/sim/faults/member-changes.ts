@@ -22,8 +22,8 @@ export const SHRINK_MS = 3_500;
 
 /** Removes one leader after the other, down to the last voter. No other node takes over, so each completes its own removal. */
 export const SHRINK_FAULTS: readonly ScheduledSimFault[] = [
-{ kind: 'lost-handover', forMs: 3 * SHRINK_MS, atMs: 0 },
-...[300, 1_500, 2_500, 5_000].map((atMs) => ({ kind: 'remove-member', node: 'leader', atMs }) as const),
+  { kind: 'lost-handover', forMs: 3 * SHRINK_MS, atMs: 0 },
+  ...[300, 1_500, 2_500, 5_000].map((atMs) => ({ kind: 'remove-member', node: 'leader', atMs }) as const),
 ];
 
 export function generateSimMemberChangeFaults(
@@ -51,7 +51,17 @@ export function generateSimMemberChangeFaults(
     const added = asNodeId(`n${named}`);
     present.push(added);
     const addition: ScheduledSimFault = { kind: 'add-member', node: added, staysLearner: random.next() < 0.15, atMs };
-    if (later.next() < 0.5) return [addition];
+    const kind = later.next();
+    if (kind < 0.25 && node !== undefined && members.length >= 3) return [addition, ...missChange(node, added, atMs, endMs)];
+    if (kind < 0.5) return [addition];
     return [addition, { kind: 'promote-member', node: added, isForced: later.next() < 0.3, atMs: later.integer(atMs, endMs) }];
   });
+}
+
+/** A node is away while another one joins, and finds that one as its leader at the healing. */
+function missChange(away: NodeId, added: NodeId, atMs: number, endMs: number): readonly ScheduledSimFault[] {
+  return [
+    { kind: 'isolate', node: away, clockRate: 1, forMs: endMs, atMs: atMs - 1 },
+    { kind: 'transfer', node: added, atMs: endMs },
+  ];
 }

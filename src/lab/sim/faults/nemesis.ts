@@ -38,8 +38,17 @@ export function generateSimFaultSchedule(options: SimOptions, random: RandomSour
   faults.push(...generateSimDiskLossFaults(options.lostDisks, random.fork('lost disks'), members, { fromMs: QUIET_MS, endMs }));
   faults.push(...generateSimFileErrorFaults(options.nodes, endMs, random.fork('file errors')));
   const between = { fromMs: QUIET_MS, endMs };
-const shrinks = options.memberChanges > 0 && options.nodes > 1 && options.nodes <= 3 && random.fork('shrinks').next() < 0.45;
-const changing = shrinks ? [...faults.map((fault) => ({ ...fault, atMs: fault.atMs < SHRINK_MS && endMs > 2 * SHRINK_MS ? fault.atMs + SHRINK_MS : fault.atMs })), ...SHRINK_FAULTS] : [...faults, ...generateSimMemberChangeFaults(options.memberChanges, random.fork('members'), members.all, between)];
-  const all = options.leases === null ? changing : scheduleSimIsolationsOfSlowLeader(changing, options.differences, options.seconds);
+  const shrinks = options.memberChanges > 0 && options.nodes > 1 && options.nodes <= 3 && random.fork('shrinks').next() < 0.45;
+  const changing = shrinks
+    ? [
+        ...faults.map((fault) => ({
+          ...fault,
+          atMs: fault.atMs < SHRINK_MS && endMs > 2 * SHRINK_MS ? fault.atMs + SHRINK_MS : fault.atMs,
+        })),
+        ...SHRINK_FAULTS,
+      ]
+    : [...faults, ...generateSimMemberChangeFaults(options.memberChanges, random.fork('members'), members.all, between)];
+  const all =
+    options.leases === null ? changing : scheduleSimIsolationsOfSlowLeader(changing, options.differences, options.seconds);
   return [...all, ...drawAimedFaults(options, draw, endMs)].toSorted((a, b) => a.atMs - b.atMs);
 }

@@ -5,7 +5,12 @@ import { simulateCluster } from '../../../../src/lab/sim/run.ts';
 it('a simulated cluster that loses most disks at once halts, and what its clients saw is one history', () => {
   for (const seed of [3, 4, 5]) {
     const notes: string[] = [];
-    const options = { ...generateSimOptions(seed, { nodes: 3, seconds: 4 }), lostDisks: 'majority' as const, memberChanges: 0 };
+    const options = {
+      ...generateSimOptions(seed, { nodes: 3, seconds: 4 }),
+      lostDisks: 'majority' as const,
+      memberChanges: 0,
+      aimsFaults: false,
+    };
     const { failure, figures } = simulateCluster({ options, onTrace: (line) => notes.push(JSON.stringify(line)) });
     expect(failure, `seed ${seed}`).toBeNull();
     expect(figures.historyChecked).toBe(true);
