@@ -51,11 +51,11 @@ export function readNodeDataDirectory(
       loadNewestSnapshot(
         place,
         createErrorFirstResultCallback(fail, (snapshots) => {
-          const enough = spares ? (snapshots.newest?.snapshot.last.index ?? 0) - place.tailEntries : 0;
+          const covered = spares ? (snapshots.newest?.snapshot.last.index ?? 0) : 0;
           readLogSegments(
             place,
             numbers,
-            enough,
+            covered,
             createErrorFirstResultCallback(fail, (log) => {
               const bytes = log.segments.reduce((sum, segment) => sum + segment.bytes.length, 0);
               place.onProgress({ reading: 'log', segments: log.segments.length, bytes });

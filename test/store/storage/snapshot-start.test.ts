@@ -1,6 +1,7 @@
 /** What a start makes of a snapshot and a log that a crash has left together (docs/decisions/0006-snapshots.md, 4 and 5). */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
@@ -9,9 +10,9 @@ import { type OpenedRaftLogStore, openRaftLogStore } from '../../../src/store/st
 import { snapshotFileName } from '../../../src/store/storage/snapshots/snapshot-format.ts';
 import { CLUSTER, DIR, NODE, SMALL } from '../../support/log-world.ts';
 
-function open(disk: CrashableMemoryDisk): OpenedRaftLogStore {
+function open(disk: CrashableMemoryDisk, limits: { segmentBytes: number; aheadBytes: number } = SMALL): OpenedRaftLogStore {
   const opened: OpenedRaftLogStore[] = [];
-  openRaftLogStore({ disk, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits: SMALL, alone: false }, (error, log) => {
+  openRaftLogStore({ disk, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits, alone: false }, (error, log) => {
     if (error !== null) throw error;
     opened.push(log);
   });
@@ -75,6 +76,16 @@ describe('a start with a snapshot', () => {
     expect(startOf(disk)).toEqual(anew);
     open(disk);
     expect(startOf(disk), 'once more').toEqual(anew);
+  });
+
+  it('reads only a limited size of the log that the snapshot covers', () => {
+    const { disk, log } = logOf(60);
+    addSnapshot(disk, log, 58, 1);
+    // With this size, the tail is one segment.
+    const { offset, entries, damage } = open(disk.copy(), { ...SMALL, segmentBytes: LIMITS.logTailKeptBytes }).recovered;
+    expect(offset.index).toBeGreaterThan(20);
+    expect(offset.index).toBeLessThan(58);
+    expect([offset.index + entries.length, damage]).toEqual([60, null]);
   });
 
   it('begins the log anew when it ends before the snapshot', () => {

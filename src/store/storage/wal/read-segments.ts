@@ -1,5 +1,6 @@
 /** Decides which segments of the log a node must read when it starts. */
 import type { LogIndex } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import type { DataDirectoryOpenContext } from '../directory-context.ts';
 import type { ErrorFirstResultCallback } from '../disk.ts';
 import { createErrorFirstResultCallback, loadNamedItemsInSequence } from '../sequence.ts';
@@ -14,13 +15,13 @@ interface Head {
 }
 
 /**
- * Reads the log segments with these ascending numbers, beginning with the last one that starts at entry `enough` or before it. Of
- * earlier segments only the headers are read.
+ * Reads the log segments with these ascending numbers. A snapshot has the entries up to `covered`. Of those, only the tail for
+ * lagging followers is read, which is limited in entries and in bytes. Of earlier segments only the headers are read.
  */
 export function readLogSegments(
   place: DataDirectoryOpenContext,
   numbers: readonly number[],
-  enough: number,
+  covered: number,
   done: ErrorFirstResultCallback<{
     readonly segments: readonly LoadedLogSegment[];
     readonly spared: readonly LogSegmentHighestIndex[];
@@ -39,17 +40,24 @@ export function readLogSegments(
       }),
     );
   };
-  if (enough <= 0) readFrom([]);
+  const tailSegments = Math.ceil(LIMITS.logTailKeptBytes / place.sizes.segmentBytes);
+  const firstRead = (heads: readonly Head[]): number =>
+    Math.max(placeOf(heads, covered - place.tailEntries), placeOf(heads, covered) - tailSegments);
+  if (covered <= place.tailEntries && numbers.length <= tailSegments + 1) readFrom([]);
   else
     readHeads(
       place,
       numbers,
-      createErrorFirstResultCallback(fail, (heads) => readFrom(sparedOf(heads, enough))),
+      createErrorFirstResultCallback(fail, (heads) => readFrom(sparedOf(heads, firstRead(heads)))),
     );
 }
 
-function sparedOf(heads: readonly Head[], enough: number): readonly LogSegmentHighestIndex[] {
-  const from = heads.findLastIndex(({ header }) => header !== null && header.last.index < enough);
+/** The last segment that starts at entry `index` or before it; -1 if there is none. */
+function placeOf(heads: readonly Head[], index: number): number {
+  return heads.findLastIndex(({ header }) => header !== null && header.last.index < index);
+}
+
+function sparedOf(heads: readonly Head[], from: number): readonly LogSegmentHighestIndex[] {
   const spared: { segment: number; highest: LogIndex }[] = [];
   for (let at = 0; at < from; at += 1) {
     const [head, next] = [heads[at], heads[at + 1]];
