@@ -11,10 +11,10 @@ import {
 import { RpcError } from '../../src/base/errors.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/store/fault/plan.ts';
 import {
-  isTransactionLeaseOrCompactCommand,
   type KeyValue,
   type KvCommand,
   type KvCommandReply,
+  needsTransactionFeature,
   type RangeQuery,
   type RangeResult,
   type TransactionCommand,
@@ -208,7 +208,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
 
   #apply(command: KvCommand): KvCommandReply {
     if (command.type === 'open-session') return { type: 'session', session: this.proposed.length };
-    if (isTransactionLeaseOrCompactCommand(command)) throw new Error(`this store does not know ${command.type}`);
+    if (needsTransactionFeature(command)) throw new Error(`this store does not know ${command.type}`);
     const old = this.#rows.get(command.key);
     const origin = { index: asLogIndex(this.proposed.length), time: asWallClockTime(0), session: null };
     if (command.type === 'delete') {

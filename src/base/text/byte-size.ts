@@ -16,3 +16,14 @@ export function parseByteSize(text: string): number {
   if (Number.isSafeInteger(bytes) && bytes > 0) return bytes;
   throw new UsageError(`"${text}" is not a size`, { next: 'write it as 512MiB or 2GiB' });
 }
+
+/** Formats a number of bytes: `512 B`, `1.2 KiB`, `61 MiB`. */
+export function formatByteSize(bytes: number): string {
+  if (bytes < 1_024) return `${bytes} B`;
+  let size = bytes / 1_024;
+  for (const unit of ['KiB', 'MiB', 'GiB']) {
+    if (size < 1_024 || unit === 'GiB') return `${size < 10 ? size.toFixed(1) : Math.round(size)} ${unit}`;
+    size /= 1_024;
+  }
+  return `${bytes} B`;
+}

@@ -2,9 +2,9 @@
  * Formats stored values for display. A value that is not UTF-8 is described instead, because a terminal cannot show its bytes.
  */
 import { isNonUtf8ByteText, textToBytes } from '../byte-text.ts';
+import { formatByteSize } from './byte-size.ts';
 import { formatKubernetesObject, parseKubernetesObjectName } from './kubernetes-object.ts';
 import { quoteConsoleShellWord } from './quote.ts';
-import { formatByteSize } from './short-numbers.ts';
 
 /** Types of files by their first bytes, as Latin-1, to describe stored values that are not text. */
 const SIGNATURES: readonly (readonly [string, string])[] = [

@@ -1,8 +1,8 @@
 /** Renders locks and elections with their owners and waiting clients, and all leases with their remaining times. */
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatDuration } from '../../base/text/duration.ts';
-import { formatAge, formatWithCommas } from '../../base/text/wording.ts';
+import { formatAge, formatDuration } from '../../base/text/duration.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ListedLease, LockOrElectionClaims } from '../../ops/commands/keys/read-leases.ts';
 import { summarizeStoredValue } from '../drawing/json-rows.ts';
 import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';

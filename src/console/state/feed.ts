@@ -5,7 +5,7 @@
 import { LIMITS } from '../../base/limits.ts';
 import type { ClusterDriver, ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { isConsoleViewTimeDependent, nextRedrawDelayMs } from './clock.ts';
-import { rateClusterStatusChangeSignificance } from './moves.ts';
+import { classifyStatusChange } from './status-change.ts';
 import type { ConsoleStateStore } from './store.ts';
 
 const FRAME_MS = 100;
@@ -107,8 +107,7 @@ export function startConsoleDataFeed(
     const now = clockwork.now();
     const { events, dropped } = waiting.take();
     const [status, checks, wall] = [driver.status(), driver.checks(), clockwork.wall()];
-    const isQuiet =
-      events.length === 0 && happenedAt < flushedAt && rateClusterStatusChangeSignificance(flushed, status) === 'still';
+    const isQuiet = events.length === 0 && happenedAt < flushedAt && classifyStatusChange(flushed, status) === 'still';
     const isDrawn = !isQuiet || now - drawnAt >= DRAW_QUIET_MS || isConsoleViewTimeDependent(store.state);
     flushedAt = now;
     flushed = status;
@@ -131,7 +130,7 @@ export function startConsoleDataFeed(
     next.by(flushedAt + (isLively ? intervalMs() : runningInterval(intervalMs())));
   };
   const observe = (): void => {
-    const motion = rateClusterStatusChangeSignificance(flushed, driver.status());
+    const motion = classifyStatusChange(flushed, driver.status());
     if (motion === 'turns') soon();
     else if (motion === 'runs') atLeisure();
     else next.by(flushedAt + QUIET_MS);

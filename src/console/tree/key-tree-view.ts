@@ -1,6 +1,7 @@
 /** Draws one level of the console's key tree. Columns for which the cluster reports no data are omitted. */
+
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
 import { createTextSpan, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';

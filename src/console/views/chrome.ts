@@ -3,7 +3,8 @@
 import { majority } from '../../base/majority.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth } from '../../base/text/cell-width.ts';
-import { formatAge, formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import { formatAge } from '../../base/text/duration.ts';
+import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import {
   computeConnectivity,
   excludeUnreadyFromConnectivity,

@@ -1,7 +1,7 @@
 /** The console's view of injected faults: how long they have lasted, what they have caused, and how to heal them. */
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatAge } from '../../base/text/wording.ts';
+import { formatAge } from '../../base/text/duration.ts';
 import type { ActiveFault } from '../../ops/cluster/driver.ts';
 import { describeLinkFaultAfterUndo } from '../../ops/explain/link-rule.ts';
 import { createTextSpan, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';

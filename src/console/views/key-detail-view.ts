@@ -1,8 +1,8 @@
 /** The console's full-size view of one key: its versions, its value with changes, and its value on each node. */
 
 import { diffArrays } from 'diff';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { KeyVersionWithOptionalOrigin } from '../../client/kv-client.ts';

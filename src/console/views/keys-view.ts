@@ -1,7 +1,7 @@
 /** The console's keys view: the loaded part of the sorted key list, and the value under the cursor. */
 
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';

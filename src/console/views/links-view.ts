@@ -1,8 +1,9 @@
 /** The console's view of the network links: from each node (row) to each other node (column). */
 
 import type { NodeId } from '../../base/brand.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { padEndToWidth, padStartToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
-import { formatByteSize, formatDurationMs } from '../../base/text/short-numbers.ts';
+import { formatDurationMs } from '../../base/text/duration.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../ops/explain/link-rule.ts';
 import {
   createTextSpan,

@@ -1,7 +1,8 @@
 /** Plots the cluster's metrics over time, with the faults and elections on the time axis. */
 
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
-import { formatByteSize, formatDurationMs } from '../../base/text/short-numbers.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
+import { formatDurationMs } from '../../base/text/duration.ts';
 import { formatClockTime, formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';

@@ -1,8 +1,9 @@
 /** The console's page with all details of one node. */
 
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatByteSize, formatDurationMs } from '../../base/text/short-numbers.ts';
-import { formatAge, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
+import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
+import { formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import { clampLogPositionsToLeader, findLeaderNode } from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';

@@ -1,7 +1,7 @@
 /** Draws the table of nodes, one row each: role, log position, last heartbeat. */
 
-import { formatDurationMs } from '../../base/text/short-numbers.ts';
-import { formatAge, formatWithCommas } from '../../base/text/wording.ts';
+import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   clampLogPositionsToLeader,

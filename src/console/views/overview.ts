@@ -2,7 +2,7 @@
  * Draws the overview, the first view of the console: nodes, newest log entries and events, and further panels if there is space.
  */
 
-import { formatDurationMs } from '../../base/text/short-numbers.ts';
+import { formatDurationMs } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
 import {

@@ -1,7 +1,7 @@
 /** `inspect DIR`: prints what a stopped node has on its disk. */
 
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-state.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';

@@ -1,6 +1,6 @@
 /** `restore FILE`: creates a new cluster with the keys of a backup. */
 import { LIMITS } from '../../base/limits.ts';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';

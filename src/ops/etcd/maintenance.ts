@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import {
   type ClusterAction,
   type ClusterActionResult,

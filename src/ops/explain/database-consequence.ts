@@ -1,7 +1,7 @@
 /** Predicts the effect of compacting, defragmenting and disarming, with the space that they free. Pure. */
 
 import { majority } from '../../base/majority.ts';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import type { ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { computeConnectivity, listVoters } from './connectivity.ts';
 

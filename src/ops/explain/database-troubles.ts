@@ -1,6 +1,6 @@
 /** Finds problems of clusters whose nodes store their data in a file with a quota. Pure. */
 
-import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 

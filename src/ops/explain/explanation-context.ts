@@ -1,6 +1,7 @@
 /** The data that explanations are based on: a cluster status and the events recorded until then. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import { formatAge, formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
+import { formatAge } from '../../base/text/duration.ts';
+import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import type { LastFailedConsoleCommand } from './last-failure.ts';

@@ -1,6 +1,6 @@
 /** `sync` and `renew` rewrite the operator's folder. They open no driver, since the folder may not reach its cluster. */
 import { resolve } from 'node:path';
-import { formatByteSize } from '../../base/text/short-numbers.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { planFolderUpdate } from '../cluster/files/folder-update.ts';
 import { isPathRatherThanClusterName } from '../cluster/files/home.ts';

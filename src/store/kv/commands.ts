@@ -97,7 +97,7 @@ export type TransactionLeaseOrCompactCommand = Extract<
  * Whether the command is of a kind that release 0.1.0 cannot read. It may be proposed only when all members support
  * transactions.
  */
-export function isTransactionLeaseOrCompactCommand(command: KvCommand): command is TransactionLeaseOrCompactCommand {
+export function needsTransactionFeature(command: KvCommand): command is TransactionLeaseOrCompactCommand {
   const { type } = command;
   return type === 'transaction' || type === 'grant-lease' || type === 'revoke-lease' || type === 'compact';
 }

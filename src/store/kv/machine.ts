@@ -8,11 +8,11 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { decodeKvCommand } from './command-text.ts';
 import {
-  isTransactionLeaseOrCompactCommand,
   type KeyValue,
   type KvCommand,
   type KvCommandRefusalReason,
   type KvCommandReply,
+  needsTransactionFeature,
   type RangeQuery,
   type RangeResult,
   type SessionRequestId,
@@ -124,7 +124,7 @@ export class KvStateMachine {
   }
 
   /**
-   * Whether an extended command (`isTransactionLeaseOrCompactCommand`) was ever applied to the store, which implies that all members
+   * Whether an extended command (`needsTransactionFeature`) was ever applied to the store, which implies that all members
    * support them. Snapshots contain this fact.
    */
   get usesTransactions(): boolean {
@@ -148,7 +148,7 @@ export class KvStateMachine {
     const command = decodeKvCommand(data);
     if (command === null) return UNREADABLE;
     if (command.type === 'open-session') return { reply: this.#sessions.open(index), changes: NO_CHANGES };
-    if (this.#userCompactedBelow === null && isTransactionLeaseOrCompactCommand(command)) this.#setCompactedBelow(asRevision(0));
+    if (this.#userCompactedBelow === null && needsTransactionFeature(command)) this.#setCompactedBelow(asRevision(0));
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
     return request === null ? this.#write(command, origin) : this.#writeOnce(request, command, origin);

@@ -4,8 +4,7 @@
  * write to its log; entries in the log are applied everywhere.
  */
 
-import { formatByteSize } from '../../base/text/short-numbers.ts';
-
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import type { StorageLimitWarning } from './status.ts';
 
 /** Share of a memory limit above which writes are refused. The rest is for reads, deletes and snapshots. */

@@ -92,7 +92,7 @@ export interface ProposalAdmissionTraits {
    * has any room. Default: true.
    */
   readonly growsStore?: boolean;
-  /** Whether release 0.1.0 does not support the command (`isTransactionLeaseOrCompactCommand`). Default: false. */
+  /** Whether release 0.1.0 does not support the command (`needsTransactionFeature`). Default: false. */
   readonly needsTransactionFeature?: boolean;
   /** Whether release 0.2.0 cannot replicate the command or write it to a snapshot. Default: false. */
   readonly needsWideFeature?: boolean;

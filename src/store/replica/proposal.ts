@@ -3,7 +3,7 @@ import { RpcError } from '../../base/errors.ts';
 import { exceedsJsonBytes } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { encodeKvCommand } from '../kv/command-text.ts';
-import { isTransactionLeaseOrCompactCommand, type KvCommand } from '../kv/commands.ts';
+import { type KvCommand, needsTransactionFeature } from '../kv/commands.ts';
 import { MAX_SHORT_COUNT } from '../kv/snapshot-records.ts';
 import type { ProposalAdmissionTraits } from './options.ts';
 
@@ -23,7 +23,7 @@ export function toProposal(command: KvCommand): Proposal {
   return {
     data,
     growsStore: growsStore(command),
-    needsTransactionFeature: isTransactionLeaseOrCompactCommand(command),
+    needsTransactionFeature: needsTransactionFeature(command),
     needsWideFeature: sequence > MAX_SHORT_COUNT || exceedsJsonBytes(data, LIMITS.entryJsonBytes),
   };
 }

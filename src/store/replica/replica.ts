@@ -28,7 +28,7 @@ import { RaftReadyPersister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
 import { SnapshotManager } from './snapshotter.ts';
 import { StateHashExchange } from './state-exchange.ts';
-import { ReplicaLoopTurnScheduler } from './turns.ts';
+import { TurnScheduler } from './turn-scheduler.ts';
 import { type LinearizableReadOutcome, PendingClientReplies, type ProposalOutcome } from './waiting.ts';
 
 /** Interval in milliseconds at which client calls whose deadline has passed are failed. */
@@ -44,7 +44,7 @@ export class KvReplica {
   readonly #options: Omit<ReplicaOptions, 'recovered'>;
   readonly #core: RaftCore;
   readonly #state: ReplicaAppliedState;
-  readonly #turns: ReplicaLoopTurnScheduler;
+  readonly #turns: TurnScheduler;
   readonly #persister: RaftReadyPersister;
   readonly #snapshotter: SnapshotManager;
   readonly #fullDisk: FullDiskHandler;
@@ -68,7 +68,7 @@ export class KvReplica {
     const { clock, logStore, transport } = options;
     const accept = (input: RaftCoreInput): void => this.#accept(input);
     this.#state = new ReplicaAppliedState({ ...options, recovered });
-    this.#turns = new ReplicaLoopTurnScheduler(clock, () => this.#guarded(() => this.#turn()));
+    this.#turns = new TurnScheduler(clock, () => this.#guarded(() => this.#turn()));
     this.#core = createReplicaRaftCore({ ...options, recovered });
     this.members = new ReplicaMembershipChanger(this.#core, {
       refusal: () => this.#refused(false),

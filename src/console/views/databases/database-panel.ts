@@ -1,6 +1,6 @@
 /** Draws the database size of each node as a bar: space in use, free space in the file, and the rest of the quota. */
 
-import { formatByteSize } from '../../../base/text/short-numbers.ts';
+import { formatByteSize } from '../../../base/text/byte-size.ts';
 import type { EtcdDatabaseSize, ObservedNode, StatusPollingLoad } from '../../../ops/cluster/driver.ts';
 import { createTextSpan, type StyledTextSpan, type TerminalRow, type TerminalTextStyle } from '../../drawing/rows.ts';
 import type { TerminalGlyphs } from '../../drawing/theme.ts';

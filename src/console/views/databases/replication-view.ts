@@ -1,7 +1,7 @@
 /** Draws the replication progress of each node, which replaces the log view for clusters that do not report log entries. */
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { formatDurationMs } from '../../../base/text/short-numbers.ts';
+import { formatDurationMs } from '../../../base/text/duration.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { ObservedNode } from '../../../ops/cluster/driver.ts';
 import { findLeaderNode } from '../../../ops/explain/log-cells.ts';

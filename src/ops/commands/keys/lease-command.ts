@@ -2,11 +2,11 @@
 
 import { RpcError } from '../../../base/errors.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
-import { formatDuration } from '../../../base/text/duration.ts';
+import { formatAge, formatDuration } from '../../../base/text/duration.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
-import { formatAge, formatCountWithNoun } from '../../../base/text/wording.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { pause } from '../../../base/wait.ts';
 import type { KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';

@@ -1,9 +1,10 @@
 /** The `usage` command: shows which key prefixes use the most storage and get the most writes, and from which clients. */
 
+import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
+import { formatAge } from '../../../base/text/duration.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
-import { formatByteSize } from '../../../base/text/short-numbers.ts';
-import { formatAge, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
 import { defineCommand } from '../command.ts';

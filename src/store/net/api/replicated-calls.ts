@@ -2,10 +2,10 @@
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import {
-  isTransactionLeaseOrCompactCommand,
   type KvCommand,
   type KvCommandRefusalReason,
   type KvCommandReply,
+  needsTransactionFeature,
   type SessionRequestId,
 } from '../../kv/commands.ts';
 import { explainMemberBlockingFeatures } from '../../raft/members/features.ts';
@@ -39,12 +39,13 @@ export class ReplicatedCallRunner {
     command: KvCommand,
     answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M>,
   ): Promise<RpcMethodResult<M>> {
-    const needsTransactionFeature = isTransactionLeaseOrCompactCommand(command);
     const answered = this.#router.run(method, params, 'write', async (deadlineMs) => {
       const { reply, at } = await this.#service.propose(command, deadlineMs);
       return answer(reply, at);
     });
-    return (needsTransactionFeature ? this.#blameOlderLeader(method, answered) : answered) as Promise<RpcMethodResult<M>>;
+    return (needsTransactionFeature(command) ? this.#blameOlderLeader(method, answered) : answered) as Promise<
+      RpcMethodResult<M>
+    >;
   }
 
   /**

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asMillis } from '../../../src/base/brand.ts';
-import { ReplicaLoopTurnScheduler } from '../../../src/store/replica/turns.ts';
+import { TurnScheduler } from '../../../src/store/replica/turn-scheduler.ts';
 
 /** A clock that moves by hand; what is to run soon does so when asked. */
 class HandClock {
@@ -8,7 +8,7 @@ class HandClock {
   turns = 0;
   readonly soonRun: (() => void)[] = [];
   #timers: { readonly at: number; readonly run: () => void }[] = [];
-  readonly turnsOf = new ReplicaLoopTurnScheduler(
+  readonly turnsOf = new TurnScheduler(
     {
       now: () => asMillis(this.time),
       soon: (run) => void this.soonRun.push(run),

@@ -15,7 +15,7 @@ const CATCH_UP_PAUSE_MS = asMillis(2);
  */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-export class ReplicaLoopTurnScheduler {
+export class TurnScheduler {
   readonly #clock: Pick<ReplicaClock, 'now' | 'after' | 'soon'>;
   readonly #turn: () => void;
   #scheduled = false;

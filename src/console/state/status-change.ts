@@ -11,10 +11,7 @@ import type { MemberStatus } from '../../store/replica/status.ts';
  */
 export type ClusterStatusChangeSignificance = 'still' | 'runs' | 'turns';
 
-export function rateClusterStatusChangeSignificance(
-  before: ClusterStatus | null,
-  after: ClusterStatus,
-): ClusterStatusChangeSignificance {
+export function classifyStatusChange(before: ClusterStatus | null, after: ClusterStatus): ClusterStatusChangeSignificance {
   if (before === null || before.leader !== after.leader || before.term !== after.term || before.faults !== after.faults)
     return 'turns';
   if (before.nodes.length !== after.nodes.length) return 'turns';
