@@ -4,6 +4,7 @@
  */
 // biome-ignore lint/correctness/noNodejsModules: a pure function
 import { isUtf8 } from 'node:buffer';
+import { lazyValue } from './once.ts';
 
 export { isUtf8 };
 
@@ -26,20 +27,33 @@ export function textToBytes(text: string): Buffer {
   return isNonUtf8ByteText(text) ? encodeWithEscapes(text) : Buffer.from(text, 'utf8');
 }
 
-const JSON_ESCAPES: readonly Buffer[] = Array.from({ length: 256 }, (_, byte) =>
-  Buffer.from(JSON.stringify(String.fromCharCode(byte < 0x80 ? byte : ESCAPE_BASE + byte)).slice(1, -1)),
-);
+/** The JSON of each single byte, padded to eight bytes so that two writes copy it, and its length. */
+const jsonEscapes = lazyValue(() => {
+  const padded = Buffer.alloc(8 * 256);
+  const lengths = Uint8Array.from({ length: 256 }, (_, byte) =>
+    padded.write(JSON.stringify(bytesToText(Uint8Array.of(byte))).slice(1, -1), 8 * byte),
+  );
+  return { words: new DataView(padded.buffer, padded.byteOffset, padded.length), lengths };
+});
 
 /** The UTF-8 of `JSON.stringify(bytesToText(bytes))`. JSON.stringify itself takes 100 ms for a million lone surrogates. */
 export function bytesToJson(bytes: Uint8Array): Buffer {
-  const json = Buffer.alloc(6 * bytes.length + 2, '"');
-  let end = 1;
+  const { words, lengths } = jsonEscapes();
+  const json = Buffer.allocUnsafe(6 * bytes.length + 2);
+  const view = new DataView(json.buffer, json.byteOffset, json.length);
+  let end = json.write('"');
   for (let at = 0; at < bytes.length; ) {
     const length = sequenceLength(bytes, at);
-    const escaped = length > 1 ? undefined : JSON_ESCAPES[bytes[at++] ?? 0];
-    if (escaped === undefined) for (let i = 0; i < length; i += 1) json[end++] = bytes[at++] ?? 0;
-    else for (let i = 0; i < escaped.length; i += 1) json[end++] = escaped[i] ?? 0;
+    if (length > 1) {
+      for (let i = 0; i < length; i += 1) json[end++] = bytes[at++] ?? 0;
+    } else {
+      const byte = bytes[at++] ?? 0;
+      view.setUint32(end, words.getUint32(8 * byte));
+      view.setUint16(end + 4, words.getUint16(8 * byte + 4));
+      end += lengths[byte] ?? 0;
+    }
   }
+  json.write('"', end);
   return json.subarray(0, end + 1);
 }
 

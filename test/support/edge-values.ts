@@ -9,7 +9,7 @@ type Schema = z.core.$ZodType;
 const NUMBERS = [0, 1, 2 ** 32, 2 ** 48 - 1, 2 ** 48];
 /** The least and the most bytes in JSON, and the last character. */
 const CHARACTERS = ['x', '\0', '\u{10ffff}'];
-const SIZES = [LIMITS.valueBytes, 4_096, LIMITS.keyBytes];
+const SIZES = [LIMITS.valueBytes, LIMITS.keyBytes];
 const ATTEMPTS = 500;
 
 const accepts = (schema: Schema, value: unknown): boolean => z.safeParse(schema, value).success;
@@ -85,7 +85,7 @@ function candidates(schema: Schema): readonly unknown[] {
   if (schema instanceof z.ZodBase64)
     return ['', '/w==', ...[0, 0xff].map((byte) => Buffer.alloc(LIMITS.valueBytes, byte).toString('base64'))];
   if (!(schema instanceof z.ZodString)) throw new Error(`Add the edges of ${schema.constructor.name}.`);
-  const size = SIZES.find((bytes) => accepts(schema, 'x'.repeat(bytes))) ?? 0;
+  const size = schema.maxLength ?? SIZES.find((bytes) => accepts(schema, 'x'.repeat(bytes))) ?? 0;
   if (accepts(schema, 'x'.repeat(size + 1))) throw new Error('A text has a limit that SIZES does not list.');
   return ['', '\0', ...CHARACTERS.map((character) => character.repeat(size / Buffer.byteLength(character)))];
 }
