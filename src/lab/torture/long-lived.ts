@@ -52,20 +52,20 @@ export class LongLivedClients {
   }
 
   /** Keeps one key and one lock busy, for the time of a fault. Returns the function that stops it. */
-  work(): () => Promise<void> {
+  work(roundMs: number = ROUND_MS): () => Promise<void> {
     const stop = new AbortController();
-    const done = this.#work(stop.signal);
+    const done = this.#work(roundMs, stop.signal);
     return () => {
       stop.abort();
       return done;
     };
   }
 
-  async #work(signal: AbortSignal): Promise<void> {
+  async #work(roundMs: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#release(BUSY_LOCK);
       await this.#writer.put(BUSY_KEY, '', { signal }).catch(() => null);
-      await pause(ROUND_MS, signal);
+      await pause(roundMs, signal);
     }
   }
 

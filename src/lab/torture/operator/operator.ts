@@ -12,9 +12,10 @@ import { parseRpcResult } from '../../../store/wire/check.ts';
 import { LEDGER_PREFIX } from './ledger.ts';
 import { Programs } from './programs.ts';
 import type { Site } from './site.ts';
+import { withSlowdown } from './slowdown.ts';
 
 /** A bound for one step that hangs, not for a slow machine. */
-const STEP_MS = 60_000;
+const STEP_MS = 30_000;
 const ASK_MS = 5_000;
 const POLL_MS = 150;
 const COMMAND_ATTEMPTS = 4;
@@ -156,7 +157,7 @@ export class Operator {
     await this.until('leases cannot be revoked', async () => {
       await Promise.all((await client.listLeases()).leases.map(({ id }) => client.revokeLease(id)));
     }).finally(() => client.close());
-    this.programs.start(STEP_MS);
+    this.programs.start(2 * STEP_MS);
   }
 
   async check(): Promise<void> {
@@ -188,7 +189,7 @@ export class Operator {
         return false;
       }
     };
-    const result = await poll(attempt, { timeoutMs: STEP_MS, intervalMs: POLL_MS, signal: this.signal });
+    const result = await poll(attempt, { timeoutMs: withSlowdown(STEP_MS), intervalMs: withSlowdown(POLL_MS), signal: this.signal });
     if (result === null) throw new Error(violation + cause);
     return result.value;
   }
@@ -196,7 +197,7 @@ export class Operator {
   dial(id: string, token?: string): Promise<NodeConnection> {
     const admin = this.programs.credentials('admin');
     const listeners = { onNotification: (): void => {}, onClose: (): void => {} };
-    return dialNode({ url: this.urlOf(id), ca: admin.ca, token: token ?? admin.token, timeoutMs: ASK_MS, ...listeners });
+    return dialNode({ url: this.urlOf(id), ca: admin.ca, token: token ?? admin.token, timeoutMs: withSlowdown(ASK_MS), ...listeners });
   }
 
   async close(): Promise<void> {
@@ -208,6 +209,6 @@ export class Operator {
     const known = this.#connections.get(id);
     const connection = known?.open === true ? known : await this.dial(id);
     this.#connections.set(id, connection);
-    return connection.request(method, params, ASK_MS);
+    return connection.request(method, params, withSlowdown(ASK_MS));
   }
 }

@@ -5,6 +5,7 @@ import { poll } from '../../../base/wait.ts';
 import { createAccessToken } from '../../../ops/cluster/files/directory.ts';
 import { encodeClusterConnectionConfig } from '../../../ops/cluster/files/operator-folder.ts';
 import type { Operator } from './operator.ts';
+import { withSlowdown } from './slowdown.ts';
 
 export const PROCEDURES = { restart, reinstall, replace, swap, move, readdress, credentials, restore, recover } as const;
 export type ProcedureName = keyof typeof PROCEDURES;
@@ -194,7 +195,7 @@ async function electsLeader(op: Operator, ids: readonly string[]): Promise<boole
     const statuses = await Promise.all(ids.map((id) => op.until(`${id} does not start`, () => op.status(id))));
     return statuses.some(({ role }) => role === 'leader');
   };
-  return (await ask()) || (await poll(ask, { timeoutMs: ELECTION_CHANCE_MS, intervalMs: 250, signal: op.signal })) === true;
+  return (await ask()) || (await poll(ask, { timeoutMs: withSlowdown(ELECTION_CHANCE_MS), intervalMs: 250, signal: op.signal })) === true;
 }
 
 function lastNumber(output: string, pattern: RegExp): number {

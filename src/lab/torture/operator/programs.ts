@@ -10,8 +10,10 @@ import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import { LongLivedClients } from '../long-lived.ts';
 import { LEDGER_PREFIX, Ledger } from './ledger.ts';
+import { withSlowdown } from './slowdown.ts';
 
 const WRITE_PAUSE_MS = 400;
+const CALL_MS = 5_000;
 const ERROR_PAUSE_MS = 1_000;
 
 interface Writer {
@@ -46,7 +48,7 @@ export class Programs {
   /** A client with what the operator's folder says at this moment. The caller closes it. */
   connect(options: Partial<ClientOptions> = {}): ClusterClient {
     const { token, ca } = this.credentials('client');
-    return new ClusterClient({ endpoints: this.access.members, token, tls: { ca }, dial: this.#dial, ...options });
+    return new ClusterClient({ endpoints: this.access.members, token, tls: { ca }, dial: this.#dial, defaultDeadlineMs: withSlowdown(CALL_MS), ...options });
   }
 
   /** A client whose writes go into the ledger. One that `ignoresIds` acts as clients up to release 0.2.0 do. */
@@ -57,7 +59,7 @@ export class Programs {
     const dial: NodeDialer = async (options) => {
       const connection = await this.#dial(options);
       // The witness does not depend on the client's own check of the cluster id.
-      const members = await connection.request('cluster.members', {}, options.timeoutMs).catch(() => {
+      const members = await connection.request('cluster.members', {}, withSlowdown(options.timeoutMs)).catch(() => {
         connection.close();
         throw new RpcError('NO_QUORUM');
       });
@@ -93,7 +95,7 @@ export class Programs {
       return client;
     };
     const clients = new LongLivedClients(connect, checkMs);
-    this.#longLived = { clients, rest: clients.work() };
+    this.#longLived = { clients, rest: clients.work(withSlowdown(WRITE_PAUSE_MS)) };
   }
 
   /** Gives the programs the addresses in the operator's folder. */
@@ -106,7 +108,7 @@ export class Programs {
     const { clients, rest } = this.#longLived;
     await rest();
     const violations = await clients.check(signal);
-    this.#longLived = { clients, rest: clients.work() };
+    this.#longLived = { clients, rest: clients.work(withSlowdown(WRITE_PAUSE_MS)) };
     return violations;
   }
 
@@ -120,14 +122,14 @@ export class Programs {
   }
 
   readonly #dial: NodeDialer = (options) =>
-    this.blocked.has(options.url) ? Promise.reject(new RpcError('NO_QUORUM')) : dialNode(options);
+    this.blocked.has(options.url) ? Promise.reject(new RpcError('NO_QUORUM')) : dialNode({ ...options, timeoutMs: withSlowdown(options.timeoutMs) });
 
   #keepWriting({ client, write }: Writer): ClusterClient {
     const stop = new AbortController();
     const loop = async (): Promise<void> => {
       while (!stop.signal.aborted) {
-        await write().catch(() => pause(ERROR_PAUSE_MS, stop.signal));
-        await pause(WRITE_PAUSE_MS, stop.signal);
+        await write().catch(() => pause(withSlowdown(ERROR_PAUSE_MS), stop.signal));
+        await pause(withSlowdown(WRITE_PAUSE_MS), stop.signal);
       }
     };
     const done = loop();
