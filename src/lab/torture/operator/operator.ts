@@ -85,7 +85,7 @@ export class Operator {
       output += text;
       if (exit === null) this.interruptions += 1;
       if (exit === 0 || (attempt > 1 && done?.test(text) === true)) return output;
-      if (attempt === COMMAND_ATTEMPTS) throw new Error(`${line} fails: ${text.trim()}`);
+      if (attempt === COMMAND_ATTEMPTS) throw new Error(`${line} fails: ${text.trim().split('\n').at(-1)}`);
     }
   }
 
@@ -176,7 +176,7 @@ export class Operator {
   }
 
   /** Repeats `ask` while it rejects or returns false. */
-  async until<T>(violation: string, ask: () => Promise<T | false>): Promise<T> {
+  async until<T>(violation: string, ask: () => Promise<T | false>, timeoutMs = STEP_MS): Promise<T> {
     let cause = '';
     const attempt = async (): Promise<{ readonly value: T } | false> => {
       this.site.assertNoCrash();
@@ -189,7 +189,11 @@ export class Operator {
         return false;
       }
     };
-    const result = await poll(attempt, { timeoutMs: withSlowdown(STEP_MS), intervalMs: withSlowdown(POLL_MS), signal: this.signal });
+    const result = await poll(attempt, {
+      timeoutMs: withSlowdown(timeoutMs),
+      intervalMs: withSlowdown(POLL_MS),
+      signal: this.signal,
+    });
     if (result === null) throw new Error(violation + cause);
     return result.value;
   }
@@ -197,7 +201,13 @@ export class Operator {
   dial(id: string, token?: string): Promise<NodeConnection> {
     const admin = this.programs.credentials('admin');
     const listeners = { onNotification: (): void => {}, onClose: (): void => {} };
-    return dialNode({ url: this.urlOf(id), ca: admin.ca, token: token ?? admin.token, timeoutMs: withSlowdown(ASK_MS), ...listeners });
+    return dialNode({
+      url: this.urlOf(id),
+      ca: admin.ca,
+      token: token ?? admin.token,
+      timeoutMs: withSlowdown(ASK_MS),
+      ...listeners,
+    });
   }
 
   async close(): Promise<void> {

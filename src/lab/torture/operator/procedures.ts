@@ -15,6 +15,8 @@ const TIMING = '--heartbeat-ms 150 --election-ms 750';
 const CERTIFICATES = ['ca.crt', 'node.crt', 'node.key'];
 /** Time in which nodes that must not elect a leader would do so. */
 const ELECTION_CHANCE_MS = 2_500;
+/** Short, since any later election would hide a missing handover. */
+const HANDOVER_MS = 5_000;
 /** Enough that a cluster which reuses lost log indexes is still below them at its first lease. */
 const LOST_WRITES = 30;
 
@@ -72,9 +74,11 @@ async function swap(op: Operator): Promise<void> {
 
 /** The leader moves to another address, with or without its data. */
 async function move(op: Operator): Promise<void> {
-  const [id] = op.draw();
+  const [id, other] = op.draw();
   await op.makeLeader(id);
   await op.prod(`member update ${id}=${await op.site.newAddress()}`);
+  const hasHandedOver = async (): Promise<boolean> => (await op.status(other)).leader !== id;
+  await op.until(`${id} leads, but not at the address that new clients are given`, hasHandedOver, HANDOVER_MS);
   await op.write();
   await op.stop(id);
   if (op.flip()) return op.site.install(id);
@@ -195,7 +199,10 @@ async function electsLeader(op: Operator, ids: readonly string[]): Promise<boole
     const statuses = await Promise.all(ids.map((id) => op.until(`${id} does not start`, () => op.status(id))));
     return statuses.some(({ role }) => role === 'leader');
   };
-  return (await ask()) || (await poll(ask, { timeoutMs: withSlowdown(ELECTION_CHANCE_MS), intervalMs: 250, signal: op.signal })) === true;
+  return (
+    (await ask()) ||
+    (await poll(ask, { timeoutMs: withSlowdown(ELECTION_CHANCE_MS), intervalMs: 250, signal: op.signal })) === true
+  );
 }
 
 function lastNumber(output: string, pattern: RegExp): number {

@@ -48,7 +48,14 @@ export class Programs {
   /** A client with what the operator's folder says at this moment. The caller closes it. */
   connect(options: Partial<ClientOptions> = {}): ClusterClient {
     const { token, ca } = this.credentials('client');
-    return new ClusterClient({ endpoints: this.access.members, token, tls: { ca }, dial: this.#dial, defaultDeadlineMs: withSlowdown(CALL_MS), ...options });
+    return new ClusterClient({
+      endpoints: this.access.members,
+      token,
+      tls: { ca },
+      dial: this.#dial,
+      defaultDeadlineMs: withSlowdown(CALL_MS),
+      ...options,
+    });
   }
 
   /** A client whose writes go into the ledger. One that `ignoresIds` acts as clients up to release 0.2.0 do. */
@@ -122,7 +129,9 @@ export class Programs {
   }
 
   readonly #dial: NodeDialer = (options) =>
-    this.blocked.has(options.url) ? Promise.reject(new RpcError('NO_QUORUM')) : dialNode({ ...options, timeoutMs: withSlowdown(options.timeoutMs) });
+    this.blocked.has(options.url)
+      ? Promise.reject(new RpcError('NO_QUORUM'))
+      : dialNode({ ...options, timeoutMs: withSlowdown(options.timeoutMs) });
 
   #keepWriting({ client, write }: Writer): ClusterClient {
     const stop = new AbortController();

@@ -13,7 +13,7 @@ import { type ClusterConnectionConfig, readClusterConnectionConfig } from '../fi
 import { readLiveAccess } from './live-access.ts';
 import { requestMembershipChange } from './request-change.ts';
 
-const ASK_MS = 3_000;
+const ASK_MS = 15_000;
 
 export interface RemoteMemberChangeDependencies {
   readonly admin: ClusterClient;
@@ -122,8 +122,9 @@ async function change(
 
 /** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */
 async function findContact({ admin, nodes }: RemoteMemberChangeDependencies, dir: string): Promise<Members[number]> {
+  const answered = new AbortController();
   const ask = async ({ id, url }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string }> => ({
-    ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: ASK_MS, retry: false })),
+    ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: ASK_MS, signal: answered.signal })),
     id,
     url,
   });
@@ -135,6 +136,7 @@ async function findContact({ admin, nodes }: RemoteMemberChangeDependencies, dir
   } = await Promise.any(nodes().map(ask)).catch(() => {
     throw new ClusterError('No node answers, so nothing was changed. See status.');
   });
+  answered.abort();
   // After `recover`, a node of the folder answers with a new id.
   const isRecovered = nodes().some((node) => access.members.some((member) => member.id === node.id && member.url === node.url));
   if (clusterId === access.clusterId || isRecovered) return { id, url };
