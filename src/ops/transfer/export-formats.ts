@@ -8,7 +8,6 @@ import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import type { EXPORT_FORMATS } from '../commands/program-commands.ts';
-import { looksLikeHeader } from './formats/header.ts';
 import {
   againstAnyChange,
   againstFormulas,
@@ -97,9 +96,7 @@ export function needsEscapingInExportFormat(format: ExportFormat, { key, value }
 }
 
 function csvRow(kv: KeyValue): string {
-  const value = textOf(kv, 'CSV');
-  // The quotes tell an import that the row is not a second header.
-  return `${looksLikeHeader(kv.key, value) ? quoted(kv.key) : cellOf(kv.key)},${cellOf(value)}\n`;
+  return `${cellOf(kv.key)},${cellOf(textOf(kv, 'CSV'))}\n`;
 }
 
 function protectedRow(kv: KeyValue, against: (text: string) => Protection, maxLength = Number.POSITIVE_INFINITY): string {

@@ -51,6 +51,19 @@ it.each<[string, string, object]>([
   ['.env', 'A="x\r\n\r\n# y " # note\rB=\'C:\\new\'\nC=""', { A: 'x\n\n# y ', B: 'C:\\new', C: '' }],
   ['a.properties', '# Copyright, 2020\\\na.b=x,\\\r\n  y\n! c\nc:\\u4e2d\nd "007"', { 'a.b': 'x,y', c: '中', d: '"007"' }],
   ['app.conf', '# Copyright, 2020\ndb.hosts=a,b\ndb.port=1\n', { 'db.hosts': 'a,b', 'db.port': '1' }],
+  ['flags.ndjson', '{"key":"a","value":"true","flags":0}\n{"key":"b","value":"","flags":0}', { a: 'true', b: '' }],
+  ['flags.json', '[{"key":"a","value":"8080","flags":0},{"key":"b","value":"x","flags":0}]', { a: '8080', b: 'x' }],
+  ['decoded.ndjson', '{"key":"/app/foo","value":"x","mod_revision":3}', { '/app/foo': 'x' }],
+  ['exported.properties', 'key,value\na,1\n', { a: '1' }],
+  ['exported.yaml', 'a\t1\n', { a: '1' }],
+  ['prod.env.txt', 'a\tx=1\n', { a: 'x=1' }],
+  ['aligned.env', 'A\t= 1\nB=2\t# note\n', { A: '1', B: '2' }],
+  ['exported.csv', 'key,value\nid,value\nz,1\n', { id: 'value', z: '1' }],
+  ['en.csv', 'key,value\nrequired,Required\nok,OK\n', { required: 'Required', ok: 'OK' }],
+  ['types.csv', 'b,bool\na,array\ntext,string\n', { b: 'bool', a: 'array', text: 'string' }],
+  ['profile.csv', 'name,default\na,1\n', { name: 'default', a: '1' }],
+  ['urls', '/p?id=1,home\n', { '/p?id=1': 'home' }],
+  ['.env', 'A=C:\\dir\\\nB=host=db port=1\nexport A B # both\n', { A: 'C:\\dir\\', B: 'host=db port=1' }],
 ])('reads %s with %j', async (name, text, expected) => {
   expect(await run(name, text)).toMatchObject({ exit: 0, err: '' });
   expect(stored()).toEqual(expected);
@@ -74,6 +87,8 @@ it.each<[string, string | Buffer, string, object]>([
   ['comment.csv', '# May, 2020\na,1\n', '--header-rows 1', { a: '1' }],
   ['header.tsv', 'key\tvalue\na\t1\n', '--header-rows 1', { a: '1' }],
   ['.env', 'A="x\\"y"\n', '--raw', { A: '"x\\"y"' }],
+  ['other.csv', 'Parameter,Default\na,1\n', '--header-rows 1', { a: '1' }],
+  ['other.csv', 'config_key,config_value\na,1\n', '--header-rows 1', { a: '1' }],
 ])('writes nothing of %s with %j, and names %s', async (name, text, flags, expected) => {
   const refused = await run(name, text);
   expect([refused.exit > 0, refused.err, stored()]).toEqual([true, expect.stringContaining(flags), {}]);
@@ -94,6 +109,10 @@ it.each<[string, string, string | Buffer]>([
   ['escapes.tsv', 'the record is too long', `a\t${'\\n'.repeat(1_100_000)}`],
   ['escapes.properties', 'the record is too long', `a=${'\\n'.repeat(1_100_000)}`],
   ['wide.tsv', 'more than 100000 cells', `a${'\t'.repeat(200_000)}`],
+  ['.env', 'one assignment', 'export A=1 B=2\n'],
+  ['.env', 'one assignment', 'A=1; export A\n'],
+  ['.env', 'not NAME=value', 'A+=1\n'],
+  ['.env', 'continues the line', 'OPTS=-Xmx1g \\\n  -Da=b\n'],
 ])('refuses %s: %s', async (name, cause, content) => {
   const refused = await run(name, content);
   expect([refused.exit > 0, refused.err, stored()]).toEqual([true, expect.stringContaining(cause), {}]);
@@ -129,9 +148,26 @@ it.each<[string, string, string, object]>([
   ['partial', 'a.json', '{"count":3,"header":{"cluster_id":1}}', {}],
   ['holds no records', 'a.csv', 'key,value\n', {}],
   ['if it is a header', 'a.csv', 'city,people\nBern,1\n', { city: 'people', Bern: '1' }],
+  ['if it is a header', 'a.tsv', 'Country\tDial code\nch\t41\n', { Country: 'Dial code', ch: '41' }],
+  ['if it is a header', 'a.tsv', 'id\temail\nu1\ta@b\n', { id: 'email', u1: 'a@b' }],
+  ['single quotes keep it', '.env', 'A="C:\\new\\tmp"', { A: 'C:\new\\tmp' }],
+  ['not expanded ("A", "B")', '.env', `A=\${X}\nB="$(id)"\nC='$(id)'`, { A: `\${X}`, B: '$(id)', C: '$(id)' }],
 ])('says %j of %s', async (remark, name, text, expected) => {
   expect(await run(name, text)).toMatchObject({ exit: 0, out: expect.stringContaining(remark) });
   expect(stored()).toEqual(expected);
+});
+
+it('does not skip the lines after an open quote as one bad record', async () => {
+  const { exit, err } = await run('.env', 'A="open\nB=2\nC="x"\n', '--skip-bad');
+  expect([exit, err]).toEqual([1, expect.stringContaining('line 1: the quote " is not closed on this line')]);
+});
+
+it('says that --raw keeps quotes', async () => {
+  expect((await run('.env', 'A="1"\nB=2\n', '--raw')).out).toContain('quotes as part of the value ("A")');
+});
+
+it('suggests UTF-8 where another encoding was given', async () => {
+  expect((await run('a.csv', 'a,中\n', '--encoding', 'gbk')).err).toContain('utf-8 reads "a,中"');
 });
 
 it('names the key and place of a bad record in a file of one line', async () => {

@@ -99,7 +99,7 @@ function split({ text, isWhole }: Sample, separator: string): CsvSample {
   } catch {
     // The rows before a syntax error are enough; the import reports it in its place.
   }
-  return { format: 'csv', rows, separator, hasDeclaration: false, quotesFirstRecord: /^key,value\r?\n"/.test(text) };
+  return { format: 'csv', rows, separator, hasDeclaration: false };
 }
 
 class RowReader {

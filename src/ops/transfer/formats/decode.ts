@@ -15,7 +15,7 @@ export class DecodeError extends Error {
 
 const LF = 0x0a;
 const CR = 0x0d;
-const COMMON_ENCODINGS = ['gbk', 'big5', 'shift_jis', 'windows-1252'];
+const COMMON_ENCODINGS = ['utf-8', 'gbk', 'big5', 'shift_jis', 'windows-1252'];
 const PREVIEW_BYTES = 16;
 
 /** Yields text that never splits a character. Before it throws a DecodeError, it yields the lines that were valid. */

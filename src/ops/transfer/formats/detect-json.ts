@@ -1,10 +1,13 @@
 /** Tells the JSON formats apart by the members of their first records, in any order and with any whitespace. */
+import { isUtf8 } from 'node:buffer';
 import { fromBase64, type ImportFormat, type Sample } from './items.ts';
 import { ETCD_MEMBERS, type JsonObject, parseObject, parseRecord } from './json.ts';
 import { guessKey, JsonSplitter, type Part, type SplitOptions, splitMember } from './json-splitter.ts';
 
 const SAMPLE_PARTS = 1_000;
 const STEP = 4_096;
+/** Such as `true` and `8080`, which are valid base64 by chance. */
+const WORD_OR_NUMBER = /^(?:[A-Z]?[a-z/]+|\d+|[A-Z]{4})$/;
 
 /** One format, or those between which the user must choose. */
 type Found = ImportFormat | readonly ImportFormat[];
@@ -46,24 +49,28 @@ function objectOf(text = ''): JsonObject {
   return typeof parsed === 'string' ? {} : parsed;
 }
 
-const isEtcdRecord = (each: JsonObject): boolean =>
-  fromBase64(each['key']) !== null && ('mod_revision' in each || 'create_revision' in each);
+function isEtcdRecord(each: JsonObject): boolean {
+  const key = fromBase64(each['key']);
+  return key !== null && isUtf8(key) && ('mod_revision' in each || 'create_revision' in each);
+}
 
 function byRecords(texts: readonly string[], plain: ImportFormat): Found {
   const votes = new Set(texts.map((text) => voteOf(objectOf(text))));
   const dump = (['etcd', 'consul'] as const).find((format) => votes.has(format));
-  if (dump === undefined) return votes.has('empty') && !votes.has('plain') ? 'consul' : plain;
+  if (dump === undefined) return votes.has('empty') && !votes.has('plain') && !votes.has('word') ? 'consul' : plain;
   return votes.has('plain') ? [dump, plain] : dump;
 }
 
-/** `empty`: a record of Consul with an empty value, which does not show whether values are encoded. */
-function voteOf(each: JsonObject): 'etcd' | 'consul' | 'plain' | 'empty' | null {
+/** `empty` and `word`: the members of a Consul record, with a value that does not show whether values are encoded. */
+function voteOf(each: JsonObject): 'etcd' | 'consul' | 'plain' | 'empty' | 'word' | null {
   const { key, flags, value } = each;
   if (isEtcdRecord(each)) return 'etcd';
   if (typeof key !== 'string' || value === undefined) return null;
   if (typeof flags !== 'number' && !(typeof flags === 'string' && /^\d+$/.test(flags))) return 'plain';
   const bytes = fromBase64(value ?? '');
-  return bytes === null ? 'plain' : bytes.length === 0 ? 'empty' : 'consul';
+  if (bytes === null) return 'plain';
+  if (!isUtf8(bytes) && WORD_OR_NUMBER.test(String(value))) return 'word';
+  return bytes.length === 0 ? 'empty' : 'consul';
 }
 
 /** Null unless the object may be a dump of etcd. */

@@ -29,7 +29,9 @@ const CONVERSIONS: Readonly<Record<Foreign, string>> = {
 
 const SAMPLE_LINES = 10_000;
 const COMMENT = /^\s*[#!]|^; /;
-const ASSIGNMENT = /^\s*(?:export +)?[^\s=,;"]+\s*=/;
+const ASSIGNMENT = /^\s*(?:export +)?[^\s=,;"?]+\s*=/;
+/** A tab that does not just align an assignment. */
+const TSV_ROW = /^[^\s=#!]+(?<!:|^export)\t(?![=:])[^\t]*$/;
 const SECTION = /^\[\[?(?!true|false|null)[A-Za-z][\w .:"-]*\]\]?\s*$/;
 const YAML = /^(?:---\s*$|%YAML|- |\s*"?[\p{L}_][\p{L}\d_./-]{0,200}"?:(?: |$))/u;
 
@@ -54,13 +56,21 @@ function candidates(named: ImportFormat | Foreign | undefined, sample: Sample): 
   if (hasBracket && (named === 'ndjson' || named === 'json')) return detectJson(sample, named === 'ndjson');
   const lines = firstLines(sample, SAMPLE_LINES).filter((line) => /[^ ]/.test(line));
   const [first = ''] = lines;
-  // The content outranks the other names: `export` writes NDJSON under any of them.
+  // The content outranks the other names: `export` writes any format under any of them.
   if (hasBracket && !SECTION.test(first)) {
     if (!first.includes('\t')) return detectJson(sample, false);
     // A key of TSV may begin with a bracket.
     return mayBeJson(sample, first) ? ['ndjson', 'json', 'tsv'] : 'tsv';
   }
+  if (named !== undefined && named !== 'json' && named !== 'ndjson') return asExported(lines, named) ?? named;
   return named === 'json' && first.includes('\t') ? 'tsv' : (named ?? byLines(lines));
+}
+
+function asExported(lines: readonly string[], named: Found): Found | null {
+  if (/^key,value(?:,|$)/.test(lines[0] ?? '')) return 'csv';
+  if (lines.length === 0 || !lines.every((line) => TSV_ROW.test(line))) return null;
+  // A tab separates key and value in .properties too, but the escapes differ.
+  return named === 'properties' && lines.some((line) => /\\(?![tnr])/.test(line.replaceAll('\\\\', ''))) ? null : 'tsv';
 }
 
 function byLines(lines: readonly string[]): Found {

@@ -36,13 +36,14 @@ export interface TableOptions {
 export interface TableSample {
   readonly format: 'csv' | 'tsv';
   readonly rows: readonly Row[];
-  /** The row below an unquoted header is quoted, as `export` writes a record that looks like a header. */
-  readonly quotesFirstRecord?: boolean;
 }
 
 const KEY_LABEL =
-  /^(?:keys?|key[ _-]?name|name|id|setting|property|parameter|variable|field|schlüssel|clé|clave|ключ|键|键名|鍵|名称|配置项|参数|キー)$/i;
+  /^(?:keys?|key[ _-]?name|name|id|setting|property|parameter|option|variable|field|schlüssel|clé|clave|ключ|键|键名|鍵|名称|配置项|参数|キー)$/i;
 const VALUE_LABEL = /^(?:values?|val|description|wert|valeur|valor|значение|值|键值|数值|配置值|参数值|内容|値)$/i;
+/** As in `config_key` and `Default Value`. Not any word: `my_key,my_value` is a record. */
+const QUALIFIER = /^(?:config|setting|property|param|parameter|option|variable|field|meta|default)[ _-]?(?=(?:key|name|value)$)/i;
+const CAPITALISED = /^\p{Lu}[\p{L} _]+$/u;
 const TYPE_OR_UNIT = /^(?:string|str|text|varchar|int|integer|number|float|required|optional|[-=]{2,}|\(\D{1,20}\))$/i;
 /** How far down a header is looked for. */
 export const TOP_ROWS = 30;
@@ -52,9 +53,21 @@ export const hasNames = ({ key, value }: ColumnNames): boolean => key !== null |
 
 export const isComment = (cell: string): boolean => /^(?:(?:#+|!|\/\/)\s|#\p{L}+ )/u.test(cell);
 
+const isLabel = (label: RegExp, cell = ''): boolean => label.test(cell.trim().replace(QUALIFIER, ''));
+
+/** `Parameter,Default` is a header, but `name,default` is a record. */
+const hasLabels = ([key = '', value]: Cells): boolean =>
+  isLabel(KEY_LABEL, key) && (isLabel(VALUE_LABEL, value) || (value === 'Default' && CAPITALISED.test(key)));
+
+/** Weaker than `looksLikeHeader`: enough for a remark, not for a refusal. */
+export const hintsAtHeader = (key: string, value: string): boolean =>
+  isLabel(KEY_LABEL, key) || isLabel(VALUE_LABEL, value) || (CAPITALISED.test(key) && CAPITALISED.test(value));
+
 export function looksLikeHeader(key = '', value = ''): boolean {
   const [left, right] = [key.trim(), value.trim()];
-  return (KEY_LABEL.test(left) && VALUE_LABEL.test(right)) || (TYPE_OR_UNIT.test(left) && TYPE_OR_UNIT.test(right));
+  // `required,Required` is a row of a translation table.
+  if (left !== right && left === right.toLowerCase()) return false;
+  return hasLabels([left, right]) || (TYPE_OR_UNIT.test(left) && TYPE_OR_UNIT.test(right));
 }
 
 /** Null if the row is not a header; a message if the wanted columns are missing or ambiguous. */
@@ -113,7 +126,8 @@ function hasTitle([first, second, third]: readonly Row[]): boolean {
 function doubtAtTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Doubt | null {
   const named = rows.findIndex(({ cells }) => isHeader(parseHeader(cells, columns)));
   if (named >= 0 || hasNames(columns)) return ask(rows, named, 'a header', hasNames(columns) ? null : 0);
-  const labelled = rows.findIndex(({ cells }) => cells.length === 2 && looksLikeHeader(cells[0], cells[1]));
+  // Further down, a pair of types is a record.
+  const labelled = rows.findIndex(({ cells }, i) => cells.length === 2 && (i < 2 ? looksLikeHeader(...cells) : hasLabels(cells)));
   if (labelled >= 0) return ask(rows, labelled, 'a header', 0);
   const data = rows.findIndex(({ cells }) => !isComment(cells[0] ?? ''));
   const comments = data < 0 ? rows.length : data;
@@ -129,7 +143,7 @@ function doubtBelow(header: Header, sample: TableSample, { skipBad }: TableOptio
   if (again !== undefined && !skipBad && !mayBeExport(sample)) {
     return again === rows[1] ? ask(rows, 1, 'a second header', 1) : { message: REPEATED_HEADER, line: again.line };
   }
-  if (again === rows[1] || header.marks >= 0 || sample.quotesFirstRecord === true) return null;
+  if (again === rows[1] || header.marks >= 0 || mayBeExport(sample)) return null;
   if (second[header.key] === '' && !skipBad) return ask(rows, 1, 'a second header', null);
   return looksLikeHeader(second[header.key], second[header.value]) ? ask(rows, 1, 'a second header', 1) : null;
 }

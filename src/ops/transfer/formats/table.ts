@@ -4,6 +4,7 @@ import {
   type Cells,
   type Header,
   hasNames,
+  hintsAtHeader,
   isComment,
   isHeader,
   looksLikeHeader,
@@ -86,7 +87,10 @@ export class Table {
     if (key === null || value === null) return problem(`the column "${MARK_COLUMN}" marks a cell that is not a JSON string`, key);
     const used = [header.key, header.value, header.marks];
     const isOdd = looksLikeHeader(key, value) || isComment(key) || TOTAL.test(key) || repeats(row, header);
-    const mayBeHeader = this.#rows === 1 && this.#options.headerRows === null && (isOdd || value === '' || !this.#mayBeExport);
+    const mayBeHeader =
+      this.#rows === 1 &&
+      this.#options.headerRows === null &&
+      (isOdd || value === '' || !this.#mayBeExport || hintsAtHeader(key, value));
     return record(key, value, [
       ...remarks,
       ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),
