@@ -7,7 +7,7 @@ export const EDGE_BUGS: readonly Bug[] = [
     title: 'A node that missed a change refuses a leader that joined meanwhile',
     source: 'release 0.2.0; dissertation §4.1',
     edits: [{ file: 'store/raft/members/admission.ts', find: ' && !mayHaveJoined)', replace: ')' }],
-    caught: { by: 'simulation', breaks: /nodes become equal|makes progress/, seed: null },
+    caught: { by: 'simulation', breaks: /nodes become equal|makes progress/, seed: 110 },
   },
   {
     name: 'quota-stops-deletes',
@@ -34,6 +34,6 @@ export const EDGE_BUGS: readonly Bug[] = [
     title: 'A value of zeros is accepted, though its JSON fits into no frame between nodes',
     source: 'release 0.2.0',
     edits: [{ file: 'store/wire/raft-frames.ts', find: 'return fits ?', replace: 'return fits || roomBytes > 0 ?' }],
-    caught: { by: 'simulation', breaks: /fits into a frame/, seed: null },
+    caught: { by: 'simulation', breaks: /fits into a frame/, seed: 40 },
   },
 ];

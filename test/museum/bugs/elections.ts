@@ -13,7 +13,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a vote is on the disk|^one vote per term|^one leader per term/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^a vote is on the disk|^one vote per term|^one leader per term/, seed: 7 },
   },
   {
     name: 'candidacy-before-durable',
@@ -296,7 +296,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'if (a.since >= 0) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^one leader per term|^a new leader holds everything committed before/, seed: 88 },
+    caught: { by: 'simulation', breaks: /^one leader per term|^a new leader holds everything committed before/, seed: 132 },
   },
   {
     name: 'transfer-without-end',

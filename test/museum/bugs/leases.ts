@@ -35,7 +35,7 @@ export const LEASE_BUGS: readonly Bug[] = [
         replace: 'Math.max(this.#leaseMs, shortest * 0)',
       },
     ],
-    caught: { by: 'simulation', breaks: STALE, seed: 10, scenario: 'lease-patient-leader' },
+    caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-patient-leader' },
   },
   {
     name: 'lease-of-a-shorter-timeout',

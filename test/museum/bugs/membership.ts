@@ -13,7 +13,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'asLogIndex(majorityValue(configuration.voters, match))',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters commits/, seed: 9 },
+    caught: { by: 'simulation', breaks: /new voters commits/, seed: 11 },
   },
   {
     name: 'elected-by-new-voters-alone',
@@ -26,7 +26,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (configuration.outgoing.length >= 0) return incoming;',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters elects/, seed: 39 },
+    caught: { by: 'simulation', breaks: /new voters elects/, seed: 31 },
   },
   {
     name: 'change-before-own-commit',
@@ -65,7 +65,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 5 },
+    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 93 },
   },
   {
     name: 'joint-left-half-done',
@@ -79,7 +79,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
           'if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;\n    if (this.#state.log.termAt(membership.since) !== this.#state.term) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /completes its change/, seed: 5 },
+    caught: { by: 'simulation', breaks: /completes its change/, seed: 9 },
   },
   {
     name: 'removed-leader-stays',

@@ -122,7 +122,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'incarnation !== -1;',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 15 },
+    caught: { by: 'simulation', breaks: LOST, seed: 57 },
   },
   {
     name: 'empty-disk-asks-one',
@@ -161,7 +161,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return asLogIndex(0);',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 76 },
+    caught: { by: 'simulation', breaks: LOST, seed: 26 },
   },
   {
     name: 'empty-disk-spare-of-three',

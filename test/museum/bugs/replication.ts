@@ -34,7 +34,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|^a leader of a later term|holds everything committed|agrees with what is committed/,
-      seed: 10,
+      seed: 32,
     },
   },
   {
@@ -104,7 +104,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^the same index and term|holds everything committed|^all commit the same|^terms/,
-      seed: 2,
+      seed: 4,
     },
   },
   {
@@ -206,7 +206,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|holds everything committed|^what is acknowledged|^what was ever committed/,
-      seed: 41,
+      seed: 2,
       nodes: 1,
     },
   },
@@ -268,7 +268,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
     edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 3 },
+    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 10 },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',

@@ -121,7 +121,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a snapshot|another than the one that was announced|^the same applied/,
-      seed: 22,
+      seed: 3,
     },
   },
   {
@@ -177,7 +177,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'const head = log.snapshotHead(log.commitIndex);',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 3 },
+    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 18 },
   },
   {
     name: 'snapshot-key-as-value',
@@ -190,7 +190,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'versions.restore(key, { ...record, valueAt: record.valueAt - key.length, valueBytes: key.length }, chunk);',
       },
     ],
-    caught: { by: 'simulation', breaks: /another than the one that was announced/, seed: 3 },
+    caught: { by: 'simulation', breaks: /another than the one that was announced/, seed: 4 },
   },
   {
     name: 'snapshot-unchecked',

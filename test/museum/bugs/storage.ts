@@ -31,7 +31,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'file.write(bytes, this.#end, (error) => (written(error), file.sync(() => {})))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/, seed: 26 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/, seed: 11 },
   },
   {
     name: 'sync-retried',
@@ -47,7 +47,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
-      seed: 24,
+      seed: 1,
     },
   },
   {

@@ -119,7 +119,8 @@ export const SIM_DISK_FAULTS = {
       return { node, file, place: random.next(), bit: random.integer(0, 8), downMs: draw.ms(20, 1_000) };
     },
     inject: (node, { file, place, bit, downMs }, { cluster, later, note }) => {
-      if (!cluster.canSpareDisks([node.id])) return;
+      // No leader repairs the log of a removed node.
+      if (!cluster.canSpareDisks([node.id]) || !cluster.committedMembers.includes(node.id)) return;
       // A simulated node that started late has no vote until it is filled. Without a majority of votes the cluster must halt.
       const { voters } = cluster;
       const repairing = voters.filter((other) => other !== node && other.replica?.coreStatus().repairing === true).length;
