@@ -50,6 +50,10 @@ async function json(...args: string[]): Promise<{ exit: number; json: Record<str
   return { exit, json: parsed };
 }
 
+async function start(nodes: number): Promise<void> {
+  expect(await run(['start', String(nodes), '--detach'])).toMatchObject({ exit: 0 });
+}
+
 const NODE_SHAPE = {
   id: expect.stringMatching(/^n\d$/),
   url: expect.stringMatching(/^ws:\/\/127\.0\.0\.1:\d+/),
@@ -105,7 +109,7 @@ describe('a cluster on the command line', () => {
   });
 
   it('stores: put, get, del, range, cas, in text and in JSON', async () => {
-    await home.start({ count: 1 });
+    await start(1);
     expect((await json('put', 'user:1', 'ann')).json).toEqual({
       revision: expect.any(Number),
       index: expect.any(Number),
@@ -140,7 +144,7 @@ describe('a cluster on the command line', () => {
   });
 
   it('breaks and heals: every fault once', async () => {
-    await home.start({ count: 5 });
+    await start(5);
     const leader = async (): Promise<unknown> => (await json('status')).json['leader'];
     const first = await leader();
     expect((await json('fault', 'kill', 'leader')).json).toMatchObject({
@@ -180,7 +184,7 @@ describe('a cluster on the command line', () => {
   });
 
   it('says when there is no quorum, and what is unknown', async () => {
-    await home.start({ count: 1 });
+    await start(1);
     await run(['fault', 'kill', 'n1', '--yes']);
     expect(await json('put', 'k', 'v', '--deadline', '1s')).toMatchObject({
       exit: 4,
@@ -191,7 +195,7 @@ describe('a cluster on the command line', () => {
   });
 
   it('moves data: import, export, bench', async () => {
-    await home.start({ count: 1 });
+    await start(1);
     const file = join(home.path, 'in.ndjson');
     const lines = Array.from({ length: 300 }, (_, i) => JSON.stringify({ key: `k${i}`, value: `é${i}\n` }));
     await writeFile(file, [...lines.slice(0, 200), 'broken', ...lines.slice(200)].join('\n'));

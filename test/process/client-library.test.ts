@@ -1,22 +1,21 @@
 /** What `raftkv-tui/client` adds to the client of the console, on a cluster of real processes. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import { freshHome } from './in-home.ts';
+import { testCluster } from './in-home.ts';
 
-const home = freshHome();
-
-async function localClient(): Promise<RaftKvClient> {
-  const client = await RaftKvClient.local({ home: home.path, cluster: 'default', defaultDeadlineMs: 20_000 });
-  home.atEnd(() => client.close());
+async function localClient(home: string): Promise<RaftKvClient> {
+  const client = await RaftKvClient.local({ home, cluster: 'default', defaultDeadlineMs: 20_000 });
+  onTestFinished(() => client.close());
   return client;
 }
 
 it('finds the cluster on this machine with its urls and its token, and iterates over a prefix at one revision', async () => {
-  const { dir } = await home.start({ count: 1 });
-  const client = await localClient();
+  const cluster = await testCluster({ nodes: 1 });
+  const { dir } = cluster;
+  const client = await localClient(cluster.home);
   const count = LIMITS.rangeRows + 10;
   const keys = Array.from({ length: count }, (_, number) => `item:${String(number).padStart(5, '0')}`);
   await Promise.all(['item', 'iten', ...keys].map((key) => client.put(key, 'old')));
@@ -44,5 +43,5 @@ it('finds the cluster on this machine with its urls and its token, and iterates 
   expect(then.sort()).toEqual(all.sort());
 
   await rm(join(dir, 'client.token'));
-  await expect(localClient()).rejects.toThrow(/client\.token is missing/);
+  await expect(localClient(cluster.home)).rejects.toThrow(/client\.token is missing/);
 });

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import { listClusters, removeCluster, startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { listClusters, removeCluster, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
@@ -36,17 +36,17 @@ async function city(where: Home): Promise<string | undefined> {
 
 describe.each(['running', 'stopped'])('a copy of a %s cluster', (state) => {
   async function copyCluster(count: number): Promise<void> {
-    await home.start({ count });
+    await startCluster({ home: home.path, count });
     await put(home, 'Oslo');
-    if (state === 'stopped') await home.stop();
+    if (state === 'stopped') await stopCluster({ home: home.path });
     copyHome();
-    await home.start({ count });
+    await startCluster({ home: home.path, count });
   }
 
   it('neither writes to the original nor stops, breaks or joins it', async () => {
     await copyCluster(3);
     await expect(put(copy, 'Rome')).rejects.toThrow();
-    expect(await copy.stop()).toEqual([]);
+    expect(await stopCluster({ home: copy.path })).toEqual([]);
     const driver = await openLocalCluster('default', { home: copy.path, watch: false });
     const isolate = { type: 'isolate', nodes: [asNodeId('n1')], forMs: null } as const;
     expect((await driver.act(isolate)).fault).toBe(1);
@@ -54,7 +54,9 @@ describe.each(['running', 'stopped'])('a copy of a %s cluster', (state) => {
     await killNode(join(home.path, 'default'), 'n3');
     await expect(driver.act({ type: 'restart', nodes: [asNodeId('n3')] })).rejects.toThrow(/Another copy of 'default' runs/);
     await driver.close();
-    await expect(copy.start()).rejects.toThrow(`raftkv-tui separate --cluster default --home '${copy.path}'`);
+    await expect(startCluster({ home: copy.path, count: 3 })).rejects.toThrow(
+      `raftkv-tui separate --cluster default --home '${copy.path}'`,
+    );
     expect(await states(home.path)).toEqual(['up', 'up', 'down']);
     expect(await city(home)).toBe('Oslo');
     await removeCluster({ home: copy.path });
@@ -66,25 +68,25 @@ describe.each(['running', 'stopped'])('a copy of a %s cluster', (state) => {
     const { file } = await assignNewClusterIdentity({ home: copy.path });
     const original = await findCluster({ home: home.path });
     expect(file.clusterId).not.toBe(original.file.clusterId);
-    expect(await copy.start({ count: 1 })).toMatchObject({ launched: ['n1'], problems: [] });
+    expect(await startCluster({ home: copy.path, count: 1 })).toMatchObject({ launched: ['n1'], problems: [] });
     expect(await city(copy)).toBe('Oslo');
     await put(copy, 'Rome');
     expect([await city(home), await city(copy)]).toEqual(['Oslo', 'Rome']);
     await expect(assignNewClusterIdentity({ home: copy.path })).rejects.toThrow(/still run/);
-    await home.stop();
+    await stopCluster({ home: home.path });
     expect(await states(copy.path)).toEqual(['up']);
-    await copy.stop();
-    await copy.start({ count: 1 });
+    await stopCluster({ home: copy.path });
+    await startCluster({ home: copy.path, count: 1 });
     expect(await city(copy)).toBe('Rome');
   });
 });
 
 it('a home that was moved, restored or linked starts as before, and is found while it runs', async () => {
-  const { file } = await home.start({ count: 1 });
+  const { file } = await startCluster({ home: home.path, count: 1 });
   await put(home, 'Oslo');
   await rename(join(home.path, 'default'), join(copy.path, 'default'));
   expect(await states(copy.path)).toEqual(['up']);
-  expect(await copy.stop()).toEqual(['n1']);
+  expect(await stopCluster({ home: copy.path })).toEqual(['n1']);
   execFileSync('cp', ['-a', join(copy.path, 'default'), join(home.path, 'default')]);
   await rm(join(copy.path, 'default'), { recursive: true });
   const link = `${home.path}-link`;
@@ -92,15 +94,15 @@ it('a home that was moved, restored or linked starts as before, and is found whi
   home.atEnd(() => rm(link));
   expect((await startCluster({ home: link })).file).toEqual(file);
   expect(await city(home)).toBe('Oslo');
-  expect(await home.stop()).toEqual(['n1']);
+  expect(await stopCluster({ home: home.path })).toEqual(['n1']);
 });
 
 it('a cluster that was copied under another name, or has lost its files, gets new ones over its data', async () => {
-  const { dir } = await home.start({ count: 1 });
+  const { dir } = await startCluster({ home: home.path, count: 1 });
   await put(home, 'Oslo');
-  await home.stop();
+  await stopCluster({ home: home.path });
   execFileSync('cp', ['-a', dir, join(home.path, 'second')]);
-  await expect(home.start({ name: 'second' })).rejects.toThrow(
+  await expect(startCluster({ home: home.path, count: 3, name: 'second' })).rejects.toThrow(
     /says 'default', not 'second'.*raftkv-tui separate --cluster second/,
   );
   await assignNewClusterIdentity({ home: home.path, name: 'second' });
@@ -111,6 +113,6 @@ it('a cluster that was copied under another name, or has lost its files, gets ne
     null,
   ]);
   await assignNewClusterIdentity({ home: home.path });
-  await Promise.all([home.start({ count: 1 }), home.start({ name: 'second', count: 1 })]);
+  await Promise.all([startCluster({ home: home.path, count: 1 }), startCluster({ home: home.path, name: 'second', count: 1 })]);
   for (const name of ['default', 'second']) expect((await (await home.client(name)).get('city')).kv?.value).toBe('Oslo');
 });

@@ -1,27 +1,30 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/processes.ts';
 import { writeOtherData } from '../support/other-data.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const home = freshHome();
+let cluster: TestCluster;
 
 /** One command line in this home, with its exit code. */
 async function run(...words: readonly string[]): Promise<{ readonly code: number; readonly out: string }> {
-  const { exit, out, err } = await runCommand([...words, '--home', home.path], {});
+  const { exit, out, err } = await runCommand([...words, '--home', cluster.home], {});
   return { code: exit, out: `${out}${err}` };
 }
 
 describe('a node that comes back with other data than it had', () => {
   it('is found, serves nobody, and is filled again by one command that keeps what it had', async () => {
-    const { dir, file } = await home.start();
-    const client = await home.client();
+    cluster = await testCluster();
+    const { dir, file } = await findCluster({ home: cluster.home });
+    const client = await cluster.client();
     for (const key of ['a', 'b', 'c']) await client.put(key, `right ${key}`);
     const leader = await leaderOf(client, ids(3));
     const odd = ids(3).find((id) => id !== leader) ?? asNodeId('');
@@ -79,8 +82,9 @@ describe('a node that comes back with other data than it had', () => {
     ['the other one', false],
     ['itself', true],
   ])('is filled again, one of two, when the leader is %s', async (_, isDamagedLeader) => {
-    const { dir, file } = await home.start({ count: 2 });
-    const client = await home.client();
+    cluster = await testCluster({ nodes: 2 });
+    const { dir, file } = await findCluster({ home: cluster.home });
+    const client = await cluster.client();
     for (const key of ['a', 'b']) await client.put(key, `right ${key}`);
     const sound = await leaderOf(client, ids(2));
     const damaged = ids(2).find((id) => id !== sound) ?? asNodeId('');
@@ -113,14 +117,15 @@ describe('a node that comes back with other data than it had', () => {
   });
 
   it('is not filled again while the others could not go on without it', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    cluster = await testCluster();
+    const { dir } = cluster;
+    const client = await cluster.client();
     await client.put('a', '1');
     const leader = await leaderOf(client, ids(3));
     const [away, odd] = ids(3).filter((id) => id !== leader) as [NodeId, NodeId];
     await stopNode(dir, away);
-    const driver = await openLocalCluster('default', { home: home.path, watch: false });
-    home.atEnd(() => driver.close());
+    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+    onTestFinished(() => driver.close());
     const words = `2 nodes other than ${odd} must run and have all that is committed, and only ${leader} has`;
     await expect(driver.act({ type: 'refill', node: odd })).rejects.toThrow(words);
     expect((await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data'))).toEqual(['data']);

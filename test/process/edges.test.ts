@@ -4,14 +4,14 @@ import { expect, it } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import type { KeyValue } from '../../src/store/kv/commands.ts';
 import { isRpcMethodName, RPC_METHODS } from '../../src/store/wire/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
-import { freshHome } from './in-home.ts';
+import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const home = freshHome();
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
 const METHODS = Object.keys(RPC_METHODS)
   .filter(isRpcMethodName)
@@ -28,8 +28,8 @@ function isExpected(error: unknown, method: string, { deadlineMs, forward }: Par
   return REFUSALS.includes(error.kind) || (deadlineMs === 1 && ['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(error.kind));
 }
 
-async function start(): Promise<RawCluster> {
-  const { dir, file } = await home.start({ snapshotEntries: 50, electionMs: 3_000 });
+async function open(home: string): Promise<RawCluster> {
+  const { dir, file } = await findCluster({ home });
   return RawCluster.open(dir, file.nodes);
 }
 
@@ -48,7 +48,8 @@ it.each(SEEDS)(
   'every field at its edges is replicated, watched, backed up and restarted from (seed %i)',
   async (seed) => {
     const random = createSeededRandom(seed);
-    using cluster = await start();
+    const nodes = await testCluster({ snapshotEntries: 50, electionMs: 3_000 });
+    using cluster = await open(nodes.home);
     const watched = new Map<string, KeyValue>();
     let progress: object = {};
     const watcher = await cluster.connect((cluster.leader + 1) % 3, ({ events, revision, ended }) => {
@@ -99,9 +100,10 @@ it.each(SEEDS)(
     await expect.poll(() => progress, { timeout: 30_000 }).toEqual({ revision });
     const hash = await expectState(cluster, watched);
     await cluster.snapshot();
-    expect(await runCommand(['backup', join(home.path, 'backup')], { RAFTKV_HOME: home.path })).toMatchObject({ exit: 0 });
-    await home.stop();
-    using restarted = await start();
+    expect(await runCommand(['backup', join(nodes.home, 'backup')], { RAFTKV_HOME: nodes.home })).toMatchObject({ exit: 0 });
+    await nodes.stop();
+    await nodes.start();
+    using restarted = await open(nodes.home);
     expect(await expectState(restarted, watched)).toBe(hash);
   },
   300_000,

@@ -1,6 +1,6 @@
 /** Every store command gives the same result on every surface, on real nodes and in virtual time. */
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
@@ -13,10 +13,9 @@ import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from 
 import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
 import { COMMAND_REGISTRY, findCommand } from '../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
-import { freshHome } from './in-home.ts';
+import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const home = freshHome();
 const { signal } = new AbortController();
 
 /** A line, its exit code, and a part of its JSON. Each row starts from the state that the rows above it leave. */
@@ -102,7 +101,7 @@ async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> 
 
 async function inVirtualTime(rows = TABLE): ReturnType<typeof runTable> {
   const world = await SimulatedScenarioEnvironment.open({ nodes: 3, snapshotEntries: null });
-  home.atEnd(() => world.close());
+  onTestFinished(() => world.close());
   return runTable((line) => world.run(prompt(world.driver, line)), rows);
 }
 
@@ -116,9 +115,9 @@ it('gives the results of the table in virtual time', async () => {
 });
 
 it('gives the same at the prompt, through the recorder and an open write gate', async () => {
-  await home.start();
-  const driver = await openLocalCluster('default', { home: home.path });
-  home.atEnd(() => driver.close());
+  const cluster = await testCluster();
+  const driver = await openLocalCluster('default', { home: cluster.home });
+  onTestFinished(() => driver.close());
   const gated = addWriteGateToClusterDriver(driver, createClusterDriverWriteProtection({ isOpen: true, pinned: null }));
   expect(await runTable((line) => prompt(gated, line))).toEqual(await inVirtualTime());
 });
@@ -128,8 +127,12 @@ it.each([
   ['argv', /^(lock job|retry)$/, (line: string) => splitCommandLine(line).map(({ text }) => text)],
   ['sh', /^lock job$/, (line: string) => ['sh', '-c', line]],
 ])('gives the same through %s', async (_name, leftOut, argsOf) => {
-  await home.start({ count: 1 });
-  const env = { RAFTKV_HOME: home.path, XDG_CONFIG_HOME: join(home.path, '.config'), XDG_STATE_HOME: join(home.path, '.state') };
+  const cluster = await testCluster({ nodes: 1 });
+  const env = {
+    RAFTKV_HOME: cluster.home,
+    XDG_CONFIG_HOME: join(cluster.home, '.config'),
+    XDG_STATE_HOME: join(cluster.home, '.state'),
+  };
   const rows = TABLE.filter(([line]) => !leftOut.test(line));
   expect(await runTable((line) => runCommand(['--yes', '--json', ...argsOf(line)], env), rows)).toEqual(
     await inVirtualTime(rows),
@@ -156,14 +159,14 @@ it('prints the same in a scenario: virtual or live, through the client or at one
 });
 
 it('shows the bytes that a failed cas found', async () => {
-  await home.start({ count: 1 });
+  const cluster = await testCluster({ nodes: 1 });
   const world = await SimulatedScenarioEnvironment.open({ nodes: 1, snapshotEntries: null });
   const swap = async (kv: ClusterDriver['kv']): Promise<unknown> => {
     await kv.put('image', Uint8Array.of(0xff, 0xd8));
     return kv.cas('image', null, 'text');
   };
   const found = { swapped: false, current: '\udcff\udcd8', revision: 1 };
-  expect([await swap(await home.client()), await world.run(swap(world.driver.kv))]).toEqual([found, found]);
-  const { out } = await runCommand(['cas', 'image', 'text', '--absent', '--json', '--home', home.path], {});
+  expect([await swap(await cluster.client()), await world.run(swap(world.driver.kv))]).toEqual([found, found]);
+  const { out } = await runCommand(['cas', 'image', 'text', '--absent', '--json', '--home', cluster.home], {});
   expect(JSON.parse(out)).toEqual({ ...found, current: '', base64: '/9g=' });
 });

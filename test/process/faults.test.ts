@@ -1,18 +1,24 @@
 import { readFile } from 'node:fs/promises';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterEvent } from '../../src/ops/cluster/driver.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
 import { connectClusterByUrls, openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { ids, leaderOf, sharedHome, until } from './in-home.ts';
+import { ids, leaderOf, sharedCluster, until } from './in-home.ts';
 
-const home = sharedHome();
+const healedCluster = sharedCluster();
+let cluster: TestCluster;
+beforeEach(async () => {
+  cluster = await healedCluster();
+});
 
 async function open(options: { readonly watch: boolean }): Promise<RaftkvClusterDriver> {
-  const driver = await openLocalCluster('default', { home: home.path, ...options });
-  home.atEnd(() => driver.close());
+  const driver = await openLocalCluster('default', { home: cluster.home, ...options });
+  onTestFinished(() => driver.close());
   return driver;
 }
 
@@ -22,7 +28,7 @@ async function stateOf(dir: string, node: NodeId): Promise<string> {
 
 describe('faults on processes', () => {
   it('kill: the node is gone until it is healed, and its fault with it', async () => {
-    const { dir } = await home.start();
+    const { dir } = cluster;
     const driver = await open({ watch: false });
     const n2 = asNodeId('n2');
     const killed = await driver.act({ type: 'kill', nodes: [n2], forMs: null });
@@ -37,11 +43,11 @@ describe('faults on processes', () => {
     expect(await stateOf(dir, n2)).toBe('up');
     expect(driver.status().faults).toEqual([]);
     await expect(driver.act({ type: 'undo' })).rejects.toThrow(/nothing to undo/);
-    await leaderOf(await home.client(), ids(3));
+    await leaderOf(await cluster.client(), ids(3));
   });
 
   it('pause, kill and restart follow each other, and the ledger follows them', async () => {
-    const { dir } = await home.start();
+    const { dir } = cluster;
     const driver = await open({ watch: false });
     const nodes = [asNodeId('n1'), asNodeId('n3')];
     await driver.act({ type: 'pause', nodes, forMs: null });
@@ -53,11 +59,11 @@ describe('faults on processes', () => {
     await driver.act({ type: 'restart', nodes });
     expect(driver.status().faults).toEqual([]);
     expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up', 'up', 'up']);
-    await leaderOf(await home.client(), ids(3));
+    await leaderOf(await cluster.client(), ids(3));
   });
 
   it('a link that is changed in place is one fault, and undo goes back through what it was', async () => {
-    const { dir } = await home.start();
+    const { dir } = cluster;
     const driver = await open({ watch: false });
     const [from, to] = [asNodeId('n1'), asNodeId('n2')];
     const rest = { type: 'link', from, to, bothWays: false, drop: 0, duplicate: 0, forMs: null } as const;
@@ -80,21 +86,19 @@ describe('faults on processes', () => {
   });
 
   it('stop ends paused nodes too, and all faults', async () => {
-    await home.start();
     const driver = await open({ watch: false });
     await driver.act({ type: 'pause', nodes: [asNodeId('n1')], forMs: null });
     await driver.act({ type: 'isolate', nodes: [asNodeId('n2')], forMs: null });
     await expect(driver.act({ type: 'stop' })).resolves.toMatchObject({ text: 'stopped n1, n2, n3' });
     expect(driver.status()).toMatchObject({ faults: [], nodes: [{ state: 'down' }, { state: 'down' }, { state: 'down' }] });
-    await home.start();
-    await leaderOf(await home.client(), ids(3));
+    await cluster.start();
+    await leaderOf(await cluster.client(), ids(3));
   });
 });
 
 describe('faults on links', () => {
   it('isolate: the others elect another leader, and all agree again after heal', async () => {
-    await home.start();
-    const client = await home.client();
+    const client = await cluster.client();
     const old = await leaderOf(client, ids(3));
     const others = ids(3).filter((id) => id !== old);
     const driver = await open({ watch: false });
@@ -108,8 +112,7 @@ describe('faults on links', () => {
   });
 
   it('partition: the larger side goes on, the smaller refuses, also after a node of it restarts', async () => {
-    await home.start();
-    const client = await home.client();
+    const client = await cluster.client();
     const leader = await leaderOf(client, ids(3));
     const majority = ids(3).filter((id) => id !== leader);
     const driver = await open({ watch: false });
@@ -130,8 +133,8 @@ describe('faults on links', () => {
 
 describe('faults that end by themselves', () => {
   it('when their time is over, though the command that set them has ended', async () => {
-    const { dir } = await home.start();
-    const driver = await openLocalCluster('default', { home: home.path, watch: false });
+    const { dir } = cluster;
+    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     await driver.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: 400 });
     expect(await stateOf(dir, asNodeId('n3'))).toBe('paused');
     await driver.close();
@@ -144,10 +147,10 @@ describe('faults that end by themselves', () => {
   });
 
   it('with the console that set them, and those of the command line stay', async () => {
-    const { dir } = await home.start();
+    const { dir } = cluster;
     const line = await open({ watch: false });
     await line.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null });
-    const console = await openLocalCluster('default', { home: home.path, watch: true });
+    const console = await openLocalCluster('default', { home: cluster.home, watch: true });
     await console.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: null });
     expect(console.ownsNodes).toBe(false);
     await console.close();
@@ -159,7 +162,6 @@ describe('faults that end by themselves', () => {
 
 describe('a driver that watches', () => {
   it('tells what happens in words, and keeps its picture', async () => {
-    await home.start();
     const driver = await open({ watch: true });
     const events: ClusterEvent[] = [];
     driver.onEvent((event) => events.push(event));
@@ -185,7 +187,7 @@ describe('a driver that watches', () => {
   });
 
   it('hands leadership over, and refuses what cannot be', async () => {
-    const { leader } = await home.start();
+    const leader = await cluster.leader();
     const driver = await open({ watch: true });
     const target = ids(3).find((id) => id !== leader) ?? asNodeId('n1');
     await driver.act({ type: 'transfer', to: target });
@@ -199,10 +201,10 @@ describe('a driver that watches', () => {
 
 describe('a cluster known by its urls', () => {
   it('is watched and used, but not controlled', async () => {
-    const { dir, file } = await home.start();
+    const { dir, file } = await findCluster({ home: cluster.home });
     const urls = file.nodes.map(({ url }) => url);
     const driver = await connectClusterByUrls([...urls, 'ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'));
-    home.atEnd(() => driver.close());
+    onTestFinished(() => driver.close());
     expect(driver.status()).toMatchObject({ name: 'default', dir: null });
     expect([...driver.capabilities].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership']);
     const leader = await until(() => driver.status().leader);

@@ -53,7 +53,7 @@ describe('the guard', () => {
   });
 
   it('heals what a killed console has broken, and leaves the nodes of others running', async () => {
-    await home.start();
+    await startCluster({ home: home.path, count: 3 });
     const line = await openLocalCluster('default', { home: home.path, watch: false });
     home.atEnd(() => line.close());
     await line.act({
@@ -90,6 +90,6 @@ describe('the guard', () => {
     expect(driver.ownsNodes).toBe(true);
     await driver.close();
     expect(await states()).toEqual(['down']);
-    expect((await home.start({ count: 1 })).launched).toEqual(['n1']);
+    expect((await startCluster({ home: home.path, count: 1 })).launched).toEqual(['n1']);
   });
 });

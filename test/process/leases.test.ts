@@ -2,9 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, ids, leaderOf, testCluster, until } from './in-home.ts';
-
-const home = freshHome();
+import { ids, leaderOf, testCluster, until } from './in-home.ts';
 
 describe('a cluster with leases', () => {
   it('reads by lease what was written last, before and after its leader is killed', async () => {
@@ -20,8 +18,9 @@ describe('a cluster with leases', () => {
   });
 
   it('leaves out a node whose configuration knows nothing of them', async () => {
-    const { dir } = await home.start({ leaseReads: true });
-    const client = await home.client();
+    const cluster = await testCluster({ leaseReads: true });
+    const { dir } = cluster;
+    const client = await cluster.client();
     const leader = await leaderOf(client, ids(3));
     const odd = ids(3).find((id) => id !== leader) ?? leader;
     await killNode(dir, odd);

@@ -3,11 +3,24 @@ import { createServer, type Server } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import { createClusterFolder, listClusters, removeCluster, startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import {
+  createClusterFolder,
+  listClusters,
+  removeCluster,
+  startCluster,
+  stopCluster,
+} from '../../src/ops/cluster/launch/lifecycle.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome } from './in-home.ts';
+import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();
+
+/** Waits until every node has an entry on its disk: one that has none counts as lost when it comes back. */
+async function filled(name = 'default'): Promise<void> {
+  const client = await home.client(name);
+  for (const id of ids(3)) await until(async () => ((await client.status(id)).commitIndex > 0 ? true : null));
+}
 
 function occupy(port: number): Promise<Server> {
   return new Promise((resolve, reject) => {
@@ -27,10 +40,10 @@ describe('a local cluster', () => {
     const client = await home.client();
     const { revision } = await client.put('city', 'Oslo');
     client.close();
-    expect(await home.stop()).toEqual(['n1', 'n2', 'n3']);
-    expect(await home.stop()).toEqual([]);
+    expect(await stopCluster({ home: home.path })).toEqual(['n1', 'n2', 'n3']);
+    expect(await stopCluster({ home: home.path })).toEqual([]);
 
-    const again = await home.start();
+    const again = await startCluster({ home: home.path, count: 3 });
     expect(again.created).toBe(false);
     expect(again.file.nodes).toEqual(file.nodes);
     const { kv } = await (await home.client()).get('city');
@@ -38,12 +51,12 @@ describe('a local cluster', () => {
   });
 
   it('serves with a majority, and says of the others why they do not run', async () => {
-    const { dir, file } = await home.start();
+    const { dir, file } = await startCluster({ home: home.path, count: 3 });
     await (await home.client()).put('city', 'Oslo');
-    await home.filled();
-    await home.stop();
+    await filled();
+    await stopCluster({ home: home.path });
     await rm(clusterFilePaths.node(dir, 'n2'), { recursive: true });
-    expect(await home.start()).toMatchObject({
+    expect(await startCluster({ home: home.path, count: 3 })).toMatchObject({
       launched: ['n1', 'n3'],
       problems: [{ node: 'n2', reason: expect.stringMatching(/cannot start: .*n2 is missing/) }],
     });
@@ -51,20 +64,23 @@ describe('a local cluster', () => {
     expect((await (await home.client()).get('city')).kv?.value).toBe('Oslo');
     await mkdir(clusterFilePaths.node(dir, 'n2'), { mode: 0o700 });
     const reason = expect.stringMatching(/n2 is empty\. Mount its disk/);
-    expect(await home.start()).toMatchObject({ launched: [], problems: [{ node: 'n2', reason }] });
+    expect(await startCluster({ home: home.path, count: 3 })).toMatchObject({ launched: [], problems: [{ node: 'n2', reason }] });
     await mkdir(clusterFilePaths.data(dir, 'n2'), { mode: 0o700 });
-    expect(await home.start()).toMatchObject({ launched: ['n2'], problems: [] });
+    expect(await startCluster({ home: home.path, count: 3 })).toMatchObject({ launched: ['n2'], problems: [] });
   });
 
   it('names a node whose data is damaged or foreign, and serves without it', async () => {
-    const { dir } = await home.start();
-    const other = await home.start({ name: 'other' });
-    await Promise.all([home.filled(), home.filled('other')]);
-    await Promise.all([home.stop(), home.stop('other')]);
+    const { dir } = await startCluster({ home: home.path, count: 3 });
+    const other = await startCluster({ home: home.path, count: 3, name: 'other' });
+    await Promise.all([filled(), filled('other')]);
+    await Promise.all([stopCluster({ home: home.path }), stopCluster({ home: home.path, name: 'other' })]);
     for (const copy of ['meta-a', 'meta-b']) await writeFile(`${clusterFilePaths.data(dir, 'n3')}/${copy}`, '');
     await rm(clusterFilePaths.data(other.dir, 'n1'), { recursive: true });
     await cp(clusterFilePaths.data(dir, 'n1'), clusterFilePaths.data(other.dir, 'n1'), { recursive: true });
-    const [damaged, foreign] = [await home.start(), await home.start({ name: 'other' })];
+    const [damaged, foreign] = [
+      await startCluster({ home: home.path, count: 3 }),
+      await startCluster({ home: home.path, count: 3, name: 'other' }),
+    ];
     expect(damaged.problems).toEqual([{ node: 'n3', reason: expect.stringMatching(/ended .*both copies of the term/) }]);
     expect(foreign.problems).toEqual([{ node: 'n1', reason: expect.stringMatching(/ended .*belongs to node n1 of cluster/) }]);
   });
@@ -74,7 +90,9 @@ describe('a local cluster', () => {
     const { dir, file } = await createClusterFolder({ home: home.path, count: 3 });
     await mkdir(clusterFilePaths.log(dir, 'n2'), { recursive: true });
     await rm(clusterFilePaths.node(dir, 'n3'), { recursive: true });
-    await expect(home.start()).rejects.toThrow(/needs 2 of its 3 nodes.*n2 cannot start.*n3 cannot start/s);
+    await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(
+      /needs 2 of its 3 nodes.*n2 cannot start.*n3 cannot start/s,
+    );
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down', 'down']);
   });
 
@@ -92,17 +110,17 @@ describe('a local cluster', () => {
   });
 
   it('is found by its data when the program that started it was killed before it could note the processes', async () => {
-    const { dir, file } = await home.start({ count: 2 });
+    const { dir, file } = await startCluster({ home: home.path, count: 2 });
     for (const id of ['n1', 'n2']) await rm(clusterFilePaths.process(dir, id));
     await expect(removeCluster({ home: home.path })).rejects.toThrow(/n1, n2 of 'default' still run/);
-    expect((await home.start({ count: 2 })).launched).toEqual([]);
-    expect(await home.stop()).toEqual(['n1', 'n2']);
+    expect((await startCluster({ home: home.path, count: 2 })).launched).toEqual([]);
+    expect(await stopCluster({ home: home.path })).toEqual(['n1', 'n2']);
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down']);
   });
 
   it('starts, stops and is removed after a power failure has emptied what was not synced', async () => {
-    const { dir } = await home.start({ count: 2 });
-    await home.stop();
+    const { dir } = await startCluster({ home: home.path, count: 2 });
+    await stopCluster({ home: home.path });
     for (const path of [
       clusterFilePaths.process(dir, 'n1'),
       clusterFilePaths.process(dir, 'n2'),
@@ -111,14 +129,14 @@ describe('a local cluster', () => {
     ]) {
       await writeFile(path, '', { mode: 0o600 });
     }
-    expect(await home.start({ count: 2 })).toMatchObject({ launched: ['n1', 'n2'], problems: [] });
+    expect(await startCluster({ home: home.path, count: 2 })).toMatchObject({ launched: ['n1', 'n2'], problems: [] });
     await writeFile(clusterFilePaths.faults(dir), '{"nextId":', { mode: 0o600 });
-    await home.stop();
+    await stopCluster({ home: home.path });
     await removeCluster({ home: home.path });
   });
 
   it('is listed and removed, but not while it runs', async () => {
-    await home.start({ name: 'one', count: 1 });
+    await startCluster({ home: home.path, name: 'one', count: 1 });
     await createClusterFolder({ home: home.path, name: 'two', count: 2 });
     const listed = await listClusters(home.path);
     expect(listed.map(({ name, nodes }) => [name, nodes.map(({ state }) => state)])).toEqual([
@@ -126,22 +144,25 @@ describe('a local cluster', () => {
       ['two', ['down', 'down']],
     ]);
     await expect(removeCluster({ home: home.path, name: 'one' })).rejects.toThrow(/Stop them first/);
-    await home.stop('one');
+    await stopCluster({ home: home.path, name: 'one' });
     await removeCluster({ home: home.path, name: 'one' });
     await removeCluster({ home: home.path, name: 'two' });
     expect(await listClusters(home.path)).toEqual([]);
-    await expect(home.stop('one')).rejects.toThrow(/no cluster 'one'/);
+    await expect(stopCluster({ home: home.path, name: 'one' })).rejects.toThrow(/no cluster 'one'/);
   });
 
   it('keeps its number of nodes, and says what to do for another', async () => {
-    await home.start({ count: 1 });
-    await expect(home.start({ count: 3 })).rejects.toThrow(/has 1 nodes, not 3.*raftkv-tui start 1/s);
-    await expect(home.start({ count: 10 })).rejects.toThrow(/1 nodes, not 10/);
-    await expect(home.start({ name: 'other', count: 10 })).rejects.toThrow(/1 to 9/);
+    await startCluster({ home: home.path, count: 1 });
+    await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/has 1 nodes, not 3.*raftkv-tui start 1/s);
+    await expect(startCluster({ home: home.path, count: 10 })).rejects.toThrow(/1 nodes, not 10/);
+    await expect(startCluster({ home: home.path, name: 'other', count: 10 })).rejects.toThrow(/1 to 9/);
   });
 
   it('is launched once by two starts at the same time', async () => {
-    const [one, other] = await Promise.all([home.start(), home.start()]);
+    const [one, other] = await Promise.all([
+      startCluster({ home: home.path, count: 3 }),
+      startCluster({ home: home.path, count: 3 }),
+    ]);
     expect([...one.launched, ...other.launched].sort()).toEqual(['n1', 'n2', 'n3']);
     expect([one.created, other.created].filter(Boolean)).toHaveLength(1);
     const running = await findMemberProcesses(one.dir, one.file);
@@ -150,42 +171,42 @@ describe('a local cluster', () => {
   });
 
   it('gets back only the nodes that are missing', async () => {
-    const { dir, file } = await home.start();
+    const { dir, file } = await startCluster({ home: home.path, count: 3 });
     const before = await findMemberProcesses(dir, file);
     await killNode(dir, 'n2');
-    expect((await home.start()).launched).toEqual(['n2']);
+    expect((await startCluster({ home: home.path, count: 3 })).launched).toEqual(['n2']);
     const after = await findMemberProcesses(dir, file);
     expect([after[0]?.pid, after[2]?.pid]).toEqual([before[0]?.pid, before[2]?.pid]);
     expect(after[1]?.pid).not.toBe(before[1]?.pid);
-    expect((await home.start()).launched).toEqual([]);
+    expect((await startCluster({ home: home.path, count: 3 })).launched).toEqual([]);
   });
 
   it('moves away from a port that a stranger has taken, unless others rely on it', async () => {
-    const { dir, file } = await home.start();
+    const { dir, file } = await startCluster({ home: home.path, count: 3 });
     const port = file.nodes[1]?.port ?? 0;
     await killNode(dir, 'n2');
     const stranger = await occupy(port);
     home.atEnd(() => void stranger.close());
-    expect(await home.start()).toMatchObject({
+    expect(await startCluster({ home: home.path, count: 3 })).toMatchObject({
       launched: [],
       problems: [{ node: 'n2', reason: expect.stringContaining(`port ${port} is in use by another program`) }],
     });
-    await home.stop();
-    const moved = await home.start();
+    await stopCluster({ home: home.path });
+    const moved = await startCluster({ home: home.path, count: 3 });
     expect(moved.file.nodes[1]?.port).not.toBe(port);
     expect(moved.file.nodes[0]).toEqual(file.nodes[0]);
-    await expect(home.start({ name: 'fixed', count: 1, basePort: port })).rejects.toThrow(/in use|ended/);
+    await expect(startCluster({ home: home.path, name: 'fixed', count: 1, basePort: port })).rejects.toThrow(/in use|ended/);
   });
 
   it('says with the words of its log why a node ended, and leaves nothing running', async () => {
     const { dir, file } = await createClusterFolder({ home: home.path, count: 3 });
     await chmod(clusterFilePaths.token(dir, 'peer'), 0o644);
-    await expect(home.start()).rejects.toThrow(/n\d ended while the cluster was starting.*peer/s);
+    await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/n\d ended while the cluster was starting.*peer/s);
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down', 'down']);
   });
 
   it('keeps every secret out of command lines and environments', async () => {
-    const { dir } = await home.start({ count: 1 });
+    const { dir } = await startCluster({ home: home.path, count: 1 });
     const { pid } = await findNodeProcess(dir, 'n1');
     const secrets = await Promise.all(
       (['client', 'admin', 'peer'] as const).map((role) => readFile(clusterFilePaths.token(dir, role), 'utf8')),
@@ -194,4 +215,22 @@ describe('a local cluster', () => {
     const visible = `${await readFile(`/proc/${pid}/cmdline`, 'utf8')}${await readFile(`/proc/${pid}/environ`, 'utf8')}${await readFile(clusterFilePaths.log(dir, 'n1'), 'utf8')}`;
     for (const secret of secrets) expect(visible).not.toContain(secret.trim());
   });
+});
+
+it('tells clients the new address of a node whose port was taken while the cluster was down', async () => {
+  const { file } = await startCluster({ home: home.path, count: 3 });
+  const operator = await openLocalCluster('default', { home: home.path, watch: false });
+  // From the first change on the log has the addresses.
+  await operator.act({ type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false });
+  await operator.close();
+  await stopCluster({ home: home.path });
+  const taken = createServer((socket) => socket.on('error', () => {}).resume());
+  home.atEnd(() => void taken.close());
+  await new Promise<void>((done) => taken.listen(file.nodes[1]?.port, '127.0.0.1', done));
+  const { file: moved } = await startCluster({ home: home.path, count: 4 });
+  const url = moved.nodes[1]?.url;
+  expect(url).not.toBe(file.nodes[1]?.url);
+  const client = await home.client();
+  const leader = await leaderOf(client, ids(4));
+  await until(async () => ((await client.members(leader)).find(({ id }) => id === 'n2')?.url === url ? true : null));
 });

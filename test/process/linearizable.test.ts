@@ -7,9 +7,7 @@ import { renderOperationTimelineText } from '../../src/check/timeline.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { historyLog, recordedClient } from '../../src/lab/torture/recorded-kv.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
-
-const home = freshHome();
+import { ids, leaderOf, testCluster, until } from './in-home.ts';
 
 const CLIENTS = 8;
 /** Keys that ranges touch, and keys of their own. */
@@ -29,10 +27,14 @@ function anyOperation(kv: KvClient, random: RandomSource, fresh: () => string): 
 
 describe('three real nodes', () => {
   it('are linearizable while their leader is killed and comes back', async () => {
-    const { dir } = await home.start();
+    const cluster = await testCluster();
+    const { dir } = cluster;
     const history: RecordedOperation[] = [];
     const recorder = new OperationRecorder((operation) => history.push(operation));
-    const [observer, clients] = [await home.client(), await Promise.all(Array.from({ length: CLIENTS }, () => home.client()))];
+    const [observer, clients] = [
+      await cluster.client(),
+      await Promise.all(Array.from({ length: CLIENTS }, () => cluster.client())),
+    ];
     let answered = 0;
     let stopped = false;
     let values = 0;

@@ -3,22 +3,22 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { freshHome, until } from './in-home.ts';
+import { testCluster, until } from './in-home.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../dist/cli/main.js');
-const home = freshHome();
 
 /** Runs n1 with `output` as standard output and error, until it answers; then asks it to stop. */
 async function exitCodeOf(output: number | 'pipe', spoil: (child: ChildProcess) => void = () => {}): Promise<number | null> {
-  const { dir } = await home.start({ count: 1 });
-  await home.stop();
+  const cluster = await testCluster({ nodes: 1 });
+  const { dir } = cluster;
+  await cluster.stop();
   const config = clusterFilePaths.config(dir, 'n1');
   const child = spawn(process.execPath, [PROGRAM, 'node', '--config', config], { stdio: ['ignore', output, output] });
-  home.atEnd(() => void child.kill('SIGKILL'));
+  onTestFinished(() => void child.kill('SIGKILL'));
   spoil(child);
-  const client = await home.client();
+  const client = await cluster.client();
   // It says that it leads, and that it serves, in its log.
   await until(() => client.put('city', 'Oslo', { deadlineMs: 1_000 }).catch(() => null));
   const exit = once(child, 'exit');

@@ -1,15 +1,14 @@
 /** Real nodes whose node.json differ (docs/decisions/0008-leases.md, 0011-member-lists.md). */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { NodeConfig } from '../../src/store/node/config.ts';
 import { closedDoor } from '../support/closed-door.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { ids, leaderOf, testCluster, until } from './in-home.ts';
 
-const home = freshHome();
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
 
 /** All nodes end, get their changes and start again; null: as they were. */
@@ -29,11 +28,12 @@ const without =
 
 describe('nodes with different settings', () => {
   it('read nothing old by lease, though the leader waits fifteen times as long as the others', async () => {
-    const { dir } = await home.start({ leaseReads: true });
-    const client = await home.client();
+    const cluster = await testCluster({ leaseReads: true });
+    const { dir } = cluster;
+    const client = await cluster.client();
     await restart(dir, ids(3), (id) => ({ electionMs: id === n1 ? 3_000 : 200 }));
-    const driver = await openLocalCluster('default', { home: home.path, watch: false });
-    home.atEnd(() => driver.close());
+    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+    onTestFinished(() => driver.close());
     await until(async () => {
       await client.put('k', 'old', { deadlineMs: 20_000 });
       if ((await leaderOf(client, ids(3))) === n1) return true;
@@ -53,8 +53,9 @@ describe('nodes with different settings', () => {
 
 describe('nodes with different member lists', () => {
   it('elect nobody where two groups could have a leader each, and say what to correct', async () => {
-    const { dir } = await home.start({ count: 5 });
-    const client = await home.client();
+    const cluster = await testCluster({ nodes: 5 });
+    const { dir } = cluster;
+    const client = await cluster.client();
     await client.put('k', 'v');
     await restart(dir, ids(5), (id, config) =>
       id === n1 || id === n2 ? without(asNodeId('n4'), asNodeId('n5'))(id, config) : {},
@@ -76,10 +77,11 @@ describe('nodes with different member lists', () => {
   });
 
   it('go on without the only one that is wrong', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    const cluster = await testCluster();
+    const { dir } = cluster;
+    const client = await cluster.client();
     const door = await closedDoor();
-    home.atEnd(() => door.close());
+    onTestFinished(() => door.close());
     await restart(dir, [n3], (_, { members }) => ({ members: [...members, { id: 'n4', url: door.url }] }));
     await client.put('k', 'v', { deadlineMs: 20_000 });
     await leaderOf(client, [n1, n2]);

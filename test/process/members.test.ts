@@ -1,12 +1,11 @@
 /** Members that change while the cluster runs, with real processes: what consoles, files and nodes without a disk make of it. */
-import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import type { ClusterAction } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { freshHome, ids, testCluster, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 
 const home = freshHome();
@@ -15,11 +14,11 @@ const [N2, N3, N4] = [asNodeId('n2'), asNodeId('n3'), asNodeId('n4')];
 
 describe('a cluster of this machine', () => {
   it('is followed by an open console while another program changes its members, and so are its faults', async () => {
-    await home.start();
-    const console = await openLocalCluster('default', { home: home.path });
-    home.atEnd(() => console.close());
-    const other = await openLocalCluster('default', { home: home.path, watch: false });
-    home.atEnd(() => other.close());
+    const cluster = await testCluster();
+    const console = await openLocalCluster('default', { home: cluster.home });
+    onTestFinished(() => console.close());
+    const other = await openLocalCluster('default', { home: cluster.home, watch: false });
+    onTestFinished(() => other.close());
     await other.act(ADD);
     await other.act(ADD);
     await until(() => (console.status().nodes.length === 5 ? true : null));
@@ -31,24 +30,6 @@ describe('a cluster of this machine', () => {
     await console.act(rot(N2));
     await console.act(rot(N3));
     await expect(console.act(rot(N4))).rejects.toThrow('majority of 5');
-  });
-
-  it('tells clients the new address of a node whose port was taken while the cluster was down', async () => {
-    const { file } = await home.start();
-    const operator = await openLocalCluster('default', { home: home.path, watch: false });
-    // From the first change on the log has the addresses.
-    await operator.act(ADD);
-    await operator.close();
-    await home.stop();
-    const taken = createServer((socket) => socket.on('error', () => {}).resume());
-    home.atEnd(() => void taken.close());
-    await new Promise<void>((done) => taken.listen(file.nodes[1]?.port, '127.0.0.1', done));
-    const { file: moved } = await home.start({ count: 4 });
-    const url = moved.nodes[1]?.url;
-    expect(url).not.toBe(file.nodes[1]?.url);
-    const client = await home.client();
-    const leader = await leaderOf(client, ids(4));
-    await until(async () => ((await client.members(leader)).find(({ id }) => id === N2)?.url === url ? true : null));
   });
 });
 

@@ -3,14 +3,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { RPC_ERRORS } from '../../src/base/errors.ts';
 import { clusterFilePaths, writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
 import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { freshHome, ids, leaderOf, testCluster, until } from './in-home.ts';
 
 const home = freshHome();
 const PROGRAM = join(import.meta.dirname, '../../dist/cli/main.js');
@@ -24,8 +24,9 @@ async function loseDisk(dir: string, id: NodeId): Promise<void> {
 
 describe('a node that comes back with an empty data folder', () => {
   it('disturbs nobody, is filled by the leader, and then has its vote again', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    const cluster = await testCluster();
+    const { dir } = cluster;
+    const client = await cluster.client();
     const leader = await leaderOf(client, ids(3));
     const { term } = await client.status(leader);
     for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
@@ -52,8 +53,9 @@ describe('a node that comes back with an empty data folder', () => {
 
 describe('two of three nodes that come back with empty data folders', () => {
   it('do not make a new history without the third: nothing is served, and everybody is told why', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    const cluster = await testCluster();
+    const { dir } = cluster;
+    const client = await cluster.client();
     await client.put('key', 'old');
     // The log says of an entry that it is committed when it takes a later one.
     for (let later = 0; later < 5; later += 1) await client.put('later', String(later));
@@ -92,11 +94,12 @@ describe('a new cluster', () => {
   });
 
   it('is not confirmed where there is data', async () => {
-    const { dir } = await home.start();
-    await home.stop();
+    const cluster = await testCluster();
+    const { dir } = cluster;
+    await cluster.stop();
     const argv = [PROGRAM, 'node', '--config', clusterFilePaths.config(dir, 'n1'), '--new-cluster'];
     const node = spawn(process.execPath, argv, { stdio: ['ignore', 'ignore', 'pipe'] });
-    home.atEnd(() => void node.kill('SIGKILL'));
+    onTestFinished(() => void node.kill('SIGKILL'));
     let told = '';
     node.stderr.on('data', (chunk: Buffer) => {
       told += chunk.toString();

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
@@ -8,9 +9,13 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { DiskFaultEffect } from '../../src/store/fault/plan.ts';
-import { ids, leaderOf, sharedHome, until } from './in-home.ts';
+import { ids, leaderOf, sharedCluster, testCluster, until } from './in-home.ts';
 
-const home = sharedHome();
+const healedCluster = sharedCluster({ operationLog: true });
+let cluster: TestCluster;
+beforeEach(async () => {
+  cluster = await healedCluster();
+});
 
 interface Running {
   readonly dir: string;
@@ -20,12 +25,12 @@ interface Running {
   readonly follower: NodeId;
 }
 
-async function start(): Promise<Running> {
-  const { dir } = await home.start({ operationLog: true });
-  const client = await home.client();
+async function open(): Promise<Running> {
+  const { dir } = cluster;
+  const client = await cluster.client();
   const leader = await leaderOf(client, ids(3));
-  const driver = await openLocalCluster('default', { home: home.path, watch: false });
-  home.atEnd(() => driver.close());
+  const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+  onTestFinished(() => driver.close());
   return { dir, driver, client, leader, follower: ids(3).find((id) => id !== leader) ?? leader };
 }
 
@@ -36,7 +41,7 @@ const isDown = (dir: string, node: NodeId) => async () => ((await findNodeProces
 
 describe('a disk', () => {
   it('that is slow makes its syncs slow, and is quick again when healed', async () => {
-    const { driver, client, follower } = await start();
+    const { driver, client, follower } = await open();
     await driver.act(disk([follower], { slowMs: [150, 200] }));
     await client.put('a', '1');
     const slow = await until(async () => {
@@ -49,7 +54,7 @@ describe('a disk', () => {
   });
 
   it('that hangs under the leader costs it the leadership, and what it could not write is not acknowledged', async () => {
-    const { driver, client, leader } = await start();
+    const { driver, client, leader } = await open();
     await client.put('a', '1');
     await driver.act(disk([leader], { hang: true }));
     await client.put('a', '2', { deadlineMs: 10_000 });
@@ -63,7 +68,7 @@ describe('a disk', () => {
   it.each([{ fail: 'sync' }, { fail: 'write' }] as const)(
     'with $fail errors ends its node, which healing starts again',
     async (effect) => {
-      const { dir, driver, client, follower } = await start();
+      const { dir, driver, client, follower } = await open();
       await driver.act(disk([follower], effect));
       await client.put(effect.fail, '1');
       await until(isDown(dir, follower));
@@ -79,7 +84,7 @@ describe('a disk', () => {
 
 describe('a clock', () => {
   it('that runs twice as fast and an hour ahead harms nothing', async () => {
-    const { driver, client, follower } = await start();
+    const { driver, client, follower } = await open();
     await driver.act({ type: 'clock', nodes: [follower], effect: { rate: 2, offsetMs: 3_600_000 }, forMs: null });
     for (let i = 0; i < 20; i += 1) await client.put('a', String(i));
     expect((await client.get('a')).kv?.value).toBe('19');
@@ -89,7 +94,7 @@ describe('a clock', () => {
 
 describe('an event loop', () => {
   it('that stands still is told, and costs a leader its place when it is long', async () => {
-    const { driver, client, leader } = await start();
+    const { driver, client, leader } = await open();
     const { term } = await client.status(leader);
     await driver.act({ type: 'stall', nodes: [leader], stallMs: 2_000 });
     await until(async () => {
@@ -102,7 +107,7 @@ describe('an event loop', () => {
 
 describe('a power loss', () => {
   it('of all nodes keeps every acknowledged write', async () => {
-    const { driver, client } = await start();
+    const { driver, client } = await open();
     for (let i = 0; i < 50; i += 1) await client.put(`first ${i}`, String(i));
     const lost = await driver.act({ type: 'power-loss', nodes: ids(3), seed: 7, forMs: null });
     expect(lost.text).toMatch(/^power lost on n1 \(\d+ changes not synced\), n2 .* n3 /);
@@ -114,14 +119,15 @@ describe('a power loss', () => {
   });
 
   it('after a real one, which has taken the notes of the disk, keeps every acknowledged write too', async () => {
-    const { dir, client } = await start();
+    const { dir, client } = await open();
     for (let i = 0; i < 20; i += 1) await client.put(`second ${i}`, String(i));
-    await home.stop();
+    await cluster.stop();
     for (const id of ids(3)) {
       for (const path of [clusterFilePaths.process(dir, id), clusterFilePaths.operations(dir, id)])
         await writeFile(path, '', { mode: 0o600 });
     }
-    const again = await start();
+    await cluster.start();
+    const again = await open();
     await again.driver.act({ type: 'power-loss', nodes: ids(3), seed: 7, forMs: null });
     await again.driver.act({ type: 'heal', fault: null });
     await leaderOf(again.client, ids(3));
@@ -129,9 +135,9 @@ describe('a power loss', () => {
   });
 
   it('needs the notes of the disk', async () => {
-    await home.start({ name: 'without-notes', count: 1 });
-    const driver = await openLocalCluster('without-notes', { home: home.path, watch: false });
-    home.atEnd(() => driver.close());
+    const cluster = await testCluster({ nodes: 1 });
+    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+    onTestFinished(() => driver.close());
     expect(driver.capabilities.has('power-loss')).toBe(false);
     await expect(driver.act({ type: 'power-loss', nodes: ids(1), seed: null, forMs: null })).rejects.toThrow(/--operation-log/);
     expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up']);
@@ -140,7 +146,7 @@ describe('a power loss', () => {
 
 describe('rot', () => {
   it('is repaired from the others, and refused for a majority', async () => {
-    const { driver, client, follower, leader } = await start();
+    const { driver, client, follower, leader } = await open();
     for (let i = 0; i < 20; i += 1) await client.put(`third ${i}`, String(i));
     const { keys } = await client.status(leader);
     const rot = (node: NodeId, force = false) => driver.act({ type: 'rot', nodes: [node], seed: 3, force });

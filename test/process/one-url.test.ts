@@ -1,16 +1,23 @@
 /** What is seen of a cluster by the url of a single node: all of it, whichever node leads, and with the nodes that are gone. */
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import { clusterFilePaths, readAccessToken } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { sharedHome, until } from './in-home.ts';
+import { sharedCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const home = sharedHome();
+const healedCluster = sharedCluster();
+let cluster: TestCluster;
+beforeEach(async () => {
+  cluster = await healedCluster();
+});
+
 const CHANGES = 10;
-const environment = () => ({ RAFTKV_HOME: home.path, XDG_CONFIG_HOME: join(home.path, '.config') });
+const environment = () => ({ RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') });
 
 async function status(
   ...options: readonly string[]
@@ -21,11 +28,11 @@ async function status(
 }
 
 it('a client that was given one url writes on through many changes of the leader', async () => {
-  const { dir, file } = await home.start();
+  const { dir, file } = await findCluster({ home: cluster.home });
   const [first] = file.nodes;
   const client = new ClusterClient({ endpoints: [first?.url ?? ''], token: await readAccessToken(dir, 'client') });
-  home.atEnd(() => client.close());
-  const watcher = await home.client();
+  onTestFinished(() => client.close());
+  const watcher = await cluster.client();
   const leaderBut = (former: string | null): Promise<NodeId> =>
     until(async () => {
       const answers = await Promise.allSettled(
@@ -50,7 +57,8 @@ it('a client that was given one url writes on through many changes of the leader
 
 describe('status', () => {
   it('counts all voters, from inside and by one url, with one, two and three of three dead, and after a stop', async () => {
-    const { dir, file, leader } = await home.start();
+    const { dir, file } = await findCluster({ home: cluster.home });
+    const leader = await cluster.leader();
     const [asked, ...others] = [...file.nodes].sort(({ id }) => (id === leader ? -1 : 1));
     const byUrl = ['--url', asked?.url ?? '', '--token-file', clusterFilePaths.token(dir, 'client')];
     expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('3/3 up'), rows: 3 });
@@ -63,14 +71,15 @@ describe('status', () => {
     expect(await status(...byUrl)).toMatchObject({ exit: 4, first: expect.stringContaining('1/3 up'), rows: 3 });
     await killNode(dir, asked?.id ?? '');
     expect(await status()).toMatchObject({ exit: 4, first: expect.stringContaining('0/3 up') });
-    await home.stop();
+    await cluster.stop();
     expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('0/3 up') });
   });
 });
 
 describe('by url', () => {
   it('an admin token hands over the leadership, and a client token is told which one is needed', async () => {
-    const { dir, file, leader } = await home.start();
+    const { dir, file } = await findCluster({ home: cluster.home });
+    const leader = await cluster.leader();
     const to = file.nodes.map(({ id }) => id).find((id) => id !== leader) ?? '';
     const run = async (role: 'client' | 'admin'): Promise<string> => {
       const args = ['--url', file.nodes[0]?.url ?? '', '--token-file', clusterFilePaths.token(dir, role), 'transfer', to];
@@ -79,7 +88,7 @@ describe('by url', () => {
     };
     expect(await run('client')).toContain('--token-file admin.token');
     expect(await run('admin')).toContain(`to transfer leadership to ${to}`);
-    const client = await home.client();
+    const client = await cluster.client();
     await until(async () => ((await client.status(asNodeId(to))).role === 'leader' ? true : null));
   });
 });

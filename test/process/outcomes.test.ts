@@ -1,15 +1,21 @@
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { ids, leaderOf, sharedHome } from './in-home.ts';
+import { ids, leaderOf, sharedCluster, testCluster } from './in-home.ts';
 
-const home = sharedHome();
+const healedCluster = sharedCluster();
+let cluster: TestCluster;
+beforeEach(async () => {
+  cluster = await healedCluster();
+});
 
 describe('a client of real nodes', () => {
   it('says unknown when the only node stands still in the middle of a write', async () => {
-    const { dir } = await home.start({ name: 'single', count: 1 });
-    const client = await home.client('single');
+    const cluster = await testCluster({ nodes: 1 });
+    const { dir } = cluster;
+    const client = await cluster.client();
     await client.put('a', '1');
     await pauseNode(dir, 'n1');
     const error = await client.put('a', '2', { deadlineMs: 700 }).catch((thrown: unknown) => thrown);
@@ -22,8 +28,8 @@ describe('a client of real nodes', () => {
   });
 
   it('gets its write through when the leader stands still and another is elected', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    const { dir } = cluster;
+    const client = await cluster.client();
     const leader = await leaderOf(client, ids(3));
     await client.put('a', '1');
     await pauseNode(dir, leader);
@@ -34,8 +40,8 @@ describe('a client of real nodes', () => {
   });
 
   it('applies no write twice while leaders are killed under it', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    const { dir } = cluster;
+    const client = await cluster.client();
     const results: boolean[] = [];
     let killing = true;
     let next = 0;
@@ -66,12 +72,11 @@ describe('a client of real nodes', () => {
   });
 
   it('answers stale reads of any node, and says definite when nobody can be reached', async () => {
-    await home.start();
-    const client = await home.client();
+    const client = await cluster.client();
     await client.put('a', '1');
     const { kv } = await client.get('a', { consistency: 'stale', node: asNodeId('n1'), deadlineMs: 2_000 });
     expect(kv === null || kv.value === '1').toBe(true);
-    await home.stop();
+    await cluster.stop();
     await expect(client.get('a', { deadlineMs: 300 })).rejects.toMatchObject({ outcome: 'definite' });
     await expect(client.put('a', '2', { deadlineMs: 300 })).rejects.toMatchObject({ outcome: 'definite' });
   });

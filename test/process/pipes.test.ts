@@ -5,22 +5,24 @@ import { lstatSync, mkdtempSync, readFileSync, readlinkSync, realpathSync, rmSyn
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
-import { sharedHome, until } from './in-home.ts';
+import { sharedCluster, until } from './in-home.ts';
 
-const home = sharedHome();
+const healedCluster = sharedCluster({ nodes: 1 });
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 
 /** Where the commands of one test run. */
 let folder = '';
+let cluster: TestCluster;
 let client: ClusterClient;
 beforeEach(async () => {
-  await home.start({ count: 1 });
-  client = await home.client();
+  cluster = await healedCluster();
+  client = await cluster.client();
   for (const { key } of (await client.range({})).kvs) await client.delete(key);
   folder = mkdtempSync(join(tmpdir(), 'raftkv-pipes-'));
-  home.atEnd(() => rmSync(folder, { recursive: true }));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
 });
 
 interface Run {
@@ -34,11 +36,11 @@ function shell(line: string): { readonly child: ChildProcess; readonly ended: Pr
   const env = {
     ...process.env,
     RAFTKV: `${process.execPath} ${PROGRAM}`,
-    RAFTKV_HOME: home.path,
-    XDG_STATE_HOME: join(home.path, '.state'),
+    RAFTKV_HOME: cluster.home,
+    XDG_STATE_HOME: join(cluster.home, '.state'),
   };
   const child = spawn('bash', ['-c', line], { env, cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
-  home.atEnd(() => void child.kill('SIGKILL'));
+  onTestFinished(() => void child.kill('SIGKILL'));
   const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return { child, ended: ended.then(([out, err, [exit]]) => ({ exit, out, err })) };
 }

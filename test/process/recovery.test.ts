@@ -4,23 +4,31 @@ import { rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
+import { RaftKvClient } from '../../src/cli/client-library.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
 import { readRangePages } from '../../src/client/range-pages.ts';
-import { freshHome, until } from './in-home.ts';
+import { testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const home = freshHome();
+let cluster: TestCluster;
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 const run = promisify(execFile);
 
 /** The printed JSON of a command that succeeds. */
 async function cli(...args: string[]): Promise<Record<string, unknown>> {
-  const env = { RAFTKV_HOME: home.path, XDG_CONFIG_HOME: home.path, XDG_STATE_HOME: home.path };
+  const env = { RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home, XDG_STATE_HOME: cluster.home };
   const { err, exit, out } = await runCommand([...args, '--json'], env);
   expect(exit, err).toBe(0);
   return JSON.parse(out);
+}
+
+async function clientOf(name: string): Promise<ClusterClient> {
+  const client = await RaftKvClient.local({ home: cluster.home, cluster: name });
+  onTestFinished(() => client.close());
+  return client;
 }
 
 type Change = readonly [revision: number, key: string, value: string | null];
@@ -49,15 +57,15 @@ async function contentOf(client: ClusterClient): Promise<readonly (readonly stri
 
 describe('a backup of a cluster that is written to', () => {
   it('is one moment, and restored it has the same hash', async () => {
-    await home.start();
-    const client = await home.client();
+    cluster = await testCluster();
+    const client = await cluster.client();
     // The first writes open the session and meet cold nodes, so they do not count for the rate.
     let warmUpWrites = 1_000;
     const earlier = await writeAll(client, 64, 100, () => warmUpWrites-- <= 0);
     let isDone = false;
     const started = performance.now();
     const writing = writeAll(client, 64, 100, () => isDone);
-    const files = ['a', 'b', 'c'].map((name) => join(home.path, `${name}.backup`));
+    const files = ['a', 'b', 'c'].map((name) => join(cluster.home, `${name}.backup`));
     const backups = [];
     for (const file of files) backups.push(await cli('backup', file));
     isDone = true;
@@ -78,10 +86,10 @@ describe('a backup of a cluster that is written to', () => {
 
     const restored = await cli('restore', file, '3', '--cluster', 'second');
     expect(restored).toMatchObject({ cluster: 'second', hash: made['hash'], backupRevision: revision });
-    await home.start({ name: 'second' });
-    const second = await home.client('second');
+    await cli('start', '--detach', '--cluster', 'second');
+    const second = await clientOf('second');
     expect(await contentOf(second)).toEqual([...expected].toSorted());
-    expect(await cli('backup', join(home.path, 'd.backup'), '--cluster', 'second')).toMatchObject({ hash: made['hash'] });
+    expect(await cli('backup', join(cluster.home, 'd.backup'), '--cluster', 'second')).toMatchObject({ hash: made['hash'] });
 
     const past = second.watch({ prefix: '', fromRevision: revision + 1 })[Symbol.asyncIterator]();
     await expect(past.next()).rejects.toMatchObject({ kind: 'COMPACTED' });
@@ -96,18 +104,18 @@ async function commandsUnder(title: string): Promise<readonly string[]> {
 }
 
 /** A command of the manual, typed in the folder `cwd`. */
-async function type(command: string, cwd = home.path): Promise<string> {
-  const env = { ...process.env, RAFTKV_HOME: home.path, XDG_CONFIG_HOME: home.path, XDG_STATE_HOME: home.path };
+async function type(command: string, cwd = cluster.home): Promise<string> {
+  const env = { ...process.env, RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home, XDG_STATE_HOME: cluster.home };
   const line = command
     .replace('raftkv-tui', `'${process.execPath}' '${PROGRAM}'`)
-    .replace('~/.local/share/raftkv-tui', home.path);
+    .replace('~/.local/share/raftkv-tui', cluster.home);
   return (await run('bash', ['-c', line], { env, cwd })).stdout;
 }
 
 describe('a cluster that has lost two of three disks', () => {
   it('goes on with all that the third had, by the commands of the manual', async () => {
-    await home.start();
-    const original = await home.client();
+    cluster = await testCluster();
+    const original = await cluster.client();
     for (let i = 0; i < 50; i += 1) await original.put(`k${i}`, `${i}`);
     const [backup = '', verify = '', restore = '', start = '', ...none] = await commandsUnder('Back up and restore');
     expect(none).toEqual([]);
@@ -120,7 +128,7 @@ describe('a cluster that has lost two of three disks', () => {
       expect(await type(command)).toMatch(result);
     }
 
-    const client = await home.client('monday');
+    const client = await clientOf('monday');
     await client.put('after the backup', 'x');
     const before = await contentOf(client);
     await until(async () => ((await client.status(asNodeId('n3'))).keys === before.length ? true : null));
@@ -129,17 +137,17 @@ describe('a cluster that has lost two of three disks', () => {
     const [stop = '', inspect = '', recover = '', recoverOne = '', startOne = '', ...more] = commands;
     expect([startOne, more]).toEqual(['raftkv-tui node --config n2/node.json', []]);
     await type(stop);
-    const dir = join(home.path, 'monday');
+    const dir = join(cluster.home, 'monday');
     for (const id of ['n1', 'n2']) rmSync(join(dir, id), { recursive: true });
     expect(await type(inspect)).toMatch(/^node +n3 of cluster /);
     await expect(type(recover)).rejects.toThrow(/Later entries that only n1 and n2 had are lost.*add --yes/s);
     expect(await type(`${recover} --yes`)).toMatch(/^recovered 51 keys from n3; .*the old data: .*monday.n3.data-2/s);
-    await home.start({ name: 'monday' });
-    const after = await home.client('monday');
+    await cli('start', '--detach', '--cluster', 'monday');
+    const after = await clientOf('monday');
     expect(await contentOf(after)).toEqual(before);
     await after.put('k0', 'written again');
     after.close();
-    await home.stop('monday');
+    await type(stop);
     expect(await type(`${recoverOne} --yes`, dir)).toMatch(/^recovered 51 keys from n2; /);
   });
 });

@@ -2,15 +2,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { ids, leaderOf, testCluster, until } from './in-home.ts';
 
-const home = freshHome();
 const PROGRAM = join(import.meta.dirname, '../../dist/cli/main.js');
 const KEYS = 120;
 
@@ -31,8 +30,9 @@ async function damageLog(dir: string, id: string): Promise<string> {
 // The bug: after one flipped bit a node refused to start until a person restored a backup.
 describe('a node whose log was damaged while it was down', () => {
   it('says that it repairs, has everything again from the others, and can lead again', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    const cluster = await testCluster();
+    const { dir } = cluster;
+    const client = await cluster.client();
     const victim = await leaderOf(client, ids(3));
     for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
     await killNode(dir, victim);
@@ -40,8 +40,8 @@ describe('a node whose log was damaged while it was down', () => {
     const others = ids(3).filter((id) => id !== victim);
     await leaderOf(client, others);
 
-    const driver = await openLocalCluster('default', { home: home.path, watch: false });
-    home.atEnd(() => driver.close());
+    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+    onTestFinished(() => driver.close());
     await driver.act({ type: 'isolate', nodes: [victim], forMs: null });
     await driver.act({ type: 'restart', nodes: [victim] });
     const cutOff = await client.status(victim);
@@ -69,13 +69,14 @@ describe('a node whose log was damaged while it was down', () => {
 
 describe('a single node whose log was damaged', () => {
   it('refuses to start, says where, and starts with what is left once the loss is accepted', async () => {
-    const { dir } = await home.start({ count: 1 });
-    const client = await home.client();
+    const cluster = await testCluster({ nodes: 1 });
+    const { dir } = cluster;
+    const client = await cluster.client();
     for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
     const n1 = asNodeId('n1');
     await killNode(dir, n1);
     const file = await damageLog(dir, n1);
-    const refusal = await home.start({ count: 1 }).catch((error: Error) => error.message);
+    const refusal = await cluster.start().catch((error: Error) => error.message);
     expect(refusal).toContain(file);
     expect(refusal).toMatch(/at byte \d+: .* index \d+ in term \d+/);
     expect(refusal).toContain('--accept-data-loss');
@@ -83,7 +84,7 @@ describe('a single node whose log was damaged', () => {
     const node = spawn(process.execPath, [PROGRAM, 'node', '--config', clusterFilePaths.config(dir, n1), '--accept-data-loss'], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
-    home.atEnd(() => void node.kill('SIGKILL'));
+    onTestFinished(() => void node.kill('SIGKILL'));
     let told = '';
     node.stderr.on('data', (chunk: Buffer) => {
       told += chunk.toString();
@@ -94,7 +95,7 @@ describe('a single node whose log was damaged', () => {
     expect((await client.get(`key/${KEYS - 1}`)).kv).toBeNull();
     node.kill('SIGTERM');
     expect(await once(node, 'close')).toEqual([0, null]);
-    await home.start({ count: 1 });
+    await cluster.start();
     expect((await client.get('key/0')).kv?.value).toBe('value 0');
   });
 });

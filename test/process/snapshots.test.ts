@@ -5,16 +5,16 @@ import { asLogIndex } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, ids, leaderOf, until } from './in-home.ts';
+import { ids, leaderOf, testCluster, until } from './in-home.ts';
 
-const home = freshHome();
 const ENTRIES = 100;
 const KEYS = 600;
 
 describe('a cluster that takes snapshots', () => {
   it('forgets its log, brings a node that was away up to date, and has every key after a restart', async () => {
-    const { dir } = await home.start({ snapshotEntries: ENTRIES });
-    const client = await home.client();
+    const cluster = await testCluster({ snapshotEntries: ENTRIES });
+    const { dir } = cluster;
+    const client = await cluster.client();
     const write = async (from: number, to: number): Promise<void> => {
       await Promise.all(Array.from({ length: to - from }, (_, i) => client.put(`key/${from + i}`, `value ${from + i}`)));
     };
@@ -43,15 +43,15 @@ describe('a cluster that takes snapshots', () => {
     expect(first?.index).toBeGreaterThan(compactedIndex);
     expect((await readdir(join(clusterFilePaths.data(dir, leader), 'snap'))).length).toBeLessThanOrEqual(3);
 
-    await home.start();
+    await cluster.start();
     await until(async () => {
       const status = await client.status(away).catch(() => null);
       return status !== null && status.keys === KEYS ? true : null;
     });
     expect((await readLastLogFileLines(dir, away, 50)).join('\n')).toMatch(/"message":"snapshot".*"state":"installed"/);
 
-    await home.stop();
-    await home.start();
+    await cluster.stop();
+    await cluster.start();
     await leaderOf(client, ids(3));
     for (const id of ids(3)) expect((await client.status(id)).compactedIndex).toBeGreaterThan(0);
     for (let key = 0; key < KEYS; key += 37) expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);

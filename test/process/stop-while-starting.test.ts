@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();
@@ -37,10 +38,10 @@ it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('a start that gets %s stops th
 
 // The bug: the node first read its whole store and served, and only then stopped. `stop` had killed it by then.
 it('a node that is told to stop while it reads its store ends at once', async () => {
-  const { dir } = await home.start({ count: 1 });
+  const { dir } = await startCluster({ home: home.path, count: 1 });
   const client = await home.client();
   await client.put('a', '1');
-  await home.stop();
+  await stopCluster({ home: home.path });
   const hook = join(home.path, 'no-files.cjs');
   await writeFile(hook, NO_FILES);
   const node = spawn(process.execPath, ['--require', hook, PROGRAM, 'node', '--config', clusterFilePaths.config(dir, 'n1')], {
@@ -54,6 +55,6 @@ it('a node that is told to stop while it reads its store ends at once', async ()
   });
   expect(await once(node, 'close')).toEqual([0, null]);
   expect(told).toContain('"stopping"');
-  await home.start({ count: 1 });
+  await startCluster({ home: home.path, count: 1 });
   expect((await client.get('a')).kv?.value).toBe('1');
 });

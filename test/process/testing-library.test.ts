@@ -35,6 +35,22 @@ it('breaks, heals and removes one cluster beside another', async () => {
   expect((await (await other.client()).get('k')).kv).toBeNull();
 });
 
+it('stops and starts under an open client, with its data', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  const kv = await cluster.client();
+  await kv.put('k', 'v');
+  await cluster.stop();
+  await expect(kv.get('k', { deadlineMs: 100 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
+  await cluster.start();
+  expect((await kv.get('k')).kv?.value).toBe('v');
+  await expect(cluster.fault('power-loss n1')).rejects.toThrow('does not work on this cluster');
+});
+
+it('refuses an option that it would drop', async () => {
+  const options = { nodes: 1, count: 5 };
+  await expect(testCluster(options)).rejects.toThrow("no field 'count'");
+});
+
 it('leaves no process and no file when the test runner is killed', async () => {
   const script = `
     const cluster = await (await import('${LIBRARY}')).startCluster({ nodes: 1 });

@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { freshHome, ids, testCluster, until } from './in-home.ts';
-
-const home = freshHome();
+import { ids, testCluster, until } from './in-home.ts';
 
 describe('a watch on three real nodes', () => {
   it.runIf(RUNS_FULL_SEARCHES)('misses nothing and tells nothing twice while each node is killed and comes back', async () => {
@@ -47,13 +45,13 @@ describe('a watch on three real nodes', () => {
   });
 
   it('tells the past again after a restart of all nodes, and reads it', async () => {
-    await home.start();
-    const first = await home.client();
+    const cluster = await testCluster();
+    const first = await cluster.client();
     for (let i = 0; i < 20; i += 1) await first.put('k', String(i));
     await first.delete('k');
-    await home.stop();
-    await home.start();
-    const client = await home.client();
+    await cluster.stop();
+    await cluster.start();
+    const client = await cluster.client();
     const heard: string[] = [];
     for await (const { kv } of client.watch({ key: 'k', fromRevision: 11 })) {
       heard.push(kv?.value ?? '(gone)');
@@ -72,13 +70,13 @@ describe('a watch on three real nodes', () => {
   });
 
   it('that asks for what a snapshot has swallowed is refused with the oldest revision that is known', async () => {
-    await home.start({ count: 1, snapshotEntries: 50 });
-    const first = await home.client();
+    const cluster = await testCluster({ nodes: 1, snapshotEntries: 50 });
+    const first = await cluster.client();
     for (let i = 0; i < 120; i += 1) await first.put('k', String(i));
     await until(async () => ((await first.status(ids(1)[0] ?? expect.fail('no node'))).snapshotIndex > 60 ? true : null));
-    await home.stop();
-    await home.start({ count: 1 });
-    const client = await home.client();
+    await cluster.stop();
+    await cluster.start();
+    const client = await cluster.client();
     const begin = client.watch({ key: 'k', fromRevision: 1 })[Symbol.asyncIterator]().next();
     await expect(begin).rejects.toMatchObject({ kind: 'COMPACTED' });
     const { compactedBelow, versions } = await client.history('k', { limit: 1 });

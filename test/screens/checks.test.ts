@@ -1,25 +1,24 @@
 /** The view of the checks on a real cluster: green while all is well, red when one node's store differs. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { freshHome, ids, leaderOf } from '../process/in-home.ts';
+import { ids, leaderOf, testCluster } from '../process/in-home.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { startRotten } from '../support/rotten-node.ts';
-
-const home = freshHome();
 
 const line = (text: string, part: string): string => text.split('\n').find((each) => each.includes(part)) ?? '';
 
 describe('the view of the checks', () => {
   it('sees promises hold, and the one that a rotten store breaks', async () => {
-    const { dir } = await home.start();
-    const client = await home.client();
+    const cluster = await testCluster();
+    const { dir } = cluster;
+    const client = await cluster.client();
     await client.put('first', '1');
     await killNode(dir, 'n3');
     await startRotten(dir, asNodeId('n3'));
     await leaderOf(client, ids(3));
-    const screen = new PtyScreen(['attach'], home.path, 120, 40);
-    home.atEnd(() => screen.close());
+    const screen = new PtyScreen(['attach'], cluster.home, 120, 40);
+    onTestFinished(() => screen.close());
     await screen.until((text) => text.includes('NODES 3/3') && text.includes('All nodes follow'));
     await client.put('second', '2');
     await screen.press('9', (text) => line(text, 'state machine safety').includes('✓'));

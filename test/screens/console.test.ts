@@ -1,9 +1,10 @@
 /** The console on a real terminal and a real cluster: what a person would try in the first five minutes. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { listClusters } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { freshHome, type Home, sharedHome, until } from '../process/in-home.ts';
+import { freshHome, sharedCluster, until } from '../process/in-home.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
 
 const has =
@@ -13,20 +14,20 @@ const has =
 
 type OpenOptions = readonly [args: readonly string[], columns?: number, rows?: number];
 
-/** A screen that is closed before the home is cleared. */
-function openScreen(home: Home, args: readonly string[], columns = 80, rows = 24): PtyScreen {
-  const screen = new PtyScreen(args, home.path, columns, rows);
-  home.atEnd(() => screen.close());
+/** A screen that is closed at the end of the test. */
+function openScreen(home: string, args: readonly string[], columns = 80, rows = 24): PtyScreen {
+  const screen = new PtyScreen(args, home, columns, rows);
+  onTestFinished(() => screen.close());
   return screen;
 }
 
 const leaderOn = (text: string): string | null => /● (n\d) leads/.exec(text)?.[1] ?? null;
-const running = async (home: Home): Promise<number> =>
-  ((await listClusters(home.path))[0]?.nodes ?? []).filter(({ state }) => state === 'up').length;
+const running = async (home: string): Promise<number> =>
+  ((await listClusters(home))[0]?.nodes ?? []).filter(({ state }) => state === 'up').length;
 
 describe('the console on a cluster of its own', () => {
   const home = freshHome();
-  const open = (...options: OpenOptions) => openScreen(home, ...options);
+  const open = (...options: OpenOptions) => openScreen(home.path, ...options);
 
   it('puts a key, kills the leader, elects another, heals, and finds the key', async () => {
     const screen = open(['start', '3']);
@@ -52,7 +53,7 @@ describe('the console on a cluster of its own', () => {
     expect(code).toBe(0);
     expect(screen.alternate).toBe(false);
     expect(screen.bracketedPaste).toBe(false);
-    expect(await running(home)).toBe(0);
+    expect(await running(home.path)).toBe(0);
   });
 
   it('explains an election, goes back before it, and replays what it saw', async () => {
@@ -106,20 +107,21 @@ describe('the console on a cluster of its own', () => {
     await first.until(has('NODES 1/1', '● n1 leads'));
     first.keys('d');
     expect(await first.exited).toBe(0);
-    expect(await running(home)).toBe(1);
+    expect(await running(home.path)).toBe(1);
     const second = open(['attach']);
     await second.until(has('NODES 1/1', '● n1 leads'));
     second.keys('q');
     expect(await second.exited).toBe(0);
-    expect(await running(home)).toBe(1);
+    expect(await running(home.path)).toBe(1);
   });
 });
 
 describe('the console on a running cluster', () => {
-  const home = sharedHome();
-  const open = (...options: OpenOptions) => openScreen(home, ...options);
+  const healedCluster = sharedCluster();
+  let cluster: TestCluster;
+  const open = (...options: OpenOptions) => openScreen(cluster.home, ...options);
   beforeEach(async () => {
-    await home.start();
+    cluster = await healedCluster();
   });
 
   it('gives the terminal back on SIGHUP', async () => {
@@ -137,7 +139,7 @@ describe('the console on a running cluster', () => {
     await screen.press('f', has('FAULT ON n1 n2 n3'));
     await screen.press('k', has('kill n1,n2,n3', 'writes stop', 'y/N'));
     await answer(screen, '\r', screen.until(has('Cancelled: kill n1,n2,n3')));
-    expect(await running(home)).toBe(3);
+    expect(await running(cluster.home)).toBe(3);
   });
 
   it('follows the size of the terminal', async () => {
@@ -178,7 +180,7 @@ describe('the console on a running cluster', () => {
   });
 
   it('completes a command and a live key', async () => {
-    const client = await home.client();
+    const client = await cluster.client();
     await client.put('vegetable:carrot', 'orange');
     const screen = open(['attach']);
     await screen.until(has('NODES 3/3', '● n'));
@@ -186,7 +188,7 @@ describe('the console on a running cluster', () => {
     await screen.press('ge\t', has('> get', 'KEY'));
     await screen.press('veg\t', has('vegetable:carrot'));
     await screen.press('\r', has('"orange"'));
-    const history = await until(() => readFile(join(home.path, 'raftkv-tui/history'), 'utf8').catch(() => null));
+    const history = await until(() => readFile(join(cluster.home, 'raftkv-tui/history'), 'utf8').catch(() => null));
     expect(history).toContain('get vegetable:carrot');
   });
 

@@ -2,9 +2,9 @@
  * Random keys at any time on a real terminal and a real cluster. `npm run monkey` plays for a minute with each of some
  * seeds; MONKEY_SEED and MONKEY_SECONDS say which and for how long.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
-import { freshHome } from '../process/in-home.ts';
+import { testCluster } from '../process/in-home.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { searchSize } from '../support/search-size.ts';
 import { BYTES, strayBytes } from '../support/terminal-bytes.ts';
@@ -12,7 +12,6 @@ import { BYTES, strayBytes } from '../support/terminal-bytes.ts';
 const SEEDS = (process.env['MONKEY_SEED'] ?? '1').split(',').map(Number);
 const SECONDS = Number(process.env['MONKEY_SECONDS'] ?? searchSize(8, 3));
 
-const home = freshHome();
 const pick = <T>(random: RandomSource, items: readonly T[]): T => {
   const item = items[random.integer(0, items.length)];
   if (item === undefined) throw new RangeError('nothing to pick from');
@@ -37,9 +36,9 @@ function checked(written: string, told: string): string {
 }
 
 /** Presses and resizes until the console is left or time is up; then leaves it. */
-async function play(random: RandomSource, end: number, told: string): Promise<void> {
-  const screen = new PtyScreen(['attach', '--write'], home.path);
-  home.atEnd(() => screen.close());
+async function play(home: string, random: RandomSource, end: number, told: string): Promise<void> {
+  const screen = new PtyScreen(['attach', '--write'], home);
+  onTestFinished(() => screen.close());
   let code: number | null = null;
   void screen.exited.then((exit) => {
     code = exit;
@@ -69,13 +68,13 @@ describe('a monkey at a real terminal', () => {
   it.each(SEEDS)(
     `breaks nothing with seed %i in ${SECONDS} s, and gets its terminal back`,
     async (seed) => {
-      await home.start();
+      const cluster = await testCluster();
       const random = createSeededRandom(seed);
       const end = performance.now() + SECONDS * 1_000;
       let consoles = 0;
       while (performance.now() < end) {
         consoles += 1;
-        await play(random, end, `seed ${seed}, console ${consoles}`);
+        await play(cluster.home, random, end, `seed ${seed}, console ${consoles}`);
       }
       expect(consoles).toBeGreaterThan(0);
     },

@@ -1,12 +1,13 @@
 /** The entry point of `raftkv-tui/testing`: clusters of real processes for the tests of other programs. */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { poll } from '../../base/wait.ts';
+import { refuseUnknown } from '../../client/strict-input.ts';
 import { findNodeBehind, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { cliCommandForCluster } from '../../ops/cluster/files/home.ts';
 import { reservePorts } from '../../ops/cluster/files/ports.ts';
-import { startCluster as launch } from '../../ops/cluster/launch/lifecycle.ts';
+import { startCluster as launch, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
 import { type LocalClientOptions, RaftKvClient } from '../client-library.ts';
@@ -36,6 +37,8 @@ export interface CommandOutput {
 export interface TestCluster extends AsyncDisposable {
   /** The temporary folder: `RAFTKV_HOME` for programs that the test starts. */
   readonly home: string;
+  /** The cluster's folder in `home`, with the data and the log of each node. */
+  readonly dir: string;
   /** The URLs of the members and the client token, for `new RaftKvClient()`. */
   readonly endpoints: readonly string[];
   readonly token: string;
@@ -51,22 +54,38 @@ export interface TestCluster extends AsyncDisposable {
   heal(): Promise<void>;
   /** Waits until a node leads, and returns its name. */
   leader(): Promise<string>;
+  /** Shuts all nodes down and ends all faults. Data, ports and clients are kept. */
+  stop(): Promise<void>;
+  /** Starts the nodes that are down, and waits as `heal` does. */
+  start(): Promise<void>;
   /** Closes the clients, stops the nodes and deletes their data. */
   close(): Promise<void>;
 }
+
+const OPTIONS = Object.keys({
+  nodes: true,
+  heartbeatMs: true,
+  electionMs: true,
+  leaseReads: true,
+  snapshotEntries: true,
+  historyChanges: true,
+  quotaBytes: true,
+  operationLog: true,
+} satisfies Record<keyof TestClusterOptions, true>);
 
 const NAME = 'default';
 const REFRESH_MS = 2_000;
 const SETTLE_MS = 30_000;
 
 /** Starts a cluster in a temporary folder, on free ports. Resolves when all nodes serve. */
-export async function startCluster({ nodes = 3, ...options }: TestClusterOptions = {}): Promise<TestCluster> {
+export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  refuseUnknown('the argument of startCluster', options, OPTIONS);
   const ports = await reservePorts();
   const closers: Closers = [ports.release];
   try {
     const { path: home, remove } = await createTestHome();
     closers.push(remove);
-    const { dir } = await launch({ ...options, home, name: NAME, count: nodes, basePort: ports.basePort });
+    const { dir } = await launch({ ...options, home, name: NAME, count: options.nodes ?? 3, basePort: ports.basePort });
     const driver = await openLocalCluster(NAME, { home, watch: false });
     closers.push(() => driver.close());
     await untilCaughtUp(driver);
@@ -85,6 +104,7 @@ async function closeAll(closers: Closers): Promise<void> {
 
 class RunningCluster implements TestCluster {
   readonly home: string;
+  readonly dir: string;
   readonly token: string;
   readonly attachCommand: string;
   readonly #driver: ClusterDriver;
@@ -96,6 +116,7 @@ class RunningCluster implements TestCluster {
     this.#driver = driver;
     this.#closers = closers;
     this.home = home;
+    this.dir = dir;
     this.token = token;
     this.attachCommand = cliCommandForCluster(dir, 'attach');
   }
@@ -141,6 +162,18 @@ class RunningCluster implements TestCluster {
     await this.#driver.kv.get('leader', { deadlineMs: SETTLE_MS });
     await until(this.#driver, () => (this.#driver.status().leader === null ? 'no node leads' : null));
     return this.#driver.status().leader ?? this.leader();
+  }
+
+  async stop(): Promise<void> {
+    this.#closed.signal.throwIfAborted();
+    await stopAllNodes(this.dir);
+  }
+
+  async start(): Promise<void> {
+    this.#closed.signal.throwIfAborted();
+    const { problems } = await launch({ home: this.home, name: NAME });
+    if (problems.length > 0) throw new ClusterError(problems.map(({ node, reason }) => `${node}: ${reason}`).join('\n'));
+    await untilCaughtUp(this.#driver);
   }
 
   close(): Promise<void> {

@@ -9,7 +9,13 @@ import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/g
 import { applyOutputFormat, asJsonLine, createFormattedResultEmitter, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
-import { assertNotElsewhere, findCommand, listAvailableCommands, unknownCommandError } from '../commands/registry.ts';
+import {
+  assertNotElsewhere,
+  COMMAND_REGISTRY,
+  findCommand,
+  listAvailableCommands,
+  unknownCommandError,
+} from '../commands/registry.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { extractOutputFormatFlag } from './output-flag.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
@@ -97,7 +103,9 @@ function withoutGroup(
   if (second === undefined) {
     throw new UsageError('which fault?', { column: first.end, next: `one of ${faults.map((spec) => spec.name).join(', ')}` });
   }
-  if (findCommand(second.text, faults) === null) throw unknownCommandError(second.text, faults, second.start);
+  // The caller explains a fault that this cluster lacks.
+  if (findCommand(second.text, COMMAND_REGISTRY)?.group !== 'faults')
+    throw unknownCommandError(second.text, faults, second.start);
   return [second, ...words.slice(2)];
 }
 
