@@ -27,6 +27,8 @@ export class NodeConnectionPool {
   readonly #options: NodeConnectionPoolOptions;
   readonly #open = new Map<NodeEndpoint, NodeConnection>();
   readonly #dialling = new Map<NodeEndpoint, Promise<NodeConnection>>();
+  /** Connections that were reported as closed when their successor opened. Their sockets may close much later. */
+  readonly #replaced = new WeakSet<NodeConnection>();
   readonly #pin: ClusterPin;
   #closed = false;
 
@@ -82,19 +84,28 @@ export class NodeConnectionPool {
   async #dial(endpoint: NodeEndpoint): Promise<NodeConnection> {
     const { dial, token, ca, dialTimeoutMs, onNotification, onOpen, onClose } = this.#options;
     let isAdmitted = false;
+    const isInUse = (): boolean => isAdmitted && !this.#replaced.has(connection);
     const connection = await dial({
       url: endpoint.url,
       token,
       ca,
       timeoutMs: dialTimeoutMs,
-      onNotification: (method, params) => onNotification(endpoint, method, params),
+      onNotification: (method, params) => {
+        if (isInUse()) onNotification(endpoint, method, params);
+      },
       onClose: () => {
-        if (!isAdmitted) return;
+        if (!isInUse()) return;
         this.#open.delete(endpoint);
         onClose(endpoint);
       },
     });
     if (!this.#closed) await this.#pin.admit(endpoint.url, connection);
+    const previous = this.#open.get(endpoint);
+    if (previous !== undefined) {
+      this.#replaced.add(previous);
+      this.#open.delete(endpoint);
+      onClose(endpoint);
+    }
     if (this.#closed) {
       connection.close();
       throw closedClient();
