@@ -1,6 +1,7 @@
 /** Converts stored values between strings, which programs use, and JSON-RPC, which carries bytes that are not UTF-8 as base64. */
 import { bytesToText, isNonUtf8ByteText, isUtf8, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
+import { invalidInput } from './strict-input.ts';
 
 /** A value to store under a key: text, or any bytes. */
 export type KvValueInput = string | Uint8Array;
@@ -17,7 +18,9 @@ interface WireKeyValue extends KeyValue {
  * lone surrogates.
  */
 export function convertKvValueToText(value: KvValueInput): string {
-  return typeof value === 'string' ? value : bytesToText(value);
+  if (typeof value === 'string') return value;
+  if (ArrayBuffer.isView(value)) return bytesToText(value);
+  throw invalidInput(`a value must be a string or a Uint8Array, not ${value === null ? 'null' : typeof value}`);
 }
 
 export function encodeWireValue(input: KvValueInput): WireValue {

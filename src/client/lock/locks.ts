@@ -4,7 +4,7 @@ import { setLongTimeout } from '../../base/wait.ts';
 import { checkDuration, onAbort } from '../deadline.ts';
 import { type KeptLease, LeaseRenewer } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
-import { refuseIgnored } from '../strict-input.ts';
+import { invalidInput, refuseIgnored } from '../strict-input.ts';
 import type { KvValueInput } from '../values.ts';
 import { type Claim, findPrevious, lossOf, persist, putClaim, untilGone } from './claim.ts';
 
@@ -119,6 +119,7 @@ export class Locks {
   }
 
   async #claim<T>(name: string, value: KvValueInput, options: ClaimOptions, turn: Turn<T>): Promise<T> {
+    if (name === undefined || name === null) throw invalidInput('a lock or election needs a name');
     refuseIgnored('a lock', options, ['ttlMs']);
     const { deadlineMs = Number.POSITIVE_INFINITY, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = options;
     const stop = new AbortController();
