@@ -65,7 +65,7 @@ export interface WatchEvent {
 
 /** Options of a watch. Its deadline applies until the first node accepts the watch. */
 export interface WatchOptions extends CallOptions {
-  /** A watch that has started throws when no node has served it for this long. Default: no limit. */
+  /** A watch that has started throws when no node has served it for this long. Default: no limit, but a process warning. */
   readonly maxOutageMs?: number;
   /** Called when a node has accepted the watch. `revision` is the newest store revision of that node. */
   readonly onStart?: (node: string, revision: number) => void;

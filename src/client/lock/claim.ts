@@ -85,7 +85,9 @@ export function untilGone(kv: KvClient, claim: Claim, revision: number, signal: 
     // A watch that failed may have missed the change.
     const known = isRetry ? await kv.get(key, { signal }) : { kv: claim, revision };
     if (!isIntact(claim, known.kv)) return;
-    for await (const event of kv.watch({ key, fromRevision: known.revision + 1 }, { signal })) {
+    // The lease limits an outage, and reports it.
+    const options = { signal, maxOutageMs: Number.POSITIVE_INFINITY };
+    for await (const event of kv.watch({ key, fromRevision: known.revision + 1 }, options)) {
       if (!isIntact(claim, event.kv)) return;
     }
     throw new RpcError('NO_QUORUM', { detail: 'the watch has ended' });
@@ -105,6 +107,6 @@ export async function persist<T>(signal: AbortSignal, attempt: (isRetry: boolean
   }
 }
 
-export function isRecoverable(error: unknown): boolean {
+export function isRecoverable(error: unknown): error is RpcError {
   return error instanceof RpcError && (isTransient(error) || error.kind === 'COMPACTED');
 }

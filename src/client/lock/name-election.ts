@@ -1,8 +1,9 @@
 /** A leader election among the processes that campaign for one name. The first in the queue leads. */
 import { pause } from '../../base/wait.ts';
 import type { KvClient } from '../kv-client.ts';
-import type { CallOptions } from '../kv-types.ts';
+import type { CallOptions, WatchOptions } from '../kv-types.ts';
 import type { KvValueInput } from '../values.ts';
+import { warnOfOutage } from '../watch/outage.ts';
 import { isClaimOn, isRecoverable, listClaims } from './claim.ts';
 import type { ClaimOptions, Locks, OwnedName } from './locks.ts';
 
@@ -42,7 +43,7 @@ export class NameElection {
   }
 
   /** Yields the current leader and each later one; null while there is none. Leaders that led only briefly may be skipped. */
-  async *observe(options: CallOptions = {}): AsyncGenerator<ElectionWinner | null, void, undefined> {
+  async *observe(options: WatchOptions = {}): AsyncGenerator<ElectionWinner | null, void, undefined> {
     let last = await this.#read(options);
     yield last.leader;
     for (let next = await this.#next(last, options); next !== null; next = await this.#next(last, options)) {
@@ -52,20 +53,36 @@ export class NameElection {
   }
 
   /** Reads again when the leader may have changed. Null after an abort. */
-  async #next(last: Reading, options: CallOptions): Promise<Reading | null> {
-    for (let isRetry = false; options.signal?.aborted !== true; isRetry = true) {
+  async #next(last: Reading, options: WatchOptions): Promise<Reading | null> {
+    const { maxOutageMs = Number.POSITIVE_INFINITY, signal } = options;
+    /** Since when an answer is due. Null while a watch that has started limits the outage itself. */
+    let since: number | null = performance.now();
+    const onStart = (node: string, revision: number): void => {
+      since = null;
+      options.onStart?.(node, revision);
+    };
+    for (let isRetry = false; signal?.aborted !== true; isRetry = true) {
       try {
-        return isRetry || (await this.#untilChange(last, options)) ? await this.#read(options) : null;
+        if (!isRetry && !(await this.#untilChange(last, { ...options, onStart }))) break;
+        since ??= performance.now();
+        return await this.#read(options);
       } catch (error) {
-        if (!options.signal?.aborted && (this.#locks.isClosed || !isRecoverable(error))) throw error;
-        await pause(RETRY_MS, options.signal);
+        if (signal?.aborted) break;
+        if (this.#locks.isClosed || !isRecoverable(error)) throw error;
+        if (error.kind !== 'COMPACTED') {
+          const outageMs = since === null ? (options.maxOutageMs ?? 0) : performance.now() - since;
+          if (outageMs >= maxOutageMs) throw error;
+          warnOfOutage(this.#kv, options, outageMs, error);
+          options.onTrouble?.(error, last.revision);
+        }
+        await pause(RETRY_MS, signal);
       }
     }
     return null;
   }
 
   /** False if the watch ends first. */
-  async #untilChange({ key, revision }: Reading, options: CallOptions): Promise<boolean> {
+  async #untilChange({ key, revision }: Reading, options: WatchOptions): Promise<boolean> {
     const keys = key === null ? { prefix: `${this.name}/` } : { key };
     for await (const { kv } of this.#kv.watch({ ...keys, fromRevision: revision + 1 }, options)) {
       if (key !== null || (kv !== null && isClaimOn(this.name, kv))) return true;

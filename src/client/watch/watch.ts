@@ -6,6 +6,7 @@ import { onAbort } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, WatchEvent, WatchOptions } from '../kv-types.ts';
 import { EventBuffer } from './event-buffer.ts';
+import { warnOfOutage } from './outage.ts';
 import { nameOf, type WatchParams, type WatchRouter } from './watch-router.ts';
 
 export interface WatchHost {
@@ -22,6 +23,8 @@ const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 500;
 /** Longer than a burst of calls: the nodes then have too many watches. */
 const MAX_OVERLOAD_MS = 10_000;
+/** A node without a leader accepts a watch, and ends it within 3 s. That does not interrupt an outage. */
+const LEADERLESS_MS = 5_000;
 const DONE = { done: true, value: undefined } as const;
 
 export class Watch implements AsyncIterableIterator<WatchEvent> {
@@ -113,7 +116,10 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   /** Resolves with the node's failure, or with null when the watch has ended or its buffer is full. */
   async #receiveFrom(node: NodeEndpoint): Promise<RpcError | null> {
     const { promise, resolve } = Promise.withResolvers<RpcError | null>();
+    const openedAt = performance.now();
+    const isResumed = this.#hasStarted;
     let isAccepted = false;
+    let isLeaderless = false;
     const leaveIfFull = (): void => {
       if (isAccepted && this.#buffer.isFull) cancel();
     };
@@ -126,13 +132,15 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
       },
       onNotice: (notice) => {
         this.#buffer.add(notice);
+        isLeaderless = notice.ended?.kind === 'NO_QUORUM' && performance.now() - openedAt < LEADERLESS_MS;
         this.#wake();
         leaveIfFull();
       },
       onEnd: resolve,
     });
     const error = await promise.finally(onAbort(this.#end.signal, cancel));
-    if (isAccepted) this.#servedAt = performance.now();
+    const isStillOut = isResumed && isLeaderless && this.#buffer.next === params.fromRevision;
+    if (isAccepted && !isStillOut) this.#servedAt = performance.now();
     return error;
   }
 
@@ -171,6 +179,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     const { deadlineMs, maxOutageMs = Number.POSITIVE_INFINITY } = this.#options;
     const now = performance.now();
     if (now - this.#servedAt >= (this.#hasStarted ? maxOutageMs : deadlineMs)) throw this.#refusal?.error ?? definite(error);
+    warnOfOutage(this.#host.kv, this.#options, now - this.#servedAt, error);
     if (error.kind !== 'OVERLOADED') return;
     this.#overloadedAt ??= now;
     if (now - this.#overloadedAt >= MAX_OVERLOAD_MS) throw error;

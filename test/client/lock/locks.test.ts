@@ -171,6 +171,17 @@ describe('an election', () => {
     await expect(observer.next()).rejects.toThrow('closed');
   });
 
+  it('reports an outage to its observer, and ends after the time that it allows', async () => {
+    const kv = (await startStore()).connect();
+    const onTrouble = vi.fn();
+    const observer = kv.election('scheduler').observe({ maxOutageMs: 400, onTrouble, signal: AbortSignal.timeout(10_000) });
+    await observer.next();
+    await kv.election('scheduler').campaign('a');
+    vi.spyOn(kv, 'range').mockRejectedValue(new RpcError('NO_QUORUM'));
+    await expect(observer.next()).rejects.toMatchObject({ kind: 'NO_QUORUM' });
+    expect(onTrouble).toHaveBeenCalled();
+  });
+
   it('tells who leads now, and each change', async () => {
     const { connect } = await startStore();
     const election = connect().election('scheduler');

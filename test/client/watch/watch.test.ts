@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
@@ -23,6 +23,7 @@ class Node {
   /** The node crashes after so many notifications, once. */
   noticesUntilCrash = Number.POSITIVE_INFINITY;
   isDown = false;
+  hasLeader = true;
   /** As nodes of 0.2.0: 64 watches a connection, and no progress for a quiet watch. */
   isOld = false;
   refusal: RpcError | null = null;
@@ -32,7 +33,7 @@ class Node {
       this.#listeners.add(listener);
       return () => this.#listeners.delete(listener);
     },
-    leader: () => ({ id: asNodeId('n1'), url: '' }),
+    leader: () => (this.hasLeader ? { id: asNodeId('n1'), url: '' } : null),
     unfitness: () => null,
   });
 
@@ -346,6 +347,42 @@ describe('a watch that lives long', () => {
     const watches = await startOnN3(world, [{ key: 'k' }], { maxOutageMs: 50 });
     for (const node of world.nodes) node.kill();
     expect(await outcomes(watches)).toEqual(['NO_QUORUM']);
+  });
+
+  describe('in a long outage', () => {
+    afterEach(() => vi.useRealTimers());
+    async function startWatches(options: WatchOptions) {
+      vi.useFakeTimers();
+      const world = fresh();
+      const starting = startOnN3(world, [{ key: 'k' }, { key: 'k' }], options);
+      await vi.advanceTimersByTimeAsync(1_000);
+      return { world, ended: outcomes(await starting) };
+    }
+
+    it('is not kept waiting by a node that accepts it without a leader', async () => {
+      const { world, ended } = await startWatches({ maxOutageMs: 10_000 });
+      for (const node of world.nodes) node.hasLeader = false;
+      await vi.advanceTimersByTimeAsync(20_000);
+      expect(await Promise.race([ended, 'waiting'])).toEqual(['NO_QUORUM', 'NO_QUORUM']);
+    });
+
+    it.each([
+      [{}, 1],
+      [{ onTrouble: () => {} }, 0],
+      [{ maxOutageMs: Number.POSITIVE_INFINITY }, 0],
+    ])('with %o, causes %i warnings for all watches and continues', async (options, count) => {
+      using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+      const { world, ended } = await startWatches(options);
+      for (const node of world.nodes) node.kill();
+      await vi.advanceTimersByTimeAsync(25_000);
+      expect(warn).not.toHaveBeenCalled();
+      await vi.advanceTimersByTimeAsync(25_000);
+      expect(warn).toHaveBeenCalledTimes(count);
+      for (const node of world.nodes) node.isDown = false;
+      world.put('k', 'new');
+      await vi.advanceTimersByTimeAsync(1_000);
+      expect(await ended).toEqual(['new', 'new']);
+    });
   });
 
   it('ends with the error of its callback', async () => {

@@ -23,6 +23,7 @@ import {
 } from '../command.ts';
 import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOptions } from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
+import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
 
@@ -137,8 +138,7 @@ const watch = defineCommand({
     let last = 0;
     const changes = driver.kv.watch(query, {
       ...callOptions(context, args),
-      onTrouble: (error, revision) =>
-        void emit?.({ lines: [`(${error.message} Continuing at rev ${revision + 1})`], raw: '', json: null }),
+      ...reportOutages(context),
     });
     for await (const event of changes) {
       events += 1;

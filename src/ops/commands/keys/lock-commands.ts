@@ -18,6 +18,7 @@ import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError } from '../failure.ts';
 import { flag } from '../flag.ts';
 import { fetchClusterLeases, readHeldLocksAndElections } from './read-leases.ts';
+import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore, ttlFlag } from './transactional-store.ts';
 import { keyValueToJson } from './value-json.ts';
 
@@ -27,7 +28,7 @@ const SILENT_WAIT_MS = 500;
 const PROGRAM: CommandParamSpec = {
   name: 'command',
   kind: 'text',
-  summary: 'a program to run meanwhile, behind --; it ends with the exit code of this one',
+  summary: 'a program to run meanwhile, after --; its exit code is passed on',
   required: false,
   rest: true,
 };
@@ -103,7 +104,7 @@ async function ownName(
   const locks = new Locks(store);
   const waiting = new AbortController();
   try {
-    void reportOwner(context, store, name, waiting.signal);
+    if (!args.flags.try) void reportOwner(context, store, name, waiting.signal);
     const deadlineMs = args.flags.try ? 0 : (args.flags.deadline ?? Number.POSITIVE_INFINITY);
     const owned = await locks.acquire(name, value, { ttlMs: args.flags.ttl, deadlineMs, signal: context.signal });
     waiting.abort();
@@ -191,7 +192,10 @@ async function showOwner(context: CommandContext, name: string): Promise<Command
 async function observeOwners(context: CommandContext, name: string): Promise<CommandResult> {
   const { emit, signal } = context;
   try {
-    for await (const owner of electionOf(requireTransactionalStore(context), name).observe({ signal })) {
+    for await (const owner of electionOf(requireTransactionalStore(context), name).observe({
+      signal,
+      ...reportOutages(context),
+    })) {
       const line = owner === null ? '(nil)' : `${formatStoredValue(owner.value)}  token ${owner.token}`;
       await emit?.({ lines: [line], raw: rawOwner(owner), json: ownerToJson(name, owner) });
     }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { WatchEvent } from '../../../../src/client/kv-client.ts';
+import type { WatchEvent, WatchOptions } from '../../../../src/client/kv-client.ts';
 import type { CommandContext, PartialCommandResult } from '../../../../src/ops/commands/command.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { cli } from '../../../cli/fake-io.ts';
@@ -94,6 +94,21 @@ describe('claim', () => {
   ])('refuses %s', async (line, text) => {
     expect((await runShellLine(line, contextOf(quietCluster()))).lines.join('\n')).toContain(text);
   });
+});
+
+it.each(['watch web', 'claim web --listen'])('%s reports an outage once, and its end, also in a pipe', async (line) => {
+  const cluster = fakeCluster();
+  async function* watch(_query: unknown, { onStart, onTrouble }: WatchOptions = {}): AsyncGenerator<WatchEvent> {
+    onStart?.('n1', 7);
+    for (const node of ['n1', 'n2']) onTrouble?.(new Error(`${node} is down`), 7);
+    onStart?.('n3', 7);
+    yield* [];
+  }
+  const { out, err } = await cli(line.split(' '), {
+    cluster: Object.assign(cluster, { kv: withMethods(cluster.kv, { watch }) }),
+  });
+  expect(out.trim()).toBe('');
+  expect(err).toBe('raftkv-tui: n1 is down; retrying from rev 8\nraftkv-tui: watching on n3\n');
 });
 
 describe('locks', () => {

@@ -1,0 +1,18 @@
+import type { WatchOptions } from '../../../client/kv-types.ts';
+import type { CommandContext } from '../command.ts';
+
+/** Watch options that print one line when a node is lost and one when a node accepts the watch again. */
+export function reportOutages({ emit }: CommandContext): WatchOptions {
+  let isLost = false;
+  const report = (notice: string): void => void emit?.({ lines: [`(${notice})`], raw: '', json: null, notice });
+  return {
+    onTrouble: ({ message }, revision) => {
+      if (!isLost) report(`${message.replace(/\.$/, '')}; retrying from rev ${revision + 1}`);
+      isLost = true;
+    },
+    onStart: (node) => {
+      if (isLost) report(`watching on ${node}`);
+      isLost = false;
+    },
+  };
+}
