@@ -6,8 +6,7 @@ import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
-import { findCommand } from '../../ops/commands/registry.ts';
-import { runShellLine } from '../../ops/shell/run-line.ts';
+import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
 import { isScenarioConditionMet } from './judge.ts';
 import { faultIdFromCommandResult, findScenarioCommandExecutionError, formatScenarioCommandResult } from './outcome.ts';
@@ -19,16 +18,26 @@ import type { ScenarioEnvironment } from './world.ts';
 /** Output of a scenario statement. `problem` tells why it failed; null if it did not. */
 export interface ScenarioStatementResult {
   readonly lines: readonly string[];
+  /** What release 0.2.0 prints instead of `lines`. A file may expect either. */
+  readonly legacyLines: readonly string[];
   readonly problem: string | null;
+}
+
+interface LineResult extends CommandResult {
+  /** Lines that the command printed while it ran. */
+  readonly emitted: readonly string[];
+  readonly isRead: boolean;
 }
 
 interface Begun {
   readonly line: string;
   /** Sequence numbers of the command's writes, for `retry`. Null if the client chose the node and its own numbers. */
   readonly sequences: number[] | null;
-  readonly result: Promise<CommandResult>;
+  readonly result: Promise<LineResult>;
 }
 
+/** The commands whose failure release 0.2.0 prints as `no answer`. */
+const LEGACY_READS = /^(?:get|range|scan|keys)\b/;
 const PATIENCE_MS = 20_000;
 /**
  * Milliseconds for which a scenario waits for a leadership transfer, before it requests it again. After an election timeout it
@@ -127,10 +136,14 @@ export class ScenarioInterpreter {
   }
 
   /** Formats the result of a scenario's command. A failed command prints only whether it may still take effect. */
-  #told(result: CommandResult, line: string, name: string | null = null): ScenarioStatementResult {
+  #report(result: LineResult, line: string, name: string | null = null): ScenarioStatementResult {
     const problem = findScenarioCommandExecutionError(result);
     if (problem !== null) return failed(problem);
-    return done(formatScenarioCommandResult(result, isRead(line)).map((words) => (name === null ? words : `${name}: ${words}`)));
+    const named = (text: string): string => (name === null ? text : `${name}: ${text}`);
+    return done(
+      [...result.emitted, ...formatScenarioCommandResult(result, result.isRead)].map(named),
+      formatScenarioCommandResult(result, LEGACY_READS.test(line)).map(named),
+    );
   }
 
   async #command(command: ScenarioCommand): Promise<ScenarioStatementResult> {
@@ -138,7 +151,7 @@ export class ScenarioInterpreter {
     const came = await this.#world.run(result);
     const fault = faultIdFromCommandResult(came);
     if (fault !== null) this.#faults.push({ line, id: fault });
-    return this.#told(came, line);
+    return this.#report(came, line);
   }
 
   async #end(words: string): Promise<ScenarioStatementResult> {
@@ -166,13 +179,16 @@ export class ScenarioInterpreter {
     };
   }
 
-  async #runLine(line: string, driver: ClusterDriver): Promise<CommandResult> {
+  async #runLine(line: string, driver: ClusterDriver): Promise<LineResult> {
     const context: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
-    const printed: string[] = [];
+    const emitted: string[] = [];
     // Parts without JSON are notices, which depend on timing.
-    const emit: CommandContext['emit'] = ({ json, lines }) => void printed.push(...(json === null ? [] : lines));
-    const result = await runShellLine(line, { ...context, emit });
-    return { ...result, lines: [...printed, ...result.lines] };
+    const emit: CommandContext['emit'] = ({ json, lines }) => void emitted.push(...(json === null ? [] : lines));
+    // A simulated cluster has no folder. On a real one, commands read the clock themselves.
+    const clock = driver.status().dir === null ? { wall: this.#world.wall() } : {};
+    const parsed = parseShellLineToCommand(line, { ...context, ...clock, emit });
+    if (!parsed.ok) return { ...parsed.problem, emitted, isRead: false };
+    return { ...(await parsed.line.run()), emitted, isRead: parsed.line.effect === 'reads' };
   }
 
   #find(name: string): Begun {
@@ -182,7 +198,7 @@ export class ScenarioInterpreter {
   }
 
   async #finish({ line, result }: Begun, name: string): Promise<ScenarioStatementResult> {
-    return this.#told(await this.#world.run(result), line, name);
+    return this.#report(await this.#world.run(result), line, name);
   }
 
   async #retry(name: string, at: string): Promise<ScenarioStatementResult> {
@@ -193,13 +209,15 @@ export class ScenarioInterpreter {
 
   async #repeat(times: number, command: ScenarioCommand): Promise<ScenarioStatementResult> {
     const lines: string[] = [];
+    const legacyLines: string[] = [];
     for (let i = 1; i <= times; i += 1) {
       const line = command.line.replaceAll('{i}', String(i));
-      const played = this.#told(await this.#world.run(this.#start({ ...command, line }).result), line);
+      const played = this.#report(await this.#world.run(this.#start({ ...command, line }).result), line);
       if (played.problem !== null) return played;
       lines.push(...played.lines.filter((each) => each !== 'OK'));
+      legacyLines.push(...played.legacyLines.filter((each) => each !== 'OK'));
     }
-    return done(lines);
+    return done(lines, legacyLines);
   }
 
   /**
@@ -232,6 +250,9 @@ export class ScenarioInterpreter {
   }
 }
 
-const isRead = (line: string): boolean => findCommand(line.split(/\s/)[0] ?? '')?.effect === 'reads';
-const done = (lines: readonly string[] = []): ScenarioStatementResult => ({ lines, problem: null });
-const failed = (problem: string): ScenarioStatementResult => ({ lines: [], problem });
+const done = (lines: readonly string[] = [], legacyLines = lines): ScenarioStatementResult => ({
+  lines,
+  legacyLines,
+  problem: null,
+});
+const failed = (problem: string): ScenarioStatementResult => ({ ...done(), problem });

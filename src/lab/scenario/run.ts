@@ -1,4 +1,5 @@
 /** Runs a scenario statement by statement, and compares its output with the expected output in the file. */
+import { isDeepStrictEqual } from 'node:util';
 import { InvariantViolation } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { ScenarioFailure } from './failure.ts';
@@ -73,6 +74,8 @@ class ScenarioRun {
   readonly #audience: ScenarioCallbacks;
   #player: ScenarioInterpreter | null = null;
   #stage: ScenarioContext | null = null;
+  /** The `legacyLines` of the current block. */
+  #legacyOutput: string[] = [];
 
   constructor(script: ScenarioScript, world: ScenarioEnvironment, audience: ScenarioCallbacks) {
     this.#script = script;
@@ -82,6 +85,7 @@ class ScenarioRun {
 
   async block({ sentences }: ScenarioBlockWithExpectedOutput): Promise<readonly string[]> {
     const output: string[] = [];
+    this.#legacyOutput = [];
     for (const sentence of sentences) {
       await this.#audience.onSentence?.(sentence);
       const lines = await this.#carryOut(sentence);
@@ -93,7 +97,7 @@ class ScenarioRun {
 
   compare({ expected, line }: ScenarioBlockWithExpectedOutput, output: readonly string[]): void {
     const wanted = expected ?? [];
-    if (wanted.length === output.length && wanted.every((each, i) => each === output[i])) return;
+    if (isDeepStrictEqual(wanted, output) || isDeepStrictEqual(wanted, this.#legacyOutput)) return;
     const seen = [...wanted.map((each) => `expected  ${each}`), ...output.map((each) => `came      ${each}`)];
     throw new ScenarioFailure(this.#script.file, line, 'the scenario goes another way than it is written', seen);
   }
@@ -104,8 +108,9 @@ class ScenarioRun {
       if (statement.type === 'say') return [];
       if (statement.type === 'cluster') return await this.#begin(statement.leader);
       if (this.#player === null) throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
-      const { lines, problem } = await this.#player.play(statement);
+      const { lines, legacyLines, problem } = await this.#player.play(statement);
       if (problem !== null) throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#sight(lines));
+      this.#legacyOutput.push(...legacyLines);
       return lines;
     } catch (error) {
       if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) throw error;

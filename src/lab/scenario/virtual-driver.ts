@@ -138,9 +138,9 @@ export class SimulatedClusterDriver implements ClusterDriver {
 
   async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
     const { since, ...usage } = await this.kv.call('kv.usage', { prefix });
-    // Callers compare `since` with the real clock.
+    // Callers compare `since` with the scenario's clock.
     const now = this.#cluster.leader()?.clock.wallTime();
-    return { ...usage, since: since === null || now === undefined ? null : Date.now() - (now - since) };
+    return { ...usage, since: since === null || now === undefined ? null : this.#host.now() - (now - since) };
   }
 
   detach(): void {}

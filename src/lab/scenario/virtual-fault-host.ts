@@ -9,6 +9,7 @@ import type { SimNode } from '../sim/machine/node.ts';
 const LOG_FILE = /\.log$/;
 
 export class VirtualFaultHost implements FaultHost {
+  readonly isLenient = true;
   ledger = EMPTY_ACTIVE_FAULT_LEDGER;
   readonly #cluster: SimCluster;
   /** Offset of each node's wall clock in milliseconds, as set by clock faults. */

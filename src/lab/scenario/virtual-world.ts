@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import { type Backend, type Call, isStale, type RouteOptions, routeOf } from '../../client/call.ts';
+import { type Backend, type Call, isReadOnly, isStale, type RouteOptions, routeOf } from '../../client/call.ts';
 import { isFinal } from '../../client/caller.ts';
 import { describeRetry, isRetryableWriteMethod } from '../../client/exactly-once-writer.ts';
 import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
@@ -193,7 +193,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
         if (target !== null) return await this.#ask(target, method, params, end - this.now, () => choose() !== target);
       } catch (error) {
         if (!(error instanceof RpcError) || (isFinal(error) && !mayHaveHappened)) throw error;
-        if (error.outcome === 'unknown' && route === 'write') mayHaveHappened = true;
+        if (error.outcome === 'unknown' && !isReadOnly(method)) mayHaveHappened = true;
       }
       await this.#sleep(Math.min(PAUSE_MS, end - this.now));
     }

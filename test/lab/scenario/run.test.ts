@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { RpcError } from '../../../src/base/errors.ts';
 import { runScenarioScript, type ScenarioResult } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
@@ -34,11 +35,33 @@ describe('a scenario', () => {
   });
 
   it.each([
-    [['kill n2', 'kill n2'], 'n2 is down already'],
-    [['resume n2'], 'nothing to resume'],
-    [['rot n2', 'rot n3'], 'add --force'],
-  ])('refuses %j, as a real cluster does', async (lines, reason) => {
-    expect((await tell(['cluster 3', ...lines])).failure?.message).toContain(reason);
+    'kill n2; kill n2; end kill n2; expect n2 is up',
+    'kill n2; kill n2,n3; end kill n2,n3; wait until all agree',
+    'pause n2; pause n2; end pause n2; expect n2 is up',
+    'kill n2; pause n2; expect n2 is down; heal; wait until all agree',
+    'resume all',
+    'stall n2 2s; resume n2; expect n2 is up',
+    'rot n2; wait until all agree; rot n3; wait until all agree',
+    'repeat 150: cut n1 n2',
+    'put x 1; watch x --rev 1 --limit 1; ----; OK',
+    'kill all; locks; get x; ----; refused: it did not happen; no answer',
+  ])('passes as in release 0.2.0: %s', async (lines) => {
+    expect((await tell(['cluster 3 led by n1', ...lines.split('; ')])).failure).toBeNull();
+  });
+
+  it('prints "no answer" for every call that only reads', async () => {
+    const { outputs } = await tell(['cluster 1', 'kill n1', 'lease ls', 'claim a --owner', 'lease grant 5s']);
+    expect(outputs).toEqual([['no answer', 'no answer', 'refused: it did not happen']]);
+  });
+
+  it('does not deny a member change that was proposed', async () => {
+    const { failure } = await tell(['cluster 3 led by n1', 'kill n2', 'member remove n3 --force']);
+    expect(failure?.message).toContain(new RpcError('UNKNOWN_OUTCOME').message);
+  });
+
+  it('measures the age of faults in virtual time', async () => {
+    const { outputs } = await tell(['cluster 3', 'kill n2 --for 5s', 'wait 2s', 'faults']);
+    expect(outputs).toEqual([['1  kill n2  for 2.00 s  ends in 3.00 s  by scenario']]);
   });
 
   it('heals a fault when its time is over', async () => {

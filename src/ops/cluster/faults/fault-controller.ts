@@ -39,6 +39,8 @@ const DOWN_KINDS: readonly ClusterFaultKind[] = ['kill', 'power-loss'];
 
 /** The machines of a cluster, real or simulated. They store the ledger and apply what the controller decides. */
 export interface FaultHost {
+  /** Accepts any fault on a node in any state, without limits. Scenario files rely on this in virtual time. */
+  readonly isLenient?: boolean;
   /** Runs `work` while no other controller changes the ledger. */
   lock<T>(work: () => Promise<T>): Promise<T>;
   read(): Promise<ActiveFaultLedger>;
@@ -72,7 +74,7 @@ export class FaultController {
   /** Injects a fault into the cluster. Rejects with a ClusterError that gives the reason if this is not possible. */
   set(action: LastingFaultAction): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
-      if (ledger.faults.length >= MAX_ACTIVE_FAULTS)
+      if (!this.#host.isLenient && ledger.faults.length >= MAX_ACTIVE_FAULTS)
         throw new ClusterError(`${MAX_ACTIVE_FAULTS} faults are active: heal some first.`);
       switch (action.type) {
         case 'kill':
@@ -108,7 +110,7 @@ export class FaultController {
   resume(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
       const states = await this.#states(nodes);
-      const paused = nodes.filter((node) => states.get(node) === 'paused');
+      const paused = nodes.filter((node) => this.#host.isLenient || states.get(node) === 'paused');
       if (paused.length === 0) throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
       const left = removeNodesFromActiveFaultLedger(ledger, nodes, ['pause']);
       await this.#host.write(left);
@@ -172,10 +174,10 @@ export class FaultController {
 
   async #kill(ledger: ActiveFaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
     const states = await this.#states(action.nodes);
-    const alive = action.nodes.filter((node) => states.get(node) !== 'down');
+    const alive = action.nodes.filter((node) => this.#host.isLenient || states.get(node) !== 'down');
     if (alive.length === 0) throw new ClusterError(`${describe(action.nodes, states)} already.`);
     const fault = this.#record('kill', `kill ${alive.join(',')}`, alive, action.forMs);
-    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, alive, ['pause']), fault);
+    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, alive, [...DOWN_KINDS, 'pause']), fault);
     await this.#host.write(next.ledger);
     const pids = await Promise.all(alive.map((node) => this.#host.control(node, 'kill')));
     return { text: `killed ${withPids(alive, pids)}`, fault: next.id };
@@ -205,7 +207,7 @@ export class FaultController {
     return this.#changing(async (ledger) => {
       await this.#host.assertCanStart?.();
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
-      refuseMajority(rotten, this.#nodes.length, action.force);
+      if (!this.#host.isLenient) refuseMajority(rotten, this.#nodes.length, action.force);
       await this.#host.write({
         ...removeNodesFromActiveFaultLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
         rotten,
@@ -223,9 +225,10 @@ export class FaultController {
 
   async #pause(ledger: ActiveFaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
     const states = await this.#states(action.nodes);
-    const up = action.nodes.filter((node) => states.get(node) === 'up');
+    const up = action.nodes.filter((node) => this.#host.isLenient || states.get(node) === 'up');
     if (up.length === 0) throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
-    const next = addFaultToLedger(ledger, this.#record('pause', `pause ${up.join(',')}`, up, action.forMs));
+    const fault = this.#record('pause', `pause ${up.join(',')}`, up, action.forMs);
+    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, up, ['pause']), fault);
     await this.#host.write(next.ledger);
     const pids = await Promise.all(up.map((node) => this.#host.control(node, 'pause')));
     return { text: `paused ${withPids(up, pids)}`, fault: next.id };
@@ -237,7 +240,7 @@ export class FaultController {
     const whole = { ...record, ...buildFaultRules(action, this.#nodes, record.until) };
     const changes = action.type === 'link' && action.instead === true;
     const next = changes ? addOrReplaceLinkFault(ledger, whole) : addFaultToLedger(ledger, whole);
-    refuseTooMany(combineActiveFaultRules(next.ledger));
+    if (!this.#host.isLenient) refuseTooMany(combineActiveFaultRules(next.ledger));
     await this.#host.write(next.ledger);
     const unreached = await this.#push(next.ledger);
     return { text: unreached === '' ? command : `${command} (${unreached})`, fault: next.id };

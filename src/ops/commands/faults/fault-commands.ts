@@ -254,9 +254,9 @@ const faults = defineCommand({
   summary: 'List the active faults.',
   examples: ['faults'],
   effect: 'reads',
-  run: async ({ driver }) => {
+  run: async ({ driver, wall }) => {
     const active = driver.status().faults;
-    const now = Date.now();
+    const now = wall ?? Date.now();
     const lines = active.map((each) => {
       const ends = each.until === null ? '' : `  ends in ${formatElapsedTime(Math.max(0, each.until - now))}`;
       return `${each.id}  ${each.command}  for ${formatElapsedTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
