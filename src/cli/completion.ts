@@ -17,6 +17,9 @@ const namesOf = (flags: Flags): readonly string[] =>
   listFlags(flags).flatMap(({ name, isPromptOnly }) => (isPromptOnly === true ? [] : `--${name}`));
 
 const GLOBALS = [...namesOf(GLOBAL_FLAGS), '--help'];
+const VALUE_FLAGS = listFlags(GLOBAL_FLAGS)
+  .filter(({ kind }) => kind !== null)
+  .flatMap(({ name, short }) => (short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]));
 
 const PRINTERS: Readonly<Record<string, (entries: readonly Entry[]) => string>> = { bash, zsh, fish };
 
@@ -40,11 +43,17 @@ function bash(entries: readonly Entry[]): string {
   const cases = entries.map(({ path, flags }) => `    ${JSON.stringify(path)}) flags="${[...flags, ...GLOBALS].join(' ')}" ;;`);
   return `# raftkv-tui completion for bash
 _raftkv_tui() {
-  local cur="\${COMP_WORDS[COMP_CWORD]}" words=() word flags="" path
-  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do [[ $word == -* ]] || words+=("$word"); done
+  local cur="\${COMP_WORDS[COMP_CWORD]}" words=() word flags="" path skip=""
+  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+    case "$word" in
+    ${VALUE_FLAGS.join('|')}|=|:) skip=1 ;;
+    -*) ;;
+    *) [[ -n $skip ]] || words+=("$word"); skip="" ;;
+    esac
+  done
   path="\${words[0]:-}"
   [[ $path == fault && \${#words[@]} -gt 1 ]] && path="fault \${words[1]}"
-  if [[ \${#words[@]} -eq 0 && $cur != -* ]]; then
+  if [[ \${#words[@]} -eq 0 && -z $skip && $cur != -* ]]; then
     COMPREPLY=($(compgen -W "${topLevel(entries).join(' ')}" -- "$cur"))
   elif [[ $path == fault && $cur != -* ]]; then
     COMPREPLY=($(compgen -W "${faults(entries).join(' ')}" -- "$cur"))

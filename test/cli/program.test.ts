@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -325,6 +326,16 @@ describe('sh', () => {
 });
 
 describe('completion', () => {
+  it.each([
+    ['--cluster demo stat', 'status'],
+    ['--cluster = demo --json fault ki', 'kill'],
+    ['-w json put --tt', '--ttl'],
+  ])('skips the values of global flags in bash: %s', async (line, word) => {
+    const { out } = await cli(['completion', 'bash']);
+    const input = `${out}COMP_WORDS=(raftkv-tui ${line}); COMP_CWORD=${line.split(' ').length}; _raftkv_tui; echo $COMPREPLY`;
+    expect(execFileSync('bash', { input, encoding: 'utf8' })).toBe(`${word}\n`);
+  });
+
   it.each(['bash', 'zsh', 'fish'])('for %s knows every command', async (shell) => {
     const { out, exit } = await cli(['completion', shell]);
     expect(exit).toBe(0);
