@@ -1,7 +1,7 @@
 /** Runs a parsed command line on the cluster that its flags select. */
 import { UsageError } from '../base/usage-error.ts';
 import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
-import { type CommandSpec, effectOf } from '../ops/commands/command.ts';
+import { type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
 import { type GivenFlag, parseFlags } from '../ops/commands/flag.ts';
 import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
@@ -31,8 +31,24 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   const run = (await LOADERS[program.name]()) as (invocation: CliCommandInvocation) => Promise<number>;
   if (effectOf(spec, args) === 'reads') return run(invocation);
   const { assertClusterNotReadOnly } = await import('../ops/terminal/write-access.ts');
-  if (spec.cluster === 'local') assertClusterNotReadOnly(io.env, globals.cluster);
+  const name = await clusterOnDisk(spec, args, globals.cluster);
+  if (name !== null) assertClusterNotReadOnly(io.env, name);
   return run({ ...invocation, io: { ...io, open: openWritable(io.open) } });
+}
+
+/** The name of the cluster whose files a command changes without a driver; null if there is none. */
+async function clusterOnDisk(spec: CommandSpec, args: CommandArgs, selected: string): Promise<string | null> {
+  const nodePath = spec.nodePath?.(args) ?? null;
+  if (nodePath !== null) {
+    const { readNodeConfigFromFolder } = await import('../ops/cluster/recovery/recover-cluster.ts');
+    // The command reads the same file, and reports its mistakes.
+    return (await readNodeConfigFromFolder(nodePath).catch(() => null))?.config.clusterName ?? null;
+  }
+  if (spec.cluster === 'folder' && isPathRatherThanClusterName(selected)) {
+    const { readClusterConnectionConfig } = await import('../ops/cluster/files/operator-folder.ts');
+    return (await readClusterConnectionConfig(selected)).clusterName;
+  }
+  return spec.cluster === 'local' ? selected : null;
 }
 
 /** Wraps `open` for a command that changes its cluster, so that a read-only one is refused before the command begins. */

@@ -21,7 +21,7 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
 import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
-import { createWriteProtectedCliDriver } from '../../ops/terminal/write-access.ts';
+import { assertClusterNotReadOnly, createWriteProtectedCliDriver } from '../../ops/terminal/write-access.ts';
 
 const INTERRUPTED = 130;
 const ANSWER_PATIENCE_MS = 3_000;
@@ -36,7 +36,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   let started: StartedCluster;
   try {
     started = await startCluster(
-      { ...wanted, detach, signal: interrupt.signal },
+      { ...wanted, detach, signal: interrupt.signal, beforeChange: () => assertClusterNotReadOnly(io.env, globals.cluster) },
       progressTeller(line, () => void preload(invocation, detach).catch(() => {})),
     );
   } catch (error) {

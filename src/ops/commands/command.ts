@@ -63,7 +63,7 @@ export interface CommandContext {
   readonly lastFailure?: LastFailedConsoleCommand | null;
   /**
    * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver` then returns that state.
-   * Absent for the present.
+   * In a simulated cluster, its virtual time. Absent for the present.
    */
   readonly wall?: number;
   /** The reason why commands may not change the cluster; absent if they may. */
@@ -165,6 +165,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly surfaces: readonly CommandSurface[];
   /** The cluster that it acts on: `local` on this machine, `folder` that of `init`, `any` also works with `--url`. */
   readonly cluster: 'none' | 'local' | 'folder' | 'any';
+  /** The folder or configuration file of a node, if the call acts on that node's cluster instead. */
+  readonly nodePath?: (args: CommandArgs<F>) => string | null;
   readonly needs: ClusterDriverCapability | null;
   /** Needs a driver that follows the cluster's events. */
   readonly watches?: boolean;

@@ -72,6 +72,7 @@ export const PROGRAM_COMMANDS = [
       'start 3 --cluster real --engine etcd',
       'start 5 --detach && raftkv-tui put hello world',
     ],
+    // Only the launch knows whether it changes more than resuming does: see `beforeChange`.
     effect: 'reads',
   }),
   program('init', {
@@ -92,14 +93,14 @@ export const PROGRAM_COMMANDS = [
     group: 'clusters',
     summary: "Update the folder of init from its running cluster, and copy its tokens to each node's folder.",
     examples: ['sync --cluster ./prod', 'sync n2 --cluster ./prod'],
-    effect: 'reads',
+    effect: 'changes',
   }),
   program('renew', {
     cluster: 'folder',
     group: 'clusters',
     summary: "Renew all certificates in the folder of init, the authority's too. No node has to run.",
     examples: ['renew --cluster ./prod'],
-    effect: 'reads',
+    effect: 'changes',
   }),
   program('attach', {
     cluster: 'any',
@@ -141,7 +142,8 @@ export const PROGRAM_COMMANDS = [
       acceptDataLoss: flag.switch('continue with the undamaged part of a log that no other node can repair'),
     },
     examples: ['node --config n1/node.json', 'node --config n1/node.json --new-cluster'],
-    effect: 'reads',
+    nodePath: ({ flags }) => flags.config,
+    effect: ({ flags }) => (flags.acceptDataLoss ? 'irreversible' : 'reads'),
   }),
   program('guard', {
     group: 'clusters',
@@ -280,8 +282,8 @@ export const PROGRAM_COMMANDS = [
     group: 'backup and recovery',
     summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
     examples: ['recover --cluster demo', 'recover /var/lib/raftkv/n2', 'recover --cluster demo --yes'],
-    // The folder of a single node is not part of the selected cluster.
-    effect: ({ values }) => (values.has('node') ? 'reads' : 'irreversible'),
+    nodePath: ({ values }) => values.get('node') ?? null,
+    effect: 'irreversible',
   }),
   program('inspect', {
     params: [param('<folder>', 'the folder of a node, or its data folder')],

@@ -112,10 +112,12 @@ function withoutGroup(
 function missing(
   words: readonly [CommandLineWord, ...CommandLineWord[]],
   surface: CommandSurface,
-  { driver }: CommandContext,
+  { driver, readOnly, wall }: CommandContext,
 ): UsageError {
   const [{ text, start }] = words;
   const spec = findCommand(text, listAvailableCommands(surface, null));
+  // The driver of a past moment has no capabilities, whatever its cluster can do.
+  if (spec !== null && wall !== undefined && readOnly !== undefined) return new UsageError(readOnly);
   if (spec !== null)
     return new UsageError(`${spec.name} does not work on this cluster: it lacks ${spec.needs}`, { column: start });
   const line = words

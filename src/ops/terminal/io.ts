@@ -75,9 +75,10 @@ export function createProcessIo(): CliIo {
 
 /** Opens the cluster that a command acts on, behind a write gate, which refuses changes to read-only clusters. */
 async function openTarget(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
+  const { createWriteProtectedCliDriver, findPinnedLocalName } = await import('./write-access.ts');
+  const name = target.urls.some(isEtcdUrl) ? await findPinnedLocalName(process.env, target.home, target.urls) : undefined;
   const driver = await openUnprotected(target, options);
-  const { createWriteProtectedCliDriver } = await import('./write-access.ts');
-  return createWriteProtectedCliDriver(driver, { env: process.env, isOpen: options.isReadOnly !== true });
+  return createWriteProtectedCliDriver(driver, { env: process.env, isOpen: options.isReadOnly !== true, name });
 }
 
 async function openUnprotected(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {

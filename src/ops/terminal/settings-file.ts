@@ -35,7 +35,7 @@ export const USER_SETTING_SCHEMAS = {
   cluster: { type: 'string', pattern: '^[a-z0-9][a-z0-9_-]{0,63}$', summary: 'the cluster meant when --cluster is not given' },
   'read-only': {
     type: 'string',
-    pattern: '^[A-Za-z0-9_-]+(,[A-Za-z0-9_-]+)*$',
+    pattern: '^[A-Za-z0-9_-][A-Za-z0-9_.-]*(,[A-Za-z0-9_-][A-Za-z0-9_.-]*)*$',
     summary: 'clusters in which this program changes nothing, separated by commas: the names that status and the console show',
   },
   home: { type: 'string', minLength: 1, summary: 'the folder meant when neither --home nor $RAFTKV_HOME is given' },
@@ -96,7 +96,13 @@ export function readUserSettings(env: Environment): UserSettings {
   const cluster = text('cluster');
   const home = text('home');
   const lang = text('lang');
-  const readOnly = text('read-only')?.split(',');
+  const readOnly = found.has('read-only')
+    ? [found.get('read-only')]
+        .flat()
+        .join()
+        .split(',')
+        .map((name) => name.trim())
+    : undefined;
   const ascii = found.get('ascii');
   const wrong = ['cluster', 'home'].find((name) => found.has(name) && text(name) === undefined);
   return {

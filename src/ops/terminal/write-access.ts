@@ -15,11 +15,28 @@ export function assertClusterNotReadOnly(env: Environment, name: string): void {
   createClusterDriverWriteProtection({ isOpen: true, pinned: isPinned(env, name) ? name : null }).setOpen(true);
 }
 
+/** Finds the read-only cluster of this machine that serves one of `urls`. Members of etcd do not report that name. */
+export async function findPinnedLocalName(
+  env: Environment,
+  home: string | null,
+  urls: readonly string[],
+): Promise<string | undefined> {
+  const { readOnly } = readUserSettings(env);
+  if (readOnly === undefined) return undefined;
+  const { listClusters } = await import('../cluster/launch/lifecycle.ts');
+  const origins = urls.map((url) => URL.parse(url)?.origin.replace('//localhost:', '//127.0.0.1:'));
+  const clusters = await listClusters(home ?? undefined);
+  return clusters.find(({ name, nodes }) => readOnly(name) && nodes.some(({ url }) => origins.includes(url)))?.name;
+}
+
 export function createWriteProtectedCliDriver(
   driver: ClusterDriver,
-  { env, isOpen }: { readonly env: Environment; readonly isOpen: boolean },
+  {
+    env,
+    isOpen,
+    name = driver.status().name,
+  }: { readonly env: Environment; readonly isOpen: boolean; readonly name?: string | undefined },
 ): ClusterDriver {
-  const { name } = driver.status();
   return addWriteGateToClusterDriver(
     driver,
     createClusterDriverWriteProtection({ isOpen, pinned: isPinned(env, name) ? name : null }),

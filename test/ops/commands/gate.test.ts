@@ -80,3 +80,8 @@ it('says where each command works that the shell lacks', async () => {
     "  raftkv-tui backup 'a $b' --cluster demo --home '/home'",
   );
 });
+
+it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', async (line) => {
+  const context = contextOf(fakeCluster(clusterStatusOf(3), []), { wall: 1, readOnly: 'a past moment' });
+  expect((await runShellLine(line, context)).lines).toEqual(['(error) a past moment']);
+});

@@ -1,9 +1,15 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
+import { createClusterFolder } from '../../../src/ops/cluster/launch/lifecycle.ts';
 import { createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
-import { assertClusterNotReadOnly, createWriteProtectedCliDriver } from '../../../src/ops/terminal/write-access.ts';
+import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../../src/ops/etcd/local-etcd.ts';
+import {
+  assertClusterNotReadOnly,
+  createWriteProtectedCliDriver,
+  findPinnedLocalName,
+} from '../../../src/ops/terminal/write-access.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeCluster } from '../commands/fake-cluster.ts';
@@ -49,6 +55,43 @@ describe('config read-only', () => {
       expect([run.exit, cluster.closed, cluster.store.size]).toEqual([1, true, 0]);
     },
   );
+
+  it.each([
+    'sync --cluster DIR',
+    'renew --cluster DIR',
+    'recover DIR/n1 --yes',
+    'recover DIR/n1/node.json --yes',
+    'node --config DIR/n1/node.conf --accept-data-loss',
+  ])('refuses %s by the name that the folder holds', async (line) => {
+    const env = environmentWith('{}');
+    const dir = join(env.XDG_CONFIG_HOME, 'folder');
+    await cli(['config', 'read-only', 'prod.eu'], { env });
+    await cli(['init', '--node', 'n1=127.0.0.1:27341', '--name', 'prod.eu', '--out', dir]);
+    copyFileSync(join(dir, 'n1/node.json'), join(dir, 'n1/node.conf'));
+    // Without its key the node cannot start, even if the check fails.
+    rmSync(join(dir, 'n1/node.key'));
+    const run = await cli(
+      line.split(' ').map((word) => word.replace('DIR', dir)),
+      { env },
+    );
+    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('prod.eu is read-only by configuration') });
+  });
+
+  it('knows a local etcd cluster by its URLs', async () => {
+    const env = environmentWith('{ "read-only": "real" }');
+    const home = join(env.XDG_CONFIG_HOME, 'home');
+    const find = async (name: string): Promise<string | undefined> => {
+      const { file } = await createClusterFolder({ home, name, count: 1, engine: LOCAL_ETCD_CLUSTER_ENGINE });
+      return findPinnedLocalName(env, home, [`http://localhost:${file.nodes[0]?.port}/`]);
+    };
+    expect([await find('other'), await find('real')]).toEqual([undefined, 'real']);
+  });
+
+  it.each(['"demo, prod"', '["demo", "prod"]'])('understands %s in a file edited by hand', (value) => {
+    const env = environmentWith(`{ "read-only": ${value} }`);
+    expect(() => assertClusterNotReadOnly(env, 'prod')).toThrow(/read-only/);
+    expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
+  });
 
   it('closes every cluster when its file cannot be read', () => {
     const env = environmentWith('{ "read-only": "prod", }}');

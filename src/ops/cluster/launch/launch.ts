@@ -45,6 +45,8 @@ export interface StartClusterOptions extends ClusterSelector {
    * with the nodes. Default true.
    */
   readonly detach?: boolean;
+  /** Called before the start restarts nodes of a running cluster, or changes ports. Throws to forbid it. */
+  readonly beforeChange?: () => void;
   /** Aborts the start of the cluster: the nodes that it has launched are stopped, and the returned promise rejects. */
   readonly signal?: AbortSignal;
 }
@@ -122,11 +124,12 @@ async function launchMissing(
   const missing = processes.filter(({ state }) => state === 'down').map(({ id }) => id);
   if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false };
   const wasDown = missing.length === found.nodes.length;
+  if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
   const { file, blocked } =
     created !== null
       ? { file: found, blocked: [] }
-      : await replaceOccupiedNodePorts(dir, found, missing, options.basePort ?? null);
+      : await replaceOccupiedNodePorts(dir, found, missing, options.basePort ?? null, options.beforeChange);
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
   // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it could keep the cluster from
   // starting.

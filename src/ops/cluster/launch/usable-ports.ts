@@ -22,6 +22,7 @@ export async function replaceOccupiedNodePorts(
   file: ClusterConfig,
   missing: readonly string[],
   wanted: number | null,
+  beforeChange?: () => void,
 ): Promise<NodePortReplacementResult> {
   const allDown = missing.length === file.nodes.length;
   const basePort = wanted ?? file.options.basePort;
@@ -39,6 +40,7 @@ export async function replaceOccupiedNodePorts(
   const isFixed = basePort !== null || !allDown || file.engine === 'etcd';
   if (taken.length > 0 && isFixed) return { file, blocked: taken.map((node) => portProblem(node, basePort !== null)) };
   if (taken.length === 0 && !moved) return { file, blocked: [] };
+  beforeChange?.();
   const fresh = await findFreePorts(taken.length);
   const replacement = new Map(taken.map(({ id }, place) => [id, fresh[place]]));
   const changed: ClusterConfig = {

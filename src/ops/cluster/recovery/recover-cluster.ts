@@ -88,7 +88,8 @@ export interface NodeConfigAndDataDir {
 
 /** Reads the configuration of a node. `path` is its node.json, or the folder that contains it. */
 export async function readNodeConfigFromFolder(path: string): Promise<NodeConfigAndDataDir> {
-  const file = basename(path).endsWith('.json') ? resolve(path) : join(resolve(path), 'node.json');
+  const isFile = (await stat(path).catch(() => null))?.isFile() ?? basename(path).endsWith('.json');
+  const file = isFile ? resolve(path) : join(resolve(path), 'node.json');
   const bytes = await readFile(file).catch((error: unknown) => {
     if (systemErrorCodeOf(error) === 'ENOENT') throw new ClusterError(`There is no ${file}. Name the folder of a node.`);
     throw error;

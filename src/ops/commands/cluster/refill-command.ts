@@ -25,7 +25,8 @@ export const REFILL_NODE_COMMAND = defineCommand({
   params: [{ name: 'node', kind: 'node', summary: 'a node: n2', required: true }],
   flags: { yes: flag.switch('do not ask') },
   examples: ['refill n2', 'refill n2 --yes'],
-  effect: 'changes',
+  // Without --yes it reports first, and offers the copy only where changes are allowed.
+  effect: ({ flags }) => (flags.yes ? 'changes' : 'reads'),
   run: async (context, args) => {
     const { driver } = context;
     await driver.refresh(REFRESH_MS);
@@ -53,7 +54,8 @@ async function fill(
   json: object,
   isAgreed: boolean,
 ): Promise<CommandResult> {
-  const { confirm, driver } = context;
+  const { driver, readOnly } = context;
+  const confirm = readOnly === undefined && driver.gate?.isOpen !== false ? context.confirm : undefined;
   if (!isAgreed) {
     const question = predictActionConsequence(driver.status(), { type: 'refill', node });
     const isConfirmed = (await confirm?.(report, question)) ?? false;
