@@ -3,7 +3,7 @@
  * to release 0.2.0, a node that fails meanwhile), pages come from the history, which heavy writes can outrun.
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
-import { RpcError } from '../../base/errors.ts';
+import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
 import { decodeWireKeyValues } from '../../client/values.ts';
@@ -12,6 +12,8 @@ import type { RpcMethodResult } from '../../store/wire/methods.ts';
 import type { ExportTarget } from './export-target.ts';
 
 export const PAGE_DEADLINE_MS = 30_000;
+/** The answers of etcd, of an older release, and of a node with too many views. */
+const NO_VIEW: readonly ErrorKind[] = ['METHOD_NOT_FOUND', 'UPGRADE_NEEDED', 'OVERLOADED'];
 
 export interface Selection {
   readonly prefix: string | null;
@@ -64,7 +66,7 @@ class RevisionReader {
       this.#view = await this.#kv.call('view.open', { prefix: this.#prefix ?? '', ...this.#at }, this.#options);
       this.#at = { revision: this.#view.revision };
     } catch (error) {
-      if (!(error instanceof RpcError) || (error.kind !== 'METHOD_NOT_FOUND' && error.kind !== 'OVERLOADED')) throw error;
+      if (!(error instanceof RpcError) || !NO_VIEW.includes(error.kind)) throw error;
     }
   }
 

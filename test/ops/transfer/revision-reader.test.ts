@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
+import { RpcError } from '../../../src/base/errors.ts';
 import { dispatch } from '../../../src/client/call.ts';
 import { createViewHandlers } from '../../../src/store/net/api/view-api.ts';
 import { parseRpcParams } from '../../../src/store/wire/check.ts';
@@ -42,4 +43,11 @@ it('continues from the history when the view is lost with its connection', async
   const { out } = await cli(['export', '-'], storeWithViews(100, true));
   expect(out.match(/old/g)).toHaveLength(2_500);
   expect(await cli(['export', '-'], storeWithViews(10, true))).toMatchObject({ exit: 1 });
+});
+
+it.each(['backup', 'export'])('%s reads from an older release, which has no views', async (command) => {
+  const { cluster } = storeWithViews(10);
+  const older = cluster.kv.wrap((call) => dispatch({ 'view.open': () => Promise.reject(new RpcError('UPGRADE_NEEDED')) }, call));
+  const run = await cli([command, '-'], { cluster: { ...cluster, kv: Object.assign(older, { range: cluster.kv.range }) } });
+  expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/2,?500 keys/) });
 });
