@@ -110,3 +110,10 @@ it('restores the quota of the backup, unless another is given', async () => {
   await cli('restore', at('saved'), '1');
   expect(['same', 'less', '../default'].map((dir) => json(`${dir}/n1/node.json`).quotaBytes)).toEqual([5e6, 2 ** 21, 5e6]);
 });
+
+it('reaches the only node again when its move is cancelled', async () => {
+  const { out } = await prod(`member update n1=${second}`);
+  expect(out).toContain(`sync n1=${first} --cluster`);
+  for (const line of [`sync n1=${first}`, 'sync', 'put a 1']) expect(await prod(line)).toMatchObject(OK);
+  expect(json('prod/n1/node.json').listen).toEqual(json('n1/node.json').listen);
+});

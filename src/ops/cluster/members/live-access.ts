@@ -24,6 +24,8 @@ const RETRY_MS = 200;
 export interface Contact {
   readonly id: string;
   readonly url: string | null;
+  /** Whether the operator gave `url` as the node's address. Otherwise it may be a tunnel. */
+  readonly isOwnUrl?: boolean;
 }
 
 interface Answer extends Pick<ClusterConnectionConfig, 'clusterId' | 'members'> {
@@ -37,18 +39,36 @@ interface Answer extends Pick<ClusterConnectionConfig, 'clusterId' | 'members'> 
  */
 export async function readLiveAccess(dir: string, from: Contact | null = null): Promise<ClusterConnectionConfig> {
   const access = await readClusterConnectionConfig(dir);
-  const urls = [...(from?.url == null ? [] : [from.url]), ...access.members.map(({ url }) => url)];
+  const listed = access.members.map(({ url }) => url);
+  const urls = [...(from?.url == null ? [] : [from.url]), ...listed];
+  let answers: readonly Answer[] = [];
   const findLeader = async (): Promise<Answer | null> => {
-    const answers = selectCluster(dir, await survey(dir, urls, access), from);
-    return answers.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term)[0] ?? null;
+    answers = selectCluster(dir, await survey(dir, urls, access), from);
+    const [leader] = answers.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term);
+    return leader === undefined ? null : { ...leader, members: locateMembers(leader, answers, from?.isOwnUrl ? urls : listed) };
   };
   const leader = await poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
-  if (leader === null) throw new ClusterError('No node leads now, so nothing was changed. See status.');
+  if (leader === null) throw new ClusterError(explainNoLeader(answers));
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, leader)));
   const { quotaBytes: _, ...others } = access.settings;
   const { quotaBytes } = leader.status;
   const settings = quotaBytes === undefined ? others : { ...others, quotaBytes };
   return { ...access, clusterId: leader.clusterId, members: leader.members, settings };
+}
+
+export function explainNoLeader(answers: readonly Pick<Answer, 'members' | 'status'>[]): string {
+  const [named] = answers.flatMap(({ members, status }) => members.filter(({ id }) => id === status.leader));
+  if (named === undefined) return 'No node leads now, so nothing was changed. See status.';
+  return `${named.id} leads but does not answer at ${named.url}, so nothing was changed. If it has yet to move there, stop it first.`;
+}
+
+/** Peers correct a wrong address in the log. A sole member has none, so it keeps the one of `urls` at which it answers. */
+function locateMembers({ members }: Answer, answers: readonly Answer[], urls: readonly string[]): Answer['members'] {
+  if (members.length > 1) return members;
+  return members.map(({ id, url }) => {
+    const reached = answers.filter(({ status }) => status.id === id).map((answer) => answer.url);
+    return { id, url: [url, ...urls].find((each) => reached.includes(each)) ?? url };
+  });
 }
 
 /** Asks the nodes at `urls`, and the members that they report. */

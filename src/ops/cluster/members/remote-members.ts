@@ -8,7 +8,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
-import { formatHostAndPort } from '../files/machine-address.ts';
+import { formatHostAndPort, machineOf } from '../files/machine-address.ts';
 import { type ClusterConnectionConfig, readClusterConnectionConfig } from '../files/operator-folder.ts';
 import { readLiveAccess } from './live-access.ts';
 import { requestMembershipChange } from './request-change.ts';
@@ -84,16 +84,22 @@ async function move(control: RemoteMemberChangeDependencies, action: Change<'upd
   const { address, force, node: id } = action;
   if (address === null) throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
   const url = urlOf(control, address);
-  await change(control, id, (present) => {
+  const former = control.nodes().find((node) => node.id === id)?.url ?? url;
+  const { length } = await change(control, id, (present) => {
     assertFree(present, id, url);
     const members = present.map((member) => (member.id === id ? { id, url } : member));
     return { members, send: () => request(control, 'cluster.updateMember', { id, url, force }) };
   });
   const next =
     control.operatorDir === null
-      ? 'set listen in its node.json'
+      ? 'set listen and its entry under members in its node.json'
       : `copy ${resolve(control.operatorDir, id)} over its folder on ${address.host}`;
-  return `the others look for ${id} at ${url}: ${next}, and start it again`;
+  if (length > 1) return `the others look for ${id} at ${url}: ${next}, and start it again`;
+  if (former === url) return `${id} stays at ${url}`;
+  const steps = `${id} moves to ${url}: stop it, ${next}, and start it again.`;
+  if (control.operatorDir === null) return steps;
+  const back = `raftkv-tui sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))} --cluster ${control.operatorDir}`;
+  return `${steps} Until then, commands do not reach it. To keep the old address: ${back}`;
 }
 
 /**
