@@ -77,13 +77,22 @@ export function truncateRowToWidth(line: TerminalRow, width: number, ellipsis: s
   let room = width - 1;
   for (const each of line) {
     if (each.cells > room) {
-      kept.push(replaceSpanText(each, textPrefixOfWidth(each.text, room) + ellipsis));
+      kept.push(replaceSpanText(each, cutText(each.text, room, ellipsis)));
       break;
     }
     kept.push(each);
     room -= each.cells;
   }
   return kept;
+}
+
+/** Leaves out an index or revision of a restored cluster that does not fit: its first digits would read as another number. */
+function cutText(text: string, width: number, ellipsis: string): string {
+  const kept = textPrefixOfWidth(text, width);
+  const start = kept.lastIndexOf(' ') + 1;
+  const number = /^\d(?:,?\d){12,15}\b/.exec(text.slice(start))?.[0] ?? '';
+  if (start + number.length <= kept.length) return kept + ellipsis;
+  return kept.slice(0, start) + ellipsis + ' '.repeat(kept.length - start);
 }
 
 /** Truncates a terminal row, or pads it with spaces, to exactly `width` cells. */

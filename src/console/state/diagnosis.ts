@@ -11,7 +11,8 @@ import {
   listVoters,
   maxVotersReachableByLeader,
 } from '../../ops/explain/connectivity.ts';
-import { findLeaderNode, findLogDivergence, knownDurableIndex } from '../../ops/explain/log-cells.ts';
+import { findLeaderNode, findLogDivergence, knownDurableIndex, lacksSnapshot } from '../../ops/explain/log-cells.ts';
+import { isFork } from '../../store/replica/divergence.ts';
 import type { NoticeSeverity } from './screen.ts';
 
 export interface ClusterHealthSummary {
@@ -26,10 +27,11 @@ const LAG_WORTH_SAYING = 200;
 
 /** Describes the cluster's health in one sentence. `healKey`: the key that heals all faults. */
 export function summarizeClusterHealth(status: ClusterStatus, healKey = 'H'): ClusterHealthSummary {
+  if (status.isReplaced) return { severity: 'error', text: 'The cluster was recovered or replaced. Quit, and attach again.' };
   if (status.nodes.length === 0) return { severity: 'warn', text: 'No node is known yet.' };
   const links = computeConnectivity(status);
   if (links.running.size === 0)
-    return { severity: 'error', text: `No node is running: no reads, no writes. ${remedy(status, healKey)}` };
+    return diverged(status) ?? { severity: 'error', text: `No node is running: no reads, no writes. ${remedy(status, healKey)}` };
   const quorum = majority(listVoters(status).length);
   const reach = maxVotersReachableByLeader(links);
   if (reach < quorum) return stopped(status, reach, quorum, healKey);
@@ -64,12 +66,13 @@ function stopped(status: ClusterStatus, reach: number, quorum: number, healKey: 
   return { severity: 'error', text };
 }
 
-function remedy({ nodes, faults }: ClusterStatus, healKey: string): string {
+function remedy(status: ClusterStatus, healKey: string): string {
+  const { nodes, faults } = status;
   const down = nodes.filter((node) => node.state === 'down').map(({ id }) => id);
   const paused = nodes.filter((node) => node.state === 'paused').map(({ id }) => id);
   if (faults.length > 0) return `${healKey} heals all faults.`;
   if (down.length > 0) return `Restart ${joinWithConjunction(down, 'or')}.`;
-  return paused.length > 0 ? `Resume ${joinWithConjunction(paused, 'or')}.` : '';
+  return paused.length > 0 ? `Resume ${joinWithConjunction(paused, 'or')}.` : (diverged(status)?.short ?? '');
 }
 
 const repairers = ({ nodes }: ClusterStatus): readonly NodeId[] =>
@@ -109,6 +112,10 @@ function diverged({ nodes }: ClusterStatus): ClusterHealthSummary | null {
   const found = told.find(({ stopped: hasStopped }) => hasStopped) ?? told[0];
   if (found === undefined) return null;
   const { id, from } = found;
+  if (isFork(found)) {
+    const text = `${id} runs from an outdated folder and does not serve. Stop it, move that folder aside, and copy its current one.`;
+    return { severity: 'error', text, short: `${id} does not serve: replace its outdated folder. :why ${id}` };
+  }
   if (found.stopped) {
     const text = `${id} stopped serving: its data differ from the majority's. refill ${id} shows the difference and copies the data again.`;
     return { severity: 'error', text, short: `${id} has other data than the majority: refill ${id}` };
@@ -161,12 +168,13 @@ function behind(cluster: ClusterStatus, leader: ObservedNode): ClusterHealthSumm
   }
   const lags = nodes
     .filter(({ state, status }) => state === 'up' && status !== null)
-    .map((node) => ({ id: node.id, lag: (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, cluster) }))
+    .map((node) => ({ ...node, lag: (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, cluster) }))
     .filter(({ lag }) => lag > LAG_WORTH_SAYING);
   const [worst] = lags.toSorted((a, b) => b.lag - a.lag);
   if (worst === undefined) return null;
   const cause = cluster.faults.findLast(({ nodes: touched }) => touched.includes(worst.id));
   const why = cause === undefined ? ' and is catching up' : ` (fault ${cause.id}: ${cause.command})`;
+  if (lacksSnapshot(worst, cluster)) return { severity: 'info', text: `${worst.id} has no data yet${why}.` };
   return { severity: 'info', text: `${worst.id} is ${formatCountWithNoun(worst.lag, 'entry', 'entries')} behind${why}.` };
 }
 

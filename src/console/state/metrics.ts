@@ -53,7 +53,8 @@ function sampleOf(
   seconds: number,
 ): ClusterMetricsSample {
   const up = nodes.flatMap(({ state, status }) => (state === 'up' && status !== null ? [status] : []));
-  const commitsPerSecond = Math.max(0, commit - open.commit) / seconds;
+  // 0 means that no node had reported.
+  const commitsPerSecond = open.commit === 0 ? 0 : Math.max(0, commit - open.commit) / seconds;
   const waiting = open.waiting / open.looks;
   return {
     second: open.second,

@@ -11,7 +11,8 @@ export function updateConsoleCommitRate(state: ConsoleState): ConsoleState {
   const newest = samples.at(-1);
   if (newest !== undefined && newest.commit === commit && samples.length === 1) return state;
   const windowMs = state.status.polling === undefined ? WINDOW_MS.subscribed : WINDOW_MS.polled;
-  const kept = samples.filter((sample) => state.now - sample.at <= windowMs);
+  // 0 means that no node had reported: the step from there is the whole log.
+  const kept = samples.filter((sample) => sample.commit > 0 && state.now - sample.at <= windowMs);
   const all = newest !== undefined && state.now - newest.at < 50 ? kept : [...kept, { at: state.now, commit }];
   const first = all[0];
   const last = all.at(-1);

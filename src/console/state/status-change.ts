@@ -14,7 +14,7 @@ export type ClusterStatusChangeSignificance = 'still' | 'runs' | 'turns';
 export function classifyStatusChange(before: ClusterStatus | null, after: ClusterStatus): ClusterStatusChangeSignificance {
   if (before === null || before.leader !== after.leader || before.term !== after.term || before.faults !== after.faults)
     return 'turns';
-  if (before.nodes.length !== after.nodes.length) return 'turns';
+  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced) return 'turns';
   let motion: ClusterStatusChangeSignificance = 'still';
   for (const [i, node] of after.nodes.entries()) {
     const moved = node === before.nodes[i] ? 'still' : nodeMotion(before.nodes[i], node);

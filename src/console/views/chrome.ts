@@ -8,6 +8,7 @@ import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../ba
 import {
   computeConnectivity,
   excludeUnreadyFromConnectivity,
+  isServing,
   listVoters,
   maxVotersReachableByLeader,
 } from '../../ops/explain/connectivity.ts';
@@ -43,10 +44,13 @@ import { renderTortureTestLine } from './torture-block.ts';
 export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: TerminalGlyphs): TerminalRow {
   const { status } = state;
   const count = status.nodes.length;
-  const up = status.nodes.filter((node) => node.state === 'up').length;
+  const up = status.nodes.filter(isServing).length;
+  const name = [createTextSpan(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold')];
+  if (status.isReplaced) return alignLeftAndRight(name, [createTextSpan('REPLACED ', 'bad')], width, glyphs.ellipsis);
   const right = liveness(state);
+  const commit = [createTextSpan('commit ', 'dim'), createTextSpan(String(findClusterCommitIndex(state)))];
   const parts: readonly TerminalRow[] = [
-    [createTextSpan(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold')],
+    name,
     ...(isBroken(state) ? [[createTextSpan(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')]] : []),
     [createTextSpan(`${up}/${count} up`, up === count ? 'good' : 'warn')],
     [
@@ -56,7 +60,7 @@ export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: 
         : createTextSpan(`${glyphs.leader} ${status.leader} leads`, 'leader'),
     ],
     quorumPart(state),
-    [createTextSpan('commit ', 'dim'), createTextSpan(String(findClusterCommitIndex(state)))],
+    commit,
     // The number of commits per second describes the present, so it is hidden while a past moment is displayed.
     ...(state.moment === null
       ? [
@@ -70,8 +74,8 @@ export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: 
   let line: TerminalRow = EMPTY_TERMINAL_ROW;
   for (const part of parts) {
     const next = line.length === 0 ? part : [...line, createTextSpan('  '), ...part];
-    if (measureRowWidth(next) + measureRowWidth(right) + 2 > width) break;
-    line = next;
+    if (measureRowWidth(next) + measureRowWidth(right) + 2 <= width) line = next;
+    else if (part !== commit) break;
   }
   return alignLeftAndRight(line, right, width, glyphs.ellipsis);
 }

@@ -19,7 +19,7 @@ import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { renderLeaseTimeLeft } from '../leases/leases-view.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { renderReplicasBelowValue } from './key-detail-view.ts';
-import { createTableCell, renderLabelValuePairs, renderPanelTitle, renderTable } from './parts.ts';
+import { createTableCell, renderPanelTitle, renderTable, wrapLabelValuePairs } from './parts.ts';
 
 export function renderKeysView(
   state: ConsoleState,
@@ -163,19 +163,19 @@ function valuePanel(kv: KeyValue, width: number, height: number, top: number, gl
   const { kind, rows, cut } = renderStoredValue(kv.value, Math.max(8, width - 2));
   const size = formatByteSize(storedByteLength(kv.value));
   const title = renderPanelTitle(`VALUE ${kind === 'empty' ? '(empty)' : kind}`, width, glyphs, [createTextSpan(size, 'dim')]);
-  const about: TerminalRow = renderLabelValuePairs([
-    [' created', String(kv.createRevision)],
+  const about = wrapLabelValuePairs(width, [
+    ['created', String(kv.createRevision)],
     ['changed', String(kv.modRevision)],
     ['version', String(kv.version)],
   ]);
-  const room = Math.max(0, height - 2);
+  const room = Math.max(0, height - 1 - about.length);
   const from = Math.max(0, Math.min(top, rows.length - room));
   const shown = rows.slice(from, from + room).map((line): TerminalRow => [createTextSpan(' '), ...line]);
   const more = rows.length - from - shown.length > 0 || cut;
-  if (!more || shown.length === 0) return [title, about, ...shown];
+  if (!more || shown.length === 0) return [title, ...about, ...shown];
   return [
     title,
-    about,
+    ...about,
     ...shown.slice(0, -1),
     [createTextSpan(` ${glyphs.ellipsis} `, 'dim'), createTextSpan('Enter', 'key'), createTextSpan(' shows more', 'dim')],
   ];

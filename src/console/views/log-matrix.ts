@@ -8,6 +8,7 @@ import {
   findLeaderNode,
   findLogDivergence,
   type LogMatrixCell,
+  lacksSnapshot,
   logMatrixCellAt,
   newestVisibleLogIndex,
 } from '../../ops/explain/log-cells.ts';
@@ -46,15 +47,17 @@ export function renderLogMatrix(state: ConsoleState, options: LogMatrixOptions, 
 function ruler(state: ConsoleState, { plan, window, index }: LogMatrixOptions, glyphs: TerminalGlyphs): TerminalRow {
   const cells: StyledTextSpan[] = [createTextSpan(' '.repeat(plan.label))];
   const last = Math.min(window.first + window.count - 1, Math.max(1, newestVisibleLogIndex(state.status)));
+  // The labels of the last entries move left, so that they do not extend beyond the edge.
+  const startOf = (at: number): number =>
+    Math.min((at - window.first) * plan.cell, Math.max(0, (last - window.first + 1) * plan.cell - String(at).length));
   let x = 0;
   for (let at = window.first; at <= last; at += 1) {
     const label = String(at);
-    // First cell of an index label above the log matrix. The labels of the last entries move left, so that they do not extend
-    // beyond the edge.
-    const start = Math.min((at - window.first) * plan.cell, Math.max(0, (last - window.first + 1) * plan.cell - label.length));
-    const wanted = at === index || at === window.first || at % 5 === 0;
-    const collides = index !== null && at !== index && Math.abs(at - index) * plan.cell <= label.length;
-    if (!wanted || collides || start < x) continue;
+    const start = startOf(at);
+    const isDisplaced = (at - window.first) * plan.cell - start >= plan.cell;
+    const wanted = at === index || ((at === window.first || at % 5 === 0) && !isDisplaced);
+    const collides = index !== null && at !== index && Math.abs(start - startOf(index)) <= label.length;
+    if (!wanted || collides || (x > 0 && start <= x)) continue;
     cells.push(createTextSpan(' '.repeat(start - x)), createTextSpan(label, at === index ? 'key' : 'dim'));
     x = start + label.length;
   }
@@ -139,6 +142,7 @@ function remarkText(node: ObservedNode, status: ClusterStatus, width: number, gl
     return whole.length <= width ? whole : `${gone.count} to be deleted`;
   }
   if (node.status === null) return 'no data yet';
+  if (lacksSnapshot(node, status)) return 'needs the snapshot';
   const lag = Math.max(0, (leader?.status?.commitIndex ?? 0) - node.status.lastIndex);
   const behind = lag > 0 ? formatCountWithNoun(lag, 'entry', 'entries') : '';
   if (node.state !== 'up') return behind === '' ? node.state : `${node.state}, ${behind} behind`;
@@ -151,7 +155,9 @@ function remarkText(node: ObservedNode, status: ClusterStatus, width: number, gl
   if (whole.length <= width) return whole;
   // A short form of `match 12 next 13` for a narrow column. The text is never truncated within a number, which would read as
   // another number.
-  return probes ? `${glyphs.next} ${nextIndex} probe` : `${glyphs.match} ${matchIndex} ${glyphs.next} ${nextIndex}`;
+  const [match, next] = [`${glyphs.match} ${matchIndex}`, `${glyphs.next} ${nextIndex}`];
+  const forms = probes ? [`${next} probe`, 'probe'] : [`${match} ${next}`, match];
+  return forms.find((form) => form.length <= width) ?? '';
 }
 
 /** Draws the row of marks below a node's log entries: `▲` at the commit index, `m` at the match index, `›` at the next index. */

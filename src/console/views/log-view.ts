@@ -152,7 +152,7 @@ function entryList(
         title: 'TERM',
         align: 'right',
         keep: 90,
-        cells: shown.map((at) => createTableCell(String(termOf(at)), raftTermStyle(termOf(at)))),
+        cells: shown.map((at) => createTableCell(String(termOf(at) || '-'), raftTermStyle(termOf(at)))),
       },
       {
         title: 'TIME        ',

@@ -19,6 +19,7 @@ import {
   renderLabelValuePairs,
   renderPanelTitle,
   renderTable,
+  wrapLabelValuePairs,
 } from './parts.ts';
 
 export function renderNodeDetails(
@@ -48,14 +49,14 @@ export function renderNodeDetails(
       ['voted for', status.votedFor ?? 'none'],
       ['leader', status.leader ?? 'unknown'],
     ]),
-    renderLabelValuePairs([
-      [' last', `${positions.lastIndex} (T${status.lastTerm})`],
+    ...wrapLabelValuePairs(width, [
+      ['last', `${positions.lastIndex} (T${status.lastTerm})`],
       ['on disk', String(Math.min(status.durableIndex, positions.lastIndex))],
       ['commit', String(positions.commitIndex)],
       ['applied', String(positions.appliedIndex)],
     ]),
-    renderLabelValuePairs([
-      [' keys', formatWithCommas(status.keys)],
+    ...wrapLabelValuePairs(width, [
+      ['keys', formatWithCommas(status.keys)],
       ['revision', formatWithCommas(positions.revision)],
       ['sessions', formatWithCommas(status.sessions)],
     ]),
@@ -159,8 +160,8 @@ export function renderNodeDetailView(
       ? []
       : [
           [],
-          renderLabelValuePairs([
-            [` on ${leader.id}: match`, String(progress.matchIndex)],
+          ...wrapLabelValuePairs(width, [
+            [`on ${leader.id}: match`, String(progress.matchIndex)],
             ['next', String(progress.nextIndex)],
             ['in flight', String(progress.inflight)],
             ['state', progress.state],

@@ -3,11 +3,13 @@
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { isOutdated, isServing } from '../../ops/explain/connectivity.ts';
 import {
   clampLogPositionsToLeader,
   doesClusterReportLogEntries,
   findLeaderNode,
   knownDurableIndex,
+  lacksSnapshot,
 } from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import {
@@ -48,7 +50,7 @@ export function renderNodeTable(
 ): readonly TerminalRow[] {
   const nodes = filterConsoleNodes(state);
   const all = state.status.nodes;
-  const up = all.filter((node) => node.state === 'up').length;
+  const up = all.filter(isServing).length;
   const { header, rows } = renderTable(columnsOf(state, nodes, glyphs, hasLinkPanel), width, glyphs);
   const lines = rows.map((line, i) =>
     nodes[i]?.id === state.nodeCursor && state.view !== 'links' ? highlightSelectedRow(line, width, glyphs.ellipsis) : line,
@@ -150,7 +152,8 @@ function lagOf(node: ObservedNode, status: ClusterStatus): TerminalRow {
   // Index up to which the node's log matches the leader's, if the node does not respond: the leader's number is then newer than
   // the node's last status.
   const match = node.state === 'up' ? 0 : (leader.status.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0);
-  if (node.status === null && match === 0) return createTableCell('-', 'dim');
+  if ((node.status === null && match === 0) || isOutdated(node)) return createTableCell('-', 'dim');
+  if (match === 0 && lacksSnapshot(node, status)) return createTableCell('all', 'warn');
   const lag = Math.max(0, leader.status.commitIndex - Math.max(match, knownDurableIndex(node, status)));
   return createTableCell(formatWithCommas(lag), lag === 0 ? 'plain' : 'warn');
 }

@@ -25,7 +25,7 @@ import { renderLogMatrix, renderLogMatrixLegend } from './log-matrix.ts';
 import { renderMetricsPlotColumn } from './metrics-view.ts';
 import { renderNodeDetails } from './node-detail.ts';
 import { renderNodeTable } from './node-table.ts';
-import { createTableCell, renderLabelValuePairs, renderPanelTitle } from './parts.ts';
+import { createTableCell, renderLabelValuePairs, renderPanelTitle, wrapLabelValuePairs } from './parts.ts';
 
 export function renderClusterOverview(
   state: ConsoleState,
@@ -144,8 +144,8 @@ function vitalsPanel(state: ConsoleState, width: number, glyphs: TerminalGlyphs)
   const waiting = status.lastIndex - status.commitIndex;
   return [
     title,
-    renderLabelValuePairs([
-      [' commits/s', state.moment === null ? formatWithCommas(state.rate.perSecond) : '-'],
+    ...wrapLabelValuePairs(width, [
+      ['commits/s', state.moment === null ? formatWithCommas(state.rate.perSecond) : '-'],
       ['keys', formatWithCommas(status.keys)],
       ['revision', formatWithCommas(status.revision)],
     ]),
@@ -159,12 +159,10 @@ function vitalsPanel(state: ConsoleState, width: number, glyphs: TerminalGlyphs)
       ['syncs', formatWithCommas(status.sync.count)],
     ]),
     ...(doesClusterReportLogEntries(state.status)
-      ? [
-          renderLabelValuePairs([
-            [' sessions', formatWithCommas(status.sessions)],
-            ['snapshot', status.snapshotIndex === 0 ? 'none' : String(status.snapshotIndex)],
-          ]),
-        ]
+      ? wrapLabelValuePairs(width, [
+          ['sessions', formatWithCommas(status.sessions)],
+          ['snapshot', status.snapshotIndex === 0 ? 'none' : String(status.snapshotIndex)],
+        ])
       : []),
   ];
 }

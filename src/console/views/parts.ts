@@ -137,8 +137,20 @@ export function renderFilterRemark(filter: string): TerminalRow {
   return [createTextSpan('filter ', 'dim'), createTextSpan(`${sanitizeUntrustedText(filter, 24)}  `, 'key')];
 }
 
+type LabelValuePair = readonly [label: string, value: string, style?: TerminalTextStyle];
+
+/** Draws pairs of a label and its value in as many indented rows as `width` requires. */
+export function wrapLabelValuePairs(width: number, pairs: readonly LabelValuePair[]): readonly TerminalRow[] {
+  if (pairs.length === 0) return [];
+  const row = (count: number): TerminalRow =>
+    renderLabelValuePairs(pairs.slice(0, count).map(([label, ...rest], i) => [i === 0 ? ` ${label}` : label, ...rest]));
+  let count = pairs.length;
+  while (count > 1 && measureRowWidth(row(count)) > width) count -= 1;
+  return [row(count), ...wrapLabelValuePairs(width, pairs.slice(count))];
+}
+
 /** Draws pairs of a label and its value in one row. */
-export function renderLabelValuePairs(pairs: readonly (readonly [string, string, TerminalTextStyle?])[]): TerminalRow {
+export function renderLabelValuePairs(pairs: readonly LabelValuePair[]): TerminalRow {
   return pairs.flatMap(([label, value, style], i): readonly StyledTextSpan[] => [
     createTextSpan(i === 0 ? '' : '  '),
     createTextSpan(`${label} `, 'dim'),

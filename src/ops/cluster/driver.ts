@@ -126,6 +126,8 @@ export interface ClusterStatus {
   readonly term: Term;
   readonly faults: readonly ActiveFault[];
   readonly polling?: StatusPollingLoad | undefined;
+  /** Another cluster has taken this one's place, as after `recover`. The driver does not follow it. */
+  readonly isReplaced?: boolean;
 }
 
 /** A Raft invariant and the result of its checks so far. A violation is permanent. */

@@ -4,7 +4,7 @@ import { majority } from '../../base/majority.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { listVoters } from '../explain/connectivity.ts';
+import { canReplicate, isServing, listVoters } from '../explain/connectivity.ts';
 import { clampLogPositionsToLeader } from '../explain/log-cells.ts';
 
 /** Creates the output of `status --json`. Its fields are a stable interface for programs. */
@@ -67,7 +67,7 @@ export function clusterStatusExitCode(status: ClusterStatus): 0 | 4 {
   const { leader, nodes } = status;
   const voters = listVoters(status);
   if (nodes.every(({ isStopped }) => isStopped)) return 0;
-  const up = nodes.filter(({ id, state }) => state === 'up' && voters.includes(id)).length;
+  const up = nodes.filter((node) => canReplicate(node) && voters.includes(node.id)).length;
   return leader !== null && up >= majority(voters.length) ? 0 : 4;
 }
 
@@ -84,7 +84,7 @@ function describeVersions({ nodes }: ClusterStatus): { readonly suffix: string; 
 }
 
 export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
-  const up = cluster.nodes.filter((node) => node.state === 'up').length;
+  const up = cluster.nodes.filter(isServing).length;
   const leads = cluster.leader === null ? 'no leader' : `${cluster.leader} leads`;
   const rows = cluster.nodes.map((node) => {
     const at = clampLogPositionsToLeader(node, cluster);

@@ -10,6 +10,7 @@ import {
   listNodesAffectedByFault,
 } from '../../store/fault/cluster-faults.ts';
 import { operationsBlockedByDiskOrClockFault, operationsBlockedByFaultCommand } from '../../store/fault/node-fault-effect.ts';
+import { isFork } from '../../store/replica/divergence.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
 /**
@@ -23,6 +24,15 @@ export interface ClusterConnectivity {
   readonly running: ReadonlySet<NodeId>;
   readonly cuts: ReadonlySet<string>;
 }
+
+/** Whether a node counts as up. A diverged node has a process, but neither serves nor votes. */
+export const isServing = ({ state, status }: ObservedNode): boolean => state === 'up' && status?.divergence?.stopped !== true;
+
+/** Whether a node runs from an outdated folder, and so refuses all peers. */
+export const isOutdated = ({ status }: ObservedNode): boolean => status?.divergence !== undefined && isFork(status.divergence);
+
+/** Whether a node counts for a commit, as other diverged nodes do (docs/decisions/0010-divergence.md). */
+export const canReplicate = (node: ObservedNode): boolean => node.state === 'up' && !isOutdated(node);
 
 /** Returns the nodes that can vote, according to the leader's configuration; without a leader, all nodes. */
 export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] {
@@ -39,7 +49,7 @@ export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] 
 const KNOWN = new WeakMap<readonly ActiveFault[], { readonly nodes: string; readonly connectivity: ClusterConnectivity }>();
 
 export function computeConnectivity(status: ClusterStatus): ClusterConnectivity {
-  const nodes = [...status.nodes.map(({ id, state }) => `${id} ${state}`), ...listVoters(status)].join();
+  const nodes = [...status.nodes.map((node) => `${node.id} ${canReplicate(node)}`), ...listVoters(status)].join();
   const known = KNOWN.get(status.faults);
   if (known?.nodes === nodes) return known.connectivity;
   const connectivity = freshConnectivity(status);
@@ -50,7 +60,7 @@ export function computeConnectivity(status: ClusterStatus): ClusterConnectivity 
 function freshConnectivity(status: ClusterStatus): ClusterConnectivity {
   const all = status.nodes.map((node) => node.id);
   const crippled = crippledBy(status.faults);
-  const running = new Set(status.nodes.filter(({ id, state }) => state === 'up' && !crippled.includes(id)).map(({ id }) => id));
+  const running = new Set(status.nodes.filter((node) => canReplicate(node) && !crippled.includes(node.id)).map(({ id }) => id));
   return { all, voters: listVoters(status), running, cuts: cutsOf(status.faults, all) };
 }
 

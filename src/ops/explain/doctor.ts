@@ -5,9 +5,10 @@ import { formatCountWithNoun, formatWithCommas, joinWithConjunction } from '../.
 import { describeStateDivergence, isFork } from '../../store/replica/divergence.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { computeConnectivity, listVoters, maxVotersReachableByLeader } from './connectivity.ts';
+import { computeConnectivity, isOutdated, listVoters, maxVotersReachableByLeader } from './connectivity.ts';
 import { type EtcdDatabaseProblem, findEtcdDatabaseProblems } from './database-troubles.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from './explanation-context.ts';
+import { knownDurableIndex, lacksSnapshot } from './log-cells.ts';
 
 export type ClusterProblemId =
   | 'quorum'
@@ -268,17 +269,22 @@ function findUnevenVersions(_: DoctorContext, asked: readonly AskedNode[]): read
 function findLaggingFollowers({ status }: DoctorContext, asked: readonly AskedNode[]): readonly ClusterProblem[] {
   const leader = asked.find(({ id }) => id === status.leader);
   return (leader?.status.peers ?? []).flatMap(({ id, matchIndex }) => {
-    const lag = (leader?.status.lastIndex ?? 0) - matchIndex;
-    if (lag < MAX_LAG_ENTRIES || !asked.some((node) => node.id === id)) return [];
-    const text = `${id} lacks ${formatWithCommas(lag)} log entries of the leader and is catching up.`;
+    const node = asked.find((each) => each.id === id);
+    if (node === undefined || isOutdated(node)) return [];
+    // The match index is 0 until the node has answered this leader.
+    const lag = (leader?.status.lastIndex ?? 0) - (matchIndex || knownDurableIndex(node, status));
+    if (lag < MAX_LAG_ENTRIES) return [];
+    const missing = lacksSnapshot(node, status) ? 'the snapshot' : `${formatWithCommas(lag)} log entries`;
+    const text = `${id} lacks ${missing} of the leader and is catching up.`;
     return [{ id: 'lag', severity: 'warn', nodes: [id], text, fix: 'let no other node stop until it has caught up' }];
   });
 }
 
 function findRefusedConnections(_: DoctorContext, asked: readonly AskedNode[]): readonly ClusterProblem[] {
+  const outdated = asked.filter(isOutdated).map(({ id }) => id);
   return asked.flatMap(({ id, status }) =>
     status.links.flatMap(({ peer, refusal }) =>
-      refusal === undefined
+      refusal === undefined || outdated.includes(id) || outdated.includes(peer)
         ? []
         : [{ id: 'refused', severity: 'error', nodes: [id, peer], text: `${peer} refuses ${id}: ${refusal}.`, fix: `why ${id}` }],
     ),

@@ -111,6 +111,11 @@ export function knownDurableIndex(node: ObservedNode, cluster: ClusterStatus): n
   return Math.max(Math.min(status.lastIndex, status.durableIndex), match ?? 0);
 }
 
+/** Whether an empty node waits for its first snapshot. Its lag is not a count of entries: a restored log does not begin at 1. */
+export function lacksSnapshot(node: ObservedNode, cluster: ClusterStatus): boolean {
+  return knownDurableIndex(node, cluster) === 0 && (findLeaderNode(cluster)?.status?.compactedIndex ?? 0) > 0;
+}
+
 /** Finds the nodes that have a log entry: `disks` on disk, `writing` only in memory so far. */
 export function findNodesWithLogEntry(
   status: ClusterStatus,

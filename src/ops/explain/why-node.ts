@@ -6,7 +6,7 @@ import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../..
 import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
-import { listVoters } from './connectivity.ts';
+import { isOutdated, listVoters } from './connectivity.ts';
 import {
   activeFaultsOnNode,
   type ExplanationContext,
@@ -15,7 +15,7 @@ import {
   formatFaultList,
   isRaftEventOfType,
 } from './explanation-context.ts';
-import { findLeaderNode, findLogDivergence, knownDurableIndex } from './log-cells.ts';
+import { findLeaderNode, findLogDivergence, knownDurableIndex, lacksSnapshot } from './log-cells.ts';
 import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainLeadership } from './why-leader.ts';
 import { explainBlockedLink, explainRefusedConnections, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
@@ -26,6 +26,7 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   const stopped = explainStoppedNode(context, node);
   if (stopped !== null) return [...whyStopped(context, node, stopped), ...divergenceLines(context, node)];
   if (node.status === null) return [`${id} runs but has not answered yet.`];
+  if (isOutdated(node)) return repairLines(node, node.status);
   if (context.status.leader === id) return explainLeadership(context);
   const lines = whyRole(context, node, node.status);
   const told = lines.join(' ');
@@ -51,7 +52,7 @@ function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped:
   // Describes the log entries that a stopped node lacks. If it has not reported since this console started, it may already have
   // most of them on disk, so their number is left out.
   const missed =
-    node.status === null && matchIndex === 0
+    (node.status === null || lacksSnapshot(node, status)) && matchIndex === 0
       ? 'what it missed'
       : `the ${formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
   if (node.silence !== undefined) {
@@ -131,10 +132,10 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
         ? `Its log is up to date; ${leader.id} receives its replies.`
         : `Its log has all that ${leader.id} knows to be committed; ${leader.id} has not received a reply yet.`,
     ];
-  return [
-    follows,
-    `It lacks ${formatCountWithNoun(lag, 'committed entry', 'committed entries')}: ${explainReplicationLag(context, leader, node)}.`,
-  ];
+  const missing = lacksSnapshot(node, cluster)
+    ? 'the snapshot'
+    : formatCountWithNoun(lag, 'committed entry', 'committed entries');
+  return [follows, `It lacks ${missing}: ${explainReplicationLag(context, leader, node)}.`];
 }
 
 /** Whether the node has confirmed log entries to the leader. A new leader has not heard from all nodes yet. */

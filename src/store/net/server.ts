@@ -309,7 +309,7 @@ export class NodeWebSocketServer {
     const key = `${address} ${String(node)} ${hint}`;
     if (this.#refusals.has(key) || this.#refusals.size >= LOGGED_REFUSALS) return;
     this.#refusals.add(key);
-    const name = typeof node === 'string' ? { node: node.slice(0, 64) } : {};
+    const name = typeof node === 'string' ? { peer: node.slice(0, 64) } : {};
     this.#options.log('info', 'handshake refused', { status, hint, address, ...name });
   }
 

@@ -60,7 +60,9 @@ export async function planClusterRecoveryFromSurvivor(
   const whole = nodes.filter(({ id, state }) => state === 'whole' && voters.some((voter) => voter === id));
   if (whole.length >= majority(voters.length)) {
     const names = whole.map(({ id }) => id).join(', ');
-    throw new ClusterError(`Nothing was changed: ${names} are whole, and a majority. The cluster needs no recovery: start it.`);
+    throw new ClusterError(
+      `Nothing was changed: ${names} ${whole.length === 1 ? 'is' : 'are'} whole, and a majority. The cluster needs no recovery: start it.`,
+    );
   }
   const isJoint = (best.configuration?.outgoing.length ?? 0) > 0;
   const losesNothing = !isJoint && whole.length > voters.length - majority(voters.length);

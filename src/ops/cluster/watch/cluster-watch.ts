@@ -84,11 +84,15 @@ export class ClusterMonitor {
       node.stop();
       this.#nodes.delete(id);
     }
+    // A local cluster is replaced when its folder says so.
+    const onOtherCluster = (): void => {
+      if (dir === null) keeper.updateReplaced([...this.#nodes.values()].every(({ connected }) => !connected));
+    };
     for (const id of ids) {
       if (this.#nodes.has(id)) continue;
       const onConnected = (connected: boolean): void => this.#connection(id, connected);
       const onEvent = (event: NodeEvent): void => this.#received(event);
-      this.#nodes.set(id, new ClientNodeEventSubscription({ client, node: id, onEvent, onConnected }));
+      this.#nodes.set(id, new ClientNodeEventSubscription({ client, node: id, onEvent, onConnected, onOtherCluster }));
     }
     this.#folder?.stop();
     if (dir !== null) this.#folder = new ClusterFolderWatcher(dir, ids, () => void this.#lookAnew());
@@ -229,6 +233,7 @@ export class ClusterMonitor {
       if (!connected) void this.poll();
       return;
     }
+    if (connected) this.#options.keeper.updateReplaced(false);
     this.#options.keeper.updateNode(id, { state: connected ? 'up' : 'down' });
     this.#emit(id, 'process', connected ? 'info' : 'warn', connected ? 'connected' : 'not reachable');
   }

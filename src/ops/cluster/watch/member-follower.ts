@@ -41,6 +41,7 @@ export class ClusterMemberListTracker {
     const file = await readClusterConfig(local.dir, this.#file);
     if (file === null || file === this.#file) return false;
     this.#file = file;
+    this.#options.keeper.updateReplaced(file.clusterId !== local.file.clusterId);
     return this.#replace(file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url })));
   }
 

@@ -1,6 +1,7 @@
 /** Subscribes to one node's events, and again after its connection was lost. */
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterClient } from '../../../client/client.ts';
+import { isOtherCluster } from '../../../client/cluster-pin.ts';
 import type { NodeEvent } from '../../../store/replica/status.ts';
 
 const TOPICS = ['raft', 'status', 'fault'] as const;
@@ -13,6 +14,8 @@ export interface ClientNodeEventSubscriptionOptions {
   readonly node: NodeId;
   readonly onEvent: (event: NodeEvent) => void;
   readonly onConnected: (connected: boolean) => void;
+  /** Called after each attempt that finds a node of another cluster at the address. */
+  readonly onOtherCluster: () => void;
 }
 
 export class ClientNodeEventSubscription {
@@ -71,7 +74,8 @@ export class ClientNodeEventSubscription {
       this.#pauseMs = FIRST_PAUSE_MS;
       this.#connected = true;
       this.#options.onConnected(true);
-    } catch {
+    } catch (error) {
+      if (isOtherCluster(error)) this.#options.onOtherCluster();
       this.#connecting = false;
       this.#later();
     }

@@ -77,6 +77,12 @@ export class ClusterStatusStore {
     this.#announce();
   }
 
+  updateReplaced(isReplaced: boolean): void {
+    if (isReplaced === (this.#status.isReplaced ?? false)) return;
+    this.#status = { ...this.#status, isReplaced };
+    this.#announce();
+  }
+
   #announce(): void {
     if (this.#announced) return;
     this.#announced = true;

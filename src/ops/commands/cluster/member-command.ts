@@ -8,7 +8,7 @@ import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterStatus, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
-import { listVoters } from '../../explain/connectivity.ts';
+import { isServing, listVoters } from '../../explain/connectivity.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand, type Effect } from '../command.ts';
 import { nodeScope } from '../common-args.ts';
 import { flag } from '../flag.ts';
@@ -102,7 +102,14 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
   }));
   const quorum = majority(voters.length);
   const spare = voters.length - quorum;
-  const rows = nodes.map(({ id, role, state, version, url }) => [id, role, state, version ?? '-', url]);
+  const diverged = status.nodes.filter((node) => node.state === 'up' && !isServing(node)).map(({ id }) => id);
+  const rows = nodes.map(({ id, role, state, version, url }) => [
+    id,
+    role,
+    diverged.includes(id) ? 'diverged' : state,
+    version ?? '-',
+    url,
+  ]);
   return {
     lines: [
       ...alignTextColumns([['MEMBER', 'ROLE', 'STATE', 'VERSION', 'URL'], ...rows]),

@@ -7,6 +7,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
+import { isOutdated } from '../../explain/connectivity.ts';
 import { predictActionConsequence } from '../../explain/consequence.ts';
 import { type CommandContext, type CommandResult, defineCommand } from '../command.ts';
 import { getRequiredArgument, nodeScope } from '../common-args.ts';
@@ -42,7 +43,8 @@ export const REFILL_NODE_COMMAND = defineCommand({
     const report =
       own === null ? [`${node} is not running: what only ${node} has cannot be shown.`] : ownLines(node, leader, own);
     const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null };
-    if (!driver.capabilities.has('process-faults')) return elsewhere(node, report, json);
+    const needsFolder = nodes.some((each) => each.id === node && isOutdated(each));
+    if (!driver.capabilities.has('process-faults')) return elsewhere(node, report, json, needsFolder);
     return fill(context, node, report, json, args.flags.yes);
   },
 });
@@ -69,11 +71,19 @@ async function fill(
 }
 
 /** Lists the manual steps to refill a node, for clusters whose node processes this program cannot control. */
-function elsewhere(node: NodeId, report: readonly string[], json: object): CommandResult {
+function elsewhere(node: NodeId, report: readonly string[], json: object, needsFolder: boolean): CommandResult {
   const steps = [
     `stop ${node} on its machine`,
-    'rename its data folder (dataDir in its configuration); do not delete it',
-    'start it again with the same configuration: the leader fills the new, empty folder',
+    // With its old configuration and no data, an outdated node would lead alone again.
+    ...(needsFolder
+      ? [
+          'rename its whole folder, whose node.json is outdated; do not delete it',
+          `copy ${node} from the operator's folder, and start it: the leader fills it`,
+        ]
+      : [
+          'rename its data folder (dataDir in its configuration); do not delete it',
+          'start it again with the same configuration: the leader fills the new, empty folder',
+        ]),
   ];
   const lines = [
     ...report,

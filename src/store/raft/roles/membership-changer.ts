@@ -246,7 +246,8 @@ export class MembershipChanger {
     if (type === 'promote' && !this.#hasCaughtUp(id)) {
       const { commitIndex } = this.#state;
       const behind = commitIndex - (this.#ports.progressOf(id)?.matchIndex ?? asLogIndex(0));
-      return { reason: 'not-caught-up', detail: `${id} is ${behind} entries behind: it gets its vote once it has caught up.` };
+      const lag = behind === commitIndex ? 'has confirmed no entry yet' : `is ${behind} entries behind`;
+      return { reason: 'not-caught-up', detail: `${id} ${lag}: it gets its vote once it has caught up.` };
     }
     return next.outgoing.length === 0 ? null : this.#findMissingQuorum(next, (voter) => this.#answers(voter));
   }

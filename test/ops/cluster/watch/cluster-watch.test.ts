@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterClient } from '../../../../src/client/client.ts';
 import type { ClusterEvent } from '../../../../src/ops/cluster/driver.ts';
 import { ClusterMonitor } from '../../../../src/ops/cluster/watch/cluster-watch.ts';
@@ -10,10 +11,11 @@ import { fakeStatus } from '../../../support/fake-status.ts';
 const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
 
 /** A watch of two nodes whose events are spoken by hand. */
-function watchTwo() {
+function watchTwo(foreign = new Set<string>()) {
   const speak = new Map<string, (event: NodeEvent) => void>();
   const client: Pick<ClusterClient, 'subscribe'> = {
     subscribe: async (node, _topics, { onEvent }) => {
+      if (foreign.has(node)) throw new RpcError('FORBIDDEN', { reason: 'other-cluster' });
       speak.set(node, onEvent);
     },
   };
@@ -33,7 +35,7 @@ function watchTwo() {
     });
   const status = (node: typeof n1, changes: Partial<MemberStatus>): void =>
     speak.get(node)?.({ topic: 'status', node, time: asWallClockTime(1), status: fakeStatus(node, changes) });
-  return { watch, election, status };
+  return { keeper, watch, election, status };
 }
 
 describe('watching a cluster', () => {
@@ -63,6 +65,15 @@ describe('watching a cluster', () => {
       ['n2', 'error', expect.stringMatching(/^n2 does not serve: .*refill n2/)],
       ['n2', 'info', 'has the same data as the others again'],
     ]);
+    watch.stop();
+  });
+
+  it('reports a replaced cluster only while none of its own nodes answers', async () => {
+    const foreign = new Set([n1, n2]);
+    const { keeper, watch } = watchTwo(foreign);
+    await expect.poll(() => keeper.status.isReplaced).toBe(true);
+    foreign.delete(n1);
+    await expect.poll(() => keeper.status.isReplaced, { timeout: 10_000 }).toBe(false);
     watch.stop();
   });
 

@@ -160,3 +160,16 @@ describe('a node with other data', () => {
     expect((await runShellLine(line, contextOf(driver))).lines.join('\n')).toContain(words);
   });
 });
+
+describe('a node with an outdated folder', () => {
+  it.each([
+    ['status', /2\/3 up/],
+    ['member', /n3 +\w+ +diverged/],
+    ['why n3', /^n3 does not serve: .*operator's folder\.$/],
+    ['refill n3', /"x" = "own".*rename its whole folder.*copy n3 from the operator's folder/s],
+  ])('is described by %s', async (line, words) => {
+    const { driver } = clusterOf(store(LEADS), store(OTHER), { ...STOPPED, index: asLogIndex(0) });
+    Object.assign(driver, { capabilities: new Set(['member-changes']) });
+    expect((await runShellLine(line, contextOf(driver))).lines.join('\n')).toMatch(words);
+  });
+});
