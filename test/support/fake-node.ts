@@ -18,6 +18,7 @@ export const CLUSTER = '0123456789abcdef0123456789abcdef';
 export const MEMBERS: readonly NodeId[] = ['n1', 'n2', 'n3'].map(asNodeId);
 
 export interface FakeNodeOptions {
+  readonly log?: Parameters<typeof startWebSocketServer>[0]['log'];
   readonly id?: string;
   readonly service?: FakeService;
   readonly serverLimits?: Partial<ServerConnectionLimits>;
@@ -57,7 +58,7 @@ export class FakeNode {
   static async start(options: FakeNodeOptions = {}): Promise<FakeNode> {
     const self = asNodeId(options.id ?? 'n1');
     const service = options.service ?? new FakeService(self);
-    const log = () => {};
+    const { log = () => {} } = options;
     const fate = options.fate ?? (() => ({ delaysMs: [0] }));
     const forwarder = new LeaderForwarder({ self, token: TOKENS.client, tls: null, fate, log });
     const handlers = options.handlers ?? createPublicRpcHandlers({ self, clusterId: 'c', service, admin: service, forwarder });

@@ -122,7 +122,7 @@ export class EmptyDiskVoteRecovery {
     const empty = this.#emptyDisks;
     return (
       `${empty.length} of ${membership.members.length} disks are empty (${empty.join(', ')}): they may have held the only copies of ` +
-      'acknowledged writes. Restore a backup, or confirm a new cluster: empty every data folder and start each node with --new-cluster'
+      'acknowledged writes. Stop all nodes, then continue from the remaining data with raftkv-tui recover, or restore a backup'
     );
   }
 

@@ -82,7 +82,8 @@ describe('a node with an empty disk', () => {
     cluster.start(N2);
     cluster.start(N3);
     run(cluster, 5_000);
-    for (const id of [N2, N3]) expect(cluster.status(id).waitsFor).toMatch(/^2 of 3 disks are empty \(n2, n3\)/);
+    for (const id of [N2, N3])
+      expect(cluster.status(id).waitsFor).toMatch(/^2 of 3 disks are empty \(n2, n3\).*raftkv-tui recover/);
     expect(cluster.leader()).toBeNull();
   });
 

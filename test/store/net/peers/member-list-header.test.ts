@@ -17,7 +17,9 @@ afterEach(async () => {
 /** A link from `id`, which goes by `own`, to n1, which goes by `others`: whatever is told first about it. */
 async function meet(id: NodeId, own: VoterList | null, others: VoterList | null) {
   const told: [NodeId, VoterList | null][] = [];
+  const logged: unknown[] = [];
   const node = await FakeNode.start({
+    log: (_level, _message, detail) => logged.push(detail),
     onPeer: () => {},
     ...(others === null ? {} : { memberList: () => others }),
     onMembersTold: (peer, voters) => told.push([peer, voters]),
@@ -47,7 +49,7 @@ async function meet(id: NodeId, own: VoterList | null, others: VoterList | null)
     stops.push(() => transport.links());
     links = () => transport.links();
   });
-  return { outcome, told, heard, warnings, link: links()[0] };
+  return { outcome, told, heard, warnings, logged, link: links()[0] };
 }
 let links: () => readonly { readonly refusal?: string | undefined }[] = () => [];
 
@@ -83,7 +85,8 @@ describe('the member list in a handshake', () => {
 
   it('keeps out a peer whose list contradicts, and both sides say so by name', async () => {
     const [own, others] = [list('n1 n2 n3 n4'), list('n1 n2 n3')];
-    const { outcome, told, heard, warnings, link } = await meet(n2, own, others);
+    const { outcome, told, heard, warnings, logged, link } = await meet(n2, own, others);
+    expect(logged).toMatchObject([{ peer: n2 }]);
     const reason =
       'n2 counts n1, n2, n3, n4 as voters, n1 counts n1, n2, n3: correct `members` in the node.json that is wrong, and restart that node';
     expect({ outcome, told, heard, warnings }).toEqual({
