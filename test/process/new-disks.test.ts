@@ -68,11 +68,11 @@ describe('two of three nodes that come back with empty data folders', () => {
     await spawnNodeProcess(dir, N1);
     for (const id of [N2, N3])
       await until(async () => ((await waitsFor(id)).startsWith('2 of 3 disks are empty (n2, n3)') ? true : null));
-    // From the one that has data, whichever is asked first.
-    expect((await client.get('key', { consistency: 'stale' })).kv?.value).toBe('old');
     const refusal = await client.put('key', 'new', { deadlineMs: 1_500 }).catch((error: unknown) => error);
     expect(refusal).toMatchObject({ kind: 'NOT_LEADER', message: expect.stringContaining('2 of 3 disks are empty (n2, n3)') });
     expect(RPC_ERRORS.NOT_LEADER.outcome).toBe('definite');
+    // From the one that has data, whichever is asked first.
+    expect((await client.get('key', { consistency: 'stale' })).kv?.value).toBe('old');
     for (const id of [N1, N2, N3]) expect((await client.status(id)).leader).toBeNull();
   });
 });
