@@ -124,7 +124,9 @@ export class SimCluster {
   /** Whether the simulated cluster has a leader and no member change in progress. */
   get isSettled(): boolean {
     const status = this.leader()?.replica?.coreStatus();
-    return status?.configuration.outgoing.length === 0 && status.configuration.voters.includes(status.id);
+    if (status === undefined) return false;
+    const isCommitted = (this.referee.membership.heldBy(status.id).at(-1)?.index ?? 0) <= status.commitIndex;
+    return isCommitted && status.configuration.outgoing.length === 0 && status.configuration.voters.includes(status.id);
   }
 
   /** The members of the simulated cluster that may vote: all that are not learners. */
