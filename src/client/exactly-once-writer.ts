@@ -3,21 +3,24 @@
  * dissertation §6.3).
  */
 import { RpcError } from '../base/errors.ts';
+import { estimateJsonUnits } from '../base/json-size.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { SessionRequestId } from '../store/kv/commands.ts';
 import { parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import type { WriteTicket } from '../store/wire/session-numbers.ts';
 import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from './caller.ts';
-import { ClientCallDeadline } from './deadline.ts';
+import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
 import type { RetriedWrite } from './kv-client.ts';
 import { ClientWriteSession } from './write-session.ts';
+import { WriteWindow } from './write-window.ts';
 
 export class ExactlyOnceWriter {
   readonly #caller: RetryingCallExecutor;
   /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
   readonly #troubles: () => readonly string[];
   readonly #session: ClientWriteSession;
+  readonly #window = new WriteWindow();
   readonly #unknown = new UnknownOutcomeWriteHolder();
 
   constructor(caller: RetryingCallExecutor, troubles: () => readonly string[]) {
@@ -41,7 +44,9 @@ export class ExactlyOnceWriter {
       const ticket = this.#session.next() ?? (await this.#session.ticket(deadline));
       if (ticket === null) throw this.#neverSent(deadline);
       const whole = { ...params, ...ticket.request };
+      const { turn, leave } = this.#window.enter(estimateJsonUnits(params));
       try {
+        if (turn !== null && (await deadline.within(turn)) === DEADLINE_PASSED_RESULT) throw this.#neverSent(deadline);
         const written = await this.#send(method, whole, deadline, false);
         ticket.settle();
         return written;
@@ -53,6 +58,8 @@ export class ExactlyOnceWriter {
         ticket.settle();
         if (!(error instanceof WriteSessionExpiredError)) throw error;
         this.#session.expired(ticket.request.session);
+      } finally {
+        leave();
       }
     }
   }

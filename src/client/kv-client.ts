@@ -122,8 +122,9 @@ export class KvClient {
 
   /** The value of a key as bytes; null when there is no such key. */
   async getBytes(key: string, options: ReadOptions = {}): Promise<Uint8Array | null> {
-    const { kv } = await this.get(key, options);
-    return kv === null ? null : textToBytes(kv.value);
+    const { kv } = await this.call('kv.get', { key, ...readParams(options) }, options);
+    if (kv === null) return null;
+    return kv.base64 === undefined ? textToBytes(kv.value) : Buffer.from(kv.base64, 'base64');
   }
 
   /**
