@@ -4,7 +4,7 @@ import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
 
 /** Long proofs on real processes. They run in full searches only. */
 const LONG_TESTS = [
-  'test/process/{copies,divergence,edges,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
+  'test/process/{admin-edges,copies,divergence,edges,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
   'test/process/{etcd-cluster,first-programs,lessons,one-url,operate,package,pipes,scenario}.test.ts',
 ];
 /** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */

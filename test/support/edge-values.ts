@@ -9,7 +9,8 @@ type Schema = z.core.$ZodType;
 const NUMBERS = [0, 1, 2 ** 32, 2 ** 48 - 1, 2 ** 48];
 /** The least and the most bytes in JSON, and the last character. */
 const CHARACTERS = ['x', '\0', '\u{10ffff}'];
-const SIZES = [LIMITS.valueBytes, LIMITS.keyBytes];
+const NODE_ID_BYTES = 32;
+const SIZES = [LIMITS.valueBytes, LIMITS.keyBytes, NODE_ID_BYTES];
 const ATTEMPTS = 500;
 
 const accepts = (schema: Schema, value: unknown): boolean => z.safeParse(schema, value).success;
@@ -31,6 +32,11 @@ export class EdgeValues {
     if (isWrapper(schema)) return [...this.of(schema.unwrap()), ...(accepts(schema, null) ? [null] : [])];
     if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => this.of(option));
     if (schema instanceof z.ZodObject) return this.#objects(schema);
+    if (schema instanceof z.ZodURL) {
+      // Nodes dial a url, so only its path varies.
+      const url = String(this.#usual['url']?.());
+      return [url, ...['x', '€', '"'].map((character) => `${url}/`.padEnd(schema.maxLength ?? 0, character))];
+    }
     if (schema instanceof z.ZodArray) {
       const length = Number(zodToJsonSchema(schema, 'input')['maxItems']);
       const items = this.of(schema.element);
@@ -82,6 +88,13 @@ function candidates(schema: Schema): readonly unknown[] {
   if (schema instanceof z.ZodEnum) return schema.options;
   if (schema instanceof z.ZodLiteral) return [...schema.values];
   if (schema instanceof z.ZodNumber) return [schema.minValue, ...NUMBERS, schema.maxValue];
+  if (schema instanceof z.ZodTuple) {
+    const lists = schema.def.items.reduce<unknown[][]>(
+      (heads, item) => heads.flatMap((head) => candidates(item).map((value) => [...head, value])),
+      [[]],
+    );
+    return lists.filter((list) => accepts(schema, list));
+  }
   if (schema instanceof z.ZodBase64)
     return ['', '/w==', ...[0, 0xff].map((byte) => Buffer.alloc(LIMITS.valueBytes, byte).toString('base64'))];
   if (!(schema instanceof z.ZodString)) throw new Error(`Add the edges of ${schema.constructor.name}.`);

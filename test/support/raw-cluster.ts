@@ -34,7 +34,7 @@ export class RawCluster implements Disposable {
 
   async connect(node: number, onEvents: (notice: RpcMethodParams<'kv.event'>) => void = () => {}): Promise<RpcSocket> {
     const handlers = new Map([['kv.event', (params: unknown) => onEvents(parseNotificationParams('kv.event', params))]]);
-    const token = await readAccessToken(this.#dir, 'client');
+    const token = await readAccessToken(this.#dir, 'admin');
     const socket = await connectRpcSocket({ url: this.#nodes[node]?.url ?? '', token }, { handlers, log: () => {} });
     this.#sockets.push(socket);
     return socket;
