@@ -76,7 +76,7 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
       await measure(cluster, `10 puts and gets of 1 MiB of ${name}`, async () => {
         for (let round = 0; round < 10; round += 1) {
           await client.put(name, value);
-          await client.get(name);
+          await (typeof value === 'string' ? client.get(name) : client.getBytes(name));
         }
       });
     }
@@ -99,7 +99,10 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     await measure(cluster, '100 gets of 1 MiB at once', () =>
       Promise.all(times(100, (at) => cluster.call('kv.get', { key: `file/${at}` }))),
     );
-    await measure(cluster, 'a page of their keys, and of their values', () =>
+    await measure(cluster, '100 swaps that fail and return 1 MiB', () =>
+      Promise.all(times(100, () => cluster.call('kv.cas', { key: 'file/0', expect: '', value: '' }))),
+    );
+    await measure(cluster, 'a page of these keys, and of their values', () =>
       Promise.all([true, false].map((keysOnly) => cluster.call('kv.range', { keysOnly }))),
     );
     const events = await watch(
@@ -137,6 +140,7 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     await fill(cluster, 49_000, (at) => ({ key: `${at % 2 === 0 ? at : at % 1_000}`, value: 'new' }));
     await measure(cluster, '1,000 keys from before 49,000 changes', () => cluster.call('kv.range', { revision }));
     await measure(cluster, '10 of them', () => cluster.call('kv.range', { revision, limit: 10 }));
+    await measure(cluster, 'a view of that revision', () => cluster.call('view.open', { revision }));
   },
   async snapshot(cluster, client) {
     for (const key of ['a', 'b']) await client.put(key, Buffer.alloc(LIMITS.valueBytes - 100, 0xff));

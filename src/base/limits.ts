@@ -7,6 +7,7 @@ const RECORD_BYTES = 1.5 * VALUE_BYTES;
 const TRANSACTION_ITEMS = 128;
 const TRANSACTION_READ_BYTES = 4 * VALUE_BYTES;
 const INFLIGHT_BYTES = 4 * 1_024 * 1_024;
+const CONNECTION_BYTES = 8 * 1_024 * 1_024;
 const PEER_FRAME_BYTES = 4 * 1_024 * 1_024;
 /** Room for the names, numbers and punctuation around the keys and values of one request or response. */
 const SYNTAX_BYTES = 256 * 1_024;
@@ -129,7 +130,7 @@ export const LIMITS = {
    * OVERLOADED.
    */
   uncommittedEntries: 4_096,
-  uncommittedBytes: 2 * INFLIGHT_BYTES,
+  uncommittedBytes: 2 * CONNECTION_BYTES,
   /**
    * Number of newest committed log entries kept as objects in memory; older ones are packed into bytes
    * (store/raft/log/packed-entries.ts).
@@ -183,7 +184,7 @@ export const LIMITS = {
   pendingRequests: 4_096,
   inflightPerConnection: 512,
   /** Half of `uncommittedBytes`: one client with large writes is slowed down before the leader has to refuse them. */
-  inflightPerConnectionBytes: INFLIGHT_BYTES,
+  inflightPerConnectionBytes: CONNECTION_BYTES,
   /**
    * Lower bound of the limit on client calls in flight at one node. The limit adapts so that calls are answered within
    * `admissionTargetMs` (store/net/rpc/call-admission.ts).

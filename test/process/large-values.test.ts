@@ -1,4 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { estimateJsonUnits } from '../../src/base/json-size.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { flushQueuedWebSocketFrames } from '../../src/store/net/rpc/frame-writer.ts';
+import { RawCluster } from '../support/raw-cluster.ts';
 import { ids, testCluster, until } from './in-home.ts';
 
 describe('a value of almost 1 MiB', () => {
@@ -24,4 +28,20 @@ describe('a value of almost 1 MiB', () => {
     });
     expect((await client.put('after', 'y')).revision).toBe(revision + 1);
   });
+});
+
+it.each([
+  ['kv.cas', { key: 'a', expect: '', value: '' }],
+  ['kv.txn', { success: [{ type: 'range' }, { type: 'delete', key: 'b' }] }],
+  ['view.read', { revision: 1, start: '' }],
+] as const)('large responses to %s wait for a client that is slow to read', async (method, params) => {
+  const { dir, file } = await findCluster({ home: (await testCluster({ nodes: 1 })).home });
+  using cluster = await RawCluster.open(dir, file.nodes);
+  await cluster.call('kv.put', { key: 'a', value: 'x'.repeat(1_000_000) });
+  await cluster.call('view.open', {});
+  const responses = Promise.all(Array.from({ length: 30 }, () => cluster.call(method, params)));
+  flushQueuedWebSocketFrames();
+  // Blocks this process, so that it reads nothing.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
+  for (const response of await responses) expect(estimateJsonUnits(response)).toBeGreaterThan(1_000_000);
 });

@@ -224,8 +224,9 @@ export class RevisionHistory {
     this.#loose.push(changes.length === 1 ? first : changes);
     this.#looseChanges += changes.length;
     this.#newest = first.revision;
-    for (const change of changes) this.#note(change);
+    for (const change of changes) this.#count(change);
     while (this.#units > this.#limits.units) this.#raiseFloor();
+    if (this.#floor < this.#newest) for (const change of changes) this.#note(change);
     this.#forgetCompacted();
     const { loose = LIMITS.looseChanges } = this.#limits;
     // Changes that are only held are soon dropped, so they are not packed.
@@ -269,16 +270,24 @@ export class RevisionHistory {
     }
   }
 
+  /** The version that a change of revision `at` replaced, if it is in the range and was visible at revision `seenAt`. */
+  replacedBy(at: number, which: number, seenAt: Revision, range: KeyRangeBounds): KeyValue | null {
+    const isFirst = (this.#earlierOf(at, which) ?? at) <= seenAt;
+    return isFirst && isInRange(this.#keyOf(at, which), range) ? this.changeOf(at, which).previous : null;
+  }
+
+  #earlierOf(at: number, which: number): number | null {
+    const isPacked = this.#looseAt(at) === undefined;
+    return isPacked ? this.#packed.earlierAt(this.#packedPlaceOf(at) + which) : earlierOf(this.changeOf(at, which));
+  }
+
   /** Follows the changes of one key back to `after`, and decodes only the last of them. */
   #firstChangeAfter(after: number, key: string, now: KeyValue | null, keysOnly: boolean): KeyChange | null {
     let at: number | null = now?.modRevision ?? this.deletionOf(key);
     if (at === null || at <= after) return null;
     for (;;) {
       const which = this.#whichOf(at, key);
-      const isPacked: boolean = this.#looseAt(at) === undefined;
-      const earlier: number | null = isPacked
-        ? this.#packed.earlierAt(this.#packedPlaceOf(at) + which)
-        : earlierOf(this.changeOf(at, which));
+      const earlier = this.#earlierOf(at, which);
       if (earlier === null || earlier <= after) return this.changeOf(at, which, keysOnly);
       at = earlier;
     }
@@ -323,10 +332,13 @@ export class RevisionHistory {
     return isPacked ? this.#packed.keyAt(this.#packedPlaceOf(at) + which) : getChangedKey(this.changeOf(at, which));
   }
 
-  #note(change: KeyChange): void {
+  #count(change: KeyChange): void {
     this.#units += countKeyChangeUtf16Units(change);
     this.#changes += 1;
     this.#heldUnits += UNITS_PER_HELD_CHANGE + (change.type === 'put' ? change.kv.key.length + storedValue(change.kv).length : 0);
+  }
+
+  #note(change: KeyChange): void {
     if (change.type === 'delete') {
       this.#deletions.set(change.key, change.revision);
       this.#deleted.add(change.key, change.revision);
@@ -404,7 +416,7 @@ export class RevisionHistory {
   }
 
   #forgetDeletion(key: string, revision: Revision): void {
-    if (this.#deletions.get(key) === revision) this.#deletions.delete(key);
+    if (this.#deletions.size > 0 && this.#deletions.get(key) === revision) this.#deletions.delete(key);
   }
 }
 

@@ -26,9 +26,8 @@ import {
   type RevisionHistoryLimits,
 } from './history.ts';
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
-import { sortKeys } from './key-order.ts';
 import { type Lease, LeaseTable } from './leases.ts';
-import { type StoredValue, storedValue } from './memory/value-bytes.ts';
+import { type StoredValue, storedValue, unitsOf, withValue } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past/past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
@@ -285,14 +284,8 @@ export class KvStateMachine {
         const changes = change === null ? NO_CHANGES : this.#commit([change]);
         return { reply: { type: 'delete', deleted: change !== null, revision: this.#revision }, changes };
       }
-      case 'cas': {
-        const current = this.#versions.get(command.key)?.value ?? null;
-        if (current !== command.expect) {
-          return { reply: { type: 'cas', swapped: false, current, revision: this.#revision }, changes: NO_CHANGES };
-        }
-        const changes = this.#commit([this.#put(command.key, command.value, origin)]);
-        return { reply: { type: 'cas', swapped: true, current: command.value, revision: this.#revision }, changes };
-      }
+      case 'cas':
+        return this.#swap(command, origin);
       case 'transaction':
         return this.#transact(command, origin);
       case 'grant-lease': {
@@ -305,6 +298,17 @@ export class KvStateMachine {
       case 'compact':
         return this.#compact(command.revision);
     }
+  }
+
+  #swap({ key, expect, value }: Extract<Write, { type: 'cas' }>, origin: KeyChangeOrigin): AppliedCommandResult {
+    const kv = this.#versions.get(key);
+    if (kv === null ? expect === null : unitsOf(storedValue(kv)) === expect?.length && kv.value === expect) {
+      const changes = this.#commit([this.#put(key, value, origin)]);
+      return { reply: { type: 'cas', swapped: true, current: value, revision: this.#revision }, changes };
+    }
+    const failed = { type: 'cas', swapped: false } as const;
+    const reply = kv === null ? { ...failed, current: null } : withValue(failed, 'current', storedValue(kv));
+    return { reply: Object.assign(reply, { revision: this.#revision }), changes: NO_CHANGES };
   }
 
   /** Creates the result of a refused command, which changes nothing. */
@@ -333,7 +337,7 @@ export class KvStateMachine {
     const lease = this.leases.get(id);
     // The lease's keys are sorted, because the lease can have them in another order on each replica, while the changes must have
     // the same order.
-    const keys = sortKeys(lease?.keys ?? []);
+    const keys = lease === undefined ? [] : this.#versions.inOrder(lease.keys);
     this.#leases.remove(id);
     const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
     const reply = { type: 'revoked' as const, revoked: lease !== undefined, deleted: changes.length, revision: this.#revision };

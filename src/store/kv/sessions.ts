@@ -1,6 +1,8 @@
 /** Client sessions (dissertation §6.3): the applied writes of each client and their replies, so that a retry is not applied again. */
+
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply, SessionRequestId } from './commands.ts';
+import { storedCurrent, storedValue, unitsOf } from './memory/value-bytes.ts';
 import { StateHashSum } from './state-hash.ts';
 import { hashClientSession, hashSessionReply } from './state-parts.ts';
 
@@ -219,13 +221,13 @@ function recordOf({ id, usedAt, forgotten, replies }: Session): ClientSessionRec
 
 /** Estimates the memory of a reply kept for retries, in UTF-16 units. Replies without values are small and count as 0. */
 export function estimateReplyUtf16Units(reply: KvCommandReply): number {
-  if (reply.type === 'cas') return reply.current?.length ?? 0;
+  if (reply.type === 'cas') return unitsOf(storedCurrent(reply) ?? '');
   if (reply.type !== 'transaction') return 0;
   let units = 0;
   for (const result of reply.results) {
     units += UNITS_PER_RESULT;
     if (result.type !== 'range') continue;
-    for (const { key, value } of result.kvs) units += UNITS_PER_ROW + key.length + value.length;
+    for (const kv of result.kvs) units += UNITS_PER_ROW + kv.key.length + unitsOf(storedValue(kv));
   }
   return units;
 }

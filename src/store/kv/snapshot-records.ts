@@ -18,10 +18,11 @@
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
-import { bytesToJson, isNonUtf8ByteText, isUtf8, textToBytes } from '../../base/byte-text.ts';
-import type { KvCommandReply } from './commands.ts';
+import { bytesToJson, isUtf8 } from '../../base/byte-text.ts';
+import { type KvCommandReply, replaceValue } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
+import { bytesOf, isBinary, type StoredValue, storedCurrent, storedValue } from './memory/value-bytes.ts';
 import type { ClientSessionRecord } from './sessions.ts';
 
 /** Metadata of a key in a snapshot. The object is reused, so it is valid only until the next key is read. */
@@ -149,14 +150,28 @@ const PLACEHOLDER = '\ud800';
 
 /** The bytes of `JSON.stringify(reply)`, in parts. */
 function replyJson(reply: KvCommandReply): readonly Buffer[] {
-  if (reply.type !== 'transaction' && reply.type !== 'cas') return [Buffer.from(JSON.stringify(reply))];
   const values: Buffer[] = [];
-  const text = JSON.stringify(reply, (_, field: unknown) => {
-    if (typeof field !== 'string' || !isNonUtf8ByteText(field)) return field;
-    values.push(bytesToJson(textToBytes(field)));
-    return PLACEHOLDER;
-  });
+  const text = JSON.stringify(
+    mapValues(reply, (value) => {
+      if (!isBinary(value)) return value.toString();
+      values.push(bytesToJson(bytesOf(value)));
+      return PLACEHOLDER;
+    }),
+  );
+  if (values.length === 0) return [Buffer.from(text)];
   return text.split(JSON.stringify(PLACEHOLDER)).flatMap((part, at) => [Buffer.from(part), ...values.slice(at, at + 1)]);
+}
+
+function mapValues(reply: KvCommandReply, map: (value: StoredValue) => string): KvCommandReply {
+  if (reply.type === 'cas') {
+    const current = storedCurrent(reply);
+    return { type: 'cas', swapped: reply.swapped, current: current === null ? null : map(current), revision: reply.revision };
+  }
+  if (reply.type !== 'transaction') return reply;
+  const results = reply.results.map((result) =>
+    result.type === 'range' ? { ...result, kvs: result.kvs.map((kv) => replaceValue(kv, map(storedValue(kv)))) } : result,
+  );
+  return { ...reply, results };
 }
 
 /**

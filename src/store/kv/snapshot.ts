@@ -75,7 +75,11 @@ class PinnedCut implements SnapshotChunkSource {
   }
 
   next(): Buffer | null {
-    while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) this.#takeSession();
+    while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) {
+      this.#takeSession();
+      // A large reply is encoded in one turn, and framed in the next.
+      if (this.#writer.size > LIMITS.turnBytes) return NOT_YET;
+    }
     while (this.#writer.size < this.#chunkBytes && this.#from !== null) {
       if (!this.#takeKey(this.#from)) return NOT_YET;
     }

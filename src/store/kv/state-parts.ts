@@ -1,5 +1,5 @@
 import type { KeyValue, KvCommandRefusalReason, KvCommandReply, TransactionOperationResult } from './commands.ts';
-import { bytesOf, isBinary, type StoredValue, storedValue } from './memory/value-bytes.ts';
+import { bytesOf, isBinary, type StoredValue, storedCurrent, storedValue } from './memory/value-bytes.ts';
 import { StateHasher, type StateHashSum } from './state-hash.ts';
 
 /** First input of the hash of each part of the store's state, so that parts of different kinds never have equal input. */
@@ -135,8 +135,8 @@ export function hashSessionReply(session: number, sequence: number, reply: KvCom
       break;
     case 'cas':
       hash.number(reply.swapped ? 1 : 0);
-      hash.number(reply.current === null ? 0 : 1);
-      addValue(reply.current ?? '');
+      hash.number(storedCurrent(reply) === null ? 0 : 1);
+      addValue(storedCurrent(reply) ?? '');
       hash.number(reply.revision);
       break;
     case 'session':

@@ -188,9 +188,9 @@ class TransactionEvaluation {
     this.#rowsLeft -= wanted;
     if (this.#rowsLeft < 0) return 'reads-too-large';
     const kvs = this.#read(spans, written, wanted, query);
-    for (const { key, value } of kvs) {
+    for (const kv of kvs) {
       // Every release must refuse the same transactions, so this measure cannot change.
-      this.#bytesLeft -= maxJsonStringBytes(key) + maxJsonStringBytes(value);
+      this.#bytesLeft -= maxJsonStringBytes(kv.key) + maxJsonStringBytes(storedValue(kv).toString());
       if (this.#bytesLeft < 0) return 'reads-too-large';
     }
     return { type: 'range', kvs, count, more: !query.countOnly && wanted < count };

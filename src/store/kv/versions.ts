@@ -10,7 +10,7 @@ import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { createKeyValue, type KeyValue, type RangeQuery } from './commands.ts';
-import { compareKeys, smallestKeyAfter } from './key-order.ts';
+import { compareKeys, smallestKeyAfter, sortKeys } from './key-order.ts';
 import type { OffHeapMemoryPage } from './memory/blocks.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
 import { PackedValueStore } from './memory/packed-values.ts';
@@ -167,6 +167,28 @@ export class VersionedKeyStore {
       rows.push(this.#values.get(list.slotAt(place), list.keyAt(place), keysOnly));
     }
     return rows;
+  }
+
+  /** Sorts keys of the store. Neighbours share long prefixes, which are slow to compare, so their order is read from the list. */
+  inOrder(keys: ReadonlySet<string>): string[] {
+    const list = this.#newest;
+    const sorted: string[] = [];
+    let place = list.seek([...keys].reduce<string | null>(lesser, null) ?? '');
+    for (let left = 2 * keys.size; left > 0 && place !== 0 && sorted.length < keys.size; left -= 1) {
+      if (keys.has(list.keyAt(place))) sorted.push(list.keyAt(place));
+      place = list.next(place);
+    }
+    return sorted.length === keys.size ? sorted : sortKeys(keys);
+  }
+
+  /** Counts the keys in a row that were created after `at`, from `rank` on and up to `limit`. */
+  countNewer(at: Revision, rank: number, limit: number, reverse: boolean): number {
+    const list = this.#newest;
+    let count = 0;
+    for (let place = list.placeOf(rank); count < limit && this.#values.createRevision(list.slotAt(place)) > at; count += 1) {
+      place = reverse ? list.previous(place) : list.next(place);
+    }
+    return count;
   }
 
   /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 stands for none. */

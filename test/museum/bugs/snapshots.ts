@@ -95,8 +95,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/kv/snapshot.ts',
-        find: '    while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) this.#takeSession();\n',
-        replace: '',
+        find: '#sessionsDone = false;',
+        replace: '#sessionsDone = true;',
       },
       {
         file: 'store/kv/snapshot.ts',

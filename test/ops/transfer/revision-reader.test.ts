@@ -11,9 +11,9 @@ import { changingStore } from '../../support/changing-store.ts';
 function storeWithViews(historyChanges: number, losesConnection = false) {
   const { cluster, machine, write } = changingStore(historyChanges, () => {});
   for (let i = 0; i < 2_500; i += 1) write(`k${i}`, 'old');
-  const handlers = createViewHandlers(asNodeId('n1'), { read: async () => {}, store: () => machine });
+  const handlers = createViewHandlers(asNodeId('n1'), { read: async () => {}, store: () => machine }, (_, answer) => answer());
   const listeners: (() => void)[] = [];
-  const connection = { whenClosed: (listener: () => void) => void listeners.push(listener) };
+  const connection = { isOpen: true, bufferedBytes: 0, whenClosed: (listener: () => void) => void listeners.push(listener) };
   const kv = cluster.kv.wrap((call) =>
     dispatch(
       {

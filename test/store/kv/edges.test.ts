@@ -5,6 +5,7 @@ import { bytesToJson, bytesToText } from '../../../src/base/byte-text.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { MAX_COPIED_BYTES, storedValue, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
+import { estimateReplyUtf16Units } from '../../../src/store/kv/sessions.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 
 const BINARY = '\udcff';
@@ -84,6 +85,21 @@ describe.each([
     expect(storedValue(machine.getAt('a', asRevision(1)) ?? { value: '' })).toBe(stored);
   });
 
+  it('is decoded once for all swaps that fail on it, and their replies survive a restart', () => {
+    const store = new AppliedStore();
+    const current = `€${unit.repeat(10_000)}`;
+    store.apply({ type: 'open-session' });
+    store.put(['a'], current);
+    const swap = (sequence: number) =>
+      store.apply({ type: 'cas', key: 'a', expect: '', value: '', request: { session: 1, sequence, acknowledged: 0 } });
+    using decode = vi.spyOn(ValueBytes.prototype, 'toString');
+    expect([1, 2, 3].map(swap).map(estimateReplyUtf16Units)).toEqual([10_001, 10_001, 10_001]);
+    expect(decode).toHaveBeenCalledTimes(1);
+    store.put(['a'], '');
+    store.restart();
+    expect(JSON.stringify(swap(2))).toBe(JSON.stringify({ type: 'cas', swapped: false, current, revision: 1 }));
+  });
+
   it('keeps its content and hash when it crosses the size from which it is shared', () => {
     const store = new AppliedStore();
     const values = [1, 0, 1, 2, -1, 1].map((more) => unit.repeat(MAX_COPIED_BYTES + more));
@@ -94,4 +110,29 @@ describe.each([
       store.restart();
     }
   });
+});
+
+it.each([0, 1, 20])('a lease deletes its keys in order, with %i other keys between them', (count) => {
+  const store = new AppliedStore();
+  store.apply({ type: 'grant-lease', ttlMs: 5_000, request: null });
+  store.put(['a', ...Array.from({ length: count }, (_, at) => `c${at}`)], '');
+  store.put(['\u{10000}', 'b', '\uffff'], '', 1);
+  store.apply({ type: 'revoke-lease', lease: 1, request: null });
+  expect(store.machine.history.changesOf(3)).toMatchObject([{ key: 'b' }, { key: '\uffff' }, { key: '\u{10000}' }]);
+});
+
+it.each([false, true])('a page at an old revision crosses thousands of newer keys (reverse: %s)', (reverse) => {
+  const store = new AppliedStore();
+  store.put(['a', 'k12/5', 'k3', 'z'], 'old');
+  const query = { ...ALL_KEYS, reverse };
+  const before = store.machine.range(query);
+  store.apply({ type: 'delete', key: 'k12/5', request: null });
+  for (let batch = 0; batch < 50; batch += 1)
+    store.put(
+      Array.from({ length: 100 }, (_, at) => `k${batch}/${at}`),
+      'new',
+    );
+  using get = vi.spyOn(store.machine.parts().versions, 'get');
+  expect(store.machine.rangeAt(query, before.revision)).toEqual(before);
+  expect(get.mock.calls.length).toBeLessThan(20);
 });

@@ -39,3 +39,21 @@ it('keeps one version of a key, and ends a page early among many newer keys', ()
   view[Symbol.dispose]();
   expect(machine.parts().versions.pastVersions).toBe(0);
 });
+
+it('loads an old revision in steps between writes, and fails if the history overtakes it', () => {
+  const { machine, write } = changingStore(1_000, () => {});
+  const writeAll = (count: number, value: string | null): void => {
+    for (let i = 0; i < count; i += 1) write(`k${i}`, value);
+  };
+  writeAll(900, 'old');
+  const { kvs, revision } = machine.range(ALL);
+  writeAll(900, 'new');
+  using view = machine.view(ALL, revision);
+  using late = machine.view(ALL, revision);
+  expect(view.isLoaded).toBe(false);
+  writeAll(600, null);
+  view.load();
+  writeAll(900, 'newer');
+  expect([view.isLoaded, view.page('').kvs]).toEqual([true, kvs]);
+  expect(() => late.load()).toThrow('compacted');
+});

@@ -107,6 +107,10 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     this.#where[2 * slot] = NO_ROW;
   }
 
+  createRevision(slot: number): number {
+    return this.#page(slot).view.getFloat64(this.#offset(slot) + CREATE_AT, true);
+  }
+
   modRevision(slot: number): number {
     return this.#page(slot).view.getFloat64(this.#offset(slot) + MOD_AT, true);
   }

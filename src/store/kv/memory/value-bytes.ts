@@ -15,6 +15,7 @@ export class ValueBytes {
   readonly isText: boolean;
   /** Upper bound of the UTF-16 units of the text. */
   readonly length: number;
+  #units: number | null = null;
 
   /** `bytes` must not change afterwards. */
   constructor(bytes: Buffer, isText: boolean = isUtf8(bytes), length: number = bytes.length) {
@@ -25,8 +26,15 @@ export class ValueBytes {
     this.length = length;
   }
 
+  /** The exact length of the text. */
+  get units(): number {
+    return this.#units ?? this.toString().length;
+  }
+
   toString(): string {
-    return this.isText ? this.bytes.toString() : bytesToText(this.bytes);
+    const text = this.isText ? this.bytes.toString() : bytesToText(this.bytes);
+    this.#units = text.length;
+    return text;
   }
 }
 
@@ -50,6 +58,10 @@ export function bytesOf(value: StoredValue): Buffer {
   return typeof value === 'string' ? textToBytes(value) : value.bytes;
 }
 
+export function unitsOf(value: StoredValue): number {
+  return typeof value === 'string' ? value.length : value.units;
+}
+
 const LAZY = Symbol('lazy value');
 
 interface Holder {
@@ -65,7 +77,7 @@ const GETTER: PropertyDescriptor = {
 };
 
 /** Adds a text field to a new object, without decoding the value. An object can have one such field. */
-export function withValue<const Fields extends object, Name extends 'value' | 'operand'>(
+export function withValue<const Fields extends object, Name extends 'value' | 'operand' | 'current'>(
   fields: Fields,
   name: Name,
   value: StoredValue,
@@ -82,4 +94,9 @@ export function storedValue(holder: Holder & { readonly value: string }): Stored
 
 export function storedOperand(holder: Holder & { readonly operand: string }): StoredValue {
   return holder[LAZY]?.value ?? holder.operand;
+}
+
+/** The value in a reply to `cas`; null if the key does not exist. */
+export function storedCurrent(holder: Holder & { readonly current: string | null }): StoredValue | null {
+  return holder[LAZY]?.value ?? holder.current;
 }

@@ -11,11 +11,15 @@ import type { VersionedKeyStore } from '../versions.ts';
 
 /** After this many keys in a row that did not exist at the revision, the scan searches for the end of the gap. */
 const MAX_MISSES = 64;
+/** Newer keys that the scan passes by their links, which is cheaper than that search. */
+const MAX_PASSED = 1_024;
 
 /** Sorted keys, of which the ranks [from, to) are not scanned yet. */
 interface Run {
   readonly keyAt: (rank: number) => string;
   readonly rank: (key: string) => number;
+  /** How many keys from `rank` on need no visit, up to `limit`. */
+  readonly skips?: (rank: number, limit: number) => number;
   from: number;
   to: number;
 }
@@ -41,7 +45,11 @@ export function readRangeAtRevision(
     to: rank(end),
   });
   const scan = new MergedScan(
-    runOf((rank) => list.keyAt(list.placeOf(rank)), listRank),
+    {
+      ...runOf((rank) => list.keyAt(list.placeOf(rank)), listRank),
+      // If a newer key existed before, it is also among the deleted ones.
+      skips: (rank, limit) => versions.countNewer(at, rank, limit, query.reverse),
+    },
     deleted.map((keys) =>
       runOf(
         (rank) => keys[rank] ?? '',
@@ -60,7 +68,7 @@ export function readRangeAtRevision(
     const kv = isNewer ? null : history.at(key, versions.get(key, query.keysOnly), at, query.keysOnly);
     if (kv !== null) rows.push(kv);
     misses = kv === null ? misses + 1 : 0;
-    if (misses > 0 && misses % MAX_MISSES === 0) scan.skipGap(pastRank);
+    if (isNewer || (misses > 0 && misses % MAX_MISSES === 0)) scan.skipGap(pastRank);
   }
   return toRangeResult(rows, count, query, limits, at);
 }
@@ -118,6 +126,9 @@ class MergedScan {
   }
 
   #enter(run: Run): void {
+    const skipped = run.skips?.(this.#isReverse ? run.to - 1 : run.from, Math.min(MAX_PASSED, run.to - run.from)) ?? 0;
+    if (this.#isReverse) run.to -= skipped;
+    else run.from += skipped;
     if (run.from >= run.to) return;
     const key = run.keyAt(this.#isReverse ? run.to - 1 : run.from);
     const place = bisect(0, this.#heads.length, (at) => this.#precedes(at, key));

@@ -2,7 +2,6 @@
  * Converts values between the store, where a string represents any bytes (base/byte-text.ts), and JSON-RPC, where bytes
  * that are not UTF-8 are base64.
  */
-import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { KeyValue } from '../../kv/commands.ts';
 import { replaceValue } from '../../kv/commands.ts';
 import { bytesOf, isBinary, type StoredValue, storedValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
@@ -29,8 +28,8 @@ export function encodeResponseKeyValue(kv: KeyValue): EncodedResponseKeyValue {
 }
 
 /** Encodes a key's current value for the response to `kv.cas`: as text, or as base64 if it is not UTF-8. */
-export function encodeCasCurrentValue(current: string): { readonly current: string; readonly base64?: string } {
-  return isNonUtf8ByteText(current) ? { current: '', base64: toBase64(current) } : { current };
+export function encodeCasCurrentValue(current: StoredValue): { readonly current: string; readonly base64?: string } {
+  return isBinary(current) ? { current: '', base64: toBase64(current) } : { current: current.toString() };
 }
 
 function toBase64(value: StoredValue): string {

@@ -6,6 +6,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KvCommandReply } from '../../kv/commands.ts';
 import type { KeyVersion } from '../../kv/history.ts';
+import { storedCurrent } from '../../kv/memory/value-bytes.ts';
 import { rangeQueryOf } from '../../kv/range.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
@@ -19,7 +20,7 @@ import type { LeaderForwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } from './replicated-calls.ts';
+import { expectStoreReplyType, extractSessionRequestId, pacedIfLarge, ReplicatedCallRunner } from './replicated-calls.ts';
 import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
 import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
@@ -54,11 +55,11 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
   const { pace = (_, answer) => answer() } = options;
   const methods: Methods = {
     ...readMethods(options.service, router, pace),
-    ...writeMethods(options.service, calls),
+    ...writeMethods(options.service, calls, pace),
     ...createTransactionRpcHandlers(options.service, calls, pace),
     ...createLeaseRpcHandlers(options.service, calls, pace),
     ...watchMethods(options.service),
-    ...createViewHandlers(options.self, options.service),
+    ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),
@@ -134,7 +135,7 @@ function encodeVersion(version: KeyVersion): KeyVersion {
 
 type KvWriteMethodName = 'kv.put' | 'kv.delete' | 'kv.cas' | 'session.open';
 
-function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner): Pick<Methods, KvWriteMethodName> {
+function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner, pace: PaceRead): Pick<Methods, KvWriteMethodName> {
   return {
     'kv.put': (params) => {
       const command = createReplicatedPutCommand(params);
@@ -148,21 +149,24 @@ function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner): Pick
         const { deleted, revision } = expectStoreReplyType(reply, 'delete');
         return { deleted, revision };
       }),
-    'kv.cas': (params) => {
+    'kv.cas': (params, connection) => {
       const { key, expect, value } = params;
       return calls.write(
         'kv.cas',
         params,
         { type: 'cas', key, expect, value, request: extractSessionRequestId(params) },
-        (reply) => {
-          const { swapped, current, revision } = expectStoreReplyType(reply, 'cas');
-          return { swapped, ...(current === null ? { current } : encodeCasCurrentValue(current)), revision };
-        },
+        pacedIfLarge(pace, connection, encodeSwap),
       );
     },
     'session.open': (params, { callerName }) =>
       calls.write('session.open', params, { type: 'open-session' }, (reply) => nameSession(service, reply, callerName)),
   };
+}
+
+function encodeSwap(reply: KvCommandReply): RpcMethodResult<'kv.cas'> {
+  const swap = expectStoreReplyType(reply, 'cas');
+  const current = storedCurrent(swap);
+  return { swapped: swap.swapped, ...(current === null ? { current } : encodeCasCurrentValue(current)), revision: swap.revision };
 }
 
 function nameSession(service: NodeKvService, reply: KvCommandReply, name: string | null): RpcMethodResult<'session.open'> {
@@ -211,7 +215,7 @@ function nodeMethods({ clusterId, self, service }: PublicRpcHandlerDependencies,
       return { subscribed: topics };
     },
     'cluster.members': () => ({ self, clusterId, members: [...service.members()] }),
-    'rpc.discover': () => getOpenRpcDocument(),
+    'rpc.discover': (_, connection) => pace(connection, getOpenRpcDocument),
   };
 }
 

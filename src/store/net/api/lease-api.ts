@@ -53,11 +53,12 @@ export function createLeaseRpcHandlers(
         if (status === null) throw new RpcError('LEASE_NOT_FOUND');
         return params.keys === true ? pace(connection, () => ({ ...rowOf(status), keys: keysOf(status) })) : rowOf(status);
       }),
-    'lease.list': (params) =>
+    'lease.list': (params, connection) =>
       calls.read('lease.list', params, async (deadlineMs) => {
         const { after = 0, limit = LIMITS.leasesPerCall } = params;
         const { count, leases, more } = await service.leases(after, limit, deadlineMs);
-        return { leases: leases.map(rowOf), more, count };
+        const page = { leases: leases.map(rowOf), more, count };
+        return pace(connection, () => page);
       }),
   };
 }

@@ -1,5 +1,6 @@
 /** Runs calls that only the leader can complete. The leader proposes the command, and the store's reply becomes the response. */
 import { RpcError } from '../../../base/errors.ts';
+import { MAX_JSON_BYTES_PER_UNIT } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import {
   type KvCommand,
@@ -8,10 +9,12 @@ import {
   needsTransactionFeature,
   type SessionRequestId,
 } from '../../kv/commands.ts';
+import { estimateReplyUtf16Units } from '../../kv/sessions.ts';
 import { explainMemberBlockingFeatures } from '../../raft/members/features.ts';
 import type { LogEntryId } from '../../raft/stored-state.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { LeaderCallRouter } from './leader-call.ts';
+import type { PaceRead } from './read-pacer.ts';
 import type { NodeKvService } from './service.ts';
 
 type ForwardedMethodName = {
@@ -37,7 +40,7 @@ export class ReplicatedCallRunner {
     method: M,
     params: RpcMethodParams<M>,
     command: KvCommand,
-    answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M>,
+    answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>,
   ): Promise<RpcMethodResult<M>> {
     const answered = this.#router.run(method, params, 'write', async (deadlineMs) => {
       const { reply, at } = await this.#service.propose(command, deadlineMs);
@@ -76,6 +79,18 @@ export class ReplicatedCallRunner {
   }
 }
 
+/** A reply of this size for each call in flight fits into a connection's send buffer, however much JSON escapes. */
+const MAX_UNPACED_UNITS = LIMITS.sendBufferBytes / LIMITS.inflightPerConnection / MAX_JSON_BYTES_PER_UNIT;
+
+/** Paces the response to a write that returns large values, like that to a read. */
+export function pacedIfLarge<Result>(
+  pace: PaceRead,
+  connection: Parameters<PaceRead>[0],
+  encode: (reply: KvCommandReply) => Result,
+): (reply: KvCommandReply) => Result | Promise<Result> {
+  return (reply) => (estimateReplyUtf16Units(reply) > MAX_UNPACED_UNITS ? pace(connection, () => encode(reply)) : encode(reply));
+}
+
 /**
  * Returns the store's reply to a replicated command, which must be of this type. A refusal or an expired session is thrown as an
  * RpcError.
@@ -108,7 +123,9 @@ function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError 
         detail: `a revision may change ${LIMITS.changesPerRevision} keys, and a lease may have as many`,
       });
     case 'reads-too-large':
-      return new RpcError('TOO_LARGE', { detail: 'what the transaction reads does not fit into one answer: set a `limit`' });
+      return new RpcError('TOO_LARGE', {
+        detail: 'what the transaction reads does not fit into one answer: set a `limit`, or read a large value with `get`',
+      });
     case 'compacted':
       return new RpcError('COMPACTED', { detail: 'the history before this revision is compacted already' });
     case 'future-revision':

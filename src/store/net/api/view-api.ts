@@ -8,9 +8,10 @@ import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { VIEW_METHOD_SPECS } from '../../wire/view-methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { encodeResponseKeyValue } from './byte-values.ts';
+import type { PaceRead } from './read-pacer.ts';
 import type { NodeKvService } from './service.ts';
 
-type Connection = Pick<RpcSocket, 'whenClosed'>;
+type Connection = Pick<RpcSocket, 'whenClosed' | 'bufferedBytes' | 'isOpen'>;
 type Handlers = {
   readonly [M in keyof typeof VIEW_METHOD_SPECS]: (
     params: RpcMethodParams<M>,
@@ -18,11 +19,20 @@ type Handlers = {
   ) => Promise<RpcMethodResult<M>>;
 };
 
-export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'read' | 'store'>): Handlers {
+export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'read' | 'store'>, pace: PaceRead): Handlers {
   const views = new Map<Connection, RevisionView>();
   const close = (connection: Connection): void => {
     views.get(connection)?.[Symbol.dispose]();
     views.delete(connection);
+  };
+  const load = async (connection: Connection, view: RevisionView): Promise<void> => {
+    views.set(connection, view);
+    try {
+      while (!view.isLoaded && views.get(connection) === view) await pace(connection, () => view.load());
+    } catch (error) {
+      if (views.get(connection) === view) close(connection);
+      throw error;
+    }
   };
   const known = new WeakSet<Connection>();
   const closed = new WeakSet<Connection>();
@@ -46,16 +56,17 @@ export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'r
       const at = revision ?? store.revision;
       const query = { start: '', end: null, prefix, limit: 0, reverse: false, keysOnly: true, countOnly: true };
       const { count } = store.rangeAt(query, at);
-      if (!closed.has(connection)) views.set(connection, store.view(resolveKeyRange(query), at));
+      if (!closed.has(connection)) await load(connection, store.view(resolveKeyRange(query), at));
       return { node, revision: at, count };
     },
-    'view.read': async ({ revision, start }, connection) => {
-      const view = views.get(connection);
-      if (view?.revision !== revision)
-        throw new RpcError('COMPACTED', { detail: `this connection has no view of revision ${revision}` });
-      const { kvs, next } = view.page(start);
-      return { kvs: kvs.map(encodeResponseKeyValue), next };
-    },
+    'view.read': async ({ revision, start }, connection) =>
+      pace(connection, () => {
+        const view = views.get(connection);
+        if (view?.revision !== revision || !view.isLoaded)
+          throw new RpcError('COMPACTED', { detail: `this connection has no view of revision ${revision}` });
+        const { kvs, next } = view.page(start);
+        return { kvs: kvs.map(encodeResponseKeyValue), next };
+      }),
     'view.close': async (_, connection) => {
       close(connection);
       return {};

@@ -1,6 +1,7 @@
 /** Writes and reads snapshot files frame by frame, so that the node can serve calls meanwhile. */
 import { createHash } from 'node:crypto';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import type { KvStateMachine } from '../../kv/machine.ts';
 import type { ClientSessionLimits } from '../../kv/sessions.ts';
 import { type SnapshotChunkSource, SnapshotRestorer } from '../../kv/snapshot.ts';
@@ -101,8 +102,15 @@ export class SnapshotFileWriter {
   }
 
   #write({ bytes, chain }: EncodedSnapshotFrame, done: ErrorFirstCallback): void {
-    this.#hash.update(bytes);
     this.#chain = chain;
+    this.#append(bytes.subarray(0, LIMITS.turnBytes), (error) => {
+      if (error !== null || bytes.length <= LIMITS.turnBytes) done(error);
+      else this.#write({ bytes: bytes.subarray(LIMITS.turnBytes), chain }, done);
+    });
+  }
+
+  #append(bytes: Buffer, done: ErrorFirstCallback): void {
+    this.#hash.update(bytes);
     const at = this.#end;
     this.#end += bytes.length;
     this.#file.write(bytes, at, (error) => {
