@@ -123,7 +123,9 @@ export const SIM_DISK_FAULTS = {
       if (!cluster.canSpareDisks([node.id]) || !cluster.committedMembers.includes(node.id)) return;
       // A simulated node that started late has no vote until it is filled. Without a majority of votes the cluster must halt.
       const { voters } = cluster;
-      const repairing = voters.filter((other) => other !== node && other.replica?.coreStatus().repairing === true).length;
+      const repairing = voters.filter(
+        (other) => other !== node && (other.replica?.coreStatus().repairing ?? !other.hasEntries),
+      ).length;
       if (repairing > 0 && 2 * (repairing + 1) >= voters.length) return;
       // A simulated node whose first start was interrupted has only one copy of the vote, which must not be damaged.
       if (file === 'vote' && node.disk.paths(/\/meta-a$/).length === 0) return;
