@@ -35,11 +35,12 @@ it.each([
   ['kv.txn', { success: [{ type: 'range' }, { type: 'delete', key: 'b' }] }],
   ['view.read', { revision: 1, start: '' }],
 ] as const)('large responses to %s wait for a client that is slow to read', async (method, params) => {
-  const { dir, file } = await findCluster({ home: (await testCluster({ nodes: 1 })).home });
+  const { dir, file } = await findCluster({ home: (await testCluster({ nodes: 2, electionMs: 3_000 })).home });
   using cluster = await RawCluster.open(dir, file.nodes);
   await cluster.call('kv.put', { key: 'a', value: 'x'.repeat(1_000_000) });
-  await cluster.call('view.open', {});
-  const responses = Promise.all(Array.from({ length: 30 }, () => cluster.call(method, params)));
+  const follower = 1 - cluster.leader;
+  await cluster.call('view.open', {}, follower);
+  const responses = Promise.all(Array.from({ length: 30 }, () => cluster.call(method, params, follower)));
   flushQueuedWebSocketFrames();
   // Blocks this process, so that it reads nothing.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);

@@ -20,7 +20,7 @@ import type { LeaderForwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, pacedIfLarge, ReplicatedCallRunner } from './replicated-calls.ts';
+import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } from './replicated-calls.ts';
 import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
 import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
@@ -51,11 +51,11 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
     options.forwarder === null
       ? { run: (_method, params, _effect, local) => local(params.deadlineMs ?? LIMITS.requestDeadlineMs) }
       : new LeaderCallRouter(options.self, options.service, options.forwarder);
-  const calls = new ReplicatedCallRunner(options.service, router);
   const { pace = (_, answer) => answer() } = options;
+  const calls = new ReplicatedCallRunner(options.service, router, pace);
   const methods: Methods = {
     ...readMethods(options.service, router, pace),
-    ...writeMethods(options.service, calls, pace),
+    ...writeMethods(options.service, calls),
     ...createTransactionRpcHandlers(options.service, calls, pace),
     ...createLeaseRpcHandlers(options.service, calls, pace),
     ...watchMethods(options.service),
@@ -135,7 +135,7 @@ function encodeVersion(version: KeyVersion): KeyVersion {
 
 type KvWriteMethodName = 'kv.put' | 'kv.delete' | 'kv.cas' | 'session.open';
 
-function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner, pace: PaceRead): Pick<Methods, KvWriteMethodName> {
+function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner): Pick<Methods, KvWriteMethodName> {
   return {
     'kv.put': (params) => {
       const command = createReplicatedPutCommand(params);
@@ -151,11 +151,12 @@ function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner, pace:
       }),
     'kv.cas': (params, connection) => {
       const { key, expect, value } = params;
-      return calls.write(
+      return calls.writePaced(
         'kv.cas',
         params,
         { type: 'cas', key, expect, value, request: extractSessionRequestId(params) },
-        pacedIfLarge(pace, connection, encodeSwap),
+        connection,
+        encodeSwap,
       );
     },
     'session.open': (params, { callerName }) =>

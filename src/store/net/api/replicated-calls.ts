@@ -1,6 +1,6 @@
 /** Runs calls that only the leader can complete. The leader proposes the command, and the store's reply becomes the response. */
 import { RpcError } from '../../../base/errors.ts';
-import { MAX_JSON_BYTES_PER_UNIT } from '../../../base/json-size.ts';
+import { estimateJsonUnits, MAX_JSON_BYTES_PER_UNIT } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import {
   type KvCommand,
@@ -22,12 +22,19 @@ type ForwardedMethodName = {
 }[RpcMethodName];
 
 const SEQUENCE_REUSED = 'sequence-reused';
+/** A reply of this size for each call in flight fits into a connection's send buffer, however much JSON escapes. */
+const MAX_UNPACED_UNITS = LIMITS.sendBufferBytes / LIMITS.inflightPerConnection / MAX_JSON_BYTES_PER_UNIT;
+/** The leader's responses that a follower holds for slow clients. Unlike its own replies, they share no memory with the store. */
+const MAX_HELD_UNITS = 32 * LIMITS.valueBytes;
 
 export class ReplicatedCallRunner {
   readonly #service: Pick<NodeKvService, 'propose' | 'leader'>;
   readonly #router: Pick<LeaderCallRouter, 'run'>;
+  readonly #pace: PaceRead;
+  #heldUnits = 0;
 
-  constructor(service: Pick<NodeKvService, 'propose' | 'leader'>, router: Pick<LeaderCallRouter, 'run'>) {
+  constructor(service: Pick<NodeKvService, 'propose' | 'leader'>, router: Pick<LeaderCallRouter, 'run'>, pace: PaceRead) {
+    this.#pace = pace;
     this.#service = service;
     this.#router = router;
   }
@@ -49,6 +56,29 @@ export class ReplicatedCallRunner {
     return (needsTransactionFeature(command) ? this.#blameOlderLeader(method, answered) : answered) as Promise<
       RpcMethodResult<M>
     >;
+  }
+
+  /** Like `write`, for a write that may return large values. Its response is paced like that to a read. */
+  async writePaced<M extends ForwardedMethodName>(
+    method: M,
+    params: RpcMethodParams<M>,
+    command: KvCommand,
+    connection: Parameters<PaceRead>[0],
+    encode: (reply: KvCommandReply) => RpcMethodResult<M>,
+  ): Promise<RpcMethodResult<M>> {
+    let isLocal = false;
+    const result = await this.write(method, params, command, (reply) => {
+      isLocal = true;
+      return estimateReplyUtf16Units(reply) > MAX_UNPACED_UNITS ? this.#pace(connection, () => encode(reply)) : encode(reply);
+    });
+    const units = isLocal ? 0 : estimateJsonUnits(result);
+    if (units <= MAX_UNPACED_UNITS || this.#heldUnits > MAX_HELD_UNITS) return result;
+    this.#heldUnits += units;
+    try {
+      return await this.#pace(connection, () => result);
+    } finally {
+      this.#heldUnits -= units;
+    }
   }
 
   /**
@@ -77,18 +107,6 @@ export class ReplicatedCallRunner {
       throw new RpcError('UPGRADE_NEEDED', { detail: explainMemberBlockingFeatures({ id: leader, isOlder: true }) });
     }
   }
-}
-
-/** A reply of this size for each call in flight fits into a connection's send buffer, however much JSON escapes. */
-const MAX_UNPACED_UNITS = LIMITS.sendBufferBytes / LIMITS.inflightPerConnection / MAX_JSON_BYTES_PER_UNIT;
-
-/** Paces the response to a write that returns large values, like that to a read. */
-export function pacedIfLarge<Result>(
-  pace: PaceRead,
-  connection: Parameters<PaceRead>[0],
-  encode: (reply: KvCommandReply) => Result,
-): (reply: KvCommandReply) => Result | Promise<Result> {
-  return (reply) => (estimateReplyUtf16Units(reply) > MAX_UNPACED_UNITS ? pace(connection, () => encode(reply)) : encode(reply));
 }
 
 /**

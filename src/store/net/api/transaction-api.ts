@@ -16,7 +16,7 @@ import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, pacedIfLarge, type ReplicatedCallRunner } from './replicated-calls.ts';
+import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCallRunner } from './replicated-calls.ts';
 import type { NodeKvService } from './service.ts';
 
 type PutCommand = Extract<KvCommand, { readonly type: 'put' }>;
@@ -30,8 +30,7 @@ export function createTransactionRpcHandlers(
   return {
     'kv.txn': (params: TransactionParams, connection: RpcSocket): Promise<RpcMethodResult<'kv.txn'>> => {
       const command = createReplicatedTransactionCommand(params);
-      if (!isReadOnlyTransaction(command))
-        return calls.write('kv.txn', params, command, pacedIfLarge(pace, connection, encodeTransactionReply));
+      if (!isReadOnlyTransaction(command)) return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
         return pace(connection, () => encodeTransactionReply(service.store().readTransaction(command)));
