@@ -4,7 +4,7 @@ import { Command, CommanderError, Help, Option } from 'commander';
 import { readProgramVersion } from '../base/text/program-version.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';
-import { type Flags, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
+import { type Flags, type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
 import { argvName, assertNotElsewhere, findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import type { CliIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
@@ -83,13 +83,27 @@ function addCommand(parent: Command, spec: CommandSpec): Command {
     .aliases([spec.name, ...spec.aliases].filter((alias) => alias !== name))
     .helpGroup(spec.group)
     .allowExcessArguments(spec.params.some(({ isPhrase }) => isPhrase === true))
-    .addHelpText('after', () => examplesText(spec.examples.map((line) => argvForm(line.replace(spec.name, argvName(spec))))));
-  for (const param of spec.params) {
-    const word = param.rest === true ? `${param.name}...` : param.name;
-    const isEnforced = param.required && param.replacedBy === undefined;
-    command.argument(isEnforced ? `<${word}>` : `[${word}]`, param.summary + describeStandardInput(param));
-  }
+    .addHelpText('after', () => examplesText(argvExamples(spec)));
+  for (const { term, summary } of spec.params.map(paramHelp)) command.argument(term, summary);
   return command;
+}
+
+interface HelpRow {
+  readonly term: string;
+  readonly summary: string;
+}
+
+export function paramHelp(param: CommandParamSpec): HelpRow {
+  const word = param.rest === true ? `${param.name}...` : param.name;
+  const isEnforced = param.required && param.replacedBy === undefined;
+  return { term: isEnforced ? `<${word}>` : `[${word}]`, summary: param.summary + describeStandardInput(param) };
+}
+
+export function flagHelp({ name, short, kind, placeholder, choices, summary }: NamedFlag): HelpRow {
+  return {
+    term: `${short === undefined ? '' : `-${short}, `}--${name}${kind === null ? '' : ` <${placeholder ?? kind}>`}`,
+    summary: choices === undefined ? summary : `${choices.join(', ')}: ${summary}`,
+  };
 }
 
 function describeStandardInput({ kind, name }: CommandParamSpec): string {
@@ -100,10 +114,11 @@ function describeStandardInput({ kind, name }: CommandParamSpec): string {
 /** Adds a command's own flags and the global ones. Their occurrences are collected in `given`, as text. */
 function addFlags(command: Command, own: Flags, given: GivenFlag[]): void {
   const flags = [...listFlags(own), ...GLOBALS.filter(({ key }) => !(key in own))];
-  for (const { key, name, short, kind, placeholder, choices, summary, isPromptOnly } of flags) {
+  for (const flag of flags) {
+    const { key, name, isPromptOnly } = flag;
     if (isPromptOnly === true) continue;
-    const usage = `${short === undefined ? '' : `-${short}, `}--${name}${kind === null ? '' : ` <${placeholder ?? kind}>`}`;
-    const option = new Option(usage, choices === undefined ? summary : `${choices.join(', ')}: ${summary}`);
+    const { term, summary } = flagHelp(flag);
+    const option = new Option(term, summary);
     command.addOption(option.hideHelp(command.parent !== null && !(key in own)));
     command.on(`option:${name}`, (text = '') => given.push({ key, text }));
   }
@@ -122,9 +137,9 @@ function usageError(error: CommanderError, argv: readonly string[]): UsageError 
   return new UsageError(message, { next: `see ${help}${dashes}` });
 }
 
-/** Puts a JSON argument at the end of an example in single quotes, as a shell needs it. */
-function argvForm(example: string): string {
-  return example.replace(/(^| )(\{.*\})$/, "$1'$2'");
+/** A command's examples as a Unix shell needs them: a JSON argument at the end gets single quotes. */
+export function argvExamples(spec: CommandSpec): readonly string[] {
+  return spec.examples.map((line) => line.replace(spec.name, argvName(spec)).replace(/(^| )(\{.*\})$/, "$1'$2'"));
 }
 
 function examplesText(examples: readonly string[]): string {

@@ -4,80 +4,112 @@ import { LIMITS } from '../../base/limits.ts';
 import type { MembershipConfiguration } from '../raft/stored-state.ts';
 import { LOG_LEVELS } from './quiet-log.ts';
 
-/**
- * The node's configuration file, which `raftkv-tui node --config FILE` reads. All paths in it are absolute or relative to that
- * file.
- */
+const ClusterId = z.string().regex(/^[0-9a-f]{32}$/);
+const SAME = 'Must be the same on all members.';
+
+/** node.json. `npm run docs` writes the descriptions to docs/node-json.md. */
 export const NodeConfig = z.strictObject({
-  id: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/),
-  /** Random id of the cluster, the same on all members. A node refuses connections from nodes with another cluster id. */
-  clusterId: z.string().regex(/^[0-9a-f]{32}$/),
-  /**
-   * The cluster id in the files of `dataDir`, if it differs from `clusterId` because the data was copied from another
-   * cluster. Must be the same on all members.
-   */
-  dataClusterId: z
+  id: z
     .string()
-    .regex(/^[0-9a-f]{32}$/)
-    .optional(),
-  clusterName: z.string().min(1).max(64),
-  listen: z.strictObject({ host: z.string(), port: z.int().min(1).max(65_535) }),
-  /** Files for TLS. Required unless the node listens on a loopback address. */
-  tls: z.strictObject({ certFile: z.string(), keyFile: z.string(), caFile: z.string() }).optional(),
-  /** Names and URLs of all cluster members, including this node. */
+    .regex(/^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/)
+    .describe('The name of this node. It must be among `members`.'),
+  clusterId: ClusterId.describe(`The random id of the cluster. A node refuses peers with another id. ${SAME}`),
+  dataClusterId: ClusterId.optional().describe(
+    `The cluster id in the files of \`dataDir\`, if they were copied from another cluster. ${SAME}`,
+  ),
+  clusterName: z.string().min(1).max(64).describe('The name that the console and `status` show.'),
+  listen: z
+    .strictObject({
+      host: z.string().describe('The address to bind, such as `127.0.0.1` or `0.0.0.0`.'),
+      port: z.int().min(1).max(65_535).describe('The port for peers, clients and health checks.'),
+    })
+    .describe('Where the node listens.'),
+  tls: z
+    .strictObject({
+      certFile: z.string().describe("The node's certificate (PEM)."),
+      keyFile: z.string().describe('Its private key (PEM).'),
+      caFile: z.string().describe('The authority that signs the certificates of all members (PEM).'),
+    })
+    .optional()
+    .describe('Required unless the node listens on `127.0.0.1`, `::1` or `localhost`.'),
   members: z
-    .array(z.strictObject({ id: z.string(), url: z.url({ protocol: /^wss?$/ }) }))
+    .array(
+      z.strictObject({
+        id: z.string().describe('The name of a member.'),
+        url: z
+          .url({ protocol: /^wss?$/ })
+          .describe('Where peers and clients reach it: `wss://HOST:PORT`, or `ws://` without TLS.'),
+      }),
+    )
     .min(1)
-    .max(LIMITS.maxNodes),
-  /**
-   * Whether the node was added to a running cluster. If so, it starts as a learner, and `members` lists the members at that time.
-   */
-  joins: z.boolean().optional(),
-  /**
-   * Further host names under which clients reach this node, such as that of a load balancer; without ports. Requests whose Host
-   * header has an unknown name are refused.
-   */
-  hostNames: z.array(z.string().min(1).max(253)).max(32).optional(),
-  /** Lowest level that the node logs; lines below it are omitted. Default: info. */
-  logLevel: z.enum(LOG_LEVELS).optional(),
-  /** Whether the node serves its metrics (`/metrics`) without an access token. */
-  openMetrics: z.boolean().optional(),
-  dataDir: z.string(),
-  /**
-   * Files with the bearer tokens of each role. Their owner alone should have access (mode 0600); if all users can read one, the
-   * node does not start.
-   */
-  tokens: z.strictObject({ client: z.string(), admin: z.string(), peer: z.string() }),
-  /** Whether admin requests may inject faults into this node. Only local clusters enable it. Default: off. */
+    .max(LIMITS.maxNodes)
+    .describe('The members with which the node first starts, including itself. Change them with `member`.'),
+  joins: z
+    .boolean()
+    .optional()
+    .describe('Whether the node was added to a running cluster. It then starts as a learner. Default: false.'),
+  hostNames: z
+    .array(z.string().min(1).max(253))
+    .max(32)
+    .optional()
+    .describe(
+      'Other host names of this node, without ports, such as that of a load balancer. The node refuses unknown names in the Host header.',
+    ),
+  logLevel: z.enum(LOG_LEVELS).optional().describe('The lowest level that the node logs. Default: `"info"`.'),
+  openMetrics: z.boolean().optional().describe('Whether `/metrics` works without a token. Default: false.'),
+  dataDir: z.string().describe('The folder of the log and the snapshots.'),
+  tokens: z
+    .strictObject({
+      client: z.string().describe('Tokens that may read and write keys.'),
+      admin: z.string().describe('Tokens that may also administer the cluster.'),
+      peer: z.string().describe('Tokens of the members.'),
+    })
+    .describe('A file for each role, with mode 0600. The node does not start if all users can read one.'),
   faults: z
     .strictObject({
-      enabled: z.boolean(),
-      planFile: z.string().nullable(),
-      /**
-       * File in which the node records each of its disk operations, so that a power loss can be simulated; outside of `dataDir`.
-       */
-      operationLog: z.string().optional(),
+      enabled: z.boolean().describe('Whether an admin may inject faults into this node.'),
+      planFile: z.string().nullable().describe('The file with the active faults, which the node reads when it starts.'),
+      operationLog: z
+        .string()
+        .optional()
+        .describe('A file outside `dataDir` in which the node records its disk operations, for `fault power-loss`.'),
     })
-    .optional(),
-  /** Number of log entries after which the node takes a snapshot. The default is in base/limits.ts. */
-  snapshotEntries: z.int().min(1).optional(),
-  /**
-   * Number of key changes that the node keeps in its history, for reads of older revisions and for watches. The default is in
-   * base/limits.ts.
-   */
-  historyChanges: z.int().min(0).max(LIMITS.maxHistoryChanges).optional(),
-  /**
-   * Maximum memory of all stored keys and values in bytes; beyond, writes are refused. Must be the same on all members. Default:
-   * no quota.
-   */
-  quotaBytes: z.int().min(1).optional(),
-  heartbeatMs: z.int().min(LIMITS.minHeartbeatMs).max(LIMITS.maxHeartbeatMs).optional(),
-  electionMs: z.int().min(LIMITS.minElectionMs).max(LIMITS.maxElectionMs).optional(),
-  /**
-   * Whether a leader may serve reads by lease, without asking a majority. Voters then withhold their votes while the lease may
-   * last. Must be the same on all members.
-   */
-  leaseReads: z.boolean().optional(),
+    .optional()
+    .describe('Fault injection. Only local clusters enable it. Default: off.'),
+  snapshotEntries: z
+    .int()
+    .min(1)
+    .optional()
+    .describe(`Log entries between two snapshots. Default: ${LIMITS.snapshotEntries}, or more for a large store.`),
+  historyChanges: z
+    .int()
+    .min(0)
+    .max(LIMITS.maxHistoryChanges)
+    .optional()
+    .describe(`Key changes that the node keeps for reads of old revisions and for watches. Default: ${LIMITS.historyChanges}.`),
+  quotaBytes: z
+    .int()
+    .min(1)
+    .optional()
+    .describe(`The size of all keys and values beyond which writes are refused. ${SAME} Default: no quota.`),
+  heartbeatMs: z
+    .int()
+    .min(LIMITS.minHeartbeatMs)
+    .max(LIMITS.maxHeartbeatMs)
+    .optional()
+    .describe(`The interval between a leader's heartbeats. Default: ${LIMITS.heartbeatMs}.`),
+  electionMs: z
+    .int()
+    .min(LIMITS.minElectionMs)
+    .max(LIMITS.maxElectionMs)
+    .optional()
+    .describe(`The shortest election timeout; each one is random, up to twice this. Default: ${LIMITS.electionMs}.`),
+  leaseReads: z
+    .boolean()
+    .optional()
+    .describe(
+      `Whether a leader may serve reads by lease. Voters then withhold their votes while a lease may last. ${SAME} Default: false.`,
+    ),
 });
 export type NodeConfig = z.infer<typeof NodeConfig>;
 

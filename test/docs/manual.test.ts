@@ -2,8 +2,9 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
+import { anchorOf } from './markdown.ts';
 
-const ROOT = resolve(import.meta.dirname, '..');
+const ROOT = resolve(import.meta.dirname, '../..');
 const PAGES = ['README.md', 'README.zh-CN.md', ...globSync('docs/**/*.md', { cwd: ROOT })];
 /** Paths on a page start at the root of the repository or at src/. */
 const BASES = ['', 'src'];
@@ -14,23 +15,13 @@ const found = (text: string, pattern: RegExp): readonly string[] => [...text.mat
 /** Without examples: a log may look like a link. */
 const prose = (page: string): string => read(page).replace(/```.*?```/gs, '');
 
-/** The part of an address that GitHub gives to a heading. */
-const anchorOf = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N} _-]/gu, '')
-    .replaceAll(' ', '-');
-
 function isBroken(page: string, link: string): boolean {
   const [path = '', anchor] = link.split('#');
   const target = path === '' ? page : join(dirname(page), path);
   if (!existsSync(join(ROOT, target))) return true;
-  return (
-    anchor !== undefined &&
-    !found(prose(target), /^#+ (.*)$/gm)
-      .map(anchorOf)
-      .includes(anchor)
-  );
+  if (anchor === undefined) return false;
+  const headings = Map.groupBy(found(prose(target), /^#+ (.*)$/gm), anchorOf);
+  return ![...headings].some(([name, same]) => same.some((_, place) => anchor === (place === 0 ? name : `${name}-${place}`)));
 }
 
 it('links only to pages and headings that exist', () => {

@@ -1,0 +1,74 @@
+/** The text between `<!-- NAME -->` and `<!-- /NAME -->` in the manual comes from the source. `npm run docs` writes it. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { DEFAULT_KEY_BINDINGS, formatKeyboardKeyLabel, NON_REBINDABLE_CONSOLE_ACTIONS } from '../../src/console/input/keymap.ts';
+import { CONSOLE_VIEWS } from '../../src/console/state/screen.ts';
+import { LESSONS } from '../../src/lab/lesson/lessons.ts';
+import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
+import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
+import { renderProtocolMarkdown } from '../../src/store/wire/protocol-markdown.ts';
+import { commandIndex, commandSections, globalFlagTable } from './command-reference.ts';
+import { code, table } from './markdown.ts';
+import { settingsTable } from './settings-reference.ts';
+
+function keyTable(): string {
+  const titles = new Map(CONSOLE_VIEWS.map(({ id, title }) => [id, title]));
+  const keys = DEFAULT_KEY_BINDINGS.filter(({ action }) => !CONSOLE_VIEWS.some(({ id }) => action === `view-${id}`)).map(
+    ({ action, keys: names, summary, views }) => [
+      names.map((name) => code(formatKeyboardKeyLabel(name))).join(' '),
+      summary,
+      views === null ? 'everywhere' : views.map((id) => titles.get(id) ?? id).join(', '),
+      NON_REBINDABLE_CONSOLE_ACTIONS.includes(action) ? '-' : code(action),
+    ],
+  );
+  return table(
+    ['key', 'does', 'in', '`config keys.…`'],
+    [['`1` to `9`', 'Go to a view.', 'everywhere', '`view-overview` and so on'], ...keys],
+  );
+}
+
+const lessonTable = (): string =>
+  table(
+    ['lesson', 'nodes', 'minutes', 'about', '内容'],
+    LESSONS.map(({ name, nodes, minutes, title, summary }) => [
+      code(name),
+      String(nodes),
+      String(minutes),
+      `${title.en}. ${summary.en}`,
+      `${title.zh}：${summary.zh}`,
+    ]),
+  );
+
+const verbTable = (): string =>
+  table(
+    ['statement', 'does'],
+    SCENARIO_VERBS.map(({ usage, summary }) => [usage.map(code).join(', '), summary]),
+  );
+
+const conditionTable = (): string =>
+  table(
+    ['condition', 'holds when'],
+    SCENARIO_CONDITION_HELP.map(([form, meaning]) => [code(form), meaning]),
+  );
+
+const PARTS: readonly (readonly [page: string, name: string, generate: () => string])[] = [
+  ['commands.md', 'index', commandIndex],
+  ['commands.md', 'flags', globalFlagTable],
+  ['commands.md', 'commands', commandSections],
+  ['keys.md', 'keys', keyTable],
+  ['lessons.md', 'lessons', lessonTable],
+  ['node-json.md', 'settings', settingsTable],
+  ['protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
+  ['scenarios.md', 'verbs', verbTable],
+  ['scenarios.md', 'conditions', conditionTable],
+];
+
+it.each(PARTS)('docs/%s has the current %s', (page, name, generate) => {
+  const file = new URL(`../../docs/${page}`, import.meta.url);
+  const text = readFileSync(file, 'utf8');
+  const part = new RegExp(`(?<=<!-- ${name} -->\n).*(?=<!-- /${name} -->)`, 's');
+  expect(text).toMatch(part);
+  const current = text.replace(part, () => `${generate()}\n`);
+  if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(file, current);
+  else expect(text, `docs/${page} is out of date: run \`npm run docs\``).toBe(current);
+});
