@@ -7,7 +7,7 @@ import { addMetricsSample, EMPTY_METRICS_HISTORY } from '../../src/console/state
 import { updateConsoleCommitRate } from '../../src/console/state/rate.ts';
 import { renderConsoleFrame } from '../../src/console/views/frame.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { findClusterProblems } from '../../src/ops/explain/doctor.ts';
+import { listFindings } from '../../src/ops/explain/findings.ts';
 import { explainNodeState } from '../../src/ops/explain/why-node.ts';
 import { consoleState, press } from '../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeIds, fakeLog, fakePeer, withNode, withoutStatus } from '../support/fake-picture.ts';
@@ -82,7 +82,7 @@ it('does not take the first commit index for a rate', () => {
 
 it('explains what a node lacks without counting from index 0', () => {
   const context = (status: ClusterStatus) => ({ status, events: [], failure: null, wall: FAKE_NOW, now: 0 });
-  const lags = (status: ClusterStatus) => findClusterProblems(context(status)).filter(({ id }) => id === 'lag');
+  const lags = (status: ClusterStatus) => listFindings(context(status)).filter(({ kind }) => kind === 'lag');
   expect([UNHEARD, OUTDATED].flatMap(lags)).toEqual([]);
   expect(lags(EMPTY)).toMatchObject([{ text: 'n3 lacks the snapshot of the leader and is catching up.' }]);
   expect(explainNodeState(context(EMPTY), asNodeId('n3')).join()).toContain('It lacks the snapshot');

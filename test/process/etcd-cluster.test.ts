@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
-import { findClusterProblems } from '../../src/ops/explain/doctor.ts';
+import { listFindings } from '../../src/ops/explain/findings.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
 
 const PATIENCE_MS = 20_000;
@@ -12,8 +12,8 @@ const NO_LOGIN = { ca: null, cert: null, key: null, user: null, password: null }
 const MIB = 1_024 * 1_024;
 
 const troublesOf = (driver: ClusterDriver): readonly string[] =>
-  findClusterProblems({ status: driver.status(), events: [], wall: Date.now(), now: performance.now(), failure: null }).map(
-    ({ id }) => id,
+  listFindings({ status: driver.status(), events: [], wall: Date.now(), now: performance.now(), failure: null }).map(
+    ({ kind }) => kind,
   );
 
 describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${skippedWithoutEtcd}`, () => {

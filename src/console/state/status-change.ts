@@ -26,6 +26,7 @@ export function classifyStatusChange(before: ClusterStatus | null, after: Cluste
 
 function nodeMotion(before: ObservedNode | undefined, after: ObservedNode): ClusterStatusChangeSignificance {
   if (before === undefined || before.id !== after.id || before.state !== after.state || before.pid !== after.pid) return 'turns';
+  if (before.unknown !== after.unknown) return 'turns';
   if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length) return 'turns';
   if (before.status === null || after.status === null) return before.status === after.status ? 'still' : 'turns';
   return statusMotion(before.status, after.status);

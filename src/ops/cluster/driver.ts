@@ -89,6 +89,8 @@ export interface ObservedNode {
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
   /** Why the node does not respond, as a clause of a sentence. Set only if this program cannot see the node's process. */
   readonly silence?: string | undefined;
+  /** Why this program cannot tell whether the node runs or serves, as a clause. The node then counts as neither up nor down. */
+  readonly unknown?: string | undefined;
 }
 
 /** An injected fault that is active until it is healed or expires. */

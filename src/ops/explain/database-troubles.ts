@@ -3,15 +3,7 @@
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-
-/** A problem of an etcd node's database, such as a nearly reached quota; doctor.ts adds the remaining fields. */
-export interface EtcdDatabaseProblem {
-  readonly id: 'alarm' | 'quota-near' | 'fragmented';
-  readonly severity: 'error' | 'warn';
-  readonly nodes: readonly string[];
-  readonly text: string;
-  readonly fix: string;
-}
+import { byHand, type Finding, runCommand } from './finding.ts';
 
 /**
  * Share of etcd's quota above which a warning is shown. It and the limit for free space in the file are the values of etcd's own
@@ -25,15 +17,15 @@ const FRAGMENTED = 0.5;
  */
 const MIN_FRAGMENTED_BYTES = 100 * 1_024 * 1_024;
 
-export function findEtcdDatabaseProblems({ leader, nodes }: ClusterStatus): readonly EtcdDatabaseProblem[] {
-  return [...findAlarms(nodes), ...findNearQuota(nodes, leader), ...findFragmented(nodes)];
+export function findEtcdDatabaseProblems({ nodes }: ClusterStatus): readonly Finding[] {
+  return [...findAlarms(nodes), ...findNearQuota(nodes), ...findFragmented(nodes)];
 }
 
-function findAlarms(nodes: readonly ObservedNode[]): readonly EtcdDatabaseProblem[] {
+function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {
   const having = (alarm: 'no-space' | 'corrupt'): readonly string[] =>
     nodes.filter(({ alarms = [] }) => alarms.includes(alarm)).map(({ id }) => id);
   const [full, corrupt] = [having('no-space'), having('corrupt')];
-  const told = { id: 'alarm', severity: 'error' } as const;
+  const told = { kind: 'alarm', severity: 'error', evidence: [] } as const;
   return [
     ...(full.length === 0
       ? []
@@ -42,7 +34,7 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly EtcdDatabaseProble
             ...told,
             nodes: full,
             text: `Writes are refused: the database of ${joinWithConjunction(full)} has reached its quota (alarm NOSPACE).`,
-            fix: 'compact; defragment all; disarm',
+            remedy: [runCommand('compact'), runCommand('defragment', 'all'), runCommand('disarm')],
           },
         ]),
     ...(corrupt.length === 0
@@ -52,7 +44,7 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly EtcdDatabaseProble
             ...told,
             nodes: corrupt,
             text: `The data of ${joinWithConjunction(corrupt)} differ from those of the others (alarm CORRUPT).`,
-            fix: `member remove ${corrupt[0]}, then add it again with an empty disk`,
+            remedy: [runCommand('member', 'remove', ...corrupt.slice(0, 1)), byHand('add it again with an empty disk')],
           },
         ]),
   ];
@@ -62,22 +54,22 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly EtcdDatabaseProble
  * Finds etcd nodes whose database is near its quota. The advice depends on what can be freed: file space, old revisions, or only
  * a higher quota.
  */
-function findNearQuota(nodes: readonly ObservedNode[], leader: string | null): readonly EtcdDatabaseProblem[] {
+function findNearQuota(nodes: readonly ObservedNode[]): readonly Finding[] {
   return nodes.flatMap(({ alarms = [], database, id }) => {
     if (database?.quotaBytes == null || alarms.includes('no-space')) return [];
     const { allocatedBytes, quotaBytes, usedBytes } = database;
     if (allocatedBytes < ETCD_QUOTA_WARNING_RATIO * quotaBytes) return [];
     const sizes = `${formatByteSize(allocatedBytes)} of ${formatByteSize(quotaBytes)}, ${formatByteSize(usedBytes)} in use`;
     const percent = Math.floor((100 * allocatedBytes) / quotaBytes);
-    const defragment = id === leader ? `defragment ${id} (it leads: transfer first)` : `defragment ${id}`;
+    const defragment = runCommand('defragment', id);
     const isFree = usedBytes < ETCD_QUOTA_WARNING_RATIO * allocatedBytes;
-    const fix = isFree ? defragment : `compact; ${defragment}; or raise --quota-backend-bytes`;
+    const remedy = isFree ? [defragment] : [runCommand('compact'), defragment, byHand('or raise --quota-backend-bytes')];
     const text = `The database of ${id} has reached ${percent} % of its quota (${sizes}). At 100 % the cluster refuses writes.`;
-    return [{ id: 'quota-near', severity: 'warn', nodes: [id], text, fix }];
+    return [{ kind: 'quota-near', severity: 'warn', nodes: [id], text, evidence: [], remedy }];
   });
 }
 
-function findFragmented(nodes: readonly ObservedNode[]): readonly EtcdDatabaseProblem[] {
+function findFragmented(nodes: readonly ObservedNode[]): readonly Finding[] {
   const found = nodes.filter(({ database }) => {
     if (database === undefined || database.allocatedBytes < MIN_FRAGMENTED_BYTES) return false;
     const isNear = database.quotaBytes !== null && database.allocatedBytes >= ETCD_QUOTA_WARNING_RATIO * database.quotaBytes;
@@ -87,5 +79,7 @@ function findFragmented(nodes: readonly ObservedNode[]): readonly EtcdDatabasePr
   const freed = found.reduce((sum, { database }) => sum + (database?.allocatedBytes ?? 0) - (database?.usedBytes ?? 0), 0);
   const ids = found.map(({ id }) => id);
   const text = `Less than half of the database of ${joinWithConjunction(ids)} is in use: ${formatByteSize(freed)} can be given back.`;
-  return [{ id: 'fragmented', severity: 'warn', nodes: ids, text, fix: `defragment ${ids.join(',')}` }];
+  return [
+    { kind: 'fragmented', severity: 'warn', nodes: ids, text, evidence: [], remedy: [runCommand('defragment', ids.join(','))] },
+  ];
 }

@@ -1,13 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
-import { findClusterProblems } from '../../../src/ops/explain/doctor.ts';
+import { listFindings } from '../../../src/ops/explain/findings.ts';
 import { explainNodeState } from '../../../src/ops/explain/why-node.ts';
 import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
 import { FAKE_NOW, withNode } from '../../support/fake-picture.ts';
 
-const examine = (status: ClusterStatus) => findClusterProblems({ status, events: [], wall: FAKE_NOW, now: 0, failure: null });
+const examine = (status: ClusterStatus) =>
+  listFindings({ status, events: [], wall: FAKE_NOW, now: 0, failure: null }).map((each) => ({
+    ...each,
+    id: each.kind,
+    fix: formatRemedy(each.remedy),
+  }));
 
 describe('the doctor on databases', () => {
   it('finds nothing wrong with half-full files', () => {

@@ -1,11 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { findClusterProblems } from '../../../src/ops/explain/doctor.ts';
+import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
+import { listFindings } from '../../../src/ops/explain/findings.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
 
 const examine = (status: ClusterStatus, events: readonly ClusterEvent[] = []) =>
-  findClusterProblems({ status, events, wall: FAKE_NOW, now: 0, failure: null });
+  listFindings({ status, events, wall: FAKE_NOW, now: 0, failure: null }).map((each) => ({
+    ...each,
+    id: each.kind,
+    fix: formatRemedy(each.remedy),
+  }));
 
 const won = (ageMs: number, node: string): ClusterEvent => ({
   ...{ seq: ageMs, time: FAKE_NOW - ageMs, node: asNodeId(node), kind: 'role', severity: 'info', text: '', fault: null },

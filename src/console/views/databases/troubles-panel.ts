@@ -1,7 +1,9 @@
 /** The overview's panel with the cluster's problems and next steps, most severe first: the result of the command `doctor`. */
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { type ClusterProblem, findClusterProblems } from '../../../ops/explain/doctor.ts';
+import { formatRemedy } from '../../../ops/commands/remedy.ts';
+import type { Finding } from '../../../ops/explain/finding.ts';
+import { listFindings } from '../../../ops/explain/findings.ts';
 import { createTextSpan, type TerminalRow } from '../../drawing/rows.ts';
 import type { TerminalGlyphs } from '../../drawing/theme.ts';
 import type { ConsoleState } from '../../state/state.ts';
@@ -19,7 +21,7 @@ export function renderEtcdDatabaseProblemsPanel(
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const { events, now, status, wall } = state;
-  const troubles = findClusterProblems({ status, events: events.items, wall, now, failure: null });
+  const troubles = listFindings({ status, events: events.items, wall, now, failure: null });
   if (height < 2) return [];
   if (troubles.length === 0) return [renderPanelTitle('PROBLEMS', width, glyphs), createTableCell(' None.', 'good')];
   const rows: TerminalRow[] = [];
@@ -35,7 +37,7 @@ export function renderEtcdDatabaseProblemsPanel(
   return [renderPanelTitle(`PROBLEMS ${troubles.length}`, width, glyphs, remark), ...rows].slice(0, height);
 }
 
-function troubleRows({ fix, severity, text }: ClusterProblem, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+function troubleRows({ remedy, severity, text }: Finding, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const style = severity === 'error' ? 'bad' : 'warn';
   const mark = severity === 'error' ? ' !! ' : '  ! ';
   const lines = wrapTextByWord(sanitizeUntrustedText(text, 4 * width), width - INDENT.length, glyphs.ellipsis).slice(
@@ -44,6 +46,9 @@ function troubleRows({ fix, severity, text }: ClusterProblem, width: number, gly
   );
   return [
     ...lines.map((line, i): TerminalRow => [createTextSpan(i === 0 ? mark : INDENT, style), createTextSpan(line, style)]),
-    [createTextSpan(`${INDENT}${glyphs.arrow} `, 'dim'), createTextSpan(sanitizeUntrustedText(fix, width), 'key')],
+    [
+      createTextSpan(`${INDENT}${glyphs.arrow} `, 'dim'),
+      createTextSpan(sanitizeUntrustedText(formatRemedy(remedy), width), 'key'),
+    ],
   ];
 }

@@ -57,6 +57,7 @@ export interface RecordedNodeChange {
   readonly database?: EtcdDatabaseSize | null | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
   readonly silence?: string | null | undefined;
+  readonly unknown?: string | null | undefined;
 }
 
 /** Creates frames of a recording. Remembers the last recorded values, so that a frame holds only changes. */
@@ -111,6 +112,7 @@ export class ClusterRecordingDeltaEncoder {
         ...(isSameValue(old?.database, node.database) ? {} : { database: node.database ?? null }),
         ...(isSameValue(old?.alarms, node.alarms) ? {} : { alarms: node.alarms ?? [] }),
         ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
+        ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
       },
     ];
   }

@@ -61,6 +61,7 @@ const nodeChange = lazyValue(
         .max(8)
         .optional(),
       silence: words.nullable().optional(),
+      unknown: words.nullable().optional(),
     }) satisfies z.ZodType<RecordedNodeChange>,
 );
 
@@ -115,7 +116,7 @@ const NO_TERM = raftTermSchema.parse(0);
 
 function changed(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
   const { id, url, pid, state, seen, status } = change;
-  const { alarms = old?.alarms, database = old?.database, silence = old?.silence } = change;
+  const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
   const merged = status === undefined ? (old?.status ?? null) : status === null ? null : { ...old?.status, ...status };
   return {
     id,
@@ -127,5 +128,6 @@ function changed(old: ObservedNode | null, change: RecordedNodeChange): Observed
     ...(database == null ? {} : { database }),
     ...(alarms === undefined ? {} : { alarms }),
     ...(silence == null ? {} : { silence }),
+    ...(unknown == null ? {} : { unknown }),
   };
 }

@@ -100,8 +100,10 @@ function isSame(view: ObservedNode, change: Partial<ObservedNode>): boolean {
   const same = id === view.id && url === view.url && pid === view.pid && (change.isStopped ?? view.isStopped) === view.isStopped;
   const { alarms = view.alarms, database = view.database } = change;
   const isSilent = 'silence' in change ? change.silence : view.silence;
+  const unknown = 'unknown' in change ? change.unknown : view.unknown;
   return (
     same &&
+    unknown === view.unknown &&
     state === view.state &&
     status === view.status &&
     seenAt === view.seenAt &&

@@ -1,7 +1,8 @@
 /** The `doctor` command: lists the problems of a cluster, the worst first, each with its remedy. */
 import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
-import { findClusterProblems } from '../../explain/doctor.ts';
+import { listFindings } from '../../explain/findings.ts';
 import { defineCommand } from '../command.ts';
+import { formatRemedy } from '../remedy.ts';
 
 const REFRESH_MS = 1_000;
 /** Exit code of `doctor` if the cluster has no quorum, the same as for `status`. */
@@ -16,13 +17,20 @@ export const DOCTOR_COMMAND = defineCommand({
   watches: true,
   run: async ({ driver, wall }) => {
     await driver.refresh(REFRESH_MS);
-    const troubles = findClusterProblems({
+    const troubles = listFindings({
       status: driver.status(),
       events: readRecordedEvents(driver),
       wall: wall ?? Date.now(),
       now: performance.now(),
       failure: null,
-    });
+    }).map(({ kind, severity, nodes, text, evidence, remedy }) => ({
+      id: kind,
+      severity,
+      nodes,
+      text,
+      fix: formatRemedy(remedy),
+      evidence,
+    }));
     const lines = troubles.flatMap(({ fix, severity, text }) => [
       `${severity === 'error' ? '!!' : ' !'} ${text}`,
       `   -> ${fix}`,
