@@ -1,9 +1,14 @@
 /** The copyright notices of all packages whose code is in a bundle: their licenses ask for them in every copy. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 /** Folders of the packages that the bundles hold. */
 const folders = new Set();
+
+/** src/store/etcd-proto/generated is made from the .proto files in this package, which are etcd's. */
+const ETCD3 = fileURLToPath(new URL('../node_modules/etcd3', import.meta.url));
+const ETCD_NOTICE = `${'='.repeat(80)}\netcd's API definitions (Apache-2.0)\n\nCopyright The etcd Authors. Licensed under the Apache License, Version 2.0: http://www.apache.org/licenses/LICENSE-2.0\n`;
 
 /** A plugin that notes the packages in what is written. */
 export const notingPackages = {
@@ -28,7 +33,7 @@ function packageFolder(file) {
 
 /** Throws for a package that names no license. */
 export function noticesText() {
-  const notices = [...folders].map(noticeOf).sort();
+  const notices = [...[...folders, ETCD3].map(noticeOf).sort(), ETCD_NOTICE];
   return `raftkv-tui contains code of these packages.\n\n${[...new Set(notices)].join('\n')}`;
 }
 

@@ -9,7 +9,7 @@ const SRC = resolve(import.meta.dirname, '../src');
 const ROWS: readonly (readonly string[])[] = [
   ['base'],
   ['base/text'],
-  ['store/raft', 'store/kv'],
+  ['store/raft', 'store/kv', 'store/etcd-proto'],
   ['store/replica'],
   ['store/fault'],
   ['store/storage', 'store/wire'],
@@ -223,6 +223,8 @@ describe('the source', () => {
       'cli/main.ts',
       'lab/commands/seed-thread.ts',
       'ops/cluster/watch/check-thread.ts',
+      'store/etcd-proto/json.ts',
+      'store/etcd-proto/services.ts',
       'store/raft/invariants/invariants.ts',
       'store/wire/protocol-markdown.ts',
     ]);
