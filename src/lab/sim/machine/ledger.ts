@@ -64,9 +64,10 @@ export class SimDiskDurabilityChecker {
   checkRecovered(recovered: RecoveredNodeState, rotten: boolean): void {
     const { entries, hardState, offset } = recovered;
     // An earlier start of the simulated node may already have removed the damage, and ended before the log was open.
-    const { repairFrom, term: now } = hardState;
-    const isMended = repairFrom === now && this.#written().every((state) => state.term < now);
-    if (recovered.damage === null && !isMended) this.#checkWhole(recovered);
+    // Its new term may equal one that never reached the disk: a node acknowledges nothing in such a term.
+    const isNewRepair = hardState.repairFrom === hardState.term && this.#hardState.term < hardState.term;
+    const wasRepaired = isNewRepair && !this.#written().some((state) => isSame(state, hardState));
+    if (recovered.damage === null && !wasRepaired) this.#checkWhole(recovered);
     else {
       assert(rotten, 'only rot damages a log', () => ({ node: this.#node, damage: recovered.damage }));
       this.#checkRepairing(recovered);
