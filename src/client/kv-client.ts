@@ -21,7 +21,7 @@ import type {
   WatchQuery,
   Written,
 } from './kv-types.ts';
-import { refuseIgnored } from './strict-input.ts';
+import { refuseIgnored, refuseOption } from './strict-input.ts';
 import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';
 import { createCompareAndSwapTransaction, decodeTransactionResult, encodeLease, encodeTransaction } from './transaction-codec.ts';
 import {
@@ -165,6 +165,7 @@ export class KvClient {
    * reachable node has the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
    */
   watch(query: WatchQuery, options: WatchOptions = {}): AsyncIterable<WatchEvent> {
+    refuseOption('watch', options, 'fromRevision', 'put it into the query');
     return this.#backend.watch(query, options);
   }
 
@@ -190,6 +191,7 @@ export class KvClient {
     options: CallOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
     refuseIgnored('deleteRange', options);
+    refuseOption('deleteRange', options, 'limit', 'it deletes all keys of the range');
     const { results, revision } = await this.transaction({ success: [{ delete: range }] }, options);
     return { deleted: results[0]?.deleted ?? 0, revision };
   }

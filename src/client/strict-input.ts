@@ -7,7 +7,7 @@ const LIFETIME = 'get a lease from grantLease(ttlMs) or lease({ ttlMs }), and pu
 /** Options that mean a condition or a lifetime, here or in the clients of etcd and Redis, in lower case. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^(if|if(not)?(exists|absent|present|match|nonematch|version|value|revision)|unless|compares?|conditions?|[nx]x)$/, CONDITION],
-  [/^(expect(ed)?|exists|version|(create|mod)revision|prev(value|exist|index))$/, CONDITION],
+  [/^(expect(ed)?|exists|fence|version|(create|mod)revision|prev(value|exist|index))$/, CONDITION],
   [/^(lease(id)?|ttl(ms|s|sec|seconds)?|keepttl|expir(es?|y|ation)(in|at|after)?(ms)?|[ep]x(at)?)$/, LIFETIME],
 ];
 
@@ -20,11 +20,13 @@ export function refuseIgnored(call: string, options: object, obeyed: readonly st
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || name === 'deadlineMs' || name === 'signal' || obeyed.includes(name)) continue;
     const advice = ADVICE.find(([pattern]) => pattern.test(name.toLowerCase()))?.[1];
-    if (advice === undefined) continue;
-    throw invalidInput(
-      `${call} has no option '${name}': ${advice === LIFETIME && obeyed.includes('ttlMs') ? 'use ttlMs' : advice}`,
-    );
+    if (advice !== undefined)
+      refuseOption(call, options, name, advice === LIFETIME && obeyed.includes('ttlMs') ? 'use ttlMs' : advice);
   }
+}
+
+export function refuseOption(call: string, options: object, name: string, advice: string): void {
+  if (Reflect.get(options, name) !== undefined) throw invalidInput(`${call} has no option '${name}': ${advice}`);
 }
 
 /** Throws unless `input` is an object with no other fields than `known`. */

@@ -18,6 +18,8 @@ it.each([
   ['lock', [undefined], 'name'],
   ['put', ['k', 7], 'a string or a Uint8Array'],
   ['cas', ['k', undefined, 'new'], 'a string or a Uint8Array'],
+  ['put', ['k', 'new', { fence: { key: 'lock/1', createRevision: 1 } }], "'fence'"],
+  ['deleteRange', [{ prefix: 'k' }, { limit: 1 }], "'limit'"],
   ['lock', ['k', { ttl: 5 }], 'use ttlMs'],
   ['transaction', [{ success: [PUT] }, { lease: 1 }], "'lease'"],
   ['transaction', [[PUT]], 'must be an object'],
@@ -35,6 +37,11 @@ it.each([
     message: expect.stringContaining(cause),
   });
   expect((await kv.get('k')).revision).toBe(1);
+});
+
+it('refuses the first revision of a watch among its options', async () => {
+  const kv = (await startStore()).connect();
+  expect(() => Reflect.apply(kv.watch, kv, [{ key: 'k' }, { fromRevision: 1 }])).toThrow('put it into the query');
 });
 
 it('obeys all relations of a condition, the key that it names, and the lease of a swap', async () => {

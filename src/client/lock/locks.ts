@@ -72,7 +72,7 @@ export class OwnedName {
 }
 
 /** Decides what a new claim results in. Null withdraws it. */
-type Turn<T> = (claim: Claim, lease: KeptLease, signal: AbortSignal) => Promise<T>;
+type Turn<T> = (claim: Claim, lease: KeptLease, signal: AbortSignal, onQueued: () => void) => Promise<T>;
 
 export class Locks {
   readonly #kv: KvClient;
@@ -94,11 +94,12 @@ export class Locks {
       if (owned === null) throw new ClaimTimeoutError(`'${name}' is not free`);
       return owned;
     }
-    return this.#claim(name, value, options, async (claim, lease, signal) => {
+    return this.#claim(name, value, options, async (claim, lease, signal, onQueued) => {
       for (;;) {
         const previous = await persist(signal, () => findPrevious(this.#kv, name, claim, signal));
         signal.throwIfAborted();
         if (previous === null) return new OwnedName(claim, lease);
+        onQueued();
         await untilGone(this.#kv, previous.claim, previous.revision, signal);
       }
     });
@@ -123,13 +124,18 @@ export class Locks {
     refuseIgnored('a lock', options, ['ttlMs']);
     const { deadlineMs = Number.POSITIVE_INFINITY, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = options;
     const stop = new AbortController();
-    const timeOut = (): void => stop.abort(new ClaimTimeoutError(`'${name}' was not free within ${deadlineMs} ms`));
+    let why = `granted within ${deadlineMs} ms: the cluster did not answer in time`;
+    const onQueued = (): void => {
+      why = `free within ${deadlineMs} ms`;
+    };
+    const timeOut = (): void => stop.abort(new ClaimTimeoutError(`'${name}' was not ${why}`));
     const cancelTimer = setLongTimeout(timeOut, checkDuration('deadlineMs', deadlineMs) || Number.POSITIVE_INFINITY);
     const stopListening = onAbort(signal, () => stop.abort(signal?.reason));
     try {
       for (;;) {
         const lease = await this.#renewer.grant(ttlMs, { signal: stop.signal });
-        const result = await this.#claimWith(lease, name, value, AbortSignal.any([stop.signal, lease.signal]), turn);
+        const ended = AbortSignal.any([stop.signal, lease.signal]);
+        const result = await this.#claimWith(lease, name, value, ended, (claim) => turn(claim, lease, ended, onQueued));
         if (result !== 'occupied') return result;
       }
     } catch (error) {
@@ -146,14 +152,14 @@ export class Locks {
     name: string,
     value: KvValueInput,
     signal: AbortSignal,
-    turn: Turn<T>,
+    turn: (claim: Claim) => Promise<T>,
   ): Promise<T | 'occupied'> {
     let result: T | null = null;
     try {
       const claim = await persist(signal, () => putClaim(this.#kv, name, value, lease, signal));
       if (claim === null) return 'occupied';
       void this.#guard(claim, lease);
-      result = await turn(claim, lease, signal);
+      result = await turn(claim);
       return result;
     } catch (error) {
       // The reason of an abort explains more than the error of the interrupted call.

@@ -77,7 +77,7 @@ describe('a lock', () => {
   it('leaves no claim behind when the wait ends by its deadline or its signal', async () => {
     const { connect, service } = await startStore();
     const first = await connect().lock('report');
-    await expect(connect().lock('report', { deadlineMs: 50 })).rejects.toThrow("'report' was not free within 50 ms");
+    await expect(connect().lock('report', { deadlineMs: 50 })).rejects.toThrow(/^'report' was not (free|granted) within 50 ms/);
     const controller = new AbortController();
     const cancelled = connect().lock('report', { signal: controller.signal });
     const failure = cancelled.catch((error: unknown) => error);

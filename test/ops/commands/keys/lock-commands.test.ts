@@ -55,6 +55,16 @@ describe('lock', () => {
     expect(result).toMatchObject({ exit: 4, lines: ['(error) lease 100 has ended in the store'] });
   });
 
+  it('does not call a name taken when the cluster gave no answer', async () => {
+    const cluster = quietCluster();
+    cluster.kv.grantLease = (_, { signal } = {}) => new Promise((_, reject) => signal?.addEventListener('abort', reject));
+    const result = await runShellLine('lock jobs --deadline 20ms', contextOf(cluster));
+    expect(result).toMatchObject({
+      exit: 4,
+      lines: ["(error) 'jobs' was not granted within 20 ms: the cluster did not answer in time"],
+    });
+  });
+
   it('gives up waiting in time, and says which claim it waited for', async () => {
     const cluster = quietCluster();
     const lease = await cluster.kv.grantLease(9_000);
