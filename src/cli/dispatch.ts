@@ -1,8 +1,9 @@
 /** Runs a parsed command line on the cluster that its flags select. */
+import { quoteForPosixShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
 import { type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
-import { type GivenFlag, parseFlags } from '../ops/commands/flag.ts';
+import { type GivenFlag, listFlags, parseFlags } from '../ops/commands/flag.ts';
 import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
 import { argvName, listAvailableCommands } from '../ops/commands/registry.ts';
@@ -25,7 +26,7 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   assertSupportsCluster(spec, globals, positional);
   assertComplete(spec, positional, given);
   const args = bindArguments(spec, positional, given);
-  const invocation = { io, globals, args: positional, flags: args.flags };
+  const invocation = { io, globals, args: positional, flags: args.flags, flagWords: toWords(spec, given) };
   const program = PROGRAM_COMMANDS.find((each) => each === spec);
   if (program === undefined) return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
   const run = (await LOADERS[program.name]()) as (invocation: CliCommandInvocation) => Promise<number>;
@@ -34,6 +35,19 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   const name = await clusterOnDisk(spec, args, globals.cluster);
   if (name !== null) assertClusterNotReadOnly(io.env, name);
   return run({ ...invocation, io: { ...io, open: openWritable(io.open) } });
+}
+
+function toWords(spec: CommandSpec, given: readonly GivenFlag[]): readonly string[] {
+  const flags = listFlags({ ...GLOBAL_FLAGS, ...spec.flags });
+  return given.flatMap(({ key, text }) =>
+    flags
+      .filter((each) => each.key === key)
+      // The password of `--user NAME:PASSWORD` is not repeated.
+      .map(
+        ({ kind, name }) =>
+          `--${name}${kind === null ? '' : `=${quoteForPosixShell(key === 'user' ? text.replace(/:.*/s, '') : text)}`}`,
+      ),
+  );
 }
 
 /** The name of the cluster whose files a command changes without a driver; null if there is none. */

@@ -67,6 +67,8 @@ interface Invocation<Flags> {
   readonly globals: GlobalCliOptions;
   readonly args: readonly string[];
   readonly flags: Flags;
+  /** The flags as words of a Unix shell, for advice that repeats the command. */
+  readonly flagWords: readonly string[];
 }
 
 export function createProcessIo(): CliIo {

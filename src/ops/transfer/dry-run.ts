@@ -8,6 +8,7 @@ import { encodeWireValue } from '../../client/values.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress.ts';
+import type { ImportPosition } from './checkpoint.ts';
 import { excerpt, type ImportRecord } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
 import { KeyTags } from './key-tags.ts';
@@ -41,8 +42,7 @@ class Comparison {
 export async function dryRun(
   invocation: CliCommandInvocation<'import'>,
   kv: KvClient,
-  reader: ImportReader,
-  tally: Tally,
+  { reader, tally, start }: { readonly reader: ImportReader; readonly tally: Tally; readonly start: ImportPosition },
   signal: AbortSignal,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -83,6 +83,8 @@ export async function dryRun(
     ...tally.json(),
     first: shown,
   });
+  if (start.records > 0)
+    io.err.write(`the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`);
   if (complete) return 0;
   const skip = tally.canSkip ? '; --skip-bad leaves bad records out' : '';
   const why = stoppedBy === null ? 'interrupted' : `the import would stop at ${describeBad(stoppedBy)}${skip}`;

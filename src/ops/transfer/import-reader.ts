@@ -26,6 +26,8 @@ export interface ReadOptions extends TableOptions {
   readonly separator: string | null;
   readonly raw: boolean;
   readonly prefix: string;
+  /** The flags of the command, which advice repeats. */
+  readonly flagWords?: readonly string[];
 }
 
 export interface ImportReader {
@@ -67,14 +69,13 @@ function encodingName(label: string): string {
 export async function openReader(path: string, source: ImportByteSource, options: ReadOptions): Promise<ImportReader> {
   const { head, isWhole } = source;
   const name = path === '-' ? 'standard input' : path;
-  const file = source.file === null ? 'FILE' : quoteForPosixShell(path);
+  const advise = (command: string): string => fillAdvice(command, source.file === null ? null : path, options.flagWords ?? []);
   const { markBytes, encoding: detected } = detectEncoding(head);
   const encoding = markBytes > 0 ? detected : (options.encoding ?? detected);
   const binary = identifyBinary(head, encoding);
-  if (binary !== null)
-    throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: binary[1].replace('FILE', () => file) });
+  if (binary !== null) throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
   const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isWhole };
-  const format = options.format ?? detectFormat(name, sample, file);
+  const format = options.format ?? detectFormat(name, sample, advise);
   refuseMisfits(format, options);
   const parser = await openParser(format, { source, sample, encoding, markBytes }, options);
   const guessesUtf8 = encoding === 'utf-8' && options.encoding === null && !options.skipBad;
@@ -89,6 +90,13 @@ export async function openReader(path: string, source: ImportByteSource, options
     isPlain: ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
     items: (isResumed) => (doubt === null || isResumed ? finish(parser.batches, prefix) : [[stopAt(doubt)]]),
   };
+}
+
+/** Without its flags, a repeated import would write where a dry run, a prefix or another cluster was meant. */
+function fillAdvice(command: string, path: string | null, flagWords: readonly string[]): string {
+  const flags = flagWords.filter((word) => !word.startsWith('--encoding=')).map((word) => ` ${word}`);
+  const file = path === null ? 'FILE' : quoteForPosixShell(path);
+  return command.replace(/FILE| FLAGS/g, (found) => (found === 'FILE' ? file : flags.join('')));
 }
 
 function refuseMisfits(format: ImportFormat, { raw, columns, separator, headerRows }: ReadOptions): void {

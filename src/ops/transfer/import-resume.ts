@@ -11,7 +11,6 @@ import {
   type ImportPosition,
   type ImportResumeVerificationKey,
   readImportCheckpoint,
-  removeImportCheckpoint,
 } from './checkpoint.ts';
 import type { ImportReader } from './import-reader.ts';
 
@@ -22,27 +21,31 @@ export interface ImportResumeState {
   readonly remark: string | null;
 }
 
-const ANEW: ImportResumeState = { start: IMPORT_START_POSITION, witness: null, remark: null };
+const FROM_START: ImportResumeState = { start: IMPORT_START_POSITION, witness: null, remark: null };
 
 export async function loadImportResumeState(
   kv: KvClient,
   checkpoint: string | null,
   { settings, isPlain }: ImportReader,
-  restart: boolean,
 ): Promise<ImportResumeState> {
-  if (checkpoint === null) return ANEW;
-  if (restart) removeImportCheckpoint(checkpoint);
+  if (checkpoint === null) return FROM_START;
   const found = readImportCheckpoint(checkpoint);
-  if (found === null || found.records === 0) return ANEW;
-  const behind = `behind line ${formatWithCommas(found.line)}`;
+  if (found === null || found.records === 0) return FROM_START;
+  const after = `after line ${formatWithCommas(found.line)}`;
   if (found.reading === null ? !isPlain : found.reading !== settings) {
-    return { ...ANEW, remark: `the import that stopped ${behind} read this file in another way: beginning anew` };
+    return {
+      ...FROM_START,
+      remark: `the import that stopped ${after} read this file in another way: starting from the beginning`,
+    };
   }
   if (!(await hasItsWrites(kv, found))) {
-    return { ...ANEW, remark: `the cluster does not have what was imported before it stopped ${behind}: beginning anew` };
+    return {
+      ...FROM_START,
+      remark: `the cluster does not have what was imported before it stopped ${after}: starting from the beginning`,
+    };
   }
   const { offset, line, records, witness } = found;
-  return { start: { offset, line, records }, witness, remark: `going on ${behind}; --restart begins anew` };
+  return { start: { offset, line, records }, witness, remark: `continuing ${after}; --restart starts from the beginning` };
 }
 
 /** Whether the cluster still has the writes of the interrupted import. False if a new cluster was created at the same address. */

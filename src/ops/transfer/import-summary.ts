@@ -50,16 +50,16 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
 function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: ImportSummaryInput): string {
   const { failure, failedRecord, imported, position } = importer;
   const place = failedRecord === null ? '' : ` (line ${formatWithCommas(failedRecord.line)}, key ${excerpt(failedRecord.key)})`;
-  const behind = `stopped behind line ${formatWithCommas(position.line)}`;
+  const stopped = `stopped after line ${formatWithCommas(position.line)}`;
   const [cause = '', next] = failure === null ? [] : commandResultFromError(failure, true).lines;
   const why =
     failure !== null
-      ? `${behind}: ${cause.replace(/^\(error\) /, '').replace(/\.$/, '')}${next === undefined ? '' : ` (${next.trim()})`}${place}`
+      ? `${stopped}: ${cause.replace(/^\(error\) /, '').replace(/\.$/, '')}${next === undefined ? '' : ` (${next.trim()})`}${place}`
       : stoppedBy !== null
         ? describeBad(stoppedBy)
-        : `${behind}: interrupted`;
-  const resume = canResume ? 'the same command goes on from there' : 'a pipe cannot be taken up again';
+        : `${stopped}: interrupted`;
+  const resume = canResume ? 'the same command continues from there' : 'a pipe cannot be resumed';
   const again = failure === null && position.records === 0 ? 'nothing was written' : resume;
   const skip = failure === null && stoppedBy !== null && canSkip ? '; --skip-bad leaves bad records out' : '';
-  return `raftkv-tui: ${why}; ${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} taken; ${again}${skip}`;
+  return `raftkv-tui: ${why}; ${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written; ${again}${skip}`;
 }

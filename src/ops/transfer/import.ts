@@ -21,7 +21,7 @@ const CHECKPOINT_MS = 1_000;
 export async function runImportCommand(invocation: CliCommandInvocation<'import'>): Promise<number> {
   const { io, globals, flags } = invocation;
   const { inFlight, deadline: deadlineMs } = flags;
-  const wanted = readOptions(flags);
+  const wanted = { ...readOptions(flags), flagWords: invocation.flagWords };
   const path = invocation.args[0] ?? '-';
   const interrupt = installInterruptHandler();
   let source: ImportByteSource | null = null;
@@ -32,9 +32,10 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     const reader = await openReader(path, source, wanted);
     driver = await io.open(globals, { watch: false });
     const tally = new Tally(flags.skipBad, (line) => io.err.write(`${escapeForTerminal(line)}\n`));
-    if (flags.dryRun) return await dryRun(invocation, driver.kv, reader, tally, interrupt.signal);
     const checkpoint = checkpointOf(invocation, source, driver);
-    const resume = await loadImportResumeState(driver.kv, checkpoint, reader, flags.restart);
+    const resume = await loadImportResumeState(driver.kv, flags.restart ? null : checkpoint, reader);
+    if (flags.dryRun) return await dryRun(invocation, driver.kv, { reader, tally, start: resume.start }, interrupt.signal);
+    if (flags.restart && checkpoint !== null) removeImportCheckpoint(checkpoint);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;
     const importer = new KeyValueImporter(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });

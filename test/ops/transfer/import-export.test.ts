@@ -53,6 +53,31 @@ describe('import', () => {
     expect(JSON.parse(third.out)).toMatchObject({ imported: 101, resumedAt: 0 });
   });
 
+  it('keeps its flags in the command that converts a file', async () => {
+    const flags = ['--dry-run', '--prefix', 'my app/', '--cluster', 'prod'];
+    const yaml = await cli(['import', file('a.yml', 'a: 1\n'), ...flags], { env: env() });
+    expect(yaml.err).toContain("| raftkv-tui import - --format json --dry-run --prefix='my app/' --cluster=prod\n");
+    const utf32 = join(dir, 'wide.csv');
+    writeFileSync(utf32, Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]));
+    const wide = await cli(['import', utf32, '--encoding', 'gbk', '--user', 'ann:secret', ...flags], { env: env() });
+    expect(wide.err).toContain("wide.csv) --user=ann --dry-run --prefix='my app/' --cluster=prod\n");
+  });
+
+  it('says in a dry run where the import would continue, and keeps the checkpoint', async () => {
+    const options = { cluster: fakeCluster(), env: env() };
+    const path = file('a.ndjson', `${records(2)}broken\n{"key":"last","value":"x"}\n`);
+    await cli(['import', path], options);
+    expect((await cli(['import', path, '--skip-bad', '--dry-run', '--restart'], options)).err).not.toContain('after line 2');
+    expect((await cli(['import', path, '--skip-bad', '--dry-run'], options)).err).toContain('would continue after line 2');
+  });
+
+  it('remarks on the apostrophes of a spreadsheet export that has lost their column', async () => {
+    const remarks = async (text: string) =>
+      JSON.parse((await cli(['import', file('a.csv', text), '--json'], { env: env() })).out).remarks;
+    expect(await remarks("key,value\nzip,'007\n")).toMatchObject([{ kind: 'apostrophe', names: ['zip'] }]);
+    expect(await remarks("key,value,apostrophe\nzip,'007,value\nquote,'tis,\n")).toBeUndefined();
+  });
+
   it('passes over what is done already in a JSON document', async () => {
     const cluster = fakeCluster();
     const path = file('a.json', '{"a": "1", "b": "2", "": "no key", "c": "3"}');
@@ -79,7 +104,9 @@ describe('import', () => {
       // It has as many revisions, and other writes.
       for (let i = 0; i < 20; i += 1) await rebuilt.kv.put(`other${i}`, 'x');
       const run = await cli(['import', path, '--skip-bad'], { cluster: rebuilt, env: env() });
-      expect(run.err).toContain('the cluster does not have what was imported before it stopped behind line 10: beginning anew');
+      expect(run.err).toContain(
+        'the cluster does not have what was imported before it stopped after line 10: starting from the beginning',
+      );
       expect(rebuilt.store.size).toBe(30);
     });
 
@@ -113,7 +140,7 @@ describe('import', () => {
     const run = await cli(['import', file('a.tsv', 'a\t1\nb\t2\n'), '--in-flight', '1'], { cluster, env: env() });
     expect(run.exit).toBe(4);
     expect(run.err.trim().split('\n').at(-1)).toMatch(
-      /stopped behind line 0: No leader .*; 0 records were taken; the same command goes on from there$/,
+      /stopped after line 0: No leader .*; 0 records were written; the same command continues from there$/,
     );
     expect(cluster.store.size).toBe(0);
   });

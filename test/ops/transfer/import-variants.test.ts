@@ -109,7 +109,7 @@ describe('CSV', () => {
     const run = await imported('c.csv', text, options);
     expect(run.exit).toBe(1);
     expect(lastLine(run)).toContain(cause);
-    expect(lastLine(run)).toMatch(/; \d+ records? (?:was|were) taken;/);
+    expect(lastLine(run)).toMatch(/; \d+ records? (?:was|were) written;/);
   });
 
   it('takes a first row that names no columns for data', async () => {
@@ -200,7 +200,7 @@ describe('what cannot be read any further', () => {
     const run = await imported('cut.json', '{\n"a": "1",\n"b": "2', ['--skip-bad']);
     expect(run).toMatchObject({ exit: 1, store: { a: '1' } });
     expect(lastLine(run)).toMatch(
-      /line 3: the file ends in the middle of a JSON document \(record 2, key "b"\); 1 record was taken/,
+      /line 3: the file ends in the middle of a JSON document \(record 2, key "b"\); 1 record was written/,
     );
   });
 });

@@ -4,14 +4,14 @@ import { isUtf8 } from 'node:buffer';
 type Refusal = readonly [what: string, next: string];
 
 const AS_CSV = 'save it as CSV';
-const UTF32: Refusal = ['UTF-32', 'import <(iconv -f UTF-32 -t UTF-8 FILE)'];
+const UTF32: Refusal = ['UTF-32', 'import <(iconv -f UTF-32 -t UTF-8 FILE) FLAGS'];
 
 /** Offset and bytes of each signature. */
 const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
-  [0, '\x1f\x8b', ['compressed with gzip', 'import <(zcat FILE)']],
-  [0, '\x28\xb5\x2f\xfd', ['compressed with zstd', 'import <(zstdcat FILE)']],
-  [0, '\xfd7zXZ\0', ['compressed with xz', 'import <(xzcat FILE)']],
-  [4, '1AY&SY', ['compressed with bzip2', 'import <(bzcat FILE)']],
+  [0, '\x1f\x8b', ['compressed with gzip', 'import <(zcat FILE) FLAGS']],
+  [0, '\x28\xb5\x2f\xfd', ['compressed with zstd', 'import <(zstdcat FILE) FLAGS']],
+  [0, '\xfd7zXZ\0', ['compressed with xz', 'import <(xzcat FILE) FLAGS']],
+  [4, '1AY&SY', ['compressed with bzip2', 'import <(bzcat FILE) FLAGS']],
   [0, 'PK\x03\x04', ['a zip archive or a spreadsheet', AS_CSV]],
   [0, '\xd0\xcf\x11\xe0', ['an Excel or Office file', AS_CSV]],
   [0, '\xff\xfe\0\0', UTF32],
@@ -19,10 +19,13 @@ const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
   [
     16,
     '\xed\xda\x0c\xed',
-    ['a snapshot of etcd (a bbolt database)', 'restore it in etcd, then: etcdctl get --prefix "" -w json | raftkv-tui import -'],
+    [
+      'a snapshot of etcd (a bbolt database)',
+      'restore it in etcd, then: etcdctl get --prefix "" -w json | raftkv-tui import - FLAGS',
+    ],
   ],
   [0, '3RSN', ['a backup or snapshot of raftkv-tui', 'raftkv-tui restore FILE']],
-  [0, 'SQLite format 3\0', ['an SQLite database', 'import <(sqlite3 -csv -header FILE "select key, value from TABLE")']],
+  [0, 'SQLite format 3\0', ['an SQLite database', 'import <(sqlite3 -csv -header FILE "select key, value from TABLE") FLAGS']],
   [0, 'REDIS00', ['a Redis dump', 'write its keys as NDJSON or CSV']],
   [0, 'PAR1', ['a Parquet file', AS_CSV]],
   [257, 'ustar', ['a tar archive', 'unpack it: tar -xf FILE']],

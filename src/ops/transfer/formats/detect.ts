@@ -22,9 +22,9 @@ const BY_NAME: readonly (readonly [RegExp, ImportFormat | Foreign])[] = [
 
 const CONVERSIONS: Readonly<Record<Foreign, string>> = {
   // `-r @json` works in both programs that are called yq.
-  YAML: 'yq -r @json FILE | raftkv-tui import - --format json',
-  'TOML or INI': 'tomlq . FILE | raftkv-tui import - (INI: jc --ini < FILE | raftkv-tui import -)',
-  XML: 'jc --xml < FILE | raftkv-tui import -',
+  YAML: 'yq -r @json FILE | raftkv-tui import - --format json FLAGS',
+  'TOML or INI': 'tomlq . FILE | raftkv-tui import - FLAGS (INI: jc --ini < FILE | raftkv-tui import - FLAGS)',
+  XML: 'jc --xml < FILE | raftkv-tui import - FLAGS',
 };
 
 const SAMPLE_LINES = 10_000;
@@ -35,8 +35,8 @@ const TSV_ROW = /^[^\s=#!]+(?<!:|^export)\t(?![=:])[^\t]*$/;
 const SECTION = /^\[\[?(?!true|false|null)[A-Za-z][\w .:"-]*\]\]?\s*$/;
 const YAML = /^(?:---\s*$|%YAML|- |\s*"?[\p{L}_][\p{L}\d_./-]{0,200}"?:(?: |$))/u;
 
-/** `file`: the name as a word of the shell, for advice. */
-export function detectFormat(name: string, sample: Sample, file = name): ImportFormat {
+/** `advise` fills FILE and FLAGS into a command. */
+export function detectFormat(name: string, sample: Sample, advise: (command: string) => string = String): ImportFormat {
   const found = candidates(BY_NAME.find(([pattern]) => pattern.test(basename(name)))?.[1], sample);
   if (typeof found !== 'string') {
     const formats = found.map((format) => (/json|sv/.test(format) ? format.toUpperCase() : format));
@@ -46,7 +46,7 @@ export function detectFormat(name: string, sample: Sample, file = name): ImportF
   }
   if (found !== 'YAML' && found !== 'TOML or INI' && found !== 'XML') return found;
   throw new UsageError(`${name} looks like ${found}, which import does not read; if it is not, add --format`, {
-    next: `convert it: ${CONVERSIONS[found].replaceAll('FILE', () => file)}`,
+    next: `convert it: ${advise(CONVERSIONS[found])}`,
   });
 }
 

@@ -5,6 +5,7 @@ export const REMARKS = {
   quotes: 'quotes around a cell are read as text; --format csv takes them off',
   'quoted-value': 'quotes are part of the value, as in Java; --format env takes them off',
   'raw-quotes': '--raw stores quotes as part of the value',
+  apostrophe: 'a leading apostrophe is stored; an export for spreadsheets needs its column "apostrophe" to remove it',
   newline: '\\n in double quotes was read as a line end; single quotes keep it',
   variable: 'variables and commands are stored as written, not expanded',
   spaces: 'spaces around a key or value are read as text',

@@ -31,6 +31,8 @@ export function protect(column: Column, text: string, how: Protection): { readon
   return how === 'json' ? { cell: `'${JSON.stringify(text)}`, mark: `${column}-json` } : { cell: `'${text}`, mark: column };
 }
 
+export const looksProtected = (cell: string): boolean => /^'[^']*$/.test(cell) && againstAnyChange(cell.slice(1)) !== 'none';
+
 /** Null if a cell that is marked as JSON is not a JSON string. Editing a cell may remove its apostrophe. */
 export function unprotect(column: Column, cell: string, marks: readonly string[]): string | null {
   const bare = cell.startsWith("'") ? cell.slice(1) : cell;

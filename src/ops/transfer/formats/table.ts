@@ -17,7 +17,7 @@ import {
 } from './header.ts';
 import { fatal, type Parsed, type Problem, problem, record } from './items.ts';
 import { dropped, type Remark, remarkIf } from './remarks.ts';
-import { MARK_COLUMN, unprotect } from './spreadsheet.ts';
+import { looksProtected, MARK_COLUMN, unprotect } from './spreadsheet.ts';
 
 /** Readers stop splitting a row after this many cells, since even empty ones take memory. Spreadsheets have 16,384. */
 export const MAX_CELLS = 100_000;
@@ -94,6 +94,7 @@ export class Table {
     return record(key, value, [
       ...remarks,
       ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),
+      ...remarkIf(this.#format === 'csv' && header.marks < 0 && [key, value].some(looksProtected), 'apostrophe', key),
       ...remarkIf(mayBeHeader || isOdd, mayBeHeader ? 'first-row' : 'odd-row', key),
       ...dropped(header.names.filter((_, i) => (row[i] ?? '') !== '' && !used.includes(i))),
     ]);
