@@ -1,6 +1,7 @@
 /** Parses the command line with commander, which also prints the help. The commands come from the registry. */
 
 import { Command, CommanderError, Help, Option } from 'commander';
+import { escapeForTerminal } from '../base/safe.ts';
 import { readProgramVersion } from '../base/text/program-version.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';
@@ -22,6 +23,7 @@ const EXAMPLES = ['start 5', 'put user:42 ann', 'get user:42', 'fault kill leade
 export async function runCli(argv: readonly string[], io: CliIo, isTranslated = false): Promise<number> {
   try {
     const parsed = parseArgv(argv, io);
+    if (parsed !== null) warnOfTakenFlags(parsed, argv, io);
     return parsed === null ? 0 : await (await import('./dispatch.ts')).dispatch(io, parsed);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
@@ -37,6 +39,15 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
     }
     return printCommandError(io, { json, color: false }, usageError(error, argv));
   }
+}
+
+/** `lock NAME make --quiet` is accepted as by etcdctl, but the flag does not reach the program. */
+function warnOfTakenFlags({ spec, word, positional }: ParsedArgv, argv: readonly string[], io: CliIo): void {
+  const program = positional[spec.params.findIndex(({ name, rest }) => name === 'command' && rest === true)];
+  if (program === undefined || argv.includes('--')) return;
+  const taken = argv.slice(argv.lastIndexOf(program)).find((each) => /^--?[a-z]/.test(each));
+  if (taken === undefined) return;
+  io.err.write(`${escapeForTerminal(`${taken} is read by ${word}, not by ${program}: put -- before the program`)}\n`);
 }
 
 /** Null if it has printed the help instead. Throws a CommanderError. */

@@ -15,7 +15,7 @@ export interface Run {
 export interface FakeIoOptions {
   readonly cluster?: FakeCluster;
   readonly tty?: boolean;
-  readonly input?: string | Buffer;
+  readonly input?: string | Uint8Array | Buffer;
   readonly env?: Readonly<Record<string, string>>;
 }
 

@@ -7,6 +7,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { splitArguments } from '../../ops/commands/parse-arguments.ts';
 import { assertNotElsewhere, commandNamesAndAliases, findCommand, listAvailableCommands } from '../../ops/commands/registry.ts';
+import { translateRedisEtcdSyntax } from '../../ops/shell/spellings.ts';
 import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
@@ -190,7 +191,10 @@ export function parseScenarioStatement(text: string): ScenarioScriptStatement {
 function parseCommand(text: string): ScenarioCommand {
   const match = /^at (\S+) (\S.*)$/.exec(text);
   const [at, line] = match === null ? [null, text] : [match[1] ?? '', match[2] ?? ''];
-  const [first, ...rest] = splitCommandLine(line.replace(/^fault\s+/, ''));
+  const [first, ...rest] = translateRedisEtcdSyntax(
+    splitCommandLine(line.replace(/^fault\s+/, '')),
+    listAvailableCommands('shell', null),
+  );
   if (first === undefined) throw new UsageError('the line is empty');
   const spec = findCommand(first.text);
   if (spec === null) {

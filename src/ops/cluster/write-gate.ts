@@ -20,7 +20,10 @@ export function createClusterDriverWriteProtection({
 }): ClusterDriverWriteProtection {
   let open = isOpen && pinned === null;
   return {
-    pinned: pinned === null ? null : `${pinned} is read-only by configuration: raftkv-tui config unset read-only allows changes`,
+    pinned:
+      pinned === null
+        ? null
+        : `${pinned} is read-only by configuration: take it off the list with raftkv-tui config read-only OTHERS; config unset read-only frees all clusters`,
     get isOpen(): boolean {
       return open;
     },

@@ -191,7 +191,7 @@ export const PROGRAM_COMMANDS = [
     cluster: 'any',
     group: 'data',
     summary: 'Open the shell, with history, completion and help. Also runs lines from a pipe, or one line with -c.',
-    flags: { command: { ...flag.text('run this line and exit', 'line'), short: 'c' } },
+    flags: { command: { ...flag.list('run this line and exit; may be repeated', 'line'), short: 'c' } },
     examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh < lines.txt'],
     effect: 'reads',
   }),

@@ -15,8 +15,8 @@ import { runShellLine } from './run-line.ts';
 
 export async function runClusterShellCommand(invocation: CliCommandInvocation<'sh'>): Promise<number> {
   const { io, globals, flags } = invocation;
-  const line = flags.command;
-  const interactive = line === null && io.input.isTTY === true && io.out.isTTY === true && io.env['TERM'] !== 'dumb';
+  const lines = flags.command;
+  const interactive = lines.length === 0 && io.input.isTTY === true && io.out.isTTY === true && io.env['TERM'] !== 'dumb';
   const driver = await io.open(globals, { watch: interactive });
   try {
     await driver.refresh(1_000);
@@ -25,7 +25,7 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
       return await new InteractiveShell(io, globals, driver, shellCommandHistoryPath(io.env)).run();
     }
     const before = new Set(driver.status().faults.map(({ id }) => id));
-    const exit = await runScript(invocation, driver, line);
+    const exit = await runScript(invocation, driver, lines);
     const left = driver.status().faults.filter(({ id, until }) => until === null && !before.has(id));
     if (left.length > 0 && !globals.quiet)
       io.err.write(`${escapeForTerminal(leftBehind(left, formatClusterSelectionFlags(invocation)))}\n`);
@@ -45,20 +45,20 @@ function leftBehind(faults: readonly ActiveFault[], flags: string): string {
 }
 
 /**
- * Runs the command line `only`, or all lines of standard input if it is null. Resolves with the exit code of the first command
+ * Runs the `given` lines, or without any those of standard input. Resolves with the exit code of the first command
  * that failed. With --json, prints one document per line.
  */
 async function runScript(
   { io, globals }: CliCommandInvocation<'sh'>,
   driver: ClusterDriver,
-  only: string | null,
+  given: readonly string[],
 ): Promise<number> {
   const interrupt = installInterruptHandler();
   const output = createOutputFormatSetting(globals);
   let lastFailure: LastFailedConsoleCommand | null = null;
   let exit = 0;
   try {
-    for await (const line of only === null ? readLines(io.input, interrupt.signal) : [only]) {
+    for await (const line of given.length === 0 ? readLines(io.input, interrupt.signal) : given) {
       if (interrupt.signal.aborted) return exit === 0 ? 1 : exit;
       const text = line.trim();
       if (text === 'quit' || text === 'exit') break;

@@ -38,6 +38,8 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
 
 const NO_SUCH: readonly (readonly [RegExp, string])[] = [
   [/^(p?expire(at)?|persist)$/, 'put KEY VALUE --ttl 30s sets the value and its time to live; without --ttl the key stays'],
+  [/^exists$/, 'exists takes one key'],
+  [/^(dbsize|info)$/, 'dbsize and info take no arguments'],
   [/^p?ttl$/, 'get KEY shows the lease of the key, and lease ttl ID the time left'],
   [
     /^(incr|decr|incrby|decrby|append|getset)$/,
@@ -66,7 +68,8 @@ export function translateRedisEtcdSyntax(
   if (said !== undefined && said !== null) return said;
   const next = own === null ? NO_SUCH.find(([pattern]) => pattern.test(name))?.[1] : undefined;
   if (next === undefined) return words;
-  throw new UsageError(`there is no command "${first.text}"`, { column: first.start, next });
+  const what = Object.hasOwn(TRANSLATIONS, name) ? `such form of "${first.text}"` : `command "${first.text}"`;
+  throw new UsageError(`there is no ${what}`, { column: first.start, next });
 }
 
 /** Commands of redis-cli and etcdctl that this shell accepts. They are suggested when a command is mistyped. */

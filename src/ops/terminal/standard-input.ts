@@ -23,26 +23,46 @@ export async function readValueFromStandardInput(input: AsyncIterable<unknown>):
 const MAX_COMMAND_BYTES = 4 * LIMITS.recordBytes;
 const MAX_STATEMENTS = LIMITS.transactionComparisons + 2 * LIMITS.transactionOperations;
 
-/** The lines of a script, without a byte-order mark. Throws a UsageError before an endless line fills the memory. */
+/** The lines of a script, without a byte-order mark. Throws a UsageError at a line that is endless or not UTF-8. */
 export async function* readLines(input: NodeJS.ReadableStream, signal?: AbortSignal): AsyncGenerator<string> {
   const lines = createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY, terminal: false, ...(signal && { signal }) });
   let pending = 0;
+  let isValid = true;
+  const decoder = new TextDecoder('utf-8', { fatal: true });
+  const validate = (chunk?: Buffer | string): void => {
+    try {
+      if (typeof chunk !== 'string') decoder.decode(chunk, { stream: chunk !== undefined });
+    } catch {
+      isValid = false;
+      // readline drops a character that the end of the input cuts off.
+      if (chunk === undefined) lines.write('\ufffd');
+    }
+  };
   const count = (chunk: Buffer | string): void => {
+    validate(chunk);
     pending += chunk.length;
     if (pending > MAX_COMMAND_BYTES) lines.close();
   };
-  input.prependListener('data', count);
+  input.prependListener('data', count).prependListener('end', validate);
   lines.on('line', () => {
     if (pending <= MAX_COMMAND_BYTES) pending = 0;
   });
   try {
-    for await (const line of lines) yield line.replace(/^\ufeff/, '');
+    let number = 0;
+    for await (const line of lines) {
+      number += 1;
+      if (!isValid && line.includes('\ufffd')) throw notUtf8(number);
+      yield line.replace(/^\ufeff/, '');
+    }
   } finally {
-    input.off('data', count);
+    input.off('data', count).off('end', validate);
     lines.close();
   }
   if (pending > MAX_COMMAND_BYTES) throw tooLarge(`a line of standard input has more than ${MAX_COMMAND_BYTES} bytes`);
 }
+
+const notUtf8 = (line: number): UsageError =>
+  new UsageError(`line ${line} of standard input is not UTF-8`, { next: 'convert it with iconv, or write bytes as "\\xfc"' });
 
 const tooLarge = (message: string): UsageError => new UsageError(message, { next: 'split it, or load the keys with import' });
 

@@ -29,6 +29,11 @@ describe('a scenario', () => {
     ]);
   });
 
+  it('takes the commands of redis-cli and etcdctl, as the shell does', async () => {
+    const { failure } = await tell(['cluster 1', 'set b 2 nx', 'get b --prefix', 'dbsize', 'exists b', '----', 'none']);
+    expect(failure?.message.split('\n').slice(-2)).toEqual(['  came      (integer) 1', '  came      (integer) 1']);
+  });
+
   it('fails where it waits in vain', async () => {
     const { failure } = await tell(['cluster 3 led by n1', 'kill n2,n3', 'wait for a leader in n2,n3']);
     expect(failure?.message).toContain('a.txt:3: wait for a leader in n2,n3: not so after 20 s');
