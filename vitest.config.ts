@@ -5,10 +5,15 @@ import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
 /** Long proofs on real processes. They run in full searches only. */
 const LONG_TESTS = [
   'test/process/{admin-edges,copies,divergence,edges,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
-  'test/process/{etcd-cluster,first-programs,lessons,one-url,operate,package,pipes,scenario}.test.ts',
+  'test/process/{etcd-cluster,first-programs,install,lessons,one-url,operate,package,pipes,scenario,slow-start}.test.ts',
 ];
 /** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
 const TIMED_TESTS = 'test/process/{linearizable,recovery,torture,year}.test.ts';
+/** They run a second time in full searches on Linux, with the branches for macOS. */
+const PORTABLE_TESTS = [
+  'test/{store/storage/lock,store/storage/node-disk,ops/cluster/processes/processes}.test.ts',
+  'test/process/{readme,slow-start}.test.ts',
+];
 const NO_LEAKS = './test/support/no-leaks.ts';
 
 /** Tests of the source, and of the built program on real processes and terminals. */
@@ -40,6 +45,18 @@ export default defineConfig({
           hookTimeout: 60_000,
           isolate: false,
           // These mostly wait for elections and processes, but a cluster beside many others would be too slow.
+          maxWorkers: 3,
+          sequence: { groupOrder: 1 },
+        },
+      },
+      {
+        test: {
+          name: 'portable',
+          setupFiles: ['./test/support/as-macos.mjs', NO_LEAKS],
+          include: RUNS_FULL_SEARCHES && process.platform === 'linux' ? PORTABLE_TESTS : [],
+          testTimeout: 90_000,
+          hookTimeout: 60_000,
+          expect: { poll: { timeout: 20_000 } },
           maxWorkers: 3,
           sequence: { groupOrder: 1 },
         },

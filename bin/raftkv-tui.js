@@ -11,7 +11,7 @@ if (isNewEnough(process.versions.node)) {
   const entry = new URL('../dist/cli/main.js', import.meta.url);
   // An import statement would read every export of the module, and one of those loads what no start needs.
   if (!process.getBuiltinModule('node:fs').existsSync(entry))
-    fail('raftkv-tui is not built yet: run `npm run build` in its folder first.');
+    fail('raftkv-tui is not built yet. In a clone, run `npm ci`; from a git URL, install it without --ignore-scripts.');
   await import(entry.href);
 } else {
   await runOnLocalNode();

@@ -1,9 +1,6 @@
 /**
  * Bundles the compiled modules with the packages that they import, so that an installation is one package and a start reads few files.
  * Only these files are packed: see `files` in package.json. build.mjs runs this after the compiler.
- *
- * npm runs the script `preprepare` after `npm ci` and for a git URL, and `prepack` before `npm pack`. A script named `prepare` would
- * do for all three, but each installation of the packed file would warn of it.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

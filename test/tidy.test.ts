@@ -49,6 +49,7 @@ const ALLOWED_NODE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'store/storage/snapshots/snapshot-format.ts': ['node:crypto'],
 };
 const WITH_IO = [
+  'base/platform.ts',
   'base/wait.ts',
   'store/storage/node-disk.ts',
   'store/storage/lock.ts',
@@ -150,9 +151,15 @@ describe('the source', () => {
     const found = offences(({ path, folder, imports }) => {
       if (!PURE.includes(folder) || WITH_IO.includes(path)) return [];
       const allowed = ALLOWED_NODE_IMPORTS[path] ?? [];
-      return imports.filter((target) => /^node:|\/wait\.ts$/.test(target) && !allowed.includes(target));
+      return imports.filter((target) => /^node:|\/(?:wait|platform)\.ts$/.test(target) && !allowed.includes(target));
     });
     expect(found).toEqual([]);
+  });
+
+  it('asks for the operating system only in base/platform.ts', () => {
+    // Users may name standard input and output by their links in /proc.
+    const asks = /\bprocess\.platform\b|['`]\/proc\b(?!\/self\/fd\/[01]')/g;
+    expect(offences(({ path, code }) => (path === 'base/platform.ts' ? [] : (code.match(asks) ?? [])))).toEqual([]);
   });
 
   it('knows Ink and React only in the console, and no engine there', () => {

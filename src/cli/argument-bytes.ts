@@ -2,8 +2,9 @@
  * Finds command-line arguments that are not valid UTF-8. Node replaces their invalid bytes, so two different keys could become
  * one. Loaded only when an argument has the replacement character.
  */
+
 import { isUtf8 } from 'node:buffer';
-import { readFileSync } from 'node:fs';
+import { readProcFile } from '../base/platform.ts';
 import { UsageError } from '../base/usage-error.ts';
 
 /**
@@ -27,12 +28,7 @@ export function invalidUtf8ArgumentError(): UsageError | null {
 /** The first command-line argument that is not valid UTF-8, with its invalid bytes as escapes; null if there is none. */
 function brokenArgument(env: Readonly<Record<string, string | undefined>>): string | null {
   const owner = env[LAUNCHER] === String(process.ppid) ? String(process.ppid) : 'self';
-  let line: Buffer;
-  try {
-    line = readFileSync(`/proc/${owner}/cmdline`);
-  } catch {
-    return null;
-  }
+  const line = readProcFile(`${owner}/cmdline`);
   for (let from = 0; from < line.length; ) {
     const end = line.indexOf(0, from);
     const bytes = line.subarray(from, end < 0 ? line.length : end);

@@ -1,7 +1,9 @@
 /** Parses the command line with commander, which also prints the help. The commands come from the registry. */
 
+import { fileURLToPath } from 'node:url';
 import { Command, CommanderError, Help, Option } from 'commander';
 import { escapeForTerminal } from '../base/safe.ts';
+import { packageFileUrl } from '../base/package-files.ts';
 import { readProgramVersion } from '../base/text/program-version.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';
@@ -61,7 +63,7 @@ function parseArgv(argv: readonly string[], io: CliIo): ParsedArgv | null {
     .exitOverride()
     .configureOutput({ writeOut: (text) => io.out.write(text), writeErr: () => {}, outputError: () => {} })
     .configureHelp({ subcommandTerm: termOfCommand })
-    .addHelpText('after', examplesText(EXAMPLES))
+    .addHelpText('after', () => `${examplesText(EXAMPLES)}\n\nManual: ${fileURLToPath(packageFileUrl('docs'))}`)
     .helpCommand('help [command]', 'explain a command');
   addFlags(program, {}, given);
   const add = (parent: Command, spec: CommandSpec): void => {

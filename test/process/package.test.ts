@@ -31,9 +31,8 @@ const raftkv = (...args: readonly string[]): Promise<string> => node(installed('
 
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'raftkv-package-')));
-  const pack = await run('npm', ['pack', '--ignore-scripts', '--json', '--pack-destination', folder], { cwd: ROOT });
-  const [{ filename, files }] = JSON.parse(pack.stdout);
-  packed = files.map(({ path }: { path: string }) => path);
+  const filename = (await run(process.execPath, [join(ROOT, 'build/package.mjs'), folder])).stdout.trim();
+  packed = (await run('tar', ['-tf', join(folder, filename)])).stdout.match(/(?<=^package\/).+/gm) ?? [];
   await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
   // An empty cache and no network: the package needs no other.
   const install = ['install', '--offline', '--no-audit', '--no-fund', '--cache', join(folder, 'cache'), join(folder, filename)];

@@ -104,7 +104,7 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     },
   );
 
-  it('tell when they are full', async () => {
+  it.runIf(process.platform === 'linux')('tell when they are full', async () => {
     await client.put('a', '1');
     for (const line of ['$RAFTKV range > /dev/full', '$RAFTKV export - > /dev/full', '$RAFTKV export /dev/full']) {
       const { exit, err } = await run(line);

@@ -1,5 +1,6 @@
 /** Error report printed after the console has failed and released the terminal. */
 
+import { PLATFORM } from '../../base/platform.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ConsoleState } from '../state/state.ts';
@@ -17,7 +18,7 @@ export function formatConsoleCrashReport(error: unknown, state: ConsoleState | n
     '',
     ...(state === null
       ? []
-      : [`  view ${state.view}, ${state.size.columns}x${state.size.rows}, Node ${process.versions.node}, ${process.platform}`]),
+      : [`  view ${state.view}, ${state.size.columns}x${state.size.rows}, Node ${process.versions.node}, ${PLATFORM}`]),
     ...(events.length === 0
       ? []
       : [

@@ -308,7 +308,7 @@ class Session {
   }
 
   async #suspend(): Promise<void> {
-    if (this.#app === null || process.platform === 'win32') return;
+    if (this.#app === null) return;
     const stopped = this.#clockwork.wall();
     let wasStopped = false;
     await this.#leaveScreen(async () => {

@@ -1,7 +1,8 @@
 /** Measures how close this node's process is to the limits at which the operating system or V8 ends it or refuses its writes. */
-import { readFileSync } from 'node:fs';
+
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { readProcFile } from '../../base/platform.ts';
 import type { MemoryLimitUsage } from '../replica/growth-guard.ts';
 
 interface ProcessLimit {
@@ -32,8 +33,8 @@ export class MemoryLimitMonitor {
 
   constructor(nodesHere: number) {
     this.#nodesHere = nodesHere;
-    const limits = readProcFile('limits');
-    const status = readProcFile('status');
+    const limits = readProcFile('self/limits').toString();
+    const status = readProcFile('self/status').toString();
     this.#processLimits = PROCESS_LIMITS.flatMap(({ name, counter, limit }) => {
       const limitBytes = limitIn(limits, name);
       return limitBytes === null ? [] : [{ limit, counter, limitBytes, baseBytes: counterIn(status, counter) }];
@@ -50,7 +51,7 @@ export class MemoryLimitMonitor {
     const groupBytes = process.constrainedMemory();
     const isConstrained = groupBytes > 0 && groupBytes < machineBytes;
     const heap = getHeapStatistics();
-    const status = readProcFile('status');
+    const status = readProcFile('self/status').toString();
     return [
       {
         limit: isConstrained ? 'the memory that this process may use' : 'the memory of this machine',
@@ -67,15 +68,6 @@ export class MemoryLimitMonitor {
         limitBytes: limitBytes - baseBytes,
       })),
     ];
-  }
-}
-
-/** Reads a file in /proc/self; empty if it does not exist. */
-function readProcFile(name: string): string {
-  try {
-    return readFileSync(`/proc/self/${name}`, 'latin1');
-  } catch {
-    return '';
   }
 }
 

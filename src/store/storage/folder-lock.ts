@@ -14,10 +14,12 @@
  *
  * A new name needs no free disk block, so a directory on a full disk can be locked.
  */
+
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, linkSync, openSync, readdirSync, rmSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { toError } from '../../base/cluster-error.ts';
+import { procPath } from '../../base/platform.ts';
 import {
   closeServer,
   type DirectoryLockHolder,
@@ -115,8 +117,8 @@ class LockNames {
 
   constructor(dir: string, purpose: string) {
     this.#folder = openSync(dir, constants.O_RDONLY | constants.O_DIRECTORY);
-    const short = `/proc/self/fd/${this.#folder}`;
-    this.#base = existsSync(short) ? short : dir;
+    const short = procPath(`self/fd/${this.#folder}`);
+    this.#base = short !== null && existsSync(short) ? short : dir;
     this.#prefix = `.${purpose}.lock.`;
   }
 

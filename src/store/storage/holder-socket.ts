@@ -2,9 +2,11 @@
  * A Unix socket that shows that a process is alive: the kernel closes it when the process ends for any reason, and keeps it
  * open while the process is paused. The process answers each connection with a line that contains its process id.
  */
+
 import { readlinkSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { hostname } from 'node:os';
+import { procPath } from '../../base/platform.ts';
 
 export interface DirectoryLockHolder {
   /** Process id of the lock's holder; null if the holder does not answer or is in another process namespace. */
@@ -99,8 +101,9 @@ function holderOf(text: string): DirectoryLockHolder {
  * Returns the id of this process's namespace for process ids. A process id from another namespace means nothing to this process.
  */
 function processNamespace(): string {
+  const link = procPath('self/ns/pid');
   try {
-    return readlinkSync('/proc/self/ns/pid');
+    return link === null ? '-' : readlinkSync(link);
   } catch {
     return '-';
   }

@@ -3,12 +3,14 @@
  * process ends for any reason, so there are no stale locks.
  * - Linux: a listening socket in the directory (folder-lock.ts), and another one in the abstract namespace, named after the
  *   directory's device and inode. Some older releases use only the second, which is visible only within one network namespace.
- * - macOS and the BSDs: a file opened with O_EXLOCK.
- * - Windows: a named pipe.
+ * - macOS and the BSDs: a file opened with O_EXLOCK, which contains the holder's process id.
  */
+
 import { createHash } from 'node:crypto';
 import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { lazyValue } from '../../base/once.ts';
+import { FILE_LOCK_FLAGS, LOCK_KIND, PLATFORM } from '../../base/platform.ts';
 import { acquireDirectorySocketLock, findDirectorySocketLockHolder } from './folder-lock.ts';
 import {
   closeServer,
@@ -52,29 +54,20 @@ const describe = (pid: number | null): string =>
 
 /** Maximum number of attempts to take the directory lock while its holders end. After them, the lock counts as held. */
 const MAX_TRIES = 5;
-/** Flags of open(2) on macOS and the BSDs. Node passes them to the system but has no constants for them. */
-const O_NONBLOCK = 0x04;
-const O_EXLOCK = 0x20;
-const WITH_FILE_LOCKS: readonly string[] = ['darwin', 'freebsd', 'openbsd', 'netbsd'];
 
 /**
  * Takes the directory lock for a purpose. Rejects with DirectoryLockHeldError if a process holds it, or with the system's error
  * if `dir` cannot be accessed.
  */
 export async function acquireDirectoryLock(dir: string, purpose: string): Promise<DirectoryLock> {
-  const hash = hashOf(dir, purpose);
-  if (process.platform === 'linux') return lockTwice(abstractName(hash), dir, purpose);
-  if (process.platform === 'win32') return lockName(`\\\\.\\pipe\\raftkv-tui-${hash}`, dir, purpose);
-  if (WITH_FILE_LOCKS.includes(process.platform)) return lockFile(dir, purpose);
-  throw new StorageError({ kind: 'io', file: dir, offset: null, detail: `no safe lock is known for ${process.platform}` });
+  if (LOCK_KIND === 'sockets') return lockTwice(abstractName(hashOf(dir, purpose)), dir, purpose);
+  if (LOCK_KIND === 'file') return lockFile(dir, purpose);
+  throw new StorageError({ kind: 'io', file: dir, offset: null, detail: `no safe lock is known for ${PLATFORM}` });
 }
 
-/**
- * Rejects with DirectoryLockHeldError when a process holds the directory lock. On Linux the check changes nothing in `dir`,
- * elsewhere it takes the lock for an instant.
- */
+/** Rejects with DirectoryLockHeldError when a process holds the directory lock. Changes nothing in `dir`. */
 export async function assertDirectoryUnlocked(dir: string, purpose: string): Promise<void> {
-  if (process.platform !== 'linux') return (await acquireDirectoryLock(dir, purpose)).release();
+  if (LOCK_KIND !== 'sockets') return assertFileUnlocked(dir, purpose);
   const state =
     (await findDirectorySocketLockHolder(dir, purpose)) ?? (await queryDirectoryLockHolder(abstractName(hashOf(dir, purpose))));
   if (typeof state === 'object') throw heldBy(state, dir, purpose);
@@ -120,17 +113,43 @@ async function lockName(name: string, dir: string, purpose: string): Promise<Dir
 const heldBy = ({ pid, description }: DirectoryLockHolder, dir: string, purpose: string): DirectoryLockHeldError =>
   new DirectoryLockHeldError(dir, purpose, pid, description);
 
-function lockFile(dir: string, purpose: string): DirectoryLock {
-  const path = `${dir}/.${purpose}.lock`;
-  const flags = constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW | O_NONBLOCK | O_EXLOCK;
+const lockFilePath = (dir: string, purpose: string): string => `${dir}/.${purpose}.lock`;
+
+function openLocked(dir: string, purpose: string, flags: number): number {
+  const path = lockFilePath(dir, purpose);
   try {
-    const descriptor = openSync(path, flags, 0o600);
-    ftruncateSync(descriptor);
-    writeSync(descriptor, `${process.pid}\n`);
-    return { release: lazyValue(async () => closeSync(descriptor)), coversContainers: true };
+    return openSync(path, flags | constants.O_NOFOLLOW | FILE_LOCK_FLAGS, 0o600);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && (error.code === 'EAGAIN' || error.code === 'EWOULDBLOCK'))) throw error;
+    if (!['EAGAIN', 'EWOULDBLOCK'].includes(systemErrorCodeOf(error) ?? '')) throw error;
     throw new DirectoryLockHeldError(dir, purpose, holderIn(path));
+  }
+}
+
+function lockFile(dir: string, purpose: string): DirectoryLock {
+  const descriptor = openLocked(dir, purpose, constants.O_RDWR | constants.O_CREAT);
+  try {
+    ftruncateSync(descriptor, writeSync(descriptor, `${process.pid}\n`));
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
+  }
+  return { release: lazyValue(async () => closeSync(descriptor)), coversContainers: true };
+}
+
+/**
+ * A file lock can be tested only by taking it, which would refuse a node that starts at that instant. So the test is made only
+ * while the process that the file names is alive.
+ */
+function assertFileUnlocked(dir: string, purpose: string): void {
+  const pid = holderIn(lockFilePath(dir, purpose));
+  if (pid !== null && isAlive(pid)) closeSync(openLocked(dir, purpose, constants.O_RDONLY));
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return systemErrorCodeOf(error) !== 'ESRCH';
   }
 }
 

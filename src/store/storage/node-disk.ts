@@ -1,6 +1,8 @@
 /** Implements the file system interface with the callbacks of node:fs, so that the event loop is never blocked. */
+
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { procPath } from '../../base/platform.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from './disk.ts';
 
@@ -16,11 +18,13 @@ class NodeFile implements DiskFile {
    * is not supported.
    */
   #durable: number | null = null;
-  #hasDurable = process.platform === 'linux';
+  /** Opens the same file again, also after a rename; null where that is not possible. */
+  #reopenPath: string | null;
 
   constructor(path: string, descriptor: number) {
     this.path = path;
     this.#descriptor = descriptor;
+    this.#reopenPath = procPath(`self/fd/${descriptor}`);
   }
 
   write(bytes: Buffer, position: number, done: ErrorFirstCallback): void {
@@ -33,12 +37,11 @@ class NodeFile implements DiskFile {
    */
   writeDurably(bytes: Buffer, position: number, done: ErrorFirstCallback): void {
     if (this.#durable !== null) this.#write(this.#durable, bytes, position, done);
-    else if (!this.#hasDurable) writeAndSyncFile(this, bytes, position, done);
+    else if (this.#reopenPath === null) writeAndSyncFile(this, bytes, position, done);
     else {
-      // Opens the file a second time, through its open descriptor instead of its path, since it may have been renamed.
-      fs.open(`/proc/self/fd/${this.#descriptor}`, O_WRONLY | O_DSYNC, (error, descriptor) => {
+      fs.open(this.#reopenPath, O_WRONLY | O_DSYNC, (error, descriptor) => {
         if (error === null) this.#durable = descriptor;
-        else this.#hasDurable = false;
+        else this.#reopenPath = null;
         this.writeDurably(bytes, position, done);
       });
     }

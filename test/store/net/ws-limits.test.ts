@@ -11,7 +11,7 @@ afterEach(() => {
 
 /** The bytes of the first frame that a client sends to a server on this machine that it knows as `host`. */
 async function firstFrameSentTo(host: string): Promise<string> {
-  const server = new WebSocketServer({ host, port: 0 });
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   servers.push(server);
   await new Promise((resolve) => server.once('listening', resolve));
   const { promise, resolve } = Promise.withResolvers<string>();
@@ -32,5 +32,5 @@ async function firstFrameSentTo(host: string): Promise<string> {
 it('a client masks what it sends, unless no proxy can be between it and the node', async () => {
   expect(await firstFrameSentTo('127.0.0.1')).toContain('{"to":"127.0.0.1"}');
   // Another name of this machine, which stands for any other machine.
-  expect(await firstFrameSentTo('127.0.0.2')).not.toContain('"to"');
+  expect(await firstFrameSentTo('0.0.0.0')).not.toContain('"to"');
 });

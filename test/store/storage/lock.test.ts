@@ -1,4 +1,5 @@
 /** One process per directory: the kernel gives the lock back however its holder ends. */
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,7 +9,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { acquireDirectoryLock, DirectoryLockHeldError } from '../../../src/store/storage/lock.ts';
+import { LOCK_KIND } from '../../../src/base/platform.ts';
+import { acquireDirectoryLock, assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../src/store/storage/lock.ts';
 
 const LOCK_FILE = resolve(import.meta.dirname, '../../../src/store/storage/lock.ts');
 
@@ -86,10 +88,23 @@ describe('the lock of a directory', () => {
     await (await acquireDirectoryLock(dir, 'node')).release();
   });
 
-  it('stays held while its holder is paused, who then cannot tell', async () => {
+  it('stays held while its holder is paused', async () => {
     const child = await holder(dir);
     child.kill('SIGSTOP');
-    await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({ name: 'DirectoryLockHeldError', pid: null });
+    // A paused process does not answer on its socket.
+    const pid = LOCK_KIND === 'file' ? child.pid : null;
+    await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({ name: 'DirectoryLockHeldError', pid });
+  });
+
+  it('can be checked without a change in the directory', async () => {
+    await assertDirectoryUnlocked(dir, 'node');
+    expect(await readdir(dir)).toEqual([]);
+    const child = await holder(dir);
+    await expect(assertDirectoryUnlocked(dir, 'node')).rejects.toMatchObject({ pid: child.pid });
+    await end(child);
+    await assertDirectoryUnlocked(dir, 'node');
+    await (await acquireDirectoryLock(dir, 'node')).release();
+    await assertDirectoryUnlocked(dir, 'node');
   });
 
   it('goes to exactly one of many who ask at the same time', async () => {

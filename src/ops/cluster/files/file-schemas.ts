@@ -64,7 +64,12 @@ export const ClusterConfig = z.strictObject({
 export type ClusterConfig = z.infer<typeof ClusterConfig>;
 
 /** Schema of `pid.json`, which identifies the process that was last started for a node. */
-export const NodeProcessRecord = z.strictObject({ pid: z.int().min(2), started: z.string().min(1).max(128) });
+export const NodeProcessRecord = z.strictObject({
+  pid: z.int().min(2),
+  started: z.string().min(1).max(128),
+  /** Device and inode of its working directory, on systems without /proc. */
+  folder: z.string().max(64).optional(),
+});
 export type NodeProcessRecord = z.infer<typeof NodeProcessRecord>;
 
 /** Schema of `faults.json`, the active faults of a cluster. */

@@ -1,18 +1,15 @@
 /** Paths of the folder that contains this machine's clusters. */
-import { homedir } from 'node:os';
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+
+import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { userDataDir } from '../../../base/platform.ts';
 
 const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
 /** The default folder for clusters: `$RAFTKV_HOME`, else the platform's folder for application data. */
 export function defaultClustersHome(): string {
-  const { RAFTKV_HOME, XDG_DATA_HOME } = process.env;
-  if (RAFTKV_HOME) return resolve(RAFTKV_HOME);
-  if (process.platform === 'darwin') return join(homedir(), 'Library', 'Application Support', 'raftkv-tui');
-  // A relative path in `$XDG_DATA_HOME` is ignored, as the XDG base directory specification demands.
-  const data = XDG_DATA_HOME && isAbsolute(XDG_DATA_HOME) ? XDG_DATA_HOME : join(homedir(), '.local', 'share');
-  return join(data, 'raftkv-tui');
+  const { RAFTKV_HOME } = process.env;
+  return RAFTKV_HOME ? resolve(RAFTKV_HOME) : join(userDataDir(), 'raftkv-tui');
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Finds the process that serves a node's data directory, through the directory's lock. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { acquireDirectoryLock, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
+import { assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
 import { hasProcessFileOpen } from './process-table.ts';
 
 export interface NodeDataLockHolder {
@@ -22,15 +22,14 @@ const PATIENCE_MS = 500;
 /**
  * Finds the process that serves the data directory `data`; null if there is none.
  *
- * This check itself holds the lock for an instant. A lock holder therefore counts as a node only if it has the data
- * files open: it may be another command that is checking. The check is repeated, since a node that has just started
- * opens its files a moment later, and one that is ending does not identify itself.
+ * A holder counts as a node only if it has the data files open: it may be another command. The check is repeated, since a node
+ * that has just started opens its files a moment later, and one that is ending does not identify itself.
  */
 export async function findNodeDataLockHolder(data: string): Promise<NodeDataLockHolder | null> {
   const giveUpAt = performance.now() + PATIENCE_MS;
   do {
     try {
-      await (await acquireDirectoryLock(data, 'node')).release();
+      await assertDirectoryUnlocked(data, 'node');
       return null;
     } catch (error) {
       // Any error but a held lock means that the data directory is missing or unreadable, so no node serves it.

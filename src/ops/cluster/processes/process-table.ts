@@ -2,11 +2,14 @@
  * Reads the state of a process from the operating system. A process is identified by its pid and start time, since pids
  * are reused.
  */
+
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
+import { uptime } from 'node:os';
 import { promisify } from 'node:util';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { lazyValue } from '../../../base/once.ts';
+import { HAS_PROC, procPath, readProcFile } from '../../../base/platform.ts';
 
 export interface OsProcessInfo {
   readonly state: 'running' | 'stopped' | 'ended';
@@ -15,32 +18,30 @@ export interface OsProcessInfo {
 }
 
 const run = promisify(execFile);
-let bootId: Promise<string> | null = null;
+const procText = (name: string): string => readProcFile(name).toString();
+/** Without a boot id, the time of the boot serves as one. */
+const bootId = lazyValue(
+  () => procText('sys/kernel/random/boot_id').trim() || (/^btime \d+$/m.exec(procText('stat'))?.[0] ?? 'unknown boot'),
+);
 
 /** Reads the state of the process `pid`; null if there is none. A process that has ended but was not reaped yet is `ended`. */
 export async function inspectOsProcess(pid: number): Promise<OsProcessInfo | null> {
-  return process.platform === 'linux' ? inspectByProc(pid) : inspectOsProcessWithPs(pid);
+  return HAS_PROC ? inspectByProc(pid) : inspectOsProcessWithPs(pid);
 }
 
-async function inspectByProc(pid: number): Promise<OsProcessInfo | null> {
-  try {
-    bootId ??= readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(bootTime);
-    const [boot, stat] = await Promise.all([bootId, readFile(`/proc/${pid}/stat`, 'utf8')]);
-    const fields = statFields(stat);
-    const [state = '', threads = '', ticks = ''] = [fields[0], fields[17], fields[19]];
-    // When a process ends, its first thread may be a zombie while other threads still run. Its ports and locks are not
-    // released yet, so it counts as running.
-    const ending = stateOf(state) === 'ended' && Number(threads) > 1;
-    return { state: ending ? 'running' : stateOf(state), started: `${boot.trim()}/${ticks}` };
-  } catch {
-    return null;
-  }
+function inspectByProc(pid: number): OsProcessInfo | null {
+  const fields = statFields(procText(`${pid}/stat`));
+  const [state = '', threads = '', ticks = ''] = [fields[0], fields[17], fields[19]];
+  if (state === '') return null;
+  // When a process ends, its first thread may be a zombie while other threads still run. Its ports and locks are not
+  // released yet, so it counts as running.
+  const ending = stateOf(state) === 'ended' && Number(threads) > 1;
+  return { state: ending ? 'running' : stateOf(state), started: `${bootId()}/${ticks}` };
 }
 
-/** Identifies the machine's current boot by its time, for systems without a boot id. */
-async function bootTime(): Promise<string> {
-  const text = await readFile('/proc/stat', 'utf8').catch(() => '');
-  return /^btime \d+$/m.exec(text)?.[0] ?? 'unknown boot';
+/** Whether the machine has run without a restart since a process with this `started` began. */
+export function isFromThisBoot(started: string): boolean {
+  return HAS_PROC ? started.startsWith(`${bootId()}/`) : parsePsTime(started) >= Date.now() - uptime() * 1_000;
 }
 
 /** Inspects a process with `ps`, on systems without Linux's /proc. */
@@ -53,24 +54,31 @@ export async function inspectOsProcessWithPs(pid: number): Promise<OsProcessInfo
   }
 }
 
+/** What a process record needs so that `isProcessWorkingDirectory` can answer without /proc. */
+export async function recordWorkingDirectory(folder: string): Promise<{ readonly folder?: string }> {
+  const number = HAS_PROC ? null : await fileNumber(folder);
+  return number === null ? {} : { folder: number };
+}
+
 /**
  * True if the working directory of a process is `folder`, even if the folder was moved. Null if the system does not
  * tell, for example while the process is ending.
  */
-export async function isProcessWorkingDirectory(pid: number, folder: string): Promise<boolean | null> {
-  if (process.platform !== 'linux') return false;
-  const [found, wanted] = await Promise.all([fileNumber(`/proc/${pid}/cwd`), fileNumber(folder)]);
+export async function isProcessWorkingDirectory(
+  record: { readonly pid: number; readonly folder?: string | undefined },
+  folder: string,
+): Promise<boolean | null> {
+  const link = procPath(`${record.pid}/cwd`);
+  const [found, wanted] = await Promise.all([link === null ? record.folder : fileNumber(link), fileNumber(folder)]);
   return found === null ? null : found === wanted;
 }
 
-/**
- * True if a process has `file` open. Systems other than Linux do not tell: there, true if the process is any node of raftkv-tui.
- */
+/** True if a process has `file` open. Without /proc: true if the process is any node of raftkv-tui. */
 export async function hasProcessFileOpen(pid: number, file: string): Promise<boolean> {
-  if (process.platform !== 'linux') return / node .*--config/.test(await commandLineOf(pid));
+  const folder = procPath(`${pid}/fd`);
+  if (folder === null) return / node .*--config/.test(await commandLineOf(pid));
   const wanted = await fileNumber(file);
   if (wanted === null) return false;
-  const folder = `/proc/${pid}/fd`;
   const names = await readdir(folder).catch(() => []);
   return (await Promise.all(names.map((name) => fileNumber(`${folder}/${name}`)))).includes(wanted);
 }
@@ -103,10 +111,11 @@ export interface ListedProcess {
 
 /** Lists the processes that have not ended. */
 export async function listProcesses(): Promise<readonly ListedProcess[]> {
-  if (process.platform !== 'linux') return listProcessesWithPs();
-  const pids = (await readdir('/proc')).map(Number).filter(Number.isInteger);
+  const proc = procPath('');
+  if (proc === null) return listProcessesWithPs();
+  const pids = (await readdir(proc)).map(Number).filter(Number.isInteger);
   return pids.flatMap((pid) => {
-    const fields = statFields(readProcFile(pid, 'stat'));
+    const fields = statFields(procText(`${pid}/stat`));
     const [state = '', parent, group, session, , foreground] = fields;
     if (state === '' || (stateOf(state) === 'ended' && Number(fields[17]) <= 1)) return [];
     return {
@@ -123,20 +132,20 @@ export async function listProcessesWithPs(): Promise<readonly ListedProcess[]> {
   return (await ps(['pid', 'ppid', 'stat', 'lstart'], '-A')).split('\n').flatMap((line) => {
     const [pid, parent, state = '', ...date] = line.trim().split(/\s+/);
     if (stateOf(state) === 'ended') return [];
-    const started = Date.parse(date.join(' '));
+    const started = parsePsTime(date.join(' '));
     return { pid: Number(pid), parent: Number(parent), session: null, started, isForeground: state.includes('+') };
   });
 }
 
 /** The arguments of a process, joined by blanks; empty if it has ended. */
 export async function commandLineOf(pid: number): Promise<string> {
-  if (process.platform === 'linux') return readProcFile(pid, 'cmdline').replaceAll('\0', ' ');
+  if (HAS_PROC) return procText(`${pid}/cmdline`).replaceAll('\0', ' ');
   return ps(['command'], '-ww', '-p', String(pid)).catch(() => '');
 }
 
 /** Whether a process was started with this environment variable. Only Linux tells. */
 export function hasVariable(pid: number, name: string): boolean {
-  return `\0${readProcFile(pid, 'environ')}`.includes(`\0${name}=`);
+  return `\0${procText(`${pid}/environ`)}`.includes(`\0${name}=`);
 }
 
 /** Signals a process, unless it has ended or belongs to another user. */
@@ -148,22 +157,16 @@ export function trySignal(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Synchronous, since these files are in memory and a machine may have more processes than this one has descriptors. */
-function readProcFile(pid: number, name: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
 /** The fields from `state` on, of proc(5)'s "pid (comm) state ppid ...". The name may contain blanks and parentheses. */
 function statFields(stat: string): readonly string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
+const parsePsTime = (text: string): number => Date.parse(`${text} UTC`);
+
 async function ps(columns: readonly string[], ...selection: readonly string[]): Promise<string> {
   // On BSD systems, all text after the first "=" of an argument is a column header. So each column needs its own argument.
   const args = [...columns.flatMap((name) => ['-o', `${name}=`]), ...selection];
-  return (await run('ps', args, { env: { ...process.env, LC_ALL: 'C' } })).stdout.trim();
+  // A start time identifies a process, so it must not depend on the user's language or time zone.
+  return (await run('ps', args, { env: { ...process.env, LC_ALL: 'C', TZ: 'UTC0' } })).stdout.trim();
 }

@@ -9,7 +9,13 @@ import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
 import { findNodeDataLockHolder } from './data-holder.ts';
-import { inspectOsProcess, isProcessWorkingDirectory, type OsProcessInfo } from './process-table.ts';
+import {
+  inspectOsProcess,
+  isFromThisBoot,
+  isProcessWorkingDirectory,
+  type OsProcessInfo,
+  recordWorkingDirectory,
+} from './process-table.ts';
 import { spawnDetachedCli, spawnDetachedProgram } from './program.ts';
 
 export interface ClusterNodeProcess {
@@ -35,7 +41,11 @@ const POLL_MS = 10;
 export async function findNodeProcess(dir: string, id: string): Promise<ClusterNodeProcess> {
   const record = await readRecord(dir, id);
   const recorded = record === null ? DOWN : await inspectRecord(record);
-  if (recorded.pid !== null && (await isProcessWorkingDirectory(recorded.pid, clusterFilePaths.node(dir, id))) !== false)
+  if (
+    record !== null &&
+    recorded.pid !== null &&
+    (await isProcessWorkingDirectory(record, clusterFilePaths.node(dir, id))) !== false
+  )
     return recorded;
   const holder = await findNodeDataLockHolder(clusterFilePaths.data(dir, id));
   if (holder === null) return record === null && (await isForgotten(dir, id)) ? STOPPED : DOWN;
@@ -76,7 +86,7 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
     ? await spawnDetachedProgram('etcd', ['--config-file', etcdConfig], settings)
     : await spawnDetachedCli(launchArguments(resolve(clusterFilePaths.config(dir, id)), options.isNewCluster === true), settings);
   const facts = await inspectOsProcess(pid);
-  const record = { pid, started: facts?.started ?? 'unknown' };
+  const record = { pid, started: facts?.started ?? 'unknown', ...(await recordWorkingDirectory(settings.folder)) };
   // The process record `pid.json` may be missing: if the disk is full, the node runs without it and is found by the lock of its
   // data.
   await replacePrivateFile(clusterFilePaths.process(dir, id), `${JSON.stringify(record)}\n`, { durable: false }).catch(
@@ -90,10 +100,8 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
  * operations that the disk has, and simulating a power loss would undo them. The node starts a new log with a copy of its data.
  */
 async function forgetOldOperations(dir: string, id: string): Promise<void> {
-  const [record, self] = await Promise.all([readRecord(dir, id), inspectOsProcess(process.pid)]);
-  const bootOf = (started: string | undefined): string | undefined => started?.split('/')[0];
-  const isOfThisBoot = process.platform !== 'linux' || (record !== null && bootOf(record.started) === bootOf(self?.started));
-  if (!isOfThisBoot) await rm(clusterFilePaths.operations(dir, id), { force: true });
+  const record = await readRecord(dir, id);
+  if (record === null || !isFromThisBoot(record.started)) await rm(clusterFilePaths.operations(dir, id), { force: true });
 }
 
 /** Flags for the nodes of a new cluster. They let a node without data vote before it has asked all other members. */

@@ -5,8 +5,8 @@ const MAX_TRIES = 25;
 const RETRY_MS = 20;
 
 /**
- * Locks a node's data directory. Commands that check whether the node runs hold the lock for an instant, so a single refusal does not mean that
- * another node has it.
+ * Locks a node's data directory. A command that checks whether the node runs may hold the lock for an instant (on macOS, and in
+ * older releases), so a single refusal does not mean that another node has it.
  */
 export async function acquireDataDirLock(dir: string): Promise<DirectoryLock> {
   for (let tries = 1; ; tries += 1) {

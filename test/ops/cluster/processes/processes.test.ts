@@ -4,7 +4,8 @@ import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { HAS_PROC } from '../../../../src/base/platform.ts';
 import { clusterFilePaths } from '../../../../src/ops/cluster/files/directory.ts';
 import {
   findCrashReasonLine,
@@ -12,7 +13,12 @@ import {
   readNodeExitReason,
   readNodeStartupProgress,
 } from '../../../../src/ops/cluster/processes/node-log-file.ts';
-import { inspectOsProcess, inspectOsProcessWithPs } from '../../../../src/ops/cluster/processes/process-table.ts';
+import {
+  inspectOsProcess,
+  inspectOsProcessWithPs,
+  isFromThisBoot,
+  recordWorkingDirectory,
+} from '../../../../src/ops/cluster/processes/process-table.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, stopNode } from '../../../../src/ops/cluster/processes/processes.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
 
@@ -32,10 +38,14 @@ async function stand(
   script: string,
   folder = clusterFilePaths.node(dir, 'n1'),
 ): Promise<ChildProcess & { readonly pid: number }> {
-  const child = spawn(process.execPath, ['-e', `${script}; setInterval(() => {}, 1000); console.log('ready')`], {
-    cwd: folder,
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
+  const child = spawn(
+    process.execPath,
+    ['-e', `${script}; setInterval(() => {}, 1000); console.log('ready')`, 'node', '--config'],
+    {
+      cwd: folder,
+      stdio: ['pipe', 'pipe', 'inherit'],
+    },
+  );
   children.push(child);
   if (child.stdout !== null) await once(child.stdout, 'data');
   const { pid } = child;
@@ -43,9 +53,9 @@ async function stand(
   return Object.assign(child, { pid });
 }
 
-async function record(pid: number, started?: string): Promise<void> {
+async function record(pid: number, started?: string, folder = clusterFilePaths.node(dir, 'n1')): Promise<void> {
   const facts = await inspectOsProcess(pid);
-  const text = JSON.stringify({ pid, started: started ?? facts?.started ?? 'none' });
+  const text = JSON.stringify({ pid, started: started ?? facts?.started ?? 'none', ...(await recordWorkingDirectory(folder)) });
   await writeFile(clusterFilePaths.process(dir, 'n1'), text, { mode: 0o600 });
 }
 
@@ -73,11 +83,23 @@ describe('the process of a node', () => {
     expect((await inspectOsProcess(stranger.pid))?.state).toBe('running');
   });
 
-  it('differs from every other process by when it started', async () => {
+  // `ps` tells whole seconds.
+  it.runIf(HAS_PROC)('differs from every other process by when it started', async () => {
     const [one, other] = [await stand(''), await stand('')];
     const [first, second] = await Promise.all([inspectOsProcess(one.pid), inspectOsProcess(other.pid)]);
     expect(first?.started).not.toBe(second?.started);
     expect((await inspectOsProcess(one.pid))?.started).toBe(first?.started);
+  });
+
+  it('is of this boot, also when another time zone was set at its start', async () => {
+    vi.stubEnv('TZ', 'XXX-9');
+    const before = await inspectOsProcess(process.pid).finally(() => vi.unstubAllEnvs());
+    expect((await inspectOsProcess(process.pid))?.started).toBe(before?.started);
+    expect([before?.started ?? '', 'another boot/1', 'Mon Jan 1 00:00:00 2001'].map(isFromThisBoot)).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
 
   it('is asked to stop, also while it is paused', async () => {
@@ -100,7 +122,7 @@ describe('the process of a node', () => {
 
   it('is not the one that serves the folder from which this one was copied', async () => {
     const { pid } = await stand('', dir);
-    await record(pid);
+    await record(pid, undefined, dir);
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'down', pid: null });
     for (const signal of [killNode, pauseNode, resumeNode]) expect(await signal(dir, 'n1')).toBeNull();
     expect(await stopNode(dir, 'n1')).toBe(false);
@@ -161,7 +183,8 @@ describe('the process of a node without a record', () => {
     expect(answers.every(({ state }) => state === 'down')).toBe(true);
   });
 
-  it('cannot be stopped when it cannot be seen', async () => {
+  // A file lock names its holder also then.
+  it.runIf(HAS_PROC)('cannot be stopped when it cannot be seen', async () => {
     const { pid } = await stand(`(async () => {${serving()}; process.kill(process.pid, 'SIGSTOP')})()`, tmpdir());
     await expect.poll(async () => (await inspectOsProcess(pid))?.state).toBe('stopped');
     expect(await findNodeProcess(dir, 'n1')).toEqual({ state: 'up', pid: null });

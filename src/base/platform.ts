@@ -1,0 +1,44 @@
+/**
+ * What differs between operating systems. No other file asks which one it runs on.
+ * `test/support/as-macos.mjs` runs the branches for macOS on Linux.
+ */
+import { readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { isAbsolute, join } from 'node:path';
+
+export const PLATFORM = process.platform;
+
+/** Whether Linux's /proc describes processes. Elsewhere `ps` does, with less detail. */
+export const HAS_PROC = PLATFORM === 'linux';
+
+const WITH_FILE_LOCKS: readonly string[] = ['darwin', 'freebsd', 'openbsd', 'netbsd'];
+
+/** How store/storage/lock.ts locks a directory; null if no safe way is known. */
+export const LOCK_KIND = PLATFORM === 'linux' ? 'sockets' : WITH_FILE_LOCKS.includes(PLATFORM) ? 'file' : null;
+
+/** O_NONBLOCK and O_EXLOCK of open(2), for the lock kind `file`. Node passes them on, but has no constant for O_EXLOCK. */
+export const FILE_LOCK_FLAGS = 0x04 | 0x20;
+
+/** A path below /proc, such as `self/status`; null on systems without it. */
+export const procPath = (name: string): string | null => (HAS_PROC ? `/proc/${name}` : null);
+
+/**
+ * Reads a file below /proc; empty if there is none. Synchronous, since these files are in memory and a machine may have more
+ * processes than this one has descriptors.
+ */
+export function readProcFile(name: string): Buffer {
+  const path = procPath(name);
+  try {
+    return path === null ? Buffer.alloc(0) : readFileSync(path);
+  } catch {
+    return Buffer.alloc(0);
+  }
+}
+
+/** The folder in which applications keep the user's data. */
+export function userDataDir(): string {
+  if (PLATFORM === 'darwin') return join(homedir(), 'Library', 'Application Support');
+  // The XDG base directory specification ignores a relative path.
+  const { XDG_DATA_HOME } = process.env;
+  return XDG_DATA_HOME && isAbsolute(XDG_DATA_HOME) ? XDG_DATA_HOME : join(homedir(), '.local', 'share');
+}

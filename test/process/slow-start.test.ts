@@ -1,0 +1,33 @@
+/** A process belongs to its node before it has locked the data, and etcd never takes that lock. */
+import { afterEach, expect, it, vi } from 'vitest';
+import { findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
+import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { inspectOsProcess } from '../../src/ops/cluster/processes/process-table.ts';
+import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../src/ops/etcd/local-etcd.ts';
+import { isEtcdInstalled } from '../support/etcd-under-test.ts';
+import { freshHome } from './in-home.ts';
+
+const home = freshHome();
+const SLOW_LOAD = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000)';
+
+afterEach(() => vi.unstubAllEnvs());
+
+async function expectStartAndStop(options: Parameters<typeof startCluster>[0]): Promise<void> {
+  const { dir, file } = await startCluster(options);
+  const members = await findMemberProcesses(dir, file);
+  expect(members.map(({ state }) => state)).toEqual(file.nodes.map(() => 'up'));
+  await stopCluster({ home: home.path });
+  for (const { pid } of members) expect((await inspectOsProcess(pid ?? 0))?.state ?? 'ended').toBe('ended');
+}
+
+it('starts and stops nodes that load slowly', async () => {
+  vi.stubEnv(
+    'NODE_OPTIONS',
+    `${process.env['NODE_OPTIONS'] ?? ''} --import=data:text/javascript,${encodeURIComponent(SLOW_LOAD)}`,
+  );
+  await expectStartAndStop({ home: home.path, count: 3 });
+});
+
+it.runIf(isEtcdInstalled)('starts and stops etcd', () =>
+  expectStartAndStop({ home: home.path, count: 1, engine: LOCAL_ETCD_CLUSTER_ENGINE }),
+);
