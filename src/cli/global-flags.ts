@@ -16,7 +16,7 @@ export const GLOBAL_FLAGS = {
   user: flag.text('a user of etcd (default: $ETCDCTL_USER)', 'name'),
   passwordFile: flag.file('the password of that user (default: $ETCDCTL_PASSWORD)'),
   json: flag.switch('machine-readable standard output, errors too: {"error":{kind,outcome,message,next}}'),
-  writeOut: { ...flag.choice('the form of results; json is the same as --json', OUTPUT_FORMATS), short: 'w' },
+  writeOut: { ...flag.choice('the output format; json is the same as --json', OUTPUT_FORMATS), short: 'w' },
   noColor: flag.switch('no colours (as with NO_COLOR)'),
   quiet: flag.switch('no progress on standard error'),
   yes: flag.switch('do not ask for confirmation'),

@@ -2,8 +2,8 @@
 
 import { fileURLToPath } from 'node:url';
 import { Command, CommanderError, Help, Option } from 'commander';
-import { escapeForTerminal } from '../base/safe.ts';
 import { packageFileUrl } from '../base/package-files.ts';
+import { escapeForTerminal } from '../base/safe.ts';
 import { readProgramVersion } from '../base/text/program-version.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';

@@ -2,10 +2,13 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
+import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
+import { listFlags } from '../../src/ops/commands/flag.ts';
+import { argvName, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { anchorOf } from './markdown.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const PAGES = ['README.md', 'README.zh-CN.md', ...globSync('docs/**/*.md', { cwd: ROOT })];
+const PAGES = ['CONTRIBUTING.md', 'README.md', 'README.zh-CN.md', ...globSync('docs/**/*.md', { cwd: ROOT })];
 /** Paths on a page start at the root of the repository or at src/. */
 const BASES = ['', 'src'];
 
@@ -40,6 +43,34 @@ it('names only source files and folders that exist', () => {
       .map((path) => `${page}: ${path}`),
   );
   expect(missing).toEqual([]);
+});
+
+it('shows only commands and flags that exist', () => {
+  const specs = listAvailableCommands('argv', null);
+  const mistakes = (line: string): readonly string[] => {
+    const spec = specs.find((each) => `${line} `.startsWith(`${argvName(each)} `));
+    if (spec === undefined) return /^(fault|help)$/.test(line) ? [] : [line];
+    const known = listFlags({ ...GLOBAL_FLAGS, ...spec.flags }).map(({ name }) => name);
+    const [own = ''] = line.replace(/'.*'/, '').split(' -- ');
+    return found(own, / --([a-z-]+)/g).flatMap((name) => (['help', ...known].includes(name) ? [] : `${line}: --${name}`));
+  };
+  const lines = PAGES.flatMap((page) => found(read(page), /(?:^|`|npx |\$\(|[|&] )raftkv-tui ([a-z][^`#|&)\n]*)/gm));
+  expect(lines.length).toBeGreaterThan(100);
+  expect(lines.flatMap((line) => mistakes(line.trim()))).toEqual([]);
+});
+
+it('shows only npm scripts that exist', () => {
+  const { scripts } = JSON.parse(read('package.json'));
+  expect(PAGES.flatMap((page) => found(read(page), /npm run ([\w:-]+)/g)).filter((name) => !(name in scripts))).toEqual([]);
+});
+
+it('links to every page from the README', () => {
+  expect(globSync('docs/*.md', { cwd: ROOT }).filter((page) => !read('README.md').includes(`](${page}`))).toEqual([]);
+});
+
+it('names commits only in the table of stored formats', () => {
+  const withCommit = PAGES.flatMap((page) => found(read(page), /^(.*\b(?:c33900a|a5d53e5)\b.*)$/gm));
+  expect(withCommit.filter((line) => !/^\| \d \| /.test(line))).toEqual([]);
 });
 
 it('gives the same commands and keys on the first screen in English and in Chinese', () => {

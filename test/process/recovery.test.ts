@@ -133,7 +133,7 @@ describe('a cluster that has lost two of three disks', () => {
     const before = await contentOf(client);
     await until(async () => ((await client.status(asNodeId('n3'))).keys === before.length ? true : null));
     client.close();
-    const commands = await commandsUnder('Go on after a majority of the disks is lost');
+    const commands = await commandsUnder('Recover after losing a majority of the disks');
     const [stop = '', inspect = '', recover = '', recoverOne = '', startOne = '', ...more] = commands;
     expect([startOne, more]).toEqual(['raftkv-tui node --config n2/node.json', []]);
     await type(stop);

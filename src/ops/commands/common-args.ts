@@ -14,7 +14,7 @@ export const CONSISTENCY_FLAG = flag
   ])
   .default('linearizable');
 export const READ_FLAGS = {
-  rev: flag.integer('as it was at this revision'),
+  rev: flag.integer('read at this revision'),
   consistency: CONSISTENCY_FLAG,
   readFrom: flag.choice(
     'the node that answers: the leader (default), or any node, which asks the leader only for the read index',

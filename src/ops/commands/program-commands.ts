@@ -58,10 +58,10 @@ export const PROGRAM_COMMANDS = [
     summary: 'Create or resume a cluster on this machine, and open the console.',
     flags: {
       detach: flag.switch('no console: print a summary and leave the nodes running'),
-      engine: flag.choice('etcd: run members of etcd, which must be installed, instead of nodes of this store', ['etcd']),
+      engine: flag.choice('run members of etcd, which must be installed, instead of nodes of this store', ['etcd']),
       basePort: flag.integer('the first of consecutive ports (default: free ports, which the cluster then keeps)', 1, 65_535),
       ...NODE_FLAGS,
-      snapshotEntries: flag.integer('log entries between two snapshots of a node, for a new cluster (default 100,000)', 1, 1e9),
+      snapshotEntries: flag.integer('log entries between snapshots, for a new cluster (default 100,000)', 1, 1e9),
       history: flag.integer('old revisions that the nodes of a new cluster keep (default 50,000)', 0, LIMITS.maxHistoryChanges),
       operationLog: flag.switch('record disk operations in a new cluster, which fault power-loss needs'),
       ...CONSOLE_FLAGS,
@@ -80,7 +80,7 @@ export const PROGRAM_COMMANDS = [
     summary: 'Write a folder for each machine of a new cluster: configuration, certificate and tokens.',
     flags: {
       node: flag.list('a node and where the others reach it; one for each machine', 'name=host:port'),
-      out: flag.file('the folder to make; nothing is overwritten', 'dir'),
+      out: flag.file('the folder to create; nothing is overwritten', 'dir'),
       name: flag.text('the name of the cluster (default: that of the folder)', 'name'),
       ...NODE_FLAGS,
     },
@@ -109,7 +109,7 @@ export const PROGRAM_COMMANDS = [
     summary: 'Open the console on a running cluster, read-only at first. The nodes keep running when it closes.',
     flags: {
       write: flag.switch('allow changes from the start; the key W does so later'),
-      engine: flag.choice('etcd: the cluster that $ETCDCTL_ENDPOINTS names', ['etcd']),
+      engine: flag.choice('use the cluster in $ETCDCTL_ENDPOINTS', ['etcd']),
       diagnose: flag.switch('check each step of the connection instead of opening the console'),
       ...CONSOLE_FLAGS,
     },
@@ -212,7 +212,7 @@ export const PROGRAM_COMMANDS = [
       encoding: flag.text('such as gbk or windows-1252 (default: UTF-8 or UTF-16)', 'name'),
       headerRows: flag.integer('rows of titles and headers above the data in CSV or TSV, empty ones not counted'),
       keyColumn: flag.text('the column with the keys (CSV: default key; TSV: the first row is a header)', 'name'),
-      valueColumn: flag.text('the column with the values (likewise)', 'name'),
+      valueColumn: flag.text('the column with the values (CSV: default value)', 'name'),
       separator: flag.text('the separator of CSV cells, or tab (default: detected in the first rows)', 'character'),
       raw: flag.switch('keep backslashes in TSV, and quotes and comments in values of .env'),
       inFlight: flag.integer('concurrent writes', 1, 256).default(64),
@@ -262,10 +262,10 @@ export const PROGRAM_COMMANDS = [
       param('[count]', 'how many nodes on this machine, 1 to 9 (default 5)'),
     ],
     group: 'backup and recovery',
-    summary: 'Make a new cluster from a backup, on this machine or as a folder for each of several.',
+    summary: 'Create a cluster from a backup, on this machine or as one folder per machine.',
     flags: {
       node: flag.list('a node on another machine, as init takes it; one for each machine', 'name=host:port'),
-      out: flag.file('with --node: the folder to make; nothing is overwritten', 'dir'),
+      out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),
       ...NODE_FLAGS,
       quota: flag.size('memory for the data, like 512MiB (default: the quota in the backup)'),
     },
@@ -400,7 +400,7 @@ export const PROGRAM_COMMANDS = [
     effect: 'reads',
   }),
   program('check', {
-    params: [param('<file>', 'a history as docs/history-format.md has it; - reads standard input')],
+    params: [param('<file>', 'a history in the format of docs/history-format.md; - reads standard input')],
     group: 'proofs',
     summary: 'Check whether a recorded history is linearizable: yes (exit 0), no (exit 5, with a drawing), undecided (exit 1).',
     flags: {

@@ -58,7 +58,7 @@ const joined = (nodes: readonly NodeId[]): string => nodes.join(', ');
 
 export const DISK_AND_CLOCK_FAULTS = {
   disk: {
-    summary: 'Make the disk of nodes slow, hang, full or failing.',
+    summary: 'Make the disks of nodes slow or full, or make them hang or fail.',
     examples: ['disk leader --slow 20..80', 'disk n2 --hang --for 5s', 'disk n3 --full', 'disk n4 --fail sync'],
     question: 'what should the disk do?',
     advice: 'add --slow 20ms..80ms, --hang, --full or --fail sync',
@@ -67,14 +67,14 @@ export const DISK_AND_CLOCK_FAULTS = {
         type: 'delay',
         maxMs: 60_000,
         flag: 'slow',
-        summary: 'extra time before each write and sync, drawn anew: 20ms..80ms',
+        summary: 'random extra time before each write and sync: 20ms..80ms',
         inPlan: '[least, most] ms before each change or sync',
         describe: ([least, most], { nodes }) => `each write on ${joined(nodes)} takes ${least} to ${most} ms longer`,
       },
       hang: {
         type: 'switch',
         flag: 'hang',
-        summary: 'no write comes back until it is healed',
+        summary: 'writes block until the fault is healed',
         inPlan: 'true: operations do not come back',
         describe: (_, { nodes }) => `writes on ${joined(nodes)} hang`,
         stops: 'writes',
@@ -82,7 +82,7 @@ export const DISK_AND_CLOCK_FAULTS = {
       full: {
         type: 'switch',
         flag: 'full',
-        summary: 'no room: a write that needs more gets ENOSPC',
+        summary: 'writes that need more space fail with ENOSPC',
         inPlan: 'true: ENOSPC',
         describe: (_, { nodes }) => `${joined(nodes)} ${nodes.length === 1 ? 'has a full disk' : 'have full disks'}`,
         stops: 'writes',
@@ -105,7 +105,7 @@ export const DISK_AND_CLOCK_FAULTS = {
     },
   },
   clock: {
-    summary: 'Let the clock of nodes run at a wrong rate, or set their wall clock wrong.',
+    summary: 'Make the clocks of nodes run fast or slow, or shift their wall clocks.',
     examples: ['clock n2 --rate 2 --for 10s', 'clock leader --rate 0.5', 'clock n3 --jump -1h'],
     question: 'what should the clock do?',
     advice: 'add --rate 2, or --jump 1h',
@@ -115,7 +115,7 @@ export const DISK_AND_CLOCK_FAULTS = {
         min: LIMITS.minClockRate,
         max: LIMITS.maxClockRate,
         flag: 'rate',
-        summary: `seconds counted in a second, ${LIMITS.minClockRate} to ${LIMITS.maxClockRate}`,
+        summary: `speed of the clock, ${LIMITS.minClockRate} to ${LIMITS.maxClockRate}`,
         inPlan: `${LIMITS.minClockRate} to ${LIMITS.maxClockRate} for the monotonic clock`,
         describe: describeClockRate,
       },

@@ -25,7 +25,7 @@ const BATCH_KEYS = LIMITS.changesPerRevision / 2;
 const FLAGS = {
   ifRevision: flag.integer('only if the key was last changed at this revision, as get shows it'),
   prefix: flag.key('all keys that begin with this'),
-  from: flag.key('all keys from this one on'),
+  from: flag.key('all keys starting at this one'),
   to: flag.key('all keys before this one'),
   all: flag.switch('all keys of the store'),
   inBatches: flag.switch(`several revisions, for more than ${formatWithCommas(LIMITS.changesPerRevision)} keys`),

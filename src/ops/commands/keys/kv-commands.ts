@@ -27,7 +27,10 @@ const VALUE: CommandParamSpec = { name: 'value', kind: 'value', summary: 'the ne
 
 const PUT_FLAGS = {
   ttl: ttlFlag('delete the key after this time: 30s, 5m, 2d; a number alone is in seconds'),
-  lease: flag.custom({ kind: 'number', summary: 'delete the key when this lease ends; lease grant makes one' }, parseLeaseId),
+  lease: flag.custom(
+    { kind: 'number', summary: 'delete the key when this lease expires; lease grant creates one' },
+    parseLeaseId,
+  ),
   ...CALL_FLAGS,
   secret: { ...flag.switch('keep this line out of the history'), isPromptOnly: true },
 };

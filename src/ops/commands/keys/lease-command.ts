@@ -35,7 +35,7 @@ const EFFECTS = { ls: 'reads', ttl: 'reads', grant: 'changes', 'keep-alive': 'ch
 
 const FLAGS = {
   keys: flag.switch('with ttl: also list the keys of the lease'),
-  once: flag.switch('with keep-alive: renew the lease once and end'),
+  once: flag.switch('with keep-alive: renew the lease once and exit'),
   limit: flag.integer(`with ls: at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
   ...CALL_FLAGS,
 };
@@ -45,7 +45,7 @@ export const LEASE_COMMAND = defineCommand({
   name: 'lease',
   aliases: ['leases'],
   group: 'keys and values',
-  summary: 'Grant a lease, with which keys end; keep leases alive, revoke or list them.',
+  summary: 'Grant, renew, revoke or list leases. The keys of a lease expire with it.',
   params: [
     {
       name: 'action',

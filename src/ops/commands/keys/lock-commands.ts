@@ -33,7 +33,7 @@ const PROGRAM: CommandParamSpec = {
   rest: true,
 };
 const FLAGS = {
-  ttl: ttlFlag('the name is free this long after its owner died').default('10s'),
+  ttl: ttlFlag('release the name this long after its owner dies').default('10s'),
   deadline: flag.duration('give up waiting after this time (default: never)'),
   try: flag.switch('do not wait: exit code 4 if the name is taken'),
 };
@@ -41,7 +41,7 @@ const FLAGS = {
 export const LOCK_COMMAND = defineCommand({
   name: 'lock',
   group: 'keys and values',
-  summary: 'Hold a lock until Ctrl-C, or while a program runs, which is ended when the lock is lost.',
+  summary: 'Hold a lock until Ctrl-C, or while a program runs. The program is stopped if the lock is lost.',
   params: [{ name: 'name', kind: 'text', summary: 'the name of the lock', required: true }, PROGRAM],
   flags: FLAGS,
   examples: [
@@ -209,7 +209,7 @@ export const LOCKS_COMMAND = defineCommand({
   name: 'locks',
   group: 'keys and values',
   summary: 'List the locks and elections: which program owns each name, and how many wait for it.',
-  params: [{ name: 'name', kind: 'text', summary: 'list all claims on this name, in the order of their turn', required: false }],
+  params: [{ name: 'name', kind: 'text', summary: 'list all claims on this name, in order of arrival', required: false }],
   examples: ['locks', 'locks reports'],
   effect: 'reads',
   run: async (context, args) => {

@@ -24,7 +24,7 @@ export const RANGE_COMMAND = defineCommand({
   summary: 'List keys from START up to, not including, END, in the order of their UTF-8 bytes.',
   params: [
     { name: 'start', kind: 'key', summary: 'the first key (default: the beginning)', required: false },
-    { name: 'end', kind: 'key', summary: 'the key before which to stop (default: none)', required: false },
+    { name: 'end', kind: 'key', summary: 'the end of the range, exclusive (default: none)', required: false },
   ],
   flags: {
     prefix: flag.key('only keys that begin with this'),

@@ -15,7 +15,7 @@ import { keyValueToJson } from './value-json.ts';
 export const TRANSACTION_COMMAND = defineCommand({
   name: 'txn',
   group: 'keys and values',
-  summary: 'Compare keys, then carry out one of two lists of operations as one step; exit code 3 when a comparison failed.',
+  summary: 'Compare keys, then run one of two lists of operations atomically; exit code 3 when a comparison failed.',
   params: [
     {
       name: 'statement',

@@ -50,7 +50,7 @@ export class KeyWatchRegistry {
   readonly #index = new RangeIndex<Watch>();
   /** The revisions up to this one were looked up in the index. */
   #indexed = 0;
-  /** Watches with something to send, in the order of their turns. */
+  /** Watches with something to send, in order of arrivals. */
   readonly #ready = new Set<Watch>();
   /** Watches whose connection is full. */
   readonly #blocked = new Set<Watch>();
