@@ -30,6 +30,8 @@ class Bench {
       quit: () => {},
       suspend: () => {},
       redraw: () => {},
+      openEditor: () => Promise.resolve({ text: '' }),
+      clock: { now: () => this.state.now, wall: () => FAKE_NOW },
       copy: () => {},
       playScenario: () => Promise.resolve(''),
       lesson: () => {},

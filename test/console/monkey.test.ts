@@ -2,6 +2,7 @@
  * Random keys at any time on a terminal of any size, while the cluster changes. The seed is in
  * the message of what fails; MONKEY_SEED repeats it, MONKEY_SECONDS plays longer.
  */
+
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asWallClockTime } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
@@ -14,8 +15,10 @@ import { updateConsoleState } from '../../src/console/update/update.ts';
 import { renderConsoleFrame } from '../../src/console/views/frame.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
+import { withMembers } from '../support/any-members.ts';
 import { ConsoleBench } from '../support/console-bench.ts';
 import { consoleState, keys } from '../support/console-state.ts';
+import { EVERY_CAPABILITY } from '../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeLog, withNode } from '../support/fake-picture.ts';
 import { HOSTILE, sceneDriver, sceneStatus } from '../support/fake-scene.ts';
 import { searchSize } from '../support/search-size.ts';
@@ -50,6 +53,10 @@ function anyClusterStatus(random: RandomSource): ClusterStatus {
       pick(random, ['kill n1', 'isolate n2', 'link n1 n2 --drop 1', 'partition n1 / n2,n3', pick(random, HOSTILE)]),
     ),
   );
+  if (random.next() < 0.5) {
+    const outgoing = random.next() < 0.3 ? random.integer(1, count + 1) : 0;
+    status = withMembers(status, random.integer(1, count + 1), { outgoing, from: random.integer(1, 9) });
+  }
   return { ...status, faults, leader: random.next() < 0.3 ? null : (status.nodes[0]?.id ?? null) };
 }
 
@@ -78,7 +85,7 @@ function anyEvent(random: RandomSource, wall: number): ClusterEvent {
 }
 
 const KEYS = [
-  ...'abcdefghijklmnopqrstuvwxyzABDEFGHRTW0123456789 /:?!"\'{}[]<>,.-+_*%=漢é',
+  ...'abcdefghijklmnopqrstuvwxyzABCDEFGHJLPRSTW()0123456789 /:?!"\'{}[]<>,.-+_*%=漢é',
   ...['up', 'down', 'left', 'right', 'home', 'end', 'page-up', 'page-down', 'enter', 'escape', 'tab', 'shift-tab'],
   ...['backspace', 'delete', 'ctrl-c', 'ctrl-p', 'ctrl-r', 'ctrl-s', 'ctrl-u', 'ctrl-w', 'ctrl-y', 'ctrl-l', 'alt-b', 'alt-.'],
 ];
@@ -134,7 +141,7 @@ describe(`a monkey with seed ${SEED}`, () => {
     const random = createSeededRandom(SEED);
     const recording = new ClusterRecording(400_000);
     const traveller = new ClusterRecordingNavigator(recording);
-    let state: ConsoleState = consoleState();
+    let state: ConsoleState = { ...consoleState(), capabilities: EVERY_CAPABILITY };
     const send = (message: ConsoleUpdateMessage): void => {
       const step = updateConsoleState(state, message);
       state = step.state;

@@ -22,6 +22,14 @@ export const ALL_CAPABILITIES: ReadonlySet<ClusterDriverCapability> = new Set([
   'detach',
 ]);
 
+/** What a local cluster with an operation log can do. */
+export const EVERY_CAPABILITY: ReadonlySet<ClusterDriverCapability> = new Set([
+  ...ALL_CAPABILITIES,
+  'node-faults',
+  'power-loss',
+  'member-changes',
+]);
+
 export class FakeDriver implements ClusterDriver {
   capabilities: ReadonlySet<ClusterDriverCapability> = ALL_CAPABILITIES;
   ownsNodes = true;

@@ -36,6 +36,8 @@ export type ConsoleAction =
   | 'filter'
   | 'new-key'
   | 'edit-key'
+  | 'edit-in-editor'
+  | 'restore-version'
   | 'delete-key'
   | 'key-usage'
   | 'leases'

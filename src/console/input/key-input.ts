@@ -64,3 +64,6 @@ export function keyPressName(key: LineEditorInputEvent): string | null {
   if (key.type === 'key') return key.name;
   return key.text === ' ' ? 'space' : (FULL_WIDTH_KEYS[key.text] ?? key.text);
 }
+
+/** A new question ignores keys for this long, so that a key that is still held down does not answer it. */
+export const QUESTION_DEAD_MS = 200;

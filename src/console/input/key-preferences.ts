@@ -130,7 +130,9 @@ export function buildConsoleKeymap(choices: KeyBindingPreferences): {
   readonly problems: readonly string[];
 } {
   const problems: string[] = [];
-  let keymap: Keymap = DEFAULT_KEY_BINDINGS.map((binding) => (choices.has(binding.action) ? { ...binding, keys: [] } : binding));
+  let keymap: Keymap = DEFAULT_KEY_BINDINGS.map((binding) =>
+    choices.has(binding.action) || binding.yields ? { ...binding, keys: [] } : binding,
+  );
   for (const [action, keys] of choices) {
     try {
       keymap = rebindConsoleAction(keymap, action, parseShortcutKeyNames(keys));
@@ -140,6 +142,7 @@ export function buildConsoleKeymap(choices: KeyBindingPreferences): {
       keymap = withDefault(keymap, action);
     }
   }
+  for (const { action, yields } of DEFAULT_KEY_BINDINGS) if (yields && !choices.has(action)) keymap = withDefault(keymap, action);
   return { keymap, problems };
 }
 

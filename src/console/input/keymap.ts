@@ -14,6 +14,8 @@ export interface KeyBinding {
   /** Views of the console in which the key works; null: all views. */
   readonly views: readonly ConsoleViewId[] | null;
   readonly needs?: ClusterDriverCapability;
+  /** The action is newer than some stored preferences: it gives its keys up if those have chosen them for another action. */
+  readonly yields?: true;
 }
 
 const NODE_VIEWS: readonly ConsoleViewId[] = ['overview', 'log'];
@@ -112,8 +114,24 @@ const WORKING: readonly KeyBinding[] = [
     action: 'edit-key',
     keys: ['e'],
     hint: 'edit',
-    summary: 'Change the value under the cursor: opens the command line with its put.',
+    summary: 'Edit the value under the cursor. It is saved only if no other client has changed the key.',
     views: ['keys'],
+  },
+  {
+    action: 'edit-in-editor',
+    keys: ['E'],
+    hint: null,
+    summary: 'Edit the value in $VISUAL or $EDITOR.',
+    views: ['keys'],
+    yields: true,
+  },
+  {
+    action: 'restore-version',
+    keys: ['r'],
+    hint: null,
+    summary: 'In an open key: write the selected old version as a new one.',
+    views: ['keys'],
+    yields: true,
   },
   {
     action: 'delete-key',

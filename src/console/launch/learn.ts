@@ -109,6 +109,6 @@ async function worldFor(
   const shape = { nodes: lesson.nodes, snapshotEntries: null };
   if (globals.named?.cluster == null) return startScenarioCluster(shape, signal);
   const driver = await io.open(globals, { watch: true });
-  const nodes = lesson.anySize === true ? driver.status().nodes.length : lesson.nodes;
+  const nodes = lesson.anySize === true ? null : lesson.nodes;
   return adoptClusterForScenario(driver, { ...shape, nodes }, signal);
 }

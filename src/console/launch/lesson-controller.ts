@@ -6,6 +6,7 @@ import type { Lesson } from '../../lab/lesson/lesson.ts';
 import type { LessonRun } from '../../lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
+import { assertVoterCount } from '../../lab/scenario/cast.ts';
 import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
@@ -69,9 +70,7 @@ export class ConsoleLessonController implements LessonController {
   };
 
   #assertSize({ name, nodes, anySize }: Lesson): void {
-    const count = this.#driver.status().nodes.length;
-    if (count !== nodes && anySize !== true)
-      throw new UsageError(`the lesson needs ${nodes} nodes, this cluster has ${count}`, { next: onOwnCluster(name) });
+    if (anySize !== true) assertVoterCount(this.#driver.status(), nodes, 'the lesson', onOwnCluster(name));
   }
 
   readonly playScenario = async (name: string | null): Promise<string> => {
@@ -128,17 +127,16 @@ export class ConsoleLessonController implements LessonController {
       onShown: (shown) => this.#tell(shown),
       onProgress: (now) => progress.keep(lesson.name, now),
     });
-    this.#class = { run, leaving, over: this.#teach(lesson, run, world, leaving.signal) };
+    this.#class = { run, leaving, over: this.#teach(lesson, run, leaving.signal) };
   }
 
-  async #teach(lesson: Lesson, run: LessonRun, world: ScenarioEnvironment, signal: AbortSignal): Promise<void> {
+  async #teach(lesson: Lesson, run: LessonRun, signal: AbortSignal): Promise<void> {
     const error = await run.run().then(
       () => null,
       (reason: unknown) => toError(reason),
     );
     this.#tell(null);
-    const { restoreClusterAfterLesson } = await import('../../lab/lesson/part-runner.ts');
-    await restoreClusterAfterLesson(world, lesson);
+    await run.restoreCluster();
     if (!signal.aborted) this.#onOver(lesson, error);
   }
 

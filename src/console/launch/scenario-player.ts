@@ -2,8 +2,10 @@
 
 import { toError } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { assertVoterCount, Cast } from '../../lab/scenario/cast.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
 import { ScenarioNarrator } from './narrator.ts';
 
 /** Milliseconds for which the result of a scenario stays in the console. */
@@ -34,7 +36,7 @@ export class ConsoleScenarioPlayer {
       '../../lab/commands/scenario-files.ts'
     );
     if (name === 'ls') {
-      const count = this.#driver.status().nodes.length;
+      const count = listVoters(this.#driver.status()).length;
       const fitting = loadBundledScenarios().filter(({ shape }) => shape.nodes === count && shape.snapshotEntries === null);
       return fitting.map(({ file, title }) => `${scenarioNameFromPath(file)}  ${title}`).join('\n');
     }
@@ -49,8 +51,9 @@ export class ConsoleScenarioPlayer {
   async preview(name: string): Promise<string> {
     const { describeChanges, readScenarioScript, resolveScenarioPath } = await import('../../lab/commands/scenario-files.ts');
     const { script } = readScenarioScript(resolveScenarioPath(name), null);
-    if (script.shape.nodes !== this.#driver.status().nodes.length) this.#check(name, script);
-    return `in ${this.#driver.status().name} it ${describeChanges(script)} (raftkv-tui scenario ${name} --live uses a cluster of its own)`;
+    const status = this.#driver.status();
+    if (script.shape.nodes !== listVoters(status).length) this.#check(name, script);
+    return `in ${status.name} it ${new Cast(status).toNodes(describeChanges(script))} (raftkv-tui scenario ${name} --live uses a cluster of its own)`;
   }
 
   async stop(): Promise<void> {
@@ -73,8 +76,7 @@ export class ConsoleScenarioPlayer {
     const { dir, nodes, faults } = this.#driver.status();
     const next = `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;
     if (dir === null) throw new UsageError('a scenario injects faults, so it needs a cluster on this machine', { next });
-    if (shape.nodes !== nodes.length)
-      throw new UsageError(`the scenario has ${shape.nodes} nodes, this cluster has ${nodes.length}`, { next });
+    assertVoterCount(this.#driver.status(), shape.nodes, 'the scenario', next);
     if (shape.snapshotEntries !== null)
       throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', { next });
     if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
@@ -95,7 +97,10 @@ export class ConsoleScenarioPlayer {
       close: () => Promise.resolve(),
     });
     this.narrator.begin(leaving.signal);
-    const run = runScenarioScript(script, () => Promise.resolve(world), { audience: this.narrator.audience, keepsWorld: true });
+    const run = runScenarioScript(script, () => Promise.resolve(world), {
+      audience: this.narrator.audience,
+      keepsWorld: true,
+    });
     const over = run
       .then(
         ({ failure }) => failure,

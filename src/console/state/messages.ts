@@ -1,4 +1,5 @@
 /** Messages that change the console's state, and effects that it requests. Both are plain data. */
+
 import type { NodeId } from '../../base/brand.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
@@ -13,8 +14,9 @@ import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
 import type { ActionConsequence } from '../../ops/explain/consequence.ts';
 import type { CommandLineCompletion } from '../../ops/shell/completion.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
-import type { RangeResult } from '../../store/kv/commands.ts';
+import type { KeyValue, RangeResult } from '../../store/kv/commands.ts';
 import type { LogRow } from '../../store/replica/status.ts';
+import type { EditorOutcome, SaveOutcome } from '../edit/key-edit.ts';
 import type { ConsoleLeaseOverviewState } from '../leases/load-leases.ts';
 import type { LoadedKeyDetail, RecordedNodeRevisions } from './loaded-key.ts';
 import type { RecordedClusterMoment, RecordingNavigationStep } from './recording-navigator.ts';
@@ -77,6 +79,8 @@ export type ConsoleUpdateMessage =
       readonly moment: RecordedClusterMoment | null;
       readonly begins?: number | null;
     }
+  | (Stamped & { readonly type: 'editor-closed'; readonly outcome: EditorOutcome })
+  | (Stamped & { readonly type: 'value-saved'; readonly key: string; readonly value: string; readonly outcome: SaveOutcome })
   | { readonly type: 'writable'; readonly on: boolean }
   | { readonly type: 'theme'; readonly theme: ThemeName }
   | { readonly type: 'history'; readonly lines: readonly string[] }
@@ -132,6 +136,8 @@ export type ConsoleEffect =
       readonly where: ConsoleCommandOrigin;
     }
   | { readonly type: 'await-link-edit'; readonly id: number }
+  | { readonly type: 'open-editor'; readonly text: string }
+  | { readonly type: 'save-value'; readonly key: string; readonly base: KeyValue | null; readonly value: string }
   | { readonly type: 'cancel' }
   | { readonly type: 'remember'; readonly line: string }
   | { readonly type: 'complete'; readonly line: string; readonly cursor: number }

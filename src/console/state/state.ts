@@ -19,6 +19,7 @@ import type { CompletionCandidate } from '../../ops/shell/completion.ts';
 import { EMPTY_LINE_EDITOR_STATE, type LineEditorState } from '../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import type { LogRow } from '../../store/replica/status.ts';
+import type { KeyEdit } from '../edit/key-edit.ts';
 import { DEFAULT_KEY_BINDINGS, type Keymap } from '../input/keymap.ts';
 import { type ConsoleLeaseOverviewState, EMPTY_LEASE_OVERVIEW_STATE } from '../leases/load-leases.ts';
 import type { ConsoleEventListState } from './event-list.ts';
@@ -43,7 +44,9 @@ export const EMPTY_COMMAND_PROMPT: ConsoleCommandPromptState = { line: EMPTY_LIN
 export type ConsoleOverlay =
   | { readonly type: 'command'; readonly prompt: ConsoleCommandPromptState }
   | { readonly type: 'filter'; readonly target: FilterableConsoleList; readonly line: LineEditorState; readonly before: string }
-  | { readonly type: 'menu'; readonly cursor: number }
+  /** The fault menu, for the nodes that were selected when it opened. `selected`: the letter of the item under the cursor. */
+  | { readonly type: 'menu'; readonly nodes: readonly NodeId[]; readonly selected: string }
+  | ({ readonly type: 'edit' } & KeyEdit)
   | {
       readonly type: 'confirm';
       readonly question: string;

@@ -9,6 +9,7 @@ import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/jo
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { ShellCommandHistory } from '../../ops/shell/line-history.ts';
 import { ASCII_GLYPHS, renderRowAsAnsi, selectTerminalTheme, type TerminalBackground, UTF8_GLYPHS } from '../drawing/theme.ts';
+import type { EditorOutcome } from '../edit/key-edit.ts';
 import {
   type ConsoleClockAndTimers,
   computeConsoleFrameIntervalMs,
@@ -27,6 +28,7 @@ import { formatClipboardSequence } from './clipboard.ts';
 import { ConsoleInputStream, type TerminalInputStream } from './console-input.ts';
 import { ConsoleOutputStream, type TerminalOutput } from './console-output.ts';
 import { formatConsoleCrashReport } from './crash-card.ts';
+import { editInExternalEditor } from './external-editor.ts';
 import { render } from './ink.ts';
 import type { ConsoleExitResult, ConsoleOptions, LessonController } from './options.ts';
 
@@ -105,23 +107,7 @@ class Session {
     this.#replay = options.replay !== undefined;
     this.#traveller = new ClusterRecordingNavigator(this.#recording);
     const history = new ShellCommandHistory(options.historyFile);
-    this.#effects = new ConsoleEffectRunner({
-      driver,
-      history,
-      dispatch: (message) => this.#guarded(() => this.#store.dispatch(message)),
-      quit: (detach) => this.#quit(detach),
-      suspend: () => void this.#suspend(),
-      redraw: () => this.#redraw(),
-      copy: (text) => void this.#stdout.write(formatClipboardSequence(text)),
-      lesson: (input) => this.#lesson(input),
-      openLesson: (name) => this.#openLesson(name),
-      previewPlay: async (kind, name) => (await this.#lessons?.preview(kind, name)) ?? null,
-      playScenario: (name) => this.#playScenario(name),
-      state: () => this.#store.state,
-      traveller: this.#traveller,
-      record: (event) => this.#recording.append(this.#driver.status(), [event], this.#clockwork.now(), this.#clockwork.wall()),
-      saveRecording: (file) => this.#saveRecording(file),
-    });
+    this.#effects = this.#createEffectRunner(history);
     const glyphs = options.ascii ? ASCII_GLYPHS : UTF8_GLYPHS;
     const draw = (state: Parameters<typeof renderConsoleFrame>[0]): RenderedConsoleScreen => {
       const from = performance.now();
@@ -145,6 +131,28 @@ class Session {
     });
     this.#store = new ConsoleStateStore(start, draw, (effect) => this.#effects.carryOut(effect));
     this.#tellKeyProblem(options.keys?.problems[0]);
+  }
+
+  #createEffectRunner(history: ShellCommandHistory): ConsoleEffectRunner {
+    return new ConsoleEffectRunner({
+      driver: this.#driver,
+      history,
+      dispatch: (message) => this.#guarded(() => this.#store.dispatch(message)),
+      quit: (detach) => this.#quit(detach),
+      suspend: () => void this.#suspend(),
+      redraw: () => this.#redraw(),
+      openEditor: (text) => this.#openEditor(text),
+      clock: this.#clockwork,
+      copy: (text) => void this.#stdout.write(formatClipboardSequence(text)),
+      lesson: (input) => this.#lesson(input),
+      openLesson: (name) => this.#openLesson(name),
+      previewPlay: async (kind, name) => (await this.#lessons?.preview(kind, name)) ?? null,
+      playScenario: (name) => this.#playScenario(name),
+      state: () => this.#store.state,
+      traveller: this.#traveller,
+      record: (event) => this.#recording.append(this.#driver.status(), [event], this.#clockwork.now(), this.#clockwork.wall()),
+      saveRecording: (file) => this.#saveRecording(file),
+    });
   }
 
   #tellKeyProblem(text: string | undefined): void {
@@ -319,6 +327,17 @@ class Session {
     const seconds = Math.round((this.#clockwork.wall() - stopped) / 1_000);
     const text = wasStopped ? `Back after ${seconds} s. The nodes kept running.` : NO_PARENT_SHELL_MESSAGE;
     this.#guarded(() => this.#store.dispatch({ type: 'flash', text, severity: 'info' }));
+  }
+
+  async #openEditor(text: string): Promise<EditorOutcome> {
+    let outcome: EditorOutcome = { problem: 'The editor needs the terminal of this process.' };
+    if (this.#stdin !== process.stdin) return outcome;
+    const closing = new AbortController();
+    this.#cleanups.push(() => closing.abort());
+    await this.#leaveScreen(async () => {
+      outcome = await editInExternalEditor(text, process.env, closing.signal);
+    });
+    return outcome;
   }
 
   /** Redraws the whole screen of the console, which removes output of other programs. */

@@ -1,4 +1,5 @@
 /** Executes the console's effects. No other module of the console calls the driver; results return as messages. */
+
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
@@ -17,9 +18,11 @@ import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { RangeQuery } from '../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../store/kv/key-order.ts';
 import type { LogRow } from '../../store/replica/status.ts';
+import { type EditorOutcome, saveValue } from '../edit/key-edit.ts';
 import { prefixTextWithImplicitTargetNodes } from '../input/implicit-targets.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { loadLeaseOverview } from '../leases/load-leases.ts';
+import type { ConsoleClockAndTimers } from '../state/feed.ts';
 import { createReadClientAtPastMoment, markConsoleOutputAsPastMoment } from '../state/key-moment.ts';
 import type { ConsoleEffect, ConsoleKeyPageRequest, ConsoleKeyPageResult, ConsoleUpdateMessage } from '../state/messages.ts';
 import type { ClusterRecordingNavigator, RecordingNavigationStep } from '../state/recording-navigator.ts';
@@ -36,6 +39,8 @@ export interface ConsoleEffectContext {
   quit(detach: boolean): void;
   suspend(): void;
   redraw(): void;
+  openEditor(text: string): Promise<EditorOutcome>;
+  readonly clock: Pick<ConsoleClockAndTimers, 'now' | 'wall'>;
   copy(text: string): void;
   state(): ConsoleState;
   readonly traveller: ClusterRecordingNavigator;
@@ -94,6 +99,9 @@ export class ConsoleEffectRunner {
         return void this.#act(effect);
       case 'await-link-edit':
         return void setTimeout(() => this.#world.dispatch({ type: 'link-edit-due', id: effect.id }), EDIT_MS).unref();
+      case 'open-editor':
+      case 'save-value':
+        return void this.#edit(effect);
       case 'cancel':
         this.cancel();
         break;
@@ -152,6 +160,17 @@ export class ConsoleEffectRunner {
       default:
         assertUnreachable(effect);
     }
+  }
+
+  async #edit(effect: ConsoleEffect & { type: 'open-editor' | 'save-value' }): Promise<void> {
+    const { driver, dispatch, clock } = this.#world;
+    if (effect.type === 'open-editor') {
+      const outcome = await this.#world.openEditor(effect.text);
+      return dispatch({ type: 'editor-closed', outcome, now: clock.now(), wall: clock.wall() });
+    }
+    const { key, base, value } = effect;
+    const outcome = await saveValue(driver.kv, key, base, value);
+    dispatch({ type: 'value-saved', key, value, outcome, now: clock.now(), wall: clock.wall() });
   }
 
   #remember(line: string): void {

@@ -1,7 +1,6 @@
 /** Handles the actions of all keys in the console's views. */
 
 import type { NodeId } from '../../base/brand.ts';
-import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { renderOperationTimelineText } from '../../check/timeline.ts';
 import type { ClusterSafetyCheckResults, ObservedNode } from '../../ops/cluster/driver.ts';
@@ -10,6 +9,7 @@ import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
 import { EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { visibleListHeight } from '../drawing/layout.ts';
+import { beginEdit } from '../edit/update-edit.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
 import { buildFaultMenu } from '../input/fault-menu.ts';
 import { formatInvariantReport } from '../state/checks-report.ts';
@@ -45,8 +45,6 @@ import { openConsoleCommandLine } from './update-prompt.ts';
  * Number of rows by which the cursor moves to reach the first or last row of a list: more than any list of nodes or faults has.
  */
 const MAX_ROWS = 10_000;
-/** Maximum length of a stored value, in UTF-16 units, that can be edited in the console's command line. */
-const MAX_EDITED = 8_192;
 
 const still = (state: ConsoleState): ConsoleUpdateResult<ConsoleState> => ({ state, effects: [] });
 
@@ -59,6 +57,7 @@ function runOther(state: ConsoleState, action: ConsoleAction): ConsoleUpdateResu
   if (view !== undefined) return still(goTo(state, view.id));
   return (
     handleTimeTravelAction(state, action) ??
+    keysAction(state, action) ??
     changeAction(state, action) ??
     moveAction(state, action) ??
     generalAction(state, action)
@@ -153,19 +152,6 @@ function changeAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdate
       return noFaults(state) ?? runOrConfirmClusterAction(state, 'heal', { type: 'heal', fault: null });
     case 'heal-one':
       return healOne(state);
-    case 'new-key':
-      return (
-        readOnly(state) ??
-        openConsoleCommandLine(state, `put ${state.keys.prefix === '' ? '' : quoteWordIfNeeded(state.keys.prefix)}`)
-      );
-    case 'edit-key':
-      return onKey(state, putLine);
-    case 'delete-key':
-      return onKey(state, ({ key }) => `del ${quoteWordIfNeeded(key)}`);
-    case 'leases':
-      return still({ ...state, overlay: { type: 'leases', top: 0 } });
-    case 'key-usage':
-      return openConsoleKeyTreeLevel(state, state.keys.prefix);
     case 'why':
       return askWhy(state);
     case 'mark':
@@ -180,6 +166,29 @@ function changeAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdate
       return copyTextUnderCursor(state);
     case 'open':
       return still(openDetail(state));
+    default:
+      return null;
+  }
+}
+
+function keysAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdateResult<ConsoleState> | null {
+  switch (action) {
+    case 'new-key':
+      return (
+        readOnly(state) ??
+        openConsoleCommandLine(state, `put ${state.keys.prefix === '' ? '' : quoteWordIfNeeded(state.keys.prefix)}`)
+      );
+    case 'edit-key':
+    case 'edit-in-editor':
+      return onKey(state, (kv) => beginEdit(state, kv, action === 'edit-in-editor'));
+    case 'restore-version':
+      return onKey(state, () => nothing(openDetail(state), 'Select the version to restore, then press the key again.'));
+    case 'delete-key':
+      return onKey(state, ({ key }) => openConsoleCommandLine(state, `del ${quoteWordIfNeeded(key)}`));
+    case 'leases':
+      return still({ ...state, overlay: { type: 'leases', top: 0 } });
+    case 'key-usage':
+      return openConsoleKeyTreeLevel(state, state.keys.prefix);
     default:
       return null;
   }
@@ -217,31 +226,18 @@ function healOne(state: ConsoleState): ConsoleUpdateResult<ConsoleState> {
     : runOrConfirmClusterAction(state, `heal ${fault.id}`, { type: 'heal', fault: fault.id });
 }
 
-/**
- * Returns a `put` command with the key's current value, for editing; null for a binary value. The command keeps the key's lease.
- */
-function putLine({ key, lease, value }: KeyValue): string | null {
-  if (isNonUtf8ByteText(value)) return null;
-  return `put ${quoteWordIfNeeded(key)} ${quoteWordIfNeeded(value)}${lease === undefined ? '' : ` --lease ${lease}`}`;
-}
-
-function onKey(state: ConsoleState, line: (kv: KeyValue) => string | null): ConsoleUpdateResult<ConsoleState> {
-  const refused = readOnly(state);
-  if (refused !== null) return refused;
+function onKey(state: ConsoleState, run: (kv: KeyValue) => ConsoleUpdateResult<ConsoleState>): ConsoleUpdateResult<ConsoleState> {
   const kv = state.keys.rows[state.keys.cursor - state.keys.first];
-  if (kv === undefined) return nothing(state, NO_KEY);
-  const text = line(kv);
-  if (text === null) return still(showFlashMessage(state, 'This value is not text. put KEY - < FILE replaces it.', 'warn'));
-  if (text.length <= MAX_EDITED) return openConsoleCommandLine(state, text);
-  return still(
-    showFlashMessage(state, 'This value is too long to edit in one line. put KEY - reads a value from a file or a pipe.', 'warn'),
-  );
+  return readOnly(state) ?? (kv === undefined ? nothing(state, NO_KEY) : run(kv));
 }
 
 function openMenu(state: ConsoleState): ConsoleState {
-  return buildFaultMenu(state).length === 0
+  const nodes = selectedConsoleNodeIds(state);
+  if (nodes.length === 0) return showFlashMessage(state, NO_NODE, 'info');
+  const [first] = buildFaultMenu(state, nodes);
+  return first === undefined
     ? showFlashMessage(state, 'No faults can be injected: this cluster does not run on this machine.', 'info')
-    : { ...state, overlay: { type: 'menu', cursor: 0 } };
+    : { ...state, overlay: { type: 'menu', nodes, selected: first.key } };
 }
 
 function toggleMark(state: ConsoleState): ConsoleState {

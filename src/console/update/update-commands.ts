@@ -75,6 +75,10 @@ export function openConsoleActionConfirmation(
   { id, line, action, consequence, where }: Asked,
 ): ConsoleState {
   const nodes = findImplicitTargetNodes(line, action);
+  // A question that arrives late must not replace an edit, or another question that the user is about to answer.
+  const { overlay } = state;
+  if (overlay?.type === 'edit' || (overlay?.type === 'confirm' && !('id' in overlay.yes && overlay.yes.id === id)))
+    return withResult(state, id, { lines: ['cancelled'], trailer: '', exit: 1 });
   return {
     ...state,
     overlay: {
@@ -143,10 +147,12 @@ export function showConsoleCommandResult(
   state: ConsoleState,
   message: ConsoleUpdateMessage & { type: 'finished' },
 ): ConsoleUpdateResult<ConsoleState> {
-  const event = changeOf(state, message);
+  const { change, result } = message;
   const shown = showResult(state, message);
-  if (event === null) return { state: shown, effects: [] };
-  return { state: withDone(shown, event), effects: [{ type: 'record', event }] };
+  if (change === null) return { state: shown, effects: [] };
+  const failed = result.exit !== 0 && result.exit !== 3;
+  const text = failed ? `${change}: ${result.lines[0] ?? 'failed'}` : change;
+  return recordConsoleChange(shown, text, { severity: failed ? 'error' : 'info', fault: faultSetBy(result) });
 }
 
 function showResult(state: ConsoleState, message: ConsoleUpdateMessage & { type: 'finished' }): ConsoleState {
@@ -174,20 +180,15 @@ function showResult(state: ConsoleState, message: ConsoleUpdateMessage & { type:
   return showFlashMessage(next, flash, severity);
 }
 
-/** Returns an event for the event list if a command may have changed the cluster; null for read-only commands. */
-function changeOf(state: ConsoleState, { change, result }: ConsoleUpdateMessage & { type: 'finished' }): ClusterEvent | null {
-  if (change === null) return null;
-  const failed = result.exit !== 0 && result.exit !== 3;
-  return {
-    // Events that this console adds have negative numbers; events of the cluster have positive ones.
-    seq: -state.nextId,
-    time: state.wall,
-    node: null,
-    kind: 'command',
-    severity: failed ? 'error' : 'info',
-    text: failed ? `${change}: ${result.lines[0] ?? 'failed'}` : change,
-    fault: faultSetBy(result),
-  };
+/** Adds a change that this console has made to the event list and the recording. */
+export function recordConsoleChange(
+  state: ConsoleState,
+  text: string,
+  { severity, fault }: Pick<ClusterEvent, 'severity' | 'fault'> = { severity: 'info', fault: null },
+): ConsoleUpdateResult<ConsoleState> {
+  // Events that this console adds have negative numbers; events of the cluster have positive ones.
+  const event: ClusterEvent = { seq: -state.nextId, time: state.wall, node: null, kind: 'command', severity, text, fault };
+  return { state: withDone(state, event), effects: [{ type: 'record', event }] };
 }
 
 function withDone(state: ConsoleState, event: ClusterEvent): ConsoleState {

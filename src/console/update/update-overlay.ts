@@ -1,13 +1,16 @@
 /** Handles key presses while a menu, question, prompt or page covers the console's view. */
+
 import { assertUnreachable } from '../../base/assert.ts';
 import { applyLineEditorInput, type LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { computeViewArea } from '../drawing/area.ts';
 import { UTF8_GLYPHS } from '../drawing/theme.ts';
-import { buildFaultMenu } from '../input/fault-menu.ts';
+import { beginEdit, beginRestore, handleEditKey } from '../edit/update-edit.ts';
+import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from '../input/fault-menu.ts';
 import { listConsoleHelpEntries } from '../input/help-entries.ts';
-import { keyPressName } from '../input/key-input.ts';
+import { keyPressName, QUESTION_DEAD_MS } from '../input/key-input.ts';
 import { findConsoleActionForKeyPress } from '../input/keymap.ts';
 import { renderLeasesView } from '../leases/leases-view.ts';
+import { findConsoleStoredKeyDetail } from '../state/key-detail.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { handleKeyTreeKeyPress } from '../tree/key-tree-state.ts';
@@ -15,6 +18,7 @@ import { maxValueScrollOffset } from '../views/key-detail-view.ts';
 import { renderNodeDetailView } from '../views/node-detail.ts';
 import { maxOutputPanelScrollOffset } from '../views/output-panel.ts';
 import { copyTextUnderCursor } from './copy-text.ts';
+import { showFlashMessage } from './flash.ts';
 import { handleConsoleAction } from './update-actions.ts';
 import {
   declineConfirmation,
@@ -26,9 +30,6 @@ import { setConsoleListFilter } from './update-filter.ts';
 
 import { handleLessonKey } from './update-lesson.ts';
 import { handleConsoleCommandLineKey, openConsoleCommandLine } from './update-prompt.ts';
-
-/** Milliseconds for which a new question in the console ignores key presses, so that a key still held down does not answer it. */
-const DEAD_MS = 200;
 
 type Of<Type extends ConsoleOverlay['type']> = ConsoleOverlay & { readonly type: Type };
 
@@ -44,6 +45,8 @@ export function handleConsoleOverlayKey(
       return filterKey(state, overlay, key);
     case 'menu':
       return menuKey(state, overlay, keyPressName(key));
+    case 'edit':
+      return handleEditKey(state, overlay, key);
     case 'confirm':
       return confirmKey(state, overlay, key);
     case 'help':
@@ -56,7 +59,7 @@ export function handleConsoleOverlayKey(
         )
       );
     case 'value':
-      return leads(state, key) ?? still(versionKey(state, overlay, keyPressName(key)));
+      return editOpenKey(state, overlay, key) ?? leads(state, key) ?? still(versionKey(state, overlay, keyPressName(key)));
     case 'node':
       return leads(state, key) ?? still(scrolled(state, overlay, keyPressName(key), lastRowOfNode(state, overlay)));
     case 'tree':
@@ -96,22 +99,34 @@ function filterKey(state: ConsoleState, overlay: Of<'filter'>, key: LineEditorIn
 }
 
 function menuKey(state: ConsoleState, overlay: Of<'menu'>, name: string | null): ConsoleUpdateResult<ConsoleState> {
-  const items = buildFaultMenu(state);
+  const items = buildFaultMenu(state, overlay.nodes);
   if (name === 'escape' || name === 'q') return still(closed(state));
+  if (items.length === 0) return still(showFlashMessage(closed(state), 'The members have changed. Nothing was done.', 'warn'));
   // The item of the fault menu that the pressed key selects. The items' letters take precedence: `k` kills a node in this menu
   // and does not move the cursor.
-  const chosen = name === 'enter' ? items[overlay.cursor] : items.find((item) => item.key === name);
+  const chosen = items.find((item) => item.key === (name === 'enter' ? overlay.selected : name));
   if (chosen !== undefined) {
     if (chosen.action === null) return openConsoleCommandLine(closed(state), chosen.line);
     return runOrConfirmClusterAction(closed(state), chosen.line, chosen.action);
   }
-  const step = name === 'down' || name === 'j' || name === 'tab' ? 1 : name === 'up' || name === 'shift-tab' ? -1 : 0;
-  return still({ ...state, overlay: { ...overlay, cursor: Math.max(0, Math.min(items.length - 1, overlay.cursor + step)) } });
+  const at = faultMenuCursor(items, overlay.selected);
+  const firsts = items.filter(({ group }, i) => group !== items[i - 1]?.group);
+  const group = firsts.findIndex((first) => first.group === items[at]?.group);
+  const moves: Readonly<Record<string, FaultMenuItem | undefined>> = {
+    down: items[at + 1],
+    j: items[at + 1],
+    tab: items[at + 1],
+    up: items[at - 1],
+    'shift-tab': items[at - 1],
+    right: firsts[group + 1],
+    left: firsts[group - 1],
+  };
+  return still({ ...state, overlay: { ...overlay, selected: moves[name ?? '']?.key ?? overlay.selected } });
 }
 
 function confirmKey(state: ConsoleState, overlay: Of<'confirm'>, key: LineEditorInputEvent): ConsoleUpdateResult<ConsoleState> {
   const name = keyPressName(key);
-  if (state.now - overlay.since < DEAD_MS) return still(state);
+  if (state.now - overlay.since < QUESTION_DEAD_MS) return still(state);
   if (overlay.expected === null) {
     if (name === 'y' || name === 'Y') return runConfirmedConsoleEffect(state, overlay.detail, overlay.yes);
     const no = name === 'n' || name === 'N' || name === 'enter' || name === 'escape' || name === 'q';
@@ -184,6 +199,27 @@ function lastRowOfLeases(state: ConsoleState): number {
 function lastRowOfNode(state: ConsoleState, { node }: Of<'node'>): number {
   const { width, height } = computeViewArea(state);
   return renderNodeDetailView(state, node, width, UTF8_GLYPHS).length - height;
+}
+
+/** Handles the keys that edit the open key or restore the selected version; null for other keys. */
+function editOpenKey(
+  state: ConsoleState,
+  overlay: Of<'value'>,
+  key: LineEditorInputEvent,
+): ConsoleUpdateResult<ConsoleState> | null {
+  const action = findConsoleActionForKeyPress(state.keymap, keyPressName(key) ?? '', 'keys', state.capabilities);
+  if (action !== 'restore-version' && action !== 'edit-key' && action !== 'edit-in-editor') return null;
+  const versions = findConsoleStoredKeyDetail(state, overlay.key)?.history?.versions ?? [];
+  const [newest, chosen] = [versions[0], versions[overlay.version]];
+  const current = newest?.type === 'put' ? newest.kv : null;
+  const refuse = (text: string): ConsoleUpdateResult<ConsoleState> => still(showFlashMessage(state, text, 'info'));
+  if (chosen === undefined) return refuse('The versions of this key are not loaded.');
+  if (action !== 'restore-version')
+    return current === null ? refuse('This key is deleted.') : beginEdit(state, current, action === 'edit-in-editor');
+  if (chosen.type === 'delete') return refuse('This is a deletion. Select a version with a value.');
+  return chosen === newest
+    ? refuse('This is the current version. Select an older one.')
+    : beginRestore(state, current, chosen.kv);
 }
 
 /** Handles keys in the displayed details of a key-value pair: arrow keys select a version, page keys scroll its value. */

@@ -15,8 +15,7 @@ export function handleConsoleMouseWheel(state: ConsoleState, direction: 'up' | '
       return { state: scrollConsoleShellTranscript(state, direction === 'up' ? WHEEL_ROWS : -WHEEL_ROWS), effects: [] };
     return repeat(state, view === 'keys' || view === 'events' ? WHEEL_ROWS : 1, (each) => handleConsoleAction(each, direction));
   }
-  if (overlay.type === 'command' || overlay.type === 'filter' || overlay.type === 'confirm' || overlay.type === 'event')
-    return { state, effects: [] };
+  if (['command', 'filter', 'edit', 'confirm', 'event'].includes(overlay.type)) return { state, effects: [] };
   const rows = overlay.type === 'menu' ? 1 : WHEEL_ROWS;
   return repeat(state, rows, (each) =>
     each.overlay === null

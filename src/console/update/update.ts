@@ -2,8 +2,10 @@
  * The console's reducer: computes the next state and the requested effects from a state and a message. Pure: messages
  * carry the time.
  */
+
 import { assertUnreachable } from '../../base/assert.ts';
 import { classifyTerminalSize } from '../drawing/layout.ts';
+import { applyEditorOutcome, applySaveOutcome } from '../edit/update-edit.ts';
 import { keyPressName } from '../input/key-input.ts';
 import { findConsoleActionForKeyPress, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { explainUnboundKeyPress } from '../input/unbound-key.ts';
@@ -75,6 +77,10 @@ function apply(state: ConsoleState, message: ConsoleUpdateMessage): ConsoleUpdat
       return still(appendConsoleCommandOutput(state, message.id, message.lines));
     case 'finished':
       return showConsoleCommandResult(state, message);
+    case 'editor-closed':
+      return applyEditorOutcome(atTime(state, message), message.outcome);
+    case 'value-saved':
+      return applySaveOutcome(atTime(state, message), message);
     case 'moment':
       return still(showRecordedMoment(state, message));
     case 'theme':

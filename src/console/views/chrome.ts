@@ -26,6 +26,7 @@ import {
   truncateRowToWidth,
 } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { renderEditLine } from '../edit/edit-view.ts';
 import { buildFaultMenu } from '../input/fault-menu.ts';
 import { formatKeyboardKeyLabel, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { statusResponseLateAfterMs } from '../state/clock.ts';
@@ -167,7 +168,8 @@ export function renderConsoleStatusLine(
       renderPromptLine(overlay.target === 'keys' ? ' prefix: ' : ` filter ${overlay.target}: `, overlay.line, width, glyphs),
     );
   if (overlay?.type === 'confirm') return question(overlay, width, glyphs);
-  if (overlay?.type === 'menu') return chosenLine(state, overlay.cursor, width, glyphs);
+  if (overlay?.type === 'menu') return chosenLine(state, overlay, width, glyphs);
+  if (overlay?.type === 'edit') return renderEditLine(overlay, width, glyphs);
   if (flash !== null)
     return noticeLine([
       createTextSpan(' '),
@@ -199,8 +201,13 @@ function momentText({ replay }: ConsoleState, moment: RecordedClusterMoment, wal
 }
 
 /** Draws the whole command of the selected item of the fault menu on the status line, because a narrow menu may truncate it. */
-function chosenLine(state: ConsoleState, cursor: number, width: number, glyphs: TerminalGlyphs): RenderedStatusLine {
-  const item = buildFaultMenu(state)[cursor];
+function chosenLine(
+  state: ConsoleState,
+  menu: ConsoleOverlay & { type: 'menu' },
+  width: number,
+  glyphs: TerminalGlyphs,
+): RenderedStatusLine {
+  const item = buildFaultMenu(state, menu.nodes).find(({ key }) => key === menu.selected);
   if (item === undefined) return { row: EMPTY_TERMINAL_ROW, x: null };
   const style: TerminalTextStyle = item.level > 0 ? 'warn' : 'plain';
   return {

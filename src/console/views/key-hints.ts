@@ -1,6 +1,7 @@
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { createTextSpan, type TerminalRow, truncateRowToWidth } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { listEditHints } from '../edit/edit-view.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
 import { formatKeyboardKeyLabel, type KeyBinding, keyBindingsForView, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { keyBindingsForLessonPage } from '../input/lesson-keys.ts';
@@ -69,8 +70,10 @@ function hintsOf(state: Hinted, noFaults: boolean): readonly Hint[] {
           ];
     case 'help':
       return HELP_HINTS;
+    case 'edit':
+      return listEditHints(state.overlay);
     case 'value':
-      return VERSION_HINTS;
+      return versionHints(state);
     case 'tree':
       return TREE_HINTS;
     case 'output':
@@ -102,11 +105,14 @@ const TREE_HINTS: readonly Hint[] = [
   ['Esc', 'close'],
 ];
 
-const VERSION_HINTS: readonly Hint[] = [
-  ['j k', 'versions'],
-  ['PgDn', 'scroll'],
-  ['Esc', 'close'],
-];
+function versionHints({ keymap, moment, writable }: Hinted): readonly Hint[] {
+  const changes: readonly Hint[] = [
+    [keyboardKeyLabelForAction(keymap, 'restore-version'), 'restore'],
+    [keyboardKeyLabelForAction(keymap, 'edit-key'), 'edit'],
+    [keyboardKeyLabelForAction(keymap, 'edit-in-editor'), 'editor'],
+  ];
+  return [['j k', 'versions'], ...(moment === null && writable ? changes : []), ['PgDn', 'scroll'], ['Esc', 'close']];
+}
 
 function viewHints(state: Hinted, noFaults: boolean): readonly Hint[] {
   if (state.view === 'shell') {

@@ -7,11 +7,12 @@ import { explainClusterEventCause } from '../../ops/explain/why-event.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
 import { createTextSpan, fitRowsToHeight, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
-import { buildFaultMenu } from '../input/fault-menu.ts';
+import { renderEditPanel } from '../edit/edit-view.ts';
+import { renderFaultMenu } from '../input/fault-menu-view.ts';
 import { type ConsoleHelpEntry, listConsoleHelpEntries } from '../input/help-entries.ts';
 import { renderLeasesView } from '../leases/leases-view.ts';
 import { filterVisibleEvents } from '../state/event-list.ts';
-import { type ConsoleOverlay, type ConsoleState, selectedConsoleNodeIds } from '../state/state.ts';
+import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { renderKeyTree } from '../tree/key-tree-view.ts';
 import { canStatusLineFitQuestion } from './chrome.ts';
 import { renderKeyDetailView } from './key-detail-view.ts';
@@ -31,7 +32,9 @@ export function renderOverlayOnView(
 ): readonly TerminalRow[] {
   switch (overlay.type) {
     case 'menu':
-      return bottom(body, faultMenu(state, overlay.cursor, area, glyphs), area);
+      return bottom(body, renderFaultMenu(state, overlay, area, glyphs), area);
+    case 'edit':
+      return bottom(body, renderEditPanel(overlay, area, glyphs), area);
     case 'help':
       return helpView(state, overlay, area, glyphs);
     case 'output':
@@ -70,44 +73,18 @@ function scrolled(rows: readonly TerminalRow[], top: number, { height }: Console
   return rows.slice(from, from + height);
 }
 
-function faultMenu(
-  state: ConsoleState,
-  cursor: number,
-  { width, height }: ConsoleViewArea,
-  glyphs: TerminalGlyphs,
-): readonly TerminalRow[] {
-  const items = buildFaultMenu(state);
-  const labels = Math.max(8, ...items.map(({ label }) => label.length));
-  const rows = items.map((item, i): TerminalRow => {
-    const line: TerminalRow = [
-      createTextSpan(i === cursor ? `${glyphs.cursor} ` : '  ', 'key'),
-      createTextSpan(item.key, 'key'),
-      createTextSpan(`  ${padEndToWidth(item.label, labels)}  `, 'bold'),
-      createTextSpan(escapeForTerminal(item.preview), item.level > 0 ? 'warn' : 'dim'),
-    ];
-    return i === cursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line;
-  });
-  const room = Math.max(1, height - 1);
-  const top = scrollOffsetForCursor(rows.length, cursor, room);
-  const remark: TerminalRow = [createTextSpan('press a letter, or j/k and Enter', 'dim')];
-  return [
-    renderPanelTitle(`FAULT ON ${selectedConsoleNodeIds(state).join(' ')}`, width, glyphs, remark),
-    ...rows.slice(top, top + room),
-  ];
-}
-
 /** Draws the whole question that the user must answer, if the status line is too short for it. */
 function questionRows(
   overlay: ConsoleOverlay & { type: 'confirm' },
-  { width }: ConsoleViewArea,
+  { width, height }: ConsoleViewArea,
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   if (canStatusLineFitQuestion(overlay, width)) return [];
   const text = `${escapeForTerminal(overlay.question)}: ${escapeForTerminal(overlay.detail)}.`;
   return [
-    renderPanelTitle('SURE?', width, glyphs),
+    renderPanelTitle('CONFIRM', width, glyphs),
     ...wrapTextByWord(text, width - 2, glyphs.ellipsis)
-      .slice(0, 4)
+      .slice(0, height - 1)
       .map((line) => createTableCell(` ${line}`, 'warn')),
   ];
 }

@@ -1,4 +1,5 @@
 /** Runs a lesson on a cluster. It shows one page after another, each when the learner or the cluster is ready. */
+import { Cast } from '../scenario/cast.ts';
 import type { ScenarioEnvironment } from '../scenario/world.ts';
 import {
   type Lesson,
@@ -13,7 +14,7 @@ import {
   resolveLessonPredictionChoices,
 } from './lesson.ts';
 import { LessonPageHistory } from './page-history.ts';
-import { LessonPartRunner } from './part-runner.ts';
+import { LessonPartRunner, restoreClusterAfterLesson } from './part-runner.ts';
 import { isLessonStarted, type LessonPredictionVerdict, type LessonProgressState } from './progress.ts';
 import { EMPTY_LESSON_PAGE, type LessonPage, type LessonPageScenarioStatement, type LessonUserInput } from './shown.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from './text.ts';
@@ -57,12 +58,13 @@ export class LessonRun {
 
   constructor(start: LessonRunOptions) {
     const { progress } = start;
-    this.#start = start;
-    this.#book = new LessonPageHistory(start.onShown);
+    const cast = new Cast(start.world.driver.status());
+    this.#start = { ...start, world: cast.environment(start.world) };
+    this.#book = new LessonPageHistory((page) => start.onShown(cast.toNodes(page)));
     this.#predictions = { ...progress.predictions };
     this.#verdicts = { ...progress.verdicts };
     this.#isDone = progress.done;
-    this.#workshop = new LessonPartRunner(start.world, start.lesson);
+    this.#workshop = new LessonPartRunner(this.#start.world, start.lesson);
   }
 
   get shown(): LessonPage | null {
@@ -93,6 +95,10 @@ export class LessonRun {
     this.#step = 0;
     this.#keep();
     await this.#end();
+  }
+
+  restoreCluster(): Promise<void> {
+    return restoreClusterAfterLesson(this.#start.world, this.#start.lesson);
   }
 
   async #carryOut(place: number, first: number): Promise<void> {

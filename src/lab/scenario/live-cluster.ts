@@ -1,4 +1,5 @@
 /** Provides clusters of real processes for scenarios: a new temporary cluster, or an existing one. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,10 +7,12 @@ import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
 import { LiveScenarioEnvironment } from './live-world.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
 const NAME = 'scenario';
+const REFRESH_MS = 1_000;
 
 /** Starts node processes with data in a temporary folder. Closing the environment stops them and deletes their data. */
 export async function startScenarioCluster(
@@ -36,17 +39,19 @@ export async function startScenarioCluster(
 
 /**
  * Uses an existing cluster for a scenario. At the end the scenario's faults are healed, and the nodes keep running with
- * all their data.
+ * all their data. `nodes` null accepts any number of voters.
  */
 export async function adoptClusterForScenario(
   driver: ClusterDriver,
-  { nodes, snapshotEntries }: ScenarioClusterSpec,
+  { nodes, snapshotEntries }: Omit<ScenarioClusterSpec, 'nodes'> & { readonly nodes: number | null },
   signal: AbortSignal,
 ): Promise<LiveScenarioEnvironment> {
   try {
-    const { dir, name, nodes: members } = driver.status();
+    const { dir, name } = driver.status();
     if (dir === null) throw new Error('a scenario injects faults, so it needs a cluster on this machine');
-    if (members.length !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${members.length}`);
+    await driver.refresh(REFRESH_MS);
+    const voters = listVoters(driver.status()).length;
+    if (nodes !== null && voters !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${voters}`);
     if (snapshotEntries !== null)
       throw new Error('the scenario needs a cluster that takes snapshots after few entries: play it on a fresh one');
     return new LiveScenarioEnvironment({

@@ -1,7 +1,9 @@
 /** Runs a scenario statement by statement, and compares its output with the expected output in the file. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { InvariantViolation } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
+import { Cast } from './cast.ts';
 import { ScenarioFailure } from './failure.ts';
 import { ScenarioNodeNames } from './names.ts';
 import { ScenarioInterpreter } from './player.ts';
@@ -50,12 +52,14 @@ export async function runScenarioScript(
   const outputs: (readonly string[])[] = [];
   const world = await open(script.shape);
   try {
-    const run = new ScenarioRun(script, world, options.audience ?? {});
+    const cast = new Cast(world.driver.status());
+    const audience = withNodeNames(options.audience ?? {}, cast, world);
+    const run = new ScenarioRun(script, cast.environment(world), audience);
     for (const block of script.blocks) {
       const output = await run.block(block);
       outputs.push(output);
       if (options.update !== true) run.compare(block, output);
-      await options.audience?.onParagraph?.(output);
+      await audience.onParagraph?.(output);
     }
     return { outputs, failure: null };
   } catch (error) {
@@ -64,6 +68,17 @@ export async function runScenarioScript(
   } finally {
     if (options.keepsWorld !== true) await world.close();
   }
+}
+
+/** Shows the audience the real names of the nodes. */
+function withNodeNames(audience: ScenarioCallbacks, cast: Cast, world: ScenarioEnvironment): ScenarioCallbacks {
+  return {
+    ...audience,
+    onSentence: (sentence) => audience.onSentence?.(cast.toNodes(sentence)),
+    onOutput: (lines) => audience.onOutput?.(cast.toNodes(lines)),
+    onParagraph: (lines) => audience.onParagraph?.(cast.toNodes(lines)),
+    onWorld: () => audience.onWorld?.(world),
+  };
 }
 
 const START_PATIENCE_MS = 15_000;

@@ -8,6 +8,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { bridgePartitionGroups, ringPartitionGroups } from '../../store/fault/presets.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
+import { listVoters } from '../explain/connectivity.ts';
 
 export interface NodeSelectionContext {
   readonly status: ClusterStatus;
@@ -157,9 +158,9 @@ function leaderOf({ status }: NodeSelectionContext): NodeId {
 }
 
 function minority({ status: cluster }: NodeSelectionContext): readonly NodeId[] {
-  const voters = cluster.nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
+  const voters = listVoters(cluster);
   const count = Math.floor((voters.length - 1) / 2);
-  if (count === 0) throw new UsageError('a cluster this small has no minority', { next: 'name a node' });
+  if (count <= 0) throw new UsageError('a cluster this small has no minority', { next: 'name a node' });
   const others = voters.filter((id) => id !== cluster.leader);
   return others.slice(-count);
 }

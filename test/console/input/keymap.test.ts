@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { buildFaultMenu } from '../../../src/console/input/fault-menu.ts';
 import { DEFAULT_KEY_BINDINGS, keyBindingsForView } from '../../../src/console/input/keymap.ts';
 import { CONSOLE_VIEWS } from '../../../src/console/state/screen.ts';
+import { selectedConsoleNodeIds } from '../../../src/console/state/state.ts';
 import { handleConsoleAction } from '../../../src/console/update/update-actions.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
@@ -63,7 +64,8 @@ describe('the key map', () => {
 
   it('has different letters for all lines of the fault menu', () => {
     for (const marks of [[], ['space', 'j', 'space'], ['a']]) {
-      const letters = buildFaultMenu(press(consoleState(undefined, fakeClusterStatus(5)), marks).state).map(({ key }) => key);
+      const { state } = press(consoleState(undefined, fakeClusterStatus(5)), marks);
+      const letters = buildFaultMenu(state, selectedConsoleNodeIds(state)).map(({ key }) => key);
       expect(new Set(letters).size).toBe(letters.length);
     }
   });

@@ -15,7 +15,7 @@ describe(':scenario', () => {
 
   it.each([
     ['a cluster on other machines', { ...fakeClusterStatus(5), dir: null }, 'needs a cluster on this machine'],
-    ['another size', fakeClusterStatus(3), 'the scenario has 5 nodes, this cluster has 3'],
+    ['another size', fakeClusterStatus(3), 'the scenario needs 5 voting nodes, this cluster has 3'],
     ['an active fault', { ...fakeClusterStatus(5), faults: [fakeFault(1, 'cut n1 n2')] }, 'a fault is active'],
     ['a node that is down', withNode(fakeClusterStatus(5), 'n2', { state: 'down' }), 'some nodes are not running'],
   ])('refuses %s, and says what to do', async (_, status, problem) => {

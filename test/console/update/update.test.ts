@@ -7,6 +7,7 @@ import { listConsoleHelpEntries } from '../../../src/console/input/help-entries.
 import { prefixTextWithImplicitTargetNodes } from '../../../src/console/input/implicit-targets.ts';
 import type { ConsoleEffect } from '../../../src/console/state/messages.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
+import { selectedConsoleNodeIds } from '../../../src/console/state/state.ts';
 import type { CommandResult } from '../../../src/ops/commands/command.ts';
 import { THEME_NAMES } from '../../../src/ops/commands/command.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
@@ -141,7 +142,7 @@ describe('faults from keys', () => {
   it('acts on the marked nodes rather than on the cursor', () => {
     const marked = press(healthy(), ['j', 'space', 'j', 'space']).state;
     expect(marked.marked).toEqual(['n2', 'n3']);
-    expect(buildFaultMenu(marked)[0]?.line).toBe('kill n2,n3');
+    expect(buildFaultMenu(marked, marked.marked)[0]?.line).toBe('kill n2,n3');
   });
 
   it('names whom a word stands for when it asks', () => {
@@ -246,7 +247,7 @@ describe('faults from keys', () => {
 
   it('offers nothing that the cluster cannot do', () => {
     const { state } = press({ ...healthy(), capabilities: new Set() }, ['j']);
-    expect(buildFaultMenu(state)).toEqual([]);
+    expect(buildFaultMenu(state, selectedConsoleNodeIds(state))).toEqual([]);
     expect(press(state, ['d']).effects).toEqual([]);
   });
 });

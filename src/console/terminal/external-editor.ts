@@ -1,0 +1,37 @@
+/** Edits a text in the user's editor: `$VISUAL`, else `$EDITOR`, else vi. The caller releases the terminal meanwhile. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import type { EditorOutcome } from '../edit/key-edit.ts';
+
+const NOT_FOUND = 127;
+
+/** Never rejects. The file is private, and is deleted afterwards: values may be secrets. */
+export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv, signal?: AbortSignal): Promise<EditorOutcome> {
+  const editor = env['VISUAL'] || env['EDITOR'] || 'vi';
+  // Ctrl-C in the editor reaches the whole process group.
+  const ignore = (): void => {};
+  process.on('SIGINT', ignore).on('SIGQUIT', ignore);
+  let dir: string | null = null;
+  try {
+    dir = await mkdtemp(join(tmpdir(), 'raftkv-edit-'));
+    const file = join(dir, /^\s*[[{]/.test(text) ? 'value.json' : 'value.txt');
+    await writeFile(file, text, { mode: 0o600 });
+    // As in git, the variable is a shell command, so it may have arguments: `code --wait`.
+    const child = spawn('/bin/sh', ['-c', `${editor} "$@"`, 'sh', file], { stdio: 'inherit', env, signal });
+    const [code, killedBy] = await once(child, 'exit');
+    if (code === NOT_FOUND) return { problem: `The editor "${editor}" was not found: set VISUAL or EDITOR.` };
+    if (code !== 0) return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
+    const edited = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(await readFile(file));
+    // Editors end the last line, which must not change a value without a final newline.
+    return { text: text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '') };
+  } catch (error) {
+    return { problem: `The value cannot be edited: ${errorMessageOf(error)}.` };
+  } finally {
+    process.off('SIGINT', ignore).off('SIGQUIT', ignore);
+    if (dir !== null) await rm(dir, { recursive: true, force: true }).catch(ignore);
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Scenarios and lessons are written for the voters n1, n2, ... A cast gives these parts to the voters of an existing cluster, whatever
+ * their names, and hides its learners.
+ */
+import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
+import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
+import type { ScenarioEnvironment } from './world.ts';
+
+const NODE_NAME = /\bn\d+\b/g;
+/** Begins the part of a node that the script must not see. */
+const HIDDEN = 'other-';
+
+/** Throws a UsageError unless the cluster has `count` voters and no member change in progress. `what`: `the lesson`. */
+export function assertVoterCount(status: ClusterStatus, count: number, what: string, next: string): void {
+  const { configuration } = status.nodes.find(({ id }) => id === status.leader)?.status ?? {};
+  if (configuration !== undefined && configuration.outgoing.length > 0)
+    throw new UsageError('a member change is in progress', { next: 'wait until it has ended; member ls shows it' });
+  const voters = listVoters(status).length;
+  if (voters !== count)
+    throw new UsageError(`${what} needs ${count} voting ${count === 1 ? 'node' : 'nodes'}, this cluster has ${voters}`, { next });
+}
+
+export class Cast {
+  readonly #parts = new Map<string, string>();
+  readonly #nodes = new Map<string, string>();
+  #count = 0;
+  #renames = false;
+
+  constructor(status: ClusterStatus) {
+    const voters = listVoters(status);
+    for (const { id } of status.nodes) this.#assign(id, voters.includes(id) ? `n${++this.#count}` : HIDDEN + id);
+  }
+
+  /** Replaces the parts in all texts of plain data by the names of the nodes. */
+  toNodes<T>(data: T): T {
+    return this.#renames ? rename(data, this.#nodes) : data;
+  }
+
+  /** The cluster as the script sees it. A node that joins gets the next part. */
+  environment(world: ScenarioEnvironment): ScenarioEnvironment {
+    const { driver } = world;
+    const toParts = <T>(data: T): T => {
+      for (const { id } of driver.status().nodes) if (!this.#parts.has(id)) this.#assign(id, `n${++this.#count}`);
+      return this.#renames ? rename(data, this.#parts) : data;
+    };
+    return {
+      driver: createDriverWithReplacedMethods(driver, {
+        status: () => {
+          const { dir, name, ...rest } = driver.status();
+          const status = toParts(rest);
+          return { ...status, dir, name, nodes: status.nodes.filter(({ id }) => !id.startsWith(HIDDEN)) };
+        },
+        onEvent: (listener) => driver.onEvent((event) => listener(toParts(event))),
+        hasFolderOf: (node) => driver.hasFolderOf?.(this.toNodes(node)) === true,
+        logRows: (node, from, limit) => driver.logRows(this.toNodes(node), from, limit),
+        act: async (action) => toParts(await driver.act(this.#toAction(action))),
+        kv: driver.kv.wrap(
+          (call) => (method, params, options) =>
+            call(method, params, options.node === undefined ? options : { ...options, node: this.toNodes(options.node) }),
+        ),
+      }),
+      at: (node) => world.at(this.toNodes(node)),
+      run: (work) => world.run(work),
+      pass: (ms) => world.pass(ms),
+      until: (isSo, patienceMs) => world.until(isSo, patienceMs),
+      wall: () => world.wall(),
+      poll: () => world.poll(),
+      close: () => world.close(),
+    };
+  }
+
+  /** The cluster names a new node itself: the name of its part may be taken, or may belong to a former member. */
+  #toAction(action: ClusterAction): ClusterAction {
+    const isNextPart = action.type === 'add-member' && action.node === asNodeId(`n${this.#count + 1}`);
+    return this.toNodes(isNextPart ? { ...action, node: null } : action);
+  }
+
+  #assign(node: NodeId, part: string): void {
+    this.#renames ||= node !== part;
+    this.#parts.set(node, part);
+    this.#nodes.set(part, node);
+  }
+}
+
+function rename<T>(data: T, names: ReadonlyMap<string, string>): T {
+  const walk = (value: unknown): unknown => {
+    if (typeof value === 'string') return names.get(value) ?? value.replace(NODE_NAME, (name) => names.get(name) ?? name);
+    if (Array.isArray(value)) return value.map(walk);
+    if (typeof value !== 'object' || value === null) return value;
+    return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, walk(each)]));
+  };
+  return walk(data) as T;
+}

@@ -1,0 +1,61 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/commands/scenario-files.ts';
+import { findLesson } from '../../../src/lab/lesson/lessons.ts';
+import { assertVoterCount } from '../../../src/lab/scenario/cast.ts';
+import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
+import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import type { ScenarioEnvironment } from '../../../src/lab/scenario/world.ts';
+import { fakeClusterStatus, fakeIds, withNode } from '../../support/fake-picture.ts';
+import { choosing, learn } from '../../support/learner.ts';
+
+/** `voters` voters from n2 on, and a learner with the highest number. */
+async function withoutN1(voters: number): Promise<ScenarioEnvironment> {
+  const world = await SimulatedScenarioEnvironment.open({ nodes: voters + 1, snapshotEntries: null }, 1);
+  const { driver } = world;
+  await world.until(async () => driver.status().leader !== null, 10_000);
+  await world.pass(1_000);
+  await world.run(driver.act({ type: 'remove-member', node: asNodeId('n1'), force: false }));
+  await world.pass(2_000);
+  await world.run(driver.act({ type: 'add-member', node: null, address: null, out: null, staysLearner: true, force: false }));
+  await world.pass(1_000);
+  await world.poll();
+  return world;
+}
+
+describe('a cluster without n1 and with a learner', () => {
+  it.each(['minority-write', 'figure-8', 'leader-removed', 'members-replaced'])('plays the scenario %s', async (name) => {
+    const { script } = readScenarioScript(resolveScenarioPath(name), null);
+    const shown: string[] = [];
+    const audience = { onSentence: ({ text }: { readonly text: string }) => void shown.push(text) };
+    const { failure } = await runScenarioScript(script, ({ nodes }) => withoutN1(nodes), { audience });
+    expect(failure).toBeNull();
+    expect(shown.join(' ')).toContain('led by n2');
+    expect(shown.join(' ')).not.toMatch(/\bn1\b/);
+  });
+
+  it.each(['minority-write', 'joint-consensus'])(
+    'gives the lesson %s with the real names, and keeps the learner',
+    async (name) => {
+      const lesson = findLesson(name);
+      const world = await withoutN1(lesson.nodes);
+      const members = (): readonly string[] => world.driver.status().nodes.map(({ id }) => id);
+      const before = members();
+      const { pages } = await learn(lesson, world, { react: choosing(0) });
+      expect(pages.at(-1)?.kind).toBe('end');
+      expect(JSON.stringify(pages)).not.toMatch(/\bn1\b/);
+      expect(members()).toEqual(before);
+      await world.close();
+    },
+  );
+});
+
+it('refuses to begin in a joint configuration', () => {
+  const status = withNode(
+    fakeClusterStatus(3),
+    'n1',
+    {},
+    { configuration: { voters: fakeIds(3), outgoing: fakeIds(2), learners: [] } },
+  );
+  expect(() => assertVoterCount(status, 3, 'the lesson', '')).toThrow('a member change is in progress');
+});
