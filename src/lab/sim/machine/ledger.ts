@@ -135,6 +135,11 @@ export class SimDiskDurabilityChecker {
     return this.#terms.length > 0;
   }
 
+  /** Whether the disk gives its node a vote. */
+  get isWhole(): boolean {
+    return this.hasEntries && this.#hardState.repairFrom === null;
+  }
+
   /** Terms and votes that the simulated disk may contain after a crash: the acknowledged ones and those being written. */
   #written(): readonly HardState[] {
     return [this.#hardState, ...this.#pending.flatMap((batch) => batch.hardState ?? [])];

@@ -123,6 +123,10 @@ export class SimNode {
     return this.#ledger.hasEntries;
   }
 
+  get hasWholeDisk(): boolean {
+    return this.#ledger.isWhole;
+  }
+
   get isRunning(): boolean {
     return this.#state === 'opening' || this.#state === 'up';
   }

@@ -158,6 +158,8 @@ export const SIM_DISK_FAULTS = {
       const isMinority = (few: number): boolean => few <= Math.max(1, (nodes.length - 1) >> 1);
       const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
       if (withEntries === 0 || !staysInScope || !cluster.canSpareDisks(ids)) return;
+      // A node that still repairs has no vote either, and a cluster must halt if these are a majority.
+      if (isMinority(ids.length) && 2 * others.filter(({ hasWholeDisk }) => hasWholeDisk).length < nodes.length) return;
       if (isMajority) context.memberChanges.heal();
       for (const [i, id] of ids.entries()) {
         const node = find(id);
