@@ -34,6 +34,8 @@ export interface ClientCall {
   readonly bare?: boolean;
   /** True if the call fails at once when the node cannot be reached, instead of being retried. */
   readonly once?: boolean;
+  /** Called when an attempt is refused for lack of room. The call continues until its deadline. */
+  readonly onFull?: (() => void) | undefined;
 }
 
 /** Error: the session expired and no attempt of the write was applied, so the write can be sent under a new session. */
@@ -244,6 +246,7 @@ class Attempts {
         if (this.#call.to === 'anyone' || this.#call.to === 'each-in-turn') return;
         return this.#pause();
       case 'wait':
+        if (error.kind === 'STORAGE_FULL') this.#call.onFull?.();
         return this.#pause(error.data.retryAfterMs);
       case 'unknown':
         this.#maybeApplied = true;

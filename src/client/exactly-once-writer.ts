@@ -47,7 +47,8 @@ export class ExactlyOnceWriter {
       const { turn, leave } = this.#window.enter(estimateJsonUnits(params));
       try {
         if (turn !== null && (await deadline.within(turn)) === DEADLINE_PASSED_RESULT) throw this.#neverSent(deadline);
-        const written = await this.#send(method, whole, deadline, false);
+        // A write that waits for room in the store must not hold up the delete that makes it.
+        const written = await this.#send(method, whole, deadline, false, leave);
         ticket.settle();
         return written;
       } catch (error) {
@@ -93,8 +94,9 @@ export class ExactlyOnceWriter {
     params: object & SessionRequestId,
     deadline: ClientCallDeadline,
     again: boolean,
+    onFull?: () => void,
   ): Promise<RpcMethodResult<M>> {
-    const answer = await this.#caller.run({ method, params, deadline, changes: true, to: 'leader', again });
+    const answer = await this.#caller.run({ method, params, deadline, changes: true, to: 'leader', again, onFull });
     return parseRpcResult(method, answer);
   }
 

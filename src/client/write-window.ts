@@ -6,7 +6,7 @@ const MAX_UNITS = LIMITS.inflightPerConnectionBytes / 2;
 interface Place {
   /** Null if the write may be sent at once. */
   readonly turn: Promise<void> | null;
-  /** Call it once, when the write has ended or has stopped waiting. */
+  /** Frees the place. Further calls do nothing. */
   readonly leave: () => void;
 }
 
@@ -19,14 +19,25 @@ export class WriteWindow {
   #units = 0;
 
   enter(units: number): Place {
+    let held = units;
+    const leave = (): void => {
+      this.#release(held);
+      held = 0;
+    };
     if (this.#units < MAX_UNITS) {
       this.#units += units;
-      return { turn: null, leave: () => this.#release(units) };
+      return { turn: null, leave };
     }
     const { promise, resolve } = Promise.withResolvers<void>();
     const write = { units, start: resolve };
     this.#waiting.add(write);
-    return { turn: promise, leave: () => this.#release(this.#waiting.delete(write) ? 0 : units) };
+    return {
+      turn: promise,
+      leave: () => {
+        if (this.#waiting.delete(write)) held = 0;
+        leave();
+      },
+    };
   }
 
   #release(units: number): void {
