@@ -82,6 +82,34 @@ it("refuses a member's address, another cluster's folder and an old peer token b
   expect(text('prod/n1/peer.token')).toBe(text('n1/peer.token'));
 });
 
+it('distributes no token file that a node would refuse', async () => {
+  const before = text('prod/n1/client.token');
+  fs.appendFileSync(at('prod/client.token'), 'hunter2 reports\n');
+  for (const line of ['sync', `member add n2=${second}`])
+    expect(await prod(line)).toMatchObject(refusal('line 2 holds no token'));
+  expect([text('prod/n1/client.token'), (await members()).length]).toEqual([before, 1]);
+  await expect(loadNodeConfig(at('prod/n1/node.json'))).resolves.toBeDefined();
+});
+
+it('keeps the quota of the folder while the members disagree', async () => {
+  await prod(`member add n2=${second}`);
+  fs.cpSync(at('prod/n2'), at('n2'), { recursive: true });
+  edit('n2/node.json', { quotaBytes: 6_000_000, logLevel: 'error' });
+  edit('prod/access.json', { settings: { quotaBytes: 7_000_000 } });
+  const other = await startNodeInThisProcess(await loadNodeConfig(at('n2/node.json')), {
+    onFatal: (error) => expect.fail(error.message),
+  });
+  home.atEnd(() => other.stop());
+  expect(await prod('sync')).toMatchObject(OK);
+  expect(json('prod/n1/node.json').quotaBytes).toBe(7_000_000);
+});
+
+it('foretells no quorum for the removal of the only node, or of no member', async () => {
+  const [last, stranger] = [await prod('member remove n1'), await prod('member remove n7')];
+  expect([last.exit, stranger.exit]).not.toContain(0);
+  expect(last.out + last.err + stranger.out + stranger.err).not.toMatch(/may fail|has no vote/);
+});
+
 it('moves no member without ca.key, and removes one', async () => {
   await prod(`member add n2=${second}`);
   fs.rmSync(at('prod/ca.key'));

@@ -23,6 +23,8 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
       if (voters.includes(action.node)) return harmless(`${name} has a vote already`);
       return withQuorum(status, [...voters, action.node], `${name} gets a vote`);
     case 'remove-member': {
+      if (!status.nodes.some(({ id }) => id === name)) return harmless(`${name} is not a member`);
+      if (voters.length === 1 && voters[0] === name) return harmless(`${name} is the only voter`);
       if (!voters.includes(action.node)) return harmless(`${name} has no vote: the quorum stays as it is`);
       const first = status.leader === action.node ? `${name} leads and hands over first` : `${name} leaves`;
       return withQuorum(

@@ -34,6 +34,7 @@ export async function runRenew({ io, globals }: CliCommandInvocation): Promise<n
   const lines = [
     `renewed the certificates of the authority and of ${access.members.map(({ id }) => id).join(', ')} in ${dir}`,
     "Copy ca.crt, node.crt and node.key from each node's folder to its machine, and send SIGHUP to the node.",
+    'If addresses have changed, copy node.json too, and restart the node.',
     'Give ca.crt to the clients before their copy expires.',
   ];
   await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir) });

@@ -125,7 +125,7 @@ class ConfigFileReader {
       return parseAccessTokens(text, role);
     } catch (error) {
       const problem = errorMessageOf(error);
-      this.add(`${path} ${problem}; make a token with: openssl rand -hex 32 > ${path}`);
+      this.add(`${path} ${problem}; make a token with: openssl rand -hex 32`);
       return [];
     }
   }

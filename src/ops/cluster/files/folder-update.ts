@@ -5,11 +5,13 @@
 import { constants, existsSync } from 'node:fs';
 import { access as checkAccess, mkdir, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClusterError } from '../../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { parseAccessTokens } from '../../../store/node/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
 import { belongTogether } from '../../../store/node/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
 import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
+import type { AccessTokenRole } from './directory.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
 import { machineOf } from './machine-address.ts';
 import { nodeConfigOf } from './machine-folders.ts';
@@ -69,8 +71,7 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
   const config = updateConfig(found, member, access);
   const files = await planCertificate(source, member, isTarget || found === null);
   for (const role of TOKEN_ROLES) {
-    if (isTarget || found === null || source.copiesTokens === true)
-      files.set(`${role}.token`, await readOperatorFile(paths.token(dir, role)));
+    if (isTarget || found === null || source.copiesTokens === true) files.set(`${role}.token`, await readTokens(dir, role));
   }
   const isOtherHistory = found !== null && found.clusterId !== access.clusterId;
   const hasChanged =
@@ -85,6 +86,18 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
     for (const [name, text] of files) await writeIfChanged(join(folder, name), text);
     await fsyncDir(dir);
   };
+}
+
+/** A node refuses a file with a bad line, and keeps the tokens that it has, revoked ones too. */
+async function readTokens(dir: string, role: AccessTokenRole): Promise<string> {
+  const path = paths.token(dir, role);
+  const text = await readOperatorFile(path);
+  try {
+    parseAccessTokens(text, role);
+  } catch (error) {
+    throw new ClusterError(`${path} ${errorMessageOf(error)}, so nothing was changed. Make a token with: openssl rand -hex 32`);
+  }
+  return text;
 }
 
 async function readConfig({ dir, access, ca }: Source, id: string): Promise<NodeConfig | null> {

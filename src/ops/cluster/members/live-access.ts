@@ -34,7 +34,8 @@ interface Answer extends Pick<ClusterConnectionConfig, 'clusterId' | 'members'> 
 }
 
 /**
- * Returns `access.json` with the cluster id, members and quota that the leader has. `from` selects the cluster of one node.
+ * Returns `access.json` with the leader's cluster id and members, and with the quota if all nodes agree on it.
+ * `from` selects the cluster of one node.
  * Rejects with a ClusterError if two clusters answer, if none has a leader, or if a token of the folder is refused.
  */
 export async function readLiveAccess(dir: string, from: Contact | null = null): Promise<ClusterConnectionConfig> {
@@ -51,7 +52,8 @@ export async function readLiveAccess(dir: string, from: Contact | null = null): 
   if (leader === null) throw new ClusterError(explainNoLeader(answers));
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, leader)));
   const { quotaBytes: _, ...others } = access.settings;
-  const { quotaBytes } = leader.status;
+  const isAgreed = answers.every(({ status }) => status.quotaBytes === leader.status.quotaBytes);
+  const { quotaBytes } = isAgreed ? leader.status : access.settings;
   const settings = quotaBytes === undefined ? others : { ...others, quotaBytes };
   return { ...access, clusterId: leader.clusterId, members: leader.members, settings };
 }
