@@ -26,7 +26,7 @@ it('lets a delete pass large puts that wait for room in the store', async () => 
     if (command.type === 'put' && isFull) throw new RpcError('STORAGE_FULL');
     return propose(command);
   };
-  const kv = connect({ deadlineMs: 30_000 });
-  const puts = Array.from({ length: 6 }, (_, i) => kv.put(`k${i}`, 'x'.repeat(LIMITS.valueBytes)));
-  await expect(Promise.all([...puts, kv.delete('old')])).resolves.toHaveLength(7);
+  const kv = connect();
+  const puts = Array.from({ length: 6 }, (_, i) => kv.put(`k${i}`, 'x'.repeat(LIMITS.valueBytes), { deadlineMs: 30_000 }));
+  await expect(Promise.all([...puts, kv.delete('old', { deadlineMs: 20_000 })])).resolves.toHaveLength(7);
 });

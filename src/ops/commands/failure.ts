@@ -69,7 +69,13 @@ export function commandResultFromError(error: unknown, changes: boolean): Comman
   const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : said(error);
   const reason = error.data.reason ?? '';
   const next = Object.hasOwn(NEXT_BY_REASON, reason) ? (NEXT_BY_REASON[reason] ?? null) : (NEXT[error.kind] ?? null);
-  return failure(error.kind, outcome, message, error.name === 'AbortError' ? null : next, exitCodeForErrorKind(error.kind));
+  return failure(
+    error.kind,
+    outcome,
+    message,
+    String(error.name) === 'AbortError' ? null : next,
+    exitCodeForErrorKind(error.kind),
+  );
 }
 
 export function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {
