@@ -170,7 +170,9 @@ describe('the source', () => {
     );
     const engines = offences(({ folder, imports }) =>
       folder === 'console'
-        ? imports.filter((target) => /cluster\/(?!driver\.ts|recording\/)|\/(?:raft|net|node|storage|wire)\//.test(target))
+        ? imports.filter((target) =>
+            /cluster\/(?!driver\.ts|recording\/|trace\/)|\/(?:raft|net|node|storage|wire)\//.test(target),
+          )
         : [],
     );
     expect([...inkElsewhere, ...engines]).toEqual([]);

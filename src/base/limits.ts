@@ -227,6 +227,10 @@ export const LIMITS = {
   minClockRate: 0.5,
   maxClockRate: 2,
 
+  /** Records of elections that a node keeps for the message trace, and the most in one response or notification. */
+  traceRecords: 512,
+  traceFlushMs: 100,
+
   // The limits from this line on apply to the cluster recordings that the console makes.
   /** Maximum size of the console's recording in memory, in bytes. The oldest part is dropped first. */
   recordingBytes: 32 * 1_024 * 1_024,

@@ -3,12 +3,14 @@
  * leadership changes and retries safely. Every call ends within its deadline with a result or with an RpcError whose `outcome`
  * is `definite` (nothing was or will be changed) or `unknown` (the write may have been applied, or may still be).
  */
+
 import type { LogIndex, NodeId } from '../base/brand.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { HistoryResult } from '../store/kv/key-history.ts';
 import type { PrefixUsageAnswer } from '../store/net/api/service.ts';
 import { flushQueuedWebSocketFrames } from '../store/net/rpc/frame-writer.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../store/replica/status.ts';
+import type { TraceRecord } from '../store/replica/trace.ts';
 import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import type { AdminRpcMethodResults, ListedMember } from './admin-results.ts';
@@ -57,6 +59,11 @@ interface Subscription {
   readonly onEnd: () => void;
 }
 
+interface TraceListener {
+  readonly onRecords: (records: readonly TraceRecord[], omitted: number) => void;
+  readonly onEnd: () => void;
+}
+
 /** Timeout of a client for opening a connection to a node, in milliseconds. */
 const DIAL_TIMEOUT_MS = 2_000;
 const RELEASE_TIMEOUT_MS = 2_000;
@@ -75,6 +82,7 @@ export class ClusterClient extends KvClient {
   readonly #watches: Watches;
   readonly #locks = new Locks(this);
   readonly #readFrom: LeaderOrAnyNodeReadRouting;
+  readonly #traces = new Map<NodeEndpoint, TraceListener>();
   readonly #subscriptions = new Map<NodeEndpoint, Subscription>();
 
   /**
@@ -197,6 +205,22 @@ export class ClusterClient extends KvClient {
     }
   }
 
+  /**
+   * Subscribes to the Raft messages of one node, as `subscribe` does to its events; needs the admin token. Resolves with the
+   * elections that the node has kept, if they are later than `after`.
+   */
+  async trace(
+    node: NodeId,
+    { isDetailed, after }: { readonly isDetailed: boolean; readonly after: number },
+    listener: TraceListener,
+    options: NodeCallOptions = {},
+  ): Promise<readonly TraceRecord[]> {
+    const endpoint = await this.#finder.byId(node, this.#deadline(options));
+    if (endpoint !== null) this.#traces.set(endpoint, listener);
+    const params = { detail: isDetailed ? 'all' : 'elections', after };
+    return (await this.#call('trace.subscribe', params, { ...options, node })).records;
+  }
+
   /** Calls an administration method on one node; needs the admin token. */
   async admin<M extends keyof AdminRpcMethodResults>(
     node: NodeId,
@@ -273,12 +297,18 @@ export class ClusterClient extends KvClient {
 
   #onNotification(endpoint: NodeEndpoint, method: string, params: unknown): void {
     if (method === 'kv.event') this.#watches.router.notice(endpoint, parseNotificationParams('kv.event', params));
+    if (method === 'trace.records') {
+      const { records, omitted } = parseNotificationParams(method, params);
+      this.#traces.get(endpoint)?.onRecords(records, omitted);
+    }
     const subscription = this.#subscriptions.get(endpoint);
     if (subscription === undefined || method !== 'node.event') return;
     subscription.onEvent(parseNotificationParams('node.event', params));
   }
 
   #endSubscription(endpoint: NodeEndpoint): void {
+    this.#traces.get(endpoint)?.onEnd();
+    this.#traces.delete(endpoint);
     const subscription = this.#subscriptions.get(endpoint);
     if (subscription === undefined) return;
     this.#subscriptions.delete(endpoint);

@@ -1,13 +1,9 @@
 /** Applies the user's key bindings. Pure. The error for a conflict names the action that already uses the key. */
+
 import { CONSOLE_VIEWS } from '../state/screen.ts';
 import type { ConsoleAction } from './console-action.ts';
-import {
-  DEFAULT_KEY_BINDINGS,
-  formatKeyboardKeyLabel,
-  type KeyBinding,
-  type Keymap,
-  NON_REBINDABLE_CONSOLE_ACTIONS,
-} from './keymap.ts';
+import type { KeyBinding } from './key-binding.ts';
+import { DEFAULT_KEY_BINDINGS, formatKeyboardKeyLabel, type Keymap, NON_REBINDABLE_CONSOLE_ACTIONS } from './keymap.ts';
 
 /** The keys that the user has chosen, by name of the console's action; keys are written as typed: `z,Ctrl-X`. */
 export type KeyBindingPreferences = ReadonlyMap<string, string>;

@@ -1,27 +1,15 @@
 /** Every key of every view, as data: the footer, the help, the documentation and the dispatch read this one list. */
 import type { ClusterDriverCapability } from '../../ops/cluster/driver.ts';
 import { CONSOLE_VIEWS, type ConsoleViewId } from '../state/screen.ts';
+import { TRACE_BINDINGS } from '../trace/trace-keys.ts';
 import type { ConsoleAction } from './console-action.ts';
-
-export interface KeyBinding {
-  readonly action: ConsoleAction;
-  /** The keys that run the action, named as `keyPressName` returns them; hints show the first one. */
-  readonly keys: readonly string[];
-  /** Description of the key in the footer, in one or two words; null hides the key there. */
-  readonly hint: string | null;
-  /** Description of the key for the help and the documentation, in one sentence. */
-  readonly summary: string;
-  /** Views of the console in which the key works; null: all views. */
-  readonly views: readonly ConsoleViewId[] | null;
-  readonly needs?: ClusterDriverCapability;
-  /** The action is newer than some stored preferences: it gives its keys up if those have chosen them for another action. */
-  readonly yields?: true;
-}
+import type { KeyBinding } from './key-binding.ts';
 
 const NODE_VIEWS: readonly ConsoleViewId[] = ['overview', 'log'];
 /** Views of the console that can show a past moment: all except the shell. */
 const TIMELINE: readonly ConsoleViewId[] = CONSOLE_VIEWS.map(({ id }) => id).filter((id) => id !== 'shell');
-const LISTS: readonly ConsoleViewId[] = ['overview', 'log', 'links', 'keys', 'events', 'faults'];
+const LISTS: readonly ConsoleViewId[] = ['overview', 'log', 'links', 'keys', 'events', 'faults', 'messages'];
+const FAULT_VIEWS: readonly ConsoleViewId[] = [...NODE_VIEWS, 'messages'];
 
 const VIEW_BINDINGS: readonly KeyBinding[] = CONSOLE_VIEWS.map(({ id, key, title }) => ({
   action: `view-${id}`,
@@ -29,6 +17,7 @@ const VIEW_BINDINGS: readonly KeyBinding[] = CONSOLE_VIEWS.map(({ id, key, title
   hint: null,
   summary: `Open the view ${title}.`,
   views: null,
+  ...(id === 'messages' && { yields: true }),
 }));
 
 const WORKING: readonly KeyBinding[] = [
@@ -37,7 +26,7 @@ const WORKING: readonly KeyBinding[] = [
     keys: ['f'],
     hint: 'fault',
     summary: 'Open the fault menu for the selected nodes, else for the node under the cursor.',
-    views: NODE_VIEWS,
+    views: FAULT_VIEWS,
   },
   {
     action: 'cut-link',
@@ -99,15 +88,15 @@ const WORKING: readonly KeyBinding[] = [
     action: 'open',
     keys: ['enter'],
     hint: 'open',
-    summary: 'Show all details of the node, key or event under the cursor, or of the checks.',
-    views: ['overview', 'log', 'keys', 'events', 'checks'],
+    summary: 'Show all details of the node, key, event or message under the cursor, or of the checks.',
+    views: ['overview', 'log', 'keys', 'events', 'checks', 'messages'],
   },
   {
     action: 'filter',
     keys: ['/'],
     hint: 'filter',
     summary: 'Filter the list: keys by prefix, all others by words. !word excludes.',
-    views: ['overview', 'log', 'links', 'keys', 'events', 'faults', 'checks'],
+    views: ['overview', 'log', 'links', 'keys', 'events', 'faults', 'checks', 'messages'],
   },
   { action: 'new-key', keys: ['n'], hint: 'new', summary: 'Add a key: opens the command line with put.', views: ['keys'] },
   {
@@ -166,7 +155,7 @@ const WORKING: readonly KeyBinding[] = [
     keys: ['y'],
     hint: null,
     summary: 'Copy the value, event, entry, command or address under the cursor (OSC 52).',
-    views: LISTS,
+    views: LISTS.filter((view) => view !== 'messages'),
   },
   { action: 'mark-all', keys: ['a'], hint: null, summary: 'Select all nodes, or none.', views: NODE_VIEWS },
   {
@@ -182,7 +171,7 @@ const WORKING: readonly KeyBinding[] = [
     keys: ['R'],
     hint: 'restart',
     summary: 'Restart the selected nodes; running nodes are stopped first.',
-    views: NODE_VIEWS,
+    views: FAULT_VIEWS,
     needs: 'process-faults',
   },
 ];
@@ -194,15 +183,15 @@ const MOVING: readonly KeyBinding[] = [
     action: 'left',
     keys: ['h', 'left'],
     hint: null,
-    summary: 'Move left: to an older entry, or to the link to another node.',
-    views: ['log', 'links'],
+    summary: 'Move left: to an older entry, or to another link or lane.',
+    views: ['log', 'links', 'messages'],
   },
   {
     action: 'right',
     keys: ['l', 'right'],
     hint: null,
-    summary: 'Move right: to a newer entry, or to the link to another node.',
-    views: ['log', 'links'],
+    summary: 'Move right: to a newer entry, or to another link or lane.',
+    views: ['log', 'links', 'messages'],
   },
   { action: 'term-before', keys: ['{'], hint: null, summary: 'Go to the previous change of term.', views: ['log'] },
   { action: 'term-after', keys: ['}'], hint: 'term', summary: 'Go to the next change of term.', views: ['log'] },
@@ -308,7 +297,14 @@ const GENERAL: readonly KeyBinding[] = [
   { action: 'redraw', keys: ['ctrl-l'], hint: null, summary: 'Redraw the screen.', views: null },
 ];
 
-export const DEFAULT_KEY_BINDINGS: readonly KeyBinding[] = [...VIEW_BINDINGS, ...WORKING, ...MOVING, ...TRAVEL, ...GENERAL];
+export const DEFAULT_KEY_BINDINGS: readonly KeyBinding[] = [
+  ...VIEW_BINDINGS,
+  ...TRACE_BINDINGS,
+  ...WORKING,
+  ...MOVING,
+  ...TRAVEL,
+  ...GENERAL,
+];
 
 /** All key bindings of the console, with the user's changes applied. */
 export type Keymap = readonly KeyBinding[];

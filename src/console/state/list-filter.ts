@@ -13,6 +13,7 @@ const LIST_OF_VIEW: Partial<Record<ConsoleViewId, FilterableConsoleList>> = {
   events: 'events',
   faults: 'faults',
   checks: 'checks',
+  messages: 'messages',
 };
 
 export function filterableConsoleListOfView(view: ConsoleViewId): FilterableConsoleList | null {

@@ -10,6 +10,7 @@ import type {
   ClusterStatus,
   KeyStorageUsageByPrefix,
 } from '../../ops/cluster/driver.ts';
+import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
 import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
 import type { ActionConsequence } from '../../ops/explain/consequence.ts';
 import type { CommandLineCompletion } from '../../ops/shell/completion.ts';
@@ -18,6 +19,7 @@ import type { KeyValue, RangeResult } from '../../store/kv/commands.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { EditorOutcome, SaveOutcome } from '../edit/key-edit.ts';
 import type { ConsoleLeaseOverviewState } from '../leases/load-leases.ts';
+import type { TraceUpdate } from '../trace/trace-state.ts';
 import type { LoadedKeyDetail, RecordedNodeRevisions } from './loaded-key.ts';
 import type { RecordedClusterMoment, RecordingNavigationStep } from './recording-navigator.ts';
 import type { NoticeSeverity, TerminalSize } from './screen.ts';
@@ -39,6 +41,7 @@ export type ConsoleUpdateMessage =
     })
   | (Stamped & { readonly type: 'clock' })
   | (Stamped & { readonly type: 'key'; readonly key: LineEditorInputEvent })
+  | TraceUpdate
   | { readonly type: 'resize'; readonly size: TerminalSize }
   /** Submits the edited fault of a network link, because no key was pressed for a short time. */
   | { readonly type: 'link-edit-due'; readonly id: number }
@@ -139,6 +142,7 @@ export type ConsoleEffect =
   | { readonly type: 'open-editor'; readonly text: string }
   | { readonly type: 'save-value'; readonly key: string; readonly base: KeyValue | null; readonly value: string }
   | { readonly type: 'cancel' }
+  | { readonly type: 'debug'; readonly request: DebuggerRequest }
   | { readonly type: 'remember'; readonly line: string }
   | { readonly type: 'complete'; readonly line: string; readonly cursor: number }
   | { readonly type: 'preview'; readonly line: string; readonly marked: readonly NodeId[]; readonly cursor: NodeId | null }

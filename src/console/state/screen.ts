@@ -11,6 +11,7 @@ export const CONSOLE_VIEWS = [
   { id: 'faults', key: '7', title: 'Faults' },
   { id: 'shell', key: '8', title: 'Shell' },
   { id: 'checks', key: '9', title: 'Checks' },
+  { id: 'messages', key: 'm', title: 'Messages' },
 ] as const;
 
 export type ConsoleViewId = (typeof CONSOLE_VIEWS)[number]['id'];
@@ -23,4 +24,4 @@ export interface TerminalSize {
 }
 
 /** The lists of the console that the key `/` filters. */
-export type FilterableConsoleList = 'keys' | 'events' | 'nodes' | 'faults' | 'checks';
+export type FilterableConsoleList = 'keys' | 'events' | 'nodes' | 'faults' | 'checks' | 'messages';

@@ -12,6 +12,7 @@ import type {
   ClusterStatus,
   KeyStorageUsageByPrefix,
 } from '../../ops/cluster/driver.ts';
+import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
 import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
 import type { LinkImpairment } from '../../ops/explain/link-rule.ts';
@@ -22,6 +23,8 @@ import type { LogRow } from '../../store/replica/status.ts';
 import type { KeyEdit } from '../edit/key-edit.ts';
 import { DEFAULT_KEY_BINDINGS, type Keymap } from '../input/keymap.ts';
 import { type ConsoleLeaseOverviewState, EMPTY_LEASE_OVERVIEW_STATE } from '../leases/load-leases.ts';
+import { inVirtualTime } from '../trace/trace-keys.ts';
+import { EMPTY_TRACE_VIEW, type TraceViewState } from '../trace/trace-state.ts';
 import type { ConsoleEventListState } from './event-list.ts';
 import type { ConsoleStoredKeyDetailState } from './loaded-key.ts';
 import type { ConsoleEffect } from './messages.ts';
@@ -200,9 +203,12 @@ export interface ConsoleState {
   /** Position of the selected fault in the filtered list of faults. */
   readonly faultCursor: number;
   /** Filter texts of the node, fault and check lists; an empty text shows all rows. */
-  readonly filters: { readonly nodes: string; readonly faults: string; readonly checks: string };
+  readonly filters: { readonly nodes: string; readonly faults: string; readonly checks: string; readonly messages: string };
   /** Results of the invariant checks; null without a checker, or if the recording contains none. */
   readonly checks: ClusterSafetyCheckResults | null;
+  readonly traceView: TraceViewState;
+  /** Null unless the cluster runs in virtual time. */
+  readonly debug: DebuggerStatus | null;
   readonly log: ConsoleLogViewState;
   readonly keys: ConsoleKeyListState;
   readonly leases: ConsoleLeaseOverviewState;
@@ -271,11 +277,13 @@ export function readConsoleStateFromDriver(
 }
 
 export function createConsoleState({ tortured = false, ...start }: ConsoleStateOptions): ConsoleState {
+  const { keymap = DEFAULT_KEY_BINDINGS } = start;
+  const isVirtual = start.capabilities.has('virtual-time');
   return {
     ...start,
     pinned: start.pinned ?? null,
     writable: start.writable && (start.pinned ?? null) === null,
-    keymap: start.keymap ?? DEFAULT_KEY_BINDINGS,
+    keymap: isVirtual ? inVirtualTime(keymap) : keymap,
     moment: null,
     live: null,
     metrics: start.metrics ?? EMPTY_METRICS_HISTORY,
@@ -283,14 +291,16 @@ export function createConsoleState({ tortured = false, ...start }: ConsoleStateO
     rate: { perSecond: 0, samples: [] },
     roundTrips: suppressRoundTripJitter(new Map(), start.status),
     settledAt: start.now,
-    view: tortured ? 'checks' : 'overview',
+    view: tortured ? 'checks' : isVirtual ? 'messages' : 'overview',
     previous: 'overview',
     nodeCursor: start.status.nodes[0]?.id ?? null,
     linkCursor: start.status.nodes[1]?.id ?? null,
     linkEdit: null,
     marked: [],
     faultCursor: 0,
-    filters: { nodes: '', faults: '', checks: '' },
+    filters: { nodes: '', faults: '', checks: '', messages: '' },
+    traceView: EMPTY_TRACE_VIEW,
+    debug: null,
     checks: null,
     log: { index: null, loaded: new Map(), loading: null, loadedFor: null },
     keys: EMPTY_CONSOLE_KEY_LIST,

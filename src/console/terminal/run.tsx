@@ -20,6 +20,7 @@ import { ClusterRecordingNavigator } from '../state/recording-navigator.ts';
 import type { TerminalSize } from '../state/screen.ts';
 import { createConsoleState, readConsoleStateFromDriver } from '../state/state.ts';
 import { ConsoleStateStore, type RenderedConsoleScreen } from '../state/store.ts';
+import { startTraceFeed } from '../trace/trace-feed.ts';
 import { ConsoleEffectRunner } from '../update/effects.ts';
 import { renderConsoleFrame } from '../views/frame.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
@@ -212,6 +213,7 @@ class Session {
       () => this.#end({ exitCode: 0, reason: '' }),
       (error: unknown) => this.#crash(error),
     );
+    if (this.#replay) this.#store.take({ type: 'trace', trace: this.#recording.messages });
     if (this.#replay) this.#store.dispatch({ type: 'moment', move: 'end', moment: this.#traveller.go('end') });
     else this.#feed();
   }
@@ -228,6 +230,7 @@ class Session {
       ),
     );
     const ends = [
+      startTraceFeed(this.#driver, this.#store, this.#clockwork, this.#recording),
       this.#narration?.((text) => this.#guarded(() => this.#store.dispatch({ type: 'narration', text }))),
       this.#lessons?.show((shown) => this.#guarded(() => this.#store.dispatch({ type: 'lesson', shown }))),
       this.#torture?.((told) => this.#guarded(() => this.#store.dispatch({ type: 'torture', told }))),
@@ -256,6 +259,8 @@ class Session {
   }
 
   async #saveRecording(file: string | null): Promise<string> {
+    if (this.#driver.debugger !== undefined)
+      throw new UsageError('virtual time is not recorded', { next: 'save writes a scenario' });
     const { name } = this.#store.state.status;
     const wall = this.#clockwork.wall();
     const stamp = new Date(wall).toISOString().slice(0, 19).replaceAll(':', '-');

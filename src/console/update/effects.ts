@@ -7,7 +7,9 @@ import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
 import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
+import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
 import type { CommandContext, CommandResult, ConsoleFunctionsForCommands } from '../../ops/commands/command.ts';
+import { runTypedLine } from '../../ops/commands/debug-commands.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { runAction } from '../../ops/commands/gate.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
@@ -105,6 +107,8 @@ export class ConsoleEffectRunner {
       case 'cancel':
         this.cancel();
         break;
+      case 'debug':
+        return void this.#debug(effect.request);
       case 'remember':
         this.#remember(effect.line);
         break;
@@ -173,6 +177,16 @@ export class ConsoleEffectRunner {
     dispatch({ type: 'value-saved', key, value, outcome, now: clock.now(), wall: clock.wall() });
   }
 
+  async #debug(request: DebuggerRequest): Promise<void> {
+    const { dispatch, driver } = this.#world;
+    try {
+      const text = (await driver.debugger?.request(request)) ?? '';
+      if (text !== '') dispatch({ type: 'flash', text, severity: 'info' });
+    } catch (error) {
+      dispatch({ type: 'flash', text: errorMessageOf(error), severity: 'warn' });
+    }
+  }
+
   #remember(line: string): void {
     const { dispatch, history } = this.#world;
     history.add(line);
@@ -217,6 +231,7 @@ export class ConsoleEffectRunner {
       console: this.#controls,
       output: this.#output,
       ...(moment === null ? { lastFailure } : { wall: moment.wall, lastFailure: refusedBy(moment.wall, lastFailure) }),
+      ...(present.debugger === undefined ? {} : { wall: state.wall }),
       ...(readOnly === null ? {} : { readOnly }),
     };
   }
@@ -237,7 +252,7 @@ export class ConsoleEffectRunner {
     }
     const changes = prepared.line.effect !== 'reads' && spec?.group !== 'views';
     if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#sayWhere(line);
-    const result = await prepared.line.run();
+    const result = await runTypedLine(prepared.line, line, context);
     telling.flush();
     finish(markConsoleOutputAsPastMoment(result, spec, moment), changes ? shownCommand(line) : null);
   }

@@ -23,6 +23,7 @@ import {
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import { CONSOLE_VIEWS, type ConsoleViewId } from '../state/screen.ts';
 import { type ConsoleState, selectedConsoleNodeIds } from '../state/state.ts';
+import { handleTraceAction } from '../trace/update-trace.ts';
 import { openConsoleKeyTreeLevel } from '../tree/key-tree-state.ts';
 import { copyTextUnderCursor } from './copy-text.ts';
 import { showFlashMessage } from './flash.ts';
@@ -56,6 +57,7 @@ function runOther(state: ConsoleState, action: ConsoleAction): ConsoleUpdateResu
   const view = CONSOLE_VIEWS.find(({ id }) => action === `view-${id}`);
   if (view !== undefined) return still(goTo(state, view.id));
   return (
+    handleTraceAction(state, action) ??
     handleTimeTravelAction(state, action) ??
     keysAction(state, action) ??
     changeAction(state, action) ??

@@ -186,6 +186,8 @@ export function recordConsoleChange(
   text: string,
   { severity, fault }: Pick<ClusterEvent, 'severity' | 'fault'> = { severity: 'info', fault: null },
 ): ConsoleUpdateResult<ConsoleState> {
+  // In virtual time the driver lists the commands, since a step back takes them away.
+  if (state.debug !== null) return { state, effects: [] };
   // Events that this console adds have negative numbers; events of the cluster have positive ones.
   const event: ClusterEvent = { seq: -state.nextId, time: state.wall, node: null, kind: 'command', severity, text, fault };
   return { state: withDone(state, event), effects: [{ type: 'record', event }] };

@@ -19,6 +19,7 @@ import { updateConsoleCommitRate } from '../state/rate.ts';
 import { DISPLAYED_RTT_REFRESH_INTERVAL_MS, RTT_JITTER_TOLERANCE_MS, suppressRoundTripJitter } from '../state/round-trips.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { updateFaultExperiments } from '../state/trials.ts';
+import { applyTraceUpdate } from '../trace/update-trace.ts';
 import { applyLoadedConsoleKeyTreeLevel } from '../tree/key-tree-state.ts';
 import { clearExpiredFlashMessage, showFlashMessage } from './flash.ts';
 import { handleConsoleAction } from './update-actions.ts';
@@ -59,6 +60,8 @@ function apply(state: ConsoleState, message: ConsoleUpdateMessage): ConsoleUpdat
       return reportFaultExperimentOutcomes(still(clearExpiredFlashMessage(afterClockTick(state, message))));
     case 'key':
       return takeKey(clearExpiredFlashMessage({ ...state, now: message.now, wall: message.wall }), message);
+    case 'trace':
+      return still(applyTraceUpdate(state, message));
     case 'resize':
       return still({ ...state, size: message.size });
     case 'link-edit-due':

@@ -37,6 +37,7 @@ import type { RecordedClusterMoment } from '../state/recording-navigator.ts';
 import type { ConsoleViewId, NoticeSeverity } from '../state/screen.ts';
 import { CONSOLE_VIEWS } from '../state/screen.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
+import { renderDebugLabel } from '../trace/debug-chrome.ts';
 import { formatConsoleShellPrompt } from '../update/update-commands.ts';
 import { renderPromptLine } from './shell-view.ts';
 import { renderTortureTestLine } from './torture-block.ts';
@@ -48,7 +49,7 @@ export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: 
   const up = status.nodes.filter(isServing).length;
   const name = [createTextSpan(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold')];
   if (status.isReplaced) return alignLeftAndRight(name, [createTextSpan('REPLACED ', 'bad')], width, glyphs.ellipsis);
-  const right = liveness(state);
+  const right = state.debug === null ? liveness(state) : renderDebugLabel(state.debug);
   const commit = [createTextSpan('commit ', 'dim'), createTextSpan(String(findClusterCommitIndex(state)))];
   const parts: readonly TerminalRow[] = [
     name,
@@ -108,6 +109,9 @@ function liveness({ status, now, moment, replay, writable }: ConsoleState): Term
   return [...only, isSilent ? createTextSpan(`NO CONTACT ${formatAge(age)} `, 'bad') : createTextSpan('LIVE ', 'good')];
 }
 
+/** Tabs are shortened in this order until they fit. */
+const SHORT_TITLES = Object.entries({ Messages: 'Msgs', Overview: 'Over', Metrics: 'Metr', Checks: 'Chk', Events: 'Ev' });
+
 const drawTabs = memoizeRenderingByStateFields(
   ['keymap', 'view'],
   (state, faults: number, width: number, glyphs: TerminalGlyphs): TerminalRow => {
@@ -118,7 +122,11 @@ const drawTabs = memoizeRenderingByStateFields(
       active ? createTextSpan(` ${text} `, 'active') : createTextSpan(` ${text} `, 'dim');
     const full = CONSOLE_VIEWS.map(({ id, key, title }) => tab(id === state.view, `${keyOf(id, key)} ${name(id, title)}`));
     if (measureRowWidth(full) <= width) return full;
-    const tight = full.map((each) => replaceSpanText(each, each.text.trimEnd()));
+    let tight = full.map((each) => replaceSpanText(each, each.text.trimEnd()));
+    for (const [title, shorter] of SHORT_TITLES) {
+      if (measureRowWidth(tight) <= width) break;
+      tight = tight.map((each) => (each.style === 'active' ? each : replaceSpanText(each, each.text.replace(title, shorter))));
+    }
     if (measureRowWidth(tight) <= width) return tight;
     const short = CONSOLE_VIEWS.map(({ id, key, title }) =>
       tab(id === state.view, id === state.view ? `${keyOf(id, key)} ${name(id, title)}` : keyOf(id, key)),

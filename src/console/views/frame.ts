@@ -1,6 +1,7 @@
 /**
  * Draws the console's whole screen from its whole state: exactly as many rows as the terminal has, none wider than it is. Pure.
  */
+
 import { assertUnreachable } from '../../base/assert.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapTextByWord } from '../../base/text/cell-width.ts';
@@ -10,6 +11,8 @@ import { createTextRow, createTextSpan, fitRowsToHeight, type TerminalRow, trunc
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { canReadKeysAtShownMoment } from '../state/key-moment.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
+import { withFreshNodes } from '../trace/debug-chrome.ts';
+import { renderTraceView } from '../trace/trace-view.ts';
 import { renderInvariantChecksView } from './checks-view.ts';
 import { renderConsoleHeader, renderConsoleStatusLine, renderViewTabs } from './chrome.ts';
 import { renderEventsView } from './events-list.ts';
@@ -27,7 +30,7 @@ import { type RenderedConsoleView, renderShellView } from './shell-view.ts';
 /** Draws the console's screen. At a past moment, all ages are relative to that moment. */
 export function renderConsoleFrame(live: ConsoleState, glyphs: TerminalGlyphs): RenderedConsoleView {
   const { moment } = live;
-  const state = moment === null ? live : { ...live, now: moment.wall, wall: moment.wall };
+  const state = moment === null ? withFreshNodes(live) : { ...live, now: moment.wall, wall: moment.wall };
   const { columns, rows } = state.size;
   if (classifyTerminalSize(state.size) === 'tiny') return tooSmall(state, glyphs);
   const pane = renderActiveLesson(state, glyphs);
@@ -99,6 +102,8 @@ function drawView(state: ConsoleState, area: ConsoleViewArea, glyphs: TerminalGl
       return still(renderFaultsView(state, area.width, area.height, glyphs));
     case 'checks':
       return still(renderInvariantChecksView(state, area.width, glyphs));
+    case 'messages':
+      return still(renderTraceView(state, area, glyphs));
     case 'shell':
       return renderShellView(state, area, glyphs);
     default:

@@ -3,10 +3,12 @@ import { createTextSpan, type TerminalRow, truncateRowToWidth } from '../drawing
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { listEditHints } from '../edit/edit-view.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
-import { formatKeyboardKeyLabel, type KeyBinding, keyBindingsForView, keyboardKeyLabelForAction } from '../input/keymap.ts';
+import type { KeyBinding } from '../input/key-binding.ts';
+import { formatKeyboardKeyLabel, keyBindingsForView, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { keyBindingsForLessonPage } from '../input/lesson-keys.ts';
 import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import type { ConsoleState } from '../state/state.ts';
+import { debugHints } from '../trace/debug-chrome.ts';
 import { NOTICE_STYLES } from './chrome.ts';
 
 /** Draws hints for the keys that work in the current view, the most useful first. The help (`?`) lists all keys. */
@@ -133,7 +135,7 @@ function viewHints(state: Hinted, noFaults: boolean): readonly Hint[] {
   );
   // Whether the view has a list that is usually long. Only there does the hint for the filter key keep its place; elsewhere it
   // comes last.
-  const isLong = state.view === 'keys' || state.view === 'events';
+  const isLong = state.view === 'keys' || state.view === 'events' || state.view === 'messages';
   const shown = isLong ? useful : useful.toSorted((a, b) => Number(a.action === 'filter') - Number(b.action === 'filter'));
   const keys = (...actions: readonly ConsoleAction[]): string =>
     actions.map((action) => keyboardKeyLabelForAction(state.keymap, action)).join(' ');
@@ -141,7 +143,9 @@ function viewHints(state: Hinted, noFaults: boolean): readonly Hint[] {
   const move: Hint = [sideways ? keys('left', 'down', 'up', 'right') : keys('down', 'up'), 'move'];
   const travel: readonly Hint[] =
     state.moment === null
-      ? []
+      ? state.capabilities.has('virtual-time')
+        ? debugHints(state.keymap)
+        : []
       : [
           [keys('event-back', 'event-on'), 'event'],
           [keys('election-back', 'election-on'), 'election'],

@@ -2,6 +2,7 @@
  * The interface through which the console and the commands use a cluster. They check a driver's capabilities, never
  * which database engine it runs.
  */
+
 import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
 import type { LinearizabilityReport } from '../../check/check.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
@@ -9,6 +10,8 @@ import type { ClusterFaultKind, FaultAction } from '../../store/fault/cluster-fa
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { ClusterDebugger } from './trace/debugger.ts';
+import type { MessageTrace } from './trace/message-log.ts';
 
 /**
  * Optional features of a cluster driver. `power-loss` needs nodes that log their disk operations, so that a power loss
@@ -32,6 +35,8 @@ export type ClusterDriverCapability =
   | 'leases'
   /** A typed change of keys, members, the leader or the databases shows its effect first and waits for a yes. */
   | 'confirmed-changes'
+  /** The user owns the cluster's time, through `debugger`. */
+  | 'virtual-time'
   | 'stop-cluster'
   | 'detach';
 
@@ -297,7 +302,18 @@ export interface ClusterDriverWriteProtection {
   setOpen(on: boolean): void;
 }
 
+export interface MessageFeed {
+  read(): MessageTrace;
+  /** Whether to trace all messages. At first only elections are traced, which costs the nodes nothing. */
+  setDetailed(isDetailed: boolean): void;
+  stop(): void;
+}
+
 export interface ClusterDriver {
+  /** Present only with the capability `virtual-time`. */
+  readonly debugger?: ClusterDebugger;
+  /** Starts to collect the Raft messages between the nodes. Absent if the database engine has no trace. */
+  followMessages?(onChange: () => void): MessageFeed;
   /** Write protection of this driver; absent if changes are always allowed. */
   readonly gate?: ClusterDriverWriteProtection;
   readonly capabilities: ReadonlySet<ClusterDriverCapability>;

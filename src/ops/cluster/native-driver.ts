@@ -1,6 +1,7 @@
 /**
  * The driver for clusters of real node processes. The console and the commands control such a cluster through this one object.
  */
+
 import { existsSync } from 'node:fs';
 import { assertUnreachable } from '../../base/assert.ts';
 import type { LogIndex, NodeId } from '../../base/brand.ts';
@@ -20,6 +21,7 @@ import {
   type ClusterStatus,
   isMembershipChangeAction,
   type KeyStorageUsageByPrefix,
+  type MessageFeed,
 } from './driver.ts';
 import type { FaultController } from './faults/fault-controller.ts';
 import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
@@ -34,6 +36,7 @@ import { ClusterMonitor } from './watch/cluster-watch.ts';
 import { LiveClusterChecks } from './watch/live-checks.ts';
 import { ClusterMemberListTracker } from './watch/member-follower.ts';
 import { type ClusterNameAndNodes, ClusterStatusStore, isReachableByPeer } from './watch/status-store.ts';
+import { TraceWatch } from './watch/trace-watch.ts';
 
 /** What a cluster driver needs to control a cluster whose folder is on this machine. */
 export interface LocalClusterDriverDependencies {
@@ -166,6 +169,10 @@ export class RaftkvClusterDriver implements ClusterDriver {
 
   onEvent(listener: (event: ClusterEvent) => void): () => void {
     return this.#watch.onEvent(listener);
+  }
+
+  followMessages(onChange: () => void): MessageFeed {
+    return new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
   }
 
   checks(): ClusterSafetyCheckResults | null {

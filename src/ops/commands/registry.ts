@@ -11,6 +11,7 @@ import { REFILL_NODE_COMMAND } from './cluster/refill-command.ts';
 import { WHY_COMMAND } from './cluster/why-command.ts';
 import type { CommandSpec, CommandSurface } from './command.ts';
 import { CONSOLE_ONLY_COMMANDS } from './console-commands.ts';
+import { DEBUG_COMMANDS } from './debug-commands.ts';
 import { FAULT_COMMANDS } from './faults/fault-commands.ts';
 import { KEY_HISTORY_COMMANDS } from './keys/history-commands.ts';
 import { KEY_VALUE_COMMAND_SPECS } from './keys/kv-commands.ts';
@@ -30,6 +31,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   DOCTOR_COMMAND,
   OUTPUT_FORMAT_COMMAND,
   ...CONSOLE_ONLY_COMMANDS,
+  ...DEBUG_COMMANDS,
 ];
 
 /**

@@ -9,9 +9,10 @@ export class FaultyRaftTransport implements RaftTransport {
   readonly #inner: RaftTransport;
   readonly #filter: LinkFaultApplier;
   readonly #clock: ReplicaClock;
-  readonly #held = new Set<CancelFunction>();
+  readonly #held = new Map<CancelFunction, RaftMessage>();
   readonly #maxHeld: number;
   #closed = false;
+  onDrop: (message: RaftMessage) => void = () => {};
 
   /**
    * Wraps `inner` so that link faults apply. `maxHeld`: maximum number of delayed messages at a time. Above it, a message to be
@@ -32,7 +33,10 @@ export class FaultyRaftTransport implements RaftTransport {
   send(message: RaftMessage): void {
     if (this.#closed) return;
     const fate = this.#filter.fate(message.from, message.to);
-    if (fate === 'drop') return;
+    if (fate === 'drop') {
+      this.onDrop(message);
+      return;
+    }
     if (fate === DELIVER_IMMEDIATELY) {
       this.#inner.send(message);
       return;
@@ -40,6 +44,16 @@ export class FaultyRaftTransport implements RaftTransport {
     for (const delayMs of fate.delaysMs) {
       if (delayMs <= 0) this.#inner.send(message);
       else this.#hold(message, delayMs);
+    }
+  }
+
+  /** Ends the delay of a message. */
+  release(message: RaftMessage): void {
+    for (const [cancel, held] of this.#held) {
+      if (held !== message) continue;
+      cancel();
+      this.#held.delete(cancel);
+      this.#inner.send(message);
     }
   }
 
@@ -53,16 +67,19 @@ export class FaultyRaftTransport implements RaftTransport {
    */
   close(): void {
     this.#closed = true;
-    for (const cancel of this.#held) cancel();
+    for (const cancel of this.#held.keys()) cancel();
     this.#held.clear();
   }
 
   #hold(message: RaftMessage, delayMs: number): void {
-    if (this.#held.size >= this.#maxHeld) return;
+    if (this.#held.size >= this.#maxHeld) {
+      this.onDrop(message);
+      return;
+    }
     const cancel = this.#clock.after(asMillis(delayMs), () => {
       this.#held.delete(cancel);
       this.#inner.send(message);
     });
-    this.#held.add(cancel);
+    this.#held.set(cancel, message);
   }
 }

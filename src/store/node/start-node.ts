@@ -42,6 +42,8 @@ import { createRepeatSuppressingLogger } from './quiet-log.ts';
 import { systemClock } from './real-clock.ts';
 import { collectMemberStatus, ReplicaRequestService, type ReplicaRequestServiceOptions } from './service.ts';
 import { createNodeHttpStatusPages } from './status-pages.ts';
+import { createTraceClock } from './trace/trace-clock.ts';
+import { TracePublisher } from './trace/trace-publisher.ts';
 
 export interface RunningNode {
   readonly id: NodeId;
@@ -116,6 +118,7 @@ class NodeParts implements RunningNode {
   readonly #replica: KvReplica;
   readonly #growth: StorageGrowthGuard;
   readonly #publisher: NodeEventPublisher;
+  readonly #trace: TracePublisher;
   readonly #loop = new EventLoopDelayMonitor();
   readonly #faults: AdminNodeFaultController;
   readonly #forwarder: LeaderForwarder;
@@ -135,7 +138,6 @@ class NodeParts implements RunningNode {
     startedAt: Millis,
   ) {
     const { config } = loaded;
-    const { clusterId } = config;
     const random = createSeededRandom(randomInt(2 ** 32));
     this.id = asNodeId(config.id);
     this.#loaded = loaded;
@@ -143,6 +145,7 @@ class NodeParts implements RunningNode {
     this.#log = log;
     this.#hooks = hooks;
     this.#credentials = new NodeCredentials(loaded, log);
+    this.#trace = new TracePublisher(this.id, createTraceClock());
     this.#peers = this.#createPeers(random);
     this.#membership = new PeerConnectionMembershipUpdater(loaded, this.#peers, log);
     this.#growth = new StorageGrowthGuard({
@@ -181,11 +184,12 @@ class NodeParts implements RunningNode {
     const service = new ReplicaRequestService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
     this.#handlers = createPublicRpcHandlers({
       self: this.id,
-      clusterId,
+      clusterId: config.clusterId,
       service,
       admin: service,
       pace: new ReadPacer().run,
       forwarder: this.#forwarder,
+      trace: this.#trace,
     });
   }
 
@@ -247,6 +251,7 @@ class NodeParts implements RunningNode {
     this.#addresses.stop();
     this.#replica.stop();
     this.#publisher.stop();
+    this.#trace.stop();
     this.#loop.stop();
     this.#forwarder.close();
     this.#peers.close();
@@ -322,6 +327,7 @@ class NodeParts implements RunningNode {
       random: random.fork('peers'),
       log: this.#wireLog,
       onMessage: (message) => this.#replica.receive(message),
+      onDrop: (message) => this.#trace.tracer.dropped(message, 'no-connection'),
       memberList: () => this.#replica.memberList,
       onMembersTold: (peer, list) => this.#replica.membersTold(peer, list),
       onPeerOpen: (peer) => this.#replica.peerOpened(peer),
@@ -353,6 +359,12 @@ class NodeParts implements RunningNode {
     });
   }
 
+  #createTransport(): FaultyRaftTransport {
+    const transport = new FaultyRaftTransport(this.#peers, this.#opened.faults.links, systemClock);
+    transport.onDrop = (message) => this.#trace.tracer.dropped(message, 'link-fault');
+    return transport;
+  }
+
   #createReplica(random: RandomSource, recovered: RecoveredNodeState, onFatal: (error: Error) => void): KvReplica {
     const { config } = this.#loaded;
     const divergence = readDivergenceFile(this.#loaded.dataDir);
@@ -374,7 +386,8 @@ class NodeParts implements RunningNode {
           : frequentSnapshotPolicy(config.snapshotEntries),
       ...(config.historyChanges === undefined ? {} : { historyLimits: revisionHistoryLimitsForChanges(config.historyChanges) }),
       refusesGrowth: (dataBytes) => this.#growth.refuses(dataBytes),
-      transport: new FaultyRaftTransport(this.#peers, this.#opened.faults.links, systemClock),
+      transport: this.#createTransport(),
+      tracer: this.#trace.tracer,
       incarnation: randomInt(MAX_INCARNATION),
       isNewCluster:
         this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartConfirmedFile(this.#loaded.dataDir)),

@@ -31,6 +31,7 @@ import type { RaftRoleHandler } from './roles/role-handler.ts';
 import { answerVoteRequest } from './roles/voting.ts';
 import { RaftState } from './state.ts';
 import type { LogEntry, MembershipConfiguration, SnapshotMetadata, StoredSnapshot } from './stored-state.ts';
+import type { MessageVerdict } from './verdict.ts';
 import { isWellFormedRaftMessage } from './well-formed.ts';
 
 export class RaftCore {
@@ -87,6 +88,11 @@ export class RaftCore {
   /** Why this node with an empty disk takes no part yet; null if it does. */
   get waitsFor(): string | null {
     return this.#state.emptyDisk.reason;
+  }
+
+  /** What the core did with the message of the last `step`. */
+  get verdict(): MessageVerdict {
+    return this.#state.verdict;
   }
 
   get commitIndex(): LogIndex {
@@ -286,13 +292,16 @@ export class RaftCore {
    */
   #receive(message: RaftMessage): void {
     const state = this.#state;
+    state.verdict = 'malformed';
     if (message.type === 'state-hash' || !isWellFormedRaftMessage(message, state.id)) return;
     if (message.type === 'hello') {
       state.hellos.onHello(message);
       state.emptyDisk.decide(message);
       this.#role.onHello(message);
+      state.verdict = 'accepted';
       return;
     }
+    state.verdict = 'empty-disk';
     if (state.emptyDisk.isSilent) return;
     if (message.type === 'vote-request') {
       answerVoteRequest(state, message);
@@ -304,6 +313,7 @@ export class RaftCore {
       this.#follow(message.term, `${message.from} is in term ${message.term}`);
     }
     if (message.term < state.term) {
+      state.verdict = 'older-term';
       if (message.type === 'append-request' || message.type === 'install-snapshot') this.#tellNewerTerm(message.from);
       // A refused pre-vote names the voter's own term, which may be older than this node's. It still counts as an answer.
       if (message.type !== 'vote-reply' || !message.preVote) return;
@@ -311,6 +321,7 @@ export class RaftCore {
     // A message from a leader of the current term tells a candidate that another node won this election (Raft §5.2).
     const isFromLeader = message.type === 'append-request' || message.type === 'install-snapshot';
     if (isFromLeader && this.#role instanceof RaftCandidateRoleHandler) this.#follow(state.term, `${message.from} leads`);
+    state.verdict = 'other-role';
     dispatchRaftMessage(message, this.#role);
   }
 

@@ -1,4 +1,5 @@
 /** Raft state of one member that is independent of its role. The roles (follower, candidate, leader) read and change it. */
+
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type Millis, type NodeId, nextTerm, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -17,6 +18,7 @@ import { RaftOutputBuffer } from './outbox.ts';
 import { ReplacedProposalTracker } from './replaced-proposals.ts';
 import { LeaderLeaseVoteRestriction } from './roles/lease.ts';
 import type { HardState, LogEntry, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
+import type { MessageVerdict } from './verdict.ts';
 
 /** Changes of the node's role. A role only requests them, as its last action; the Raft core carries them out. */
 export interface RaftRoleTransitionCallbacks {
@@ -48,6 +50,8 @@ export class RaftState {
   now: Millis;
   /** Whether this node's state machine differs from that of the majority. Its log may differ too, so it must not vote. */
   hasDiverged = false;
+  /** What became of the newest message. A rule that may end its handling sets this first. */
+  verdict: MessageVerdict = 'accepted';
   /** Features that the replicated state needs. No member without them is given a vote. */
   readonly requiredFeatures = new Set<string>();
   /** Whether this node has accepted a leader since its process started, which confirms the member list that the node has. */

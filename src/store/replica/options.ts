@@ -11,6 +11,7 @@ import type { MembershipConfiguration } from '../raft/stored-state.ts';
 import type { StateDivergence } from './divergence.ts';
 import type { RaftLogStore, RaftTransport, RecoveredNodeState, ReplicaClock, SnapshotStore } from './ports.ts';
 import type { SnapshotPolicy } from './snapshotter.ts';
+import type { MessageObserver } from './trace.ts';
 
 /** Maximum numbers of client writes and reads that wait for the replica's next turn. Further calls fail with OVERLOADED. */
 export type ReplicaQueueLimits = { readonly [Name in 'proposalQueue' | 'readQueue']: number };
@@ -39,6 +40,7 @@ export interface ReplicaOptions {
    */
   readonly refusesGrowth?: (dataBytes: number) => boolean;
   readonly transport: RaftTransport;
+  readonly tracer?: MessageObserver | undefined;
   readonly heartbeatMs: number;
   readonly electionMs: number;
   /** Duration of the leader's read lease in milliseconds; absent: leaders have none (store/raft/roles/lease.ts). */

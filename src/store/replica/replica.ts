@@ -28,6 +28,7 @@ import { RaftReadyPersister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
 import { SnapshotManager } from './snapshotter.ts';
 import { StateHashExchange } from './state-exchange.ts';
+import { tracedTransport } from './trace.ts';
 import { TurnScheduler } from './turn-scheduler.ts';
 import { type LinearizableReadOutcome, PendingClientReplies, type ProposalOutcome } from './waiting.ts';
 
@@ -54,6 +55,7 @@ export class KvReplica {
   /** Compares this member's state with that of the other members, to detect a damaged one. */
   readonly states: StateHashExchange;
   readonly leases: LeaseExpiryScheduler;
+  readonly #status = (): RaftStatus => this.coreStatus();
   #inbox: RaftCoreInput[] = [];
   #followsLeader = false;
   #cancelExpiry: CancelFunction | null = null;
@@ -63,7 +65,8 @@ export class KvReplica {
    * The recovered log and state (`recovered`) are not kept in the options: the log will be compacted, and the state may be
    * replaced.
    */
-  constructor({ recovered, ...options }: ReplicaOptions) {
+  constructor({ recovered, ...given }: ReplicaOptions) {
+    const options = { ...given, transport: tracedTransport(given.transport, given.tracer) };
     this.#options = options;
     const { clock, logStore, transport } = options;
     const accept = (input: RaftCoreInput): void => this.#accept(input);
@@ -92,8 +95,7 @@ export class KvReplica {
       this.#failPendingCalls('NOT_LEADER');
     });
     this.states.begin(recovered.snapshot?.snapshot.time ?? null);
-    const status = (): RaftStatus => this.coreStatus();
-    this.#fullDisk = new FullDiskHandler({ clock, electionMs: options.electionMs, logStore, status, accept });
+    this.#fullDisk = new FullDiskHandler({ clock, electionMs: options.electionMs, logStore, status: this.#status, accept });
     this.#persister = new RaftReadyPersister({
       logStore,
       transport,
@@ -120,7 +122,7 @@ export class KvReplica {
     const inbox = this.#inbox;
     this.#inbox = [];
     const { knownFeatures } = this.#core;
-    for (const input of inbox) this.#core.step(now, input);
+    for (const input of inbox) this.#step(now, input);
     if (this.#core.knownFeatures !== knownFeatures) this.#options.onFeatures?.(this.#core.knownFeatures);
     this.#calls.handOver(now);
     this.members.turn(now);
@@ -145,9 +147,16 @@ export class KvReplica {
     this.#prepareNextTurn();
   }
 
+  #step(now: Millis, input: RaftCoreInput): void {
+    const report = input.type === 'message' ? this.#options.tracer?.receiving(input.message, this.#status) : null;
+    this.#core.step(now, input);
+    report?.(this.#core.verdict);
+  }
+
   /** Executes the output of the Raft core. Raft's safety depends on the order of these steps. */
   #carryOut(ready: RaftReady): void {
-    const { transport } = this.#options;
+    const { tracer, transport } = this.#options;
+    for (const event of ready.events) tracer?.happened(event);
     this.members.tell();
     for (const message of ready.messages) transport.send(message);
     // The Raft messages are sent now, so that the other members can work while this turn continues.
@@ -179,8 +188,10 @@ export class KvReplica {
   /** Handles a Raft message from a peer. Its format was already validated. */
   receive(message: RaftMessage): void {
     if (message.type === 'append-request') this.#state.progress.leaderCommitted(message.commit);
-    if (message.type === 'state-hash') this.states.received(message);
-    else this.#accept({ type: 'message', message });
+    if (message.type === 'state-hash') {
+      this.#options.tracer?.receiving(message, this.#status)?.('accepted');
+      this.states.received(message);
+    } else this.#accept({ type: 'message', message });
   }
 
   /** Called when the connection to `peer` has opened, so that Raft messages can be sent to it. */

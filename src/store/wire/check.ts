@@ -40,7 +40,10 @@ export function parseRpcResult<M extends RpcMethodName>(method: M, result: unkno
 }
 
 /** Validates, in the client, the parameters of a notification that a node sends to its subscribers. */
-export function parseNotificationParams<M extends 'node.event' | 'kv.event'>(method: M, params: unknown): RpcMethodParams<M> {
+export function parseNotificationParams<M extends 'node.event' | 'kv.event' | 'trace.records'>(
+  method: M,
+  params: unknown,
+): RpcMethodParams<M> {
   const checked = compiledSchema(method, 'params').safeParse(params);
   if (checked.success) return checked.data as RpcMethodParams<M>;
   if (hasOnlyNewWords(checked.error, params)) return params as RpcMethodParams<M>;

@@ -1,4 +1,5 @@
 /** The table of all RPC methods: parameters, result, permitted callers and errors. */
+
 import { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -38,6 +39,7 @@ import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
 import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
 import { memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';
+import { TRACE_METHOD_SPECS } from './trace-methods.ts';
 import { TRANSACTION_METHOD_SPECS } from './transaction-methods.ts';
 import { VIEW_METHOD_SPECS } from './view-methods.ts';
 
@@ -356,6 +358,7 @@ export const RPC_METHODS = {
     summary: 'Changes of keys, in the order of their revisions: sent to those who watch.',
     errors: [],
   }),
+  ...TRACE_METHOD_SPECS,
   ...RAFT_METHOD_SPECS,
 } satisfies Record<string, RpcMethodSpec>;
 

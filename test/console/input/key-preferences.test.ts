@@ -23,7 +23,7 @@ import { FAKE_NOW } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 
 /** Letters that no binding has, one for each action that can have another key. */
-const GREEK = 'αβγδεζηθικλμνξοπρστυφχψωΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩбгджзийлпцчшщъыьэюя';
+const GREEK = 'αβγδεζηθικλμνξοπρστυφχψωΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩбгджзийлпцчшщъыьэюяБГДЖЗИЙЛПЦЧШЩЪЫЬЭЮЯ';
 const letterOf = new Map(REBINDABLE_CONSOLE_ACTIONS.map((action, i) => [action, [...GREEK][i] ?? '']));
 
 function withKeys(choices: ReadonlyMap<string, string>, columns = 200): ConsoleState {

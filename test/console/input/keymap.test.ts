@@ -8,6 +8,18 @@ import { consoleState, press } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
+const PAUSED = {
+  timeMs: 0,
+  step: 0,
+  lastStep: 0,
+  rewinds: 0,
+  isRunning: false,
+  speed: 1,
+  flights: [],
+  narration: null,
+  violation: null,
+};
+
 describe('the key map', () => {
   it('gives each key one meaning in each view', () => {
     for (const { id } of CONSOLE_VIEWS) {
@@ -35,7 +47,8 @@ describe('the key map', () => {
         marked: [consoleState().nodeCursor].filter((id) => id !== null),
       };
       const far = { ...press(consoleState(), ['2', 'g']).state, view };
-      return [...states, fresh, far].every((state) => {
+      const virtual = { ...consoleState(), view, debug: PAUSED };
+      return [...states, fresh, far, virtual].every((state) => {
         const { state: next, effects } = handleConsoleAction(state, action);
         return next === state && effects.length === 0;
       });

@@ -2,8 +2,10 @@
  * Encodes the lines of a recording of a cluster. Each line has the changes of the cluster status since the previous line, and the
  * events between them. Pure.
  */
+
 import type { NodeId } from '../../../base/brand.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
+import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type {
   ActiveFault,
   ClusterEvent,
@@ -36,6 +38,8 @@ export interface ClusterRecordingFrame {
   readonly faults?: readonly ActiveFault[] | undefined;
   readonly events?: readonly ClusterEvent[] | undefined;
   readonly checks?: RecordedSafetyCheckResults | undefined;
+  /** A part of the message trace. These frames come last and hold nothing else. */
+  readonly trace?: { readonly records: readonly TraceRecord[]; readonly omitted: number } | undefined;
 }
 
 export interface RecordedNodeChange {

@@ -1,10 +1,12 @@
 /** Restores cluster statuses from recorded lines. Recordings are untrusted: every line is validated. */
+
 import { z } from 'zod';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
 import { nodeIdSchema, nonNegativeIntSchema, raftTermSchema, shortTextSchema } from '../../../store/wire/fields.ts';
 import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
+import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import type { ClusterRecordingFrame, RecordedNodeChange } from './frame.ts';
 import { recordedSafetyCheckResultsSchema } from './recorded-checks.ts';
@@ -83,6 +85,7 @@ const frame = lazyValue(
       faults: z.array(activeFault()).max(1_024).optional(),
       events: z.array(event()).max(LIMITS.eventRing).optional(),
       checks: recordedSafetyCheckResultsSchema().optional(),
+      trace: z.object({ records: traceRecordsSchema(), omitted: nonNegativeIntSchema }).optional(),
     }) satisfies z.ZodType<ClusterRecordingFrame>,
 );
 

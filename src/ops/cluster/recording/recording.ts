@@ -1,6 +1,8 @@
 /** A recording of the cluster status and events, bounded in bytes. Any recorded moment can be restored. */
+
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../driver.ts';
+import { EMPTY_MESSAGE_TRACE, MessageLog, type MessageTrace, recordsOf } from '../trace/message-log.ts';
 import { ClusterRecordingDeltaEncoder, type ClusterRecordingFrame } from './frame.ts';
 import { applyClusterRecordingFrame, parseClusterRecordingFrame } from './read-frame.ts';
 import { decodeRecordedSafetyCheckResults, SafetyCheckResultsRecorder } from './recorded-checks.ts';
@@ -37,6 +39,9 @@ export class ClusterRecording {
   #sinceKey = KEY_EVERY;
   #events: readonly RecordedClusterEvent[] | null = null;
   #decoded: { readonly frame: number; readonly status: ClusterStatus } | null = null;
+  readonly #loaded = new MessageLog();
+  /** The Raft messages. They have bounds of their own, so that they never shorten the recording. */
+  messages: MessageTrace = EMPTY_MESSAGE_TRACE;
 
   constructor(limitBytes: number = LIMITS.recordingBytes) {
     this.#limitBytes = limitBytes;
@@ -83,7 +88,12 @@ export class ClusterRecording {
     if (last === undefined && frame.key !== true) throw new SyntaxError('a recording begins with a key frame');
     const before = frame.key === true || last === undefined ? null : this.statusAt(this.#first + this.#kept.length - 1);
     const status = applyClusterRecordingFrame(before, frame);
-    const { time, key = false, events = [], checks } = frame;
+    const { time, key = false, events = [], checks, trace } = frame;
+    if (trace !== undefined) {
+      for (const record of trace.records) this.#loaded.add(record);
+      this.messages = { ...this.#loaded.trace, omitted: trace.omitted };
+      return status;
+    }
     this.#keep({ time, line, key, events, checks: checks !== undefined });
     this.#decoded = { frame: this.#first + this.#kept.length - 1, status };
     return status;
@@ -146,6 +156,13 @@ export class ClusterRecording {
   }
 
   lines(): readonly string[] {
-    return this.#kept.map(({ line }) => line);
+    const lines = this.#kept.map(({ line }) => line);
+    const time = this.span?.to;
+    const all = time === undefined ? [] : recordsOf(this.messages.rows);
+    for (let at = 0; at < all.length; at += LIMITS.traceRecords) {
+      const records = all.slice(at, at + LIMITS.traceRecords);
+      lines.push(JSON.stringify({ time, trace: { records, omitted: this.messages.omitted } }));
+    }
+    return lines;
   }
 }

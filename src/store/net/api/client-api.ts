@@ -1,6 +1,7 @@
 /**
  * RPC handlers for the methods of clients and admins. They receive validated parameters, and return results or throw RpcErrors.
  */
+
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -23,6 +24,7 @@ import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } from './replicated-calls.ts';
 import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
+import { createTraceHandlers, type TraceService } from './trace-api.ts';
 import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
 import { createViewHandlers } from './view-api.ts';
 import { KeyWatchRegistry } from './watches.ts';
@@ -36,6 +38,8 @@ export interface PublicRpcHandlerDependencies {
   readonly forwarder: Pick<LeaderForwarder, 'call'> | null;
   /** Default: reads are answered at once. */
   readonly pace?: PaceRead;
+  /** Default: the trace is empty. */
+  readonly trace?: TraceService;
 }
 
 type Methods = {
@@ -63,6 +67,7 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
     ...nodeMethods(options, pace),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),
+    ...createTraceHandlers(options.trace),
   };
   return new Map(
     Object.entries(methods).map(([name, run]) => [name, guarded(name as keyof Methods, run as (...args: never[]) => unknown)]),

@@ -28,6 +28,8 @@ export interface PeerTransportOptions {
   readonly log: NetworkLogger;
   /** Called with each valid Raft message from a peer, whose identity was authenticated. */
   readonly onMessage: (message: RaftMessage) => void;
+  /** Called for a message that is not sent, because its connection is down or full. */
+  readonly onDrop?: (message: RaftMessage) => void;
   /** Called when this node's outgoing connection to a peer is open, so that Raft messages can be sent to it. */
   readonly onPeerOpen?: (peer: NodeId) => void;
   /** Called when this node's connections with a peer are open in both directions. `peers` is the number of such peers. */
@@ -122,8 +124,8 @@ export class PeerTransport implements RaftTransport {
     const { self, log } = this.#options;
     assert(message.to !== self, 'no message to this node itself', () => message);
     const peer = this.#peers.get(message.to);
-    if (peer !== undefined) peer.link.send(message);
-    else if (!this.#unreachable.has(message.to)) {
+    if (peer?.link.send(message) !== true) this.#options.onDrop?.(message);
+    if (peer === undefined && !this.#unreachable.has(message.to)) {
       // The cluster's configuration has a member whose address this node does not know. The message to it is dropped, and a
       // warning is logged once.
       this.#unreachable.add(message.to);

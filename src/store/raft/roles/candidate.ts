@@ -84,6 +84,7 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
 
   override onVoteReply(reply: VoteReply): void {
     const { term, membership, outbox } = this.#state;
+    this.#state.verdict = 'not-counted';
     const isMine = reply.preVote === (this.role === 'pre-candidate') && membership.isVoter(reply.from);
     if (!isMine || this.#granted.has(reply.from) || this.#refused.has(reply.from)) return;
     // A granted vote counts only for the term that it names. A granted pre-vote names the term of the election that would follow.
@@ -104,6 +105,7 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
     (granted ? this.#granted : this.#refused).add(voter);
     const result = tallyVotes(membership.current, this.#granted, this.#refused);
     const voters = [...this.#granted].join(', ');
+    this.#state.verdict = result === 'won' || result === 'lost' ? result : 'counted';
     if (result === 'lost') become.follow(term, `refused by ${[...this.#refused].join(', ')}`);
     else if (result === 'won' && this.role === 'candidate') become.lead(`elected by ${voters}`);
     else if (result === 'won' && lacksVote) become.follow(term, 'the log misses entries');

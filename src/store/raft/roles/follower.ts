@@ -37,6 +37,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
   }
 
   override onReadIndexReply(reply: ReadIndexReply): void {
+    this.#state.verdict = 'accepted';
     this.#reads.answered(reply);
   }
 
@@ -70,18 +71,22 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
 
   override onTimeoutNow(message: TimeoutNow): void {
     const state = this.#state;
+    state.verdict = 'cannot-lead';
     // A leader that transfers its leadership has given up its lease, so this node may vote although it promised to withhold its
     // vote.
     if (message.from !== state.leader || !isFitToLead(state)) return;
     state.become.campaign('transfer', `${message.from} hands over`);
+    state.verdict = 'accepted';
   }
 
   override onAppendRequest(received: AppendRequest): void {
     const state = this.#state;
     const request = this.#beyondOffset(received);
+    state.verdict = 'other-leader';
     // A term has only one leader, so an append request from a second one is invalid.
     if (state.leader !== null && state.leader !== request.from) return;
     if (this.#contradictsCommitted(request)) {
+      state.verdict = 'contradicts-committed';
       // The request contradicts committed entries. If it comes from the current leader, committed entries differ, and the process
       // stops before more is lost. From any other sender it proves nothing and is ignored.
       assert(state.leader === null, 'the leader agrees with what is committed', () => [
@@ -93,6 +98,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
     }
     this.#heard(request.from);
     if (!state.log.agreesWith(request.previous)) {
+      state.verdict = 'log-mismatch';
       this.#refuse(request);
       return;
     }
@@ -119,12 +125,15 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
 
   override onInstallSnapshot(piece: InstallSnapshot): void {
     const state = this.#state;
+    state.verdict = 'other-leader';
     if (state.leader !== null && state.leader !== piece.from) return;
     this.#heard(piece.from);
     const { last } = piece.snapshot;
     // If this node already has all entries that the offered snapshot covers, it says so, and the leader continues with entries.
     if (last.index > state.commitIndex && state.log.holds(last)) state.commitTo(last.index);
-    if (last.index <= state.commitIndex) this.confirmInstalled();
+    const hasEntries = last.index <= state.commitIndex;
+    state.verdict = hasEntries ? 'has-snapshot' : 'accepted';
+    if (hasEntries) this.confirmInstalled();
     else state.outbox.store(piece);
   }
 
@@ -162,9 +171,11 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
     const state = this.#state;
     const firstNew = state.log.firstNew(entries);
     const conflict = entries[firstNew]?.index;
+    state.verdict = conflict === undefined ? 'log-matches' : 'appended';
     if (conflict === undefined) return;
     const { lastIndex } = state.log;
     if (conflict <= lastIndex) {
+      state.verdict = 'replaced';
       state.truncate(conflict);
       state.outbox.tell({ type: 'truncated', from: conflict, to: lastIndex, leader: from });
     }

@@ -106,6 +106,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   }
 
   override onLeasePromise(promise: LeaderLeaseAck): void {
+    this.#state.verdict = 'accepted';
     this.#lease.promised(promise, this.#state.id, this.#state.membership.current);
   }
 
@@ -140,6 +141,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   }
 
   override onReadIndexRequest({ from, read }: ReadIndexRequest): void {
+    this.#state.verdict = 'accepted';
     this.#reads.add({ from, read });
   }
 
@@ -183,6 +185,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
 
   override onInstallSnapshotReply({ from, last, next }: InstallSnapshotReply): void {
     const progress = this.#followers.get(from);
+    this.#state.verdict = progress === undefined ? 'not-a-member' : 'accepted';
     if (progress === undefined) return;
     progress.heardAt = this.#state.now;
     progress.pieceAnswered(last, next, this.#state.now, this.#state.electionMs);
@@ -203,11 +206,13 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
 
   override onAppendReply(reply: AppendReply): void {
     const progress = this.#followers.get(reply.from);
+    this.#state.verdict = progress === undefined ? 'not-a-member' : 'outdated';
     if (progress === undefined) return;
     const { log, now } = this.#state;
     progress.heardAt = now;
     this.#reads.confirm(progress, reply.readRound);
     if (reply.matched === null) {
+      this.#state.verdict = 'backs-up';
       const agree = log.lastUpTo(reply.hint.index, reply.hint.term).index;
       this.#reads.isInDoubt = progress.refused(agree, reply.readRound);
       return;
@@ -216,6 +221,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     // The follower's log ends before the leader's log begins, and before the end of the snapshot that is being sent. It still
     // needs the snapshot.
     if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0)) return;
+    this.#state.verdict = 'matched';
     const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
     if (progress.accepted(reply.matched, held)) this.#advanceCommit();
     this.#transfer.caughtUp(progress);
@@ -275,7 +281,9 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     const reached = quorumMatchIndex(membership.current, (id) =>
       id === state.id ? durability.durableIndex : (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),
     );
+    if (reached > commitIndex) state.verdict = 'older-entry';
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
+    state.verdict = 'committed';
     // The next append request usually tells followers the new commit index soon enough. A message of its own would cost as much,
     // so it is delayed.
     if (state.now >= this.#commitNotifyAt) this.#commitNotifyAt = asMillis(state.now + state.limits.commitNotifyDelayMs);

@@ -8,6 +8,7 @@ import type { RaftState } from '../state.ts';
  * pre-vote changes nothing here; for a vote, this node may first adopt the candidate's term.
  */
 export function answerVoteRequest(state: RaftState, request: VoteRequest): void {
+  state.verdict = 'rival-members';
   if (state.hasRival) return;
   const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;
   // While its leader is alive, a follower does not even adopt the candidate's term: otherwise one bad link could depose leader
@@ -19,6 +20,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
   if (!sticky && state.leader !== state.id) state.forgetUnstored();
   const refusal = refusalOf(state, request, sticky);
   const granted = refusal === null;
+  state.verdict = refusal ?? 'granted';
   if (granted && !request.preVote) {
     state.castVote(request.from);
     state.timer.restart(state.now);

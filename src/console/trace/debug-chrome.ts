@@ -1,0 +1,26 @@
+/** What the rows around every view show in virtual time. */
+import { formatWithCommas } from '../../base/text/wording.ts';
+import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
+import { createTextRow, type TerminalRow } from '../drawing/rows.ts';
+import type { ConsoleAction } from '../input/console-action.ts';
+import { type Keymap, keyboardKeyLabelForAction } from '../input/keymap.ts';
+import type { ConsoleState } from '../state/state.ts';
+
+/** Nodes in virtual time are never late, and their timers do not run with the real clock. */
+export function withFreshNodes(state: ConsoleState): ConsoleState {
+  if (state.debug === null) return state;
+  return { ...state, status: { ...state.status, nodes: state.status.nodes.map((node) => ({ ...node, seenAt: state.now })) } };
+}
+
+export function renderDebugLabel({ isRunning, speed, step, lastStep }: DebuggerStatus): TerminalRow {
+  const place = `step ${formatWithCommas(step)}${lastStep > step ? `/${formatWithCommas(lastStep)}` : ''}`;
+  return createTextRow(`${place} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `, isRunning ? 'good' : 'warn');
+}
+
+export function debugHints(keymap: Keymap): readonly (readonly [string, string])[] {
+  const key = (action: ConsoleAction): string => keyboardKeyLabelForAction(keymap, action);
+  return [
+    [`${key('event-back')} ${key('event-on')}`, 'step'],
+    [key('freeze'), 'run'],
+  ];
+}

@@ -1,0 +1,106 @@
+/** Draws the nodes in a ring, with their roles, terms and election timers, the cut links and the messages in flight. */
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import { computeConnectivity } from '../../ops/explain/connectivity.ts';
+import type { TracedMessage } from '../../store/replica/trace.ts';
+import type { ConsoleViewArea } from '../drawing/layout.ts';
+import { createTextRow, type TerminalRow, type TerminalTextStyle } from '../drawing/rows.ts';
+import type { TerminalGlyphs } from '../drawing/theme.ts';
+import type { ConsoleState } from '../state/state.ts';
+import { formatNodeStateOrRole, nodeRoleGlyph, nodeRoleStyle, renderPanelTitle } from '../views/parts.ts';
+import { computeElectionTimerProgress } from '../views/timer.ts';
+import { Canvas } from './canvas.ts';
+
+const LABEL_CELLS = 10;
+const TIMER_CELLS = 8;
+/** Real messages travel for less than a frame, so the ring shows those of this many milliseconds. */
+const RECENT_MS = 300;
+const LETTERS: Readonly<Record<string, string>> = { pre: 'P', vote: 'V', append: 'A', heartbeat: 'H', snapshot: 'S' };
+
+interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+interface Traveller {
+  readonly message: TracedMessage;
+  /** From 0 at the sender to 1 at the receiver. */
+  readonly part: number;
+  readonly style: TerminalTextStyle;
+}
+
+export function renderRing(
+  state: ConsoleState,
+  chosen: TracedMessage | null,
+  { width, height }: ConsoleViewArea,
+  glyphs: TerminalGlyphs,
+): readonly TerminalRow[] {
+  const { nodes } = state.status;
+  const rows = Math.min(height - 4, Math.ceil(width * 0.55));
+  const canvas = new Canvas(width, rows);
+  const points = new Map<string, Point>(nodes.map(({ id }, i) => [id, pointOf(i / nodes.length, width, rows)]));
+  const mark = (from: string, to: string, part: number, text: string, style: TerminalTextStyle): void => {
+    const [a, b] = [points.get(from), points.get(to)];
+    if (a !== undefined && b !== undefined) canvas.write(a.x + (b.x - a.x) * part, a.y + (b.y - a.y) * part, text, style);
+  };
+  const line = (from: string, to: string, style: TerminalTextStyle): void => {
+    for (let part = 0; part < 1; part += 0.06) mark(from, to, part, glyphs.absent, style);
+  };
+  const cuts = [...computeConnectivity(state.status).cuts].map((link) => link.split('>'));
+  for (const [from = '', to = ''] of cuts)
+    if (from < to || !cuts.some(([a, b]) => a === to && b === from)) line(from, to, 'ghost');
+  if (chosen !== null) line(chosen.from, chosen.to, 'key');
+  for (const [from = '', to = ''] of cuts) mark(from, to, 0.36, glyphs.linkCut, 'bad');
+  for (const node of nodes) drawNode(canvas, node, points.get(node.id) ?? { x: 0, y: 0 }, state, glyphs);
+  for (const { message, part, style } of travellersOf(state))
+    mark(message.from, message.to, 0.3 + 0.4 * part, letterOf(message), message === chosen ? 'active' : style);
+  return [
+    renderPanelTitle('RING', width, glyphs, state.debug === null ? createTextRow(`last ${RECENT_MS} ms`, 'dim') : []),
+    ...canvas.rows(),
+    createTextRow('P pre-vote  V vote  A append  S snapshot', 'dim'),
+    createTextRow('H heartbeat  O other  lower case: reply', 'dim'),
+    createTextRow(`${glyphs.full}${glyphs.empty} election timer  ${glyphs.linkCut} cut, near sender`, 'dim'),
+  ];
+}
+
+function pointOf(turn: number, width: number, height: number): Point {
+  const [x, y] = [(width - 1) / 2, (height - 1) / 2];
+  return { x: x + (x - LABEL_CELLS / 2) * Math.sin(2 * Math.PI * turn), y: y - (y - 1) * Math.cos(2 * Math.PI * turn) };
+}
+
+function drawNode(canvas: Canvas, node: ObservedNode, { x, y }: Point, state: ConsoleState, glyphs: TerminalGlyphs): void {
+  const centred = (row: number, text: string, style: TerminalTextStyle): void =>
+    canvas.write(x - (text.length - 1) / 2, Math.round(y) + row, text, style);
+  const term = node.state === 'down' || node.status === null ? '' : ` T${node.status.term}`;
+  centred(-1, `${nodeRoleGlyph(node, glyphs)} ${node.id.slice(0, LABEL_CELLS - 4)}${term}`, nodeRoleStyle(node));
+  centred(0, formatNodeStateOrRole(node), 'dim');
+  const timer = node.state === 'down' ? null : (node.status?.election ?? null);
+  if (timer === null) return;
+  const part = computeElectionTimerProgress(node, state.now)?.part ?? timer.elapsedMs / Math.max(1, timer.timeoutMs);
+  const filled = Math.min(TIMER_CELLS, Math.round(part * TIMER_CELLS));
+  centred(1, glyphs.full.repeat(filled) + glyphs.empty.repeat(TIMER_CELLS - filled), part > 0.6 ? 'warn' : 'dim');
+}
+
+function travellersOf({ debug, traceView, wall }: ConsoleState): readonly Traveller[] {
+  if (debug !== null) {
+    return debug.flights.map(({ message, sentAt, arrivesAt, isHeld }) => ({
+      message,
+      part: arrivesAt === null ? 0.5 : Math.min(1, (debug.timeMs - sentAt) / (arrivesAt - sentAt || 1)),
+      style: isHeld ? 'warn' : 'bold',
+    }));
+  }
+  const newest = new Map<string, Traveller>();
+  for (const row of traceView.trace?.rows ?? []) {
+    if (row.type === 'role' || row.time < wall - RECENT_MS || row.time > wall + 1) continue;
+    const { message, end, isRoutine } = row;
+    const link = `${message.from}>${message.to}`;
+    const style = end?.type === 'dropped' ? 'bad' : isRoutine ? 'dim' : 'bold';
+    if (!isRoutine || !newest.has(link)) newest.set(link, { message, part: end?.type === 'received' ? 0.85 : 0.3, style });
+  }
+  return [...newest.values()];
+}
+
+function letterOf({ kind }: TracedMessage): string {
+  const [name = ''] = kind.split('-');
+  const letter = Object.hasOwn(LETTERS, name) ? (LETTERS[name] ?? '') : 'O';
+  return kind.endsWith('-reply') ? letter.toLowerCase() : letter;
+}

@@ -1,0 +1,69 @@
+/** The lines of the Messages view: filtered, with heartbeats folded, and in virtual time the messages in flight last. Pure. */
+import type { Flight } from '../../ops/cluster/trace/debugger.ts';
+import { type MessageRow, rowsAt, type TraceRow } from '../../ops/cluster/trace/message-log.ts';
+import { outcomeOf } from '../../ops/explain/why-message.ts';
+import { matchesFilterWords } from '../state/event-list.ts';
+import { memoizeRenderingByStateFields } from '../state/memoize.ts';
+import type { ConsoleState } from '../state/state.ts';
+
+export type TraceLine = { readonly key: string; readonly time: number } & (
+  | { readonly type: 'row'; readonly row: TraceRow }
+  | { readonly type: 'fold'; readonly rows: readonly MessageRow[] }
+  | { readonly type: 'flight'; readonly flight: Flight }
+);
+
+const buildLines = memoizeRenderingByStateFields(
+  ['moment', 'debug'],
+  ({ moment, debug }, all: readonly TraceRow[], filter: string, showsHeartbeats: boolean): readonly TraceLine[] => {
+    const flights = debug?.flights ?? [];
+    const flying = new Set<number | undefined>(flights.map(({ id }) => id));
+    const lines: TraceLine[] = [];
+    let fold: MessageRow[] | null = null;
+    for (const row of moment === null ? all : rowsAt(all, moment.wall + 1)) {
+      if (row.type === 'message' && flying.has(row.message.id)) continue;
+      if (filter !== '' && !matchesFilterWords(wordsOf(row), filter)) continue;
+      const line = { key: `row ${row.id}`, time: row.time };
+      if (row.type === 'role' || !row.isRoutine || showsHeartbeats) {
+        lines.push({ ...line, type: 'row', row });
+        fold = null;
+      } else if (fold === null) {
+        fold = [row];
+        lines.push({ ...line, type: 'fold', rows: fold });
+      } else fold.push(row);
+    }
+    for (const flight of [...flights.filter(({ isHeld }) => !isHeld), ...flights.filter(({ isHeld }) => isHeld)]) {
+      const { from, to, kind } = flight.message;
+      if (matchesFilterWords(`${from}>${to} ${kind} ${flight.isHeld ? 'held' : 'in flight'}`, filter))
+        lines.push({ type: 'flight', key: `flight ${flight.id}`, time: flight.sentAt, flight });
+    }
+    return lines;
+  },
+);
+
+const NO_ROWS: readonly TraceRow[] = [];
+
+export function listTraceLines(state: ConsoleState): readonly TraceLine[] {
+  const { trace, showsHeartbeats } = state.traceView;
+  return buildLines(state, trace?.rows ?? NO_ROWS, state.filters.messages, showsHeartbeats);
+}
+
+function wordsOf(row: TraceRow): string {
+  const election = (isElection: boolean | undefined): string => (isElection === true ? ' election' : '');
+  if (row.type === 'role') return `${row.node} role ${row.role} election`;
+  const { from, to, kind } = row.message;
+  const stage = row.end?.type === 'received' ? ' delivered' : '';
+  return `${from}>${to} ${kind} ${outcomeOf(row).word}${stage}${election((row.sent ?? row.end)?.isElection)}`;
+}
+
+/** The position of the chosen line. Without a choice it is the oldest message in flight, else the last line. */
+export function cursorOf({ traceView: { cursor } }: ConsoleState, lines: readonly TraceLine[]): number {
+  const chosen = cursor === null ? -1 : lines.findIndex(({ key }) => key === cursor);
+  if (chosen >= 0) return chosen;
+  const flight = lines.findIndex(({ type }) => type === 'flight');
+  return flight >= 0 ? flight : lines.length - 1;
+}
+
+export function chosenLine(state: ConsoleState): TraceLine | null {
+  const lines = listTraceLines(state);
+  return lines[cursorOf(state, lines)] ?? null;
+}

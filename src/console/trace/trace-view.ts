@@ -1,0 +1,169 @@
+/** Draws the Messages view: a sequence diagram with a lane for each node, in which time runs downwards. */
+import { wrapTextByWord } from '../../base/text/cell-width.ts';
+import { formatElectionReason } from '../../base/text/election-reason.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import { outcomeOf, summarizeMessage } from '../../ops/explain/why-message.ts';
+import type { TracedMessage } from '../../store/replica/trace.ts';
+import type { ConsoleViewArea } from '../drawing/layout.ts';
+import {
+  createStyledRow,
+  createTextRow,
+  createTextSpan,
+  fitRowsToHeight,
+  fitRowToWidth,
+  highlightSelectedRow,
+  joinPanelsSideBySide,
+  type TerminalRow,
+  type TerminalTextStyle,
+} from '../drawing/rows.ts';
+import type { TerminalGlyphs } from '../drawing/theme.ts';
+import type { ConsoleState } from '../state/state.ts';
+import { nodeRoleGlyph, nodeRoleStyle, raftTermStyle, renderFilterRemark, renderPanelTitle } from '../views/parts.ts';
+import { Canvas } from './canvas.ts';
+import { renderRing } from './ring.ts';
+import { cursorOf, listTraceLines, type TraceLine } from './trace-lines.ts';
+import { describeFold, explainLine, formatTraceTime, messageOf } from './trace-text.ts';
+
+const TIME_CELLS = 14;
+const TEXT_CELLS = 41;
+const OUTCOME_CELLS = 12;
+const EXPLANATION_ROWS = 2;
+
+interface Lanes {
+  readonly state: ConsoleState;
+  readonly glyphs: TerminalGlyphs;
+  readonly width: number;
+  /** Cells of the time column; a narrow screen has only the cursor there. */
+  readonly left: number;
+  readonly pitch: number;
+}
+
+export function renderTraceView(state: ConsoleState, area: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  if (state.size.columns < 120 || state.size.rows < 40 || state.traceView.trace === null)
+    return renderDiagram(state, area, glyphs);
+  const ring = Math.min(64, Math.floor(area.width / 3));
+  const width = area.width - ring - 3;
+  const lines = listTraceLines(state);
+  const line = lines[cursorOf(state, lines)];
+  const panels = [
+    { width, rows: renderDiagram(state, { ...area, width }, glyphs) },
+    { width: ring, rows: renderRing(state, line === undefined ? null : messageOf(line), { ...area, width: ring }, glyphs) },
+  ];
+  return joinPanelsSideBySide(panels, glyphs);
+}
+
+function renderDiagram(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const count = Math.max(1, state.status.nodes.length);
+  const left = width - TIME_CELLS - 3 * count < 28 ? 2 : TIME_CELLS;
+  const pitch = Math.max(3, Math.min(10, Math.floor((width - left - TEXT_CELLS) / count)));
+  const lanes = { state, glyphs, width, left, pitch };
+  const lines = listTraceLines(state);
+  const cursor = cursorOf(state, lines);
+  const chosen = lines[cursor];
+  const problem = describeProblems(state);
+  const sentences = (text: string, style: TerminalTextStyle): readonly TerminalRow[] =>
+    wrapTextByWord(text, width - 2, glyphs.ellipsis).map((part) => createTextRow(` ${part}`, style));
+  const title = renderPanelTitle('MESSAGES', width, glyphs, remarkOf(state));
+  if (chosen === undefined && problem !== null) return [title, ...sentences(problem, 'warn')];
+  const head = [title, ...(problem === null ? [] : sentences(problem, 'warn').slice(0, 1)), ...renderLaneHeads(lanes)];
+  const foot = height < 12 ? 0 : EXPLANATION_ROWS;
+  const room = Math.max(1, height - head.length - foot);
+  const firstFlight = lines.findIndex(({ type }) => type === 'flight');
+  const space = firstFlight < 0 ? room : Math.max(1, room - 1);
+  const top = Math.max(0, Math.min(lines.length - space, cursor - Math.floor(space / 3)));
+  const body = lines.slice(top, top + space).flatMap((line, i) => {
+    const row = renderLine(lanes, line, top + i === cursor);
+    return top + i === firstFlight ? [renderPanelTitle(`IN FLIGHT ${lines.length - firstFlight}`, width, glyphs), row] : [row];
+  });
+  const empty = state.filters.messages === '' ? 'No messages yet.' : 'No message matches the filter.';
+  const explanation = chosen === undefined ? sentences(empty, 'dim') : sentences(explainLine(state, chosen), 'plain');
+  return [...head, ...fitRowsToHeight(body, room), ...fitRowsToHeight(explanation, foot)];
+}
+
+function describeProblems({ traceView: { trace }, status, replay }: ConsoleState): string | null {
+  if (trace === null) return 'This cluster has no message trace: etcd does not report its Raft messages.';
+  if (replay && trace.rows.length === 0) return 'This recording holds no messages.';
+  const nodes = status.nodes.map(({ id }) => id).filter((id) => trace.problems.has(id));
+  const groups = [...Map.groupBy(nodes, (id) => trace.problems.get(id))];
+  return groups.length === 0 ? null : groups.map(([why, ids]) => `No trace from ${ids.join(', ')}: ${why}.`).join(' ');
+}
+
+function remarkOf({ traceView: { trace }, filters }: ConsoleState): TerminalRow {
+  const omitted = trace?.omitted ?? 0;
+  return [
+    ...renderFilterRemark(filters.messages),
+    ...(omitted === 0 ? [] : [createTextSpan(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
+  ];
+}
+
+function renderLaneHeads({ state, glyphs, left, pitch, width }: Lanes): readonly TerminalRow[] {
+  const canvas = new Canvas(width, 2);
+  for (const [i, node] of state.status.nodes.entries()) {
+    const x = left + i * pitch;
+    const isChosen = node.id === state.nodeCursor;
+    canvas.write(x, 0, node.id.slice(1 - pitch), isChosen ? 'active' : 'bold');
+    const term = node.state === 'down' || node.status === null ? '' : `${pitch > 4 ? 'T' : ''}${node.status.term}`;
+    canvas.write(x, 1, nodeRoleGlyph(node, glyphs) + (term.length < pitch ? term : ''), nodeRoleStyle(node));
+    if (isChosen) canvas.write(x - 1, 0, glyphs.cursor, 'key');
+  }
+  return canvas.rows();
+}
+
+function renderLine(lanes: Lanes, line: TraceLine, isChosen: boolean): TerminalRow {
+  const { state, glyphs, left, pitch, width } = lanes;
+  const { nodes } = state.status;
+  const cells = left + (nodes.length - 1) * pitch + 3;
+  const canvas = new Canvas(cells, 1);
+  if (left === TIME_CELLS) canvas.write(1, 0, formatTraceTime(state, line.time).padStart(TIME_CELLS - 2), 'dim');
+  if (isChosen) canvas.write(0, 0, glyphs.cursor, 'key');
+  for (const i of nodes.keys()) canvas.write(left + i * pitch, 0, line.type === 'fold' ? ':' : glyphs.vertical, 'dim');
+  const row = [...drawLine(lanes, canvas, line, width - cells)];
+  const whole = [...(canvas.rows()[0] ?? []), ...row];
+  return isChosen ? highlightSelectedRow(whole, width, glyphs.ellipsis) : whole;
+}
+
+/** Draws a line's arrow or mark on the lanes, and returns the text beside them. */
+function drawLine(lanes: Lanes, canvas: Canvas, line: TraceLine, width: number): TerminalRow {
+  const { glyphs } = lanes;
+  const beside = (message: TracedMessage, word: string, style: TerminalTextStyle): TerminalRow => {
+    const isKnown = laneOf(lanes, message.from) !== null && laneOf(lanes, message.to) !== null;
+    const text = createTextRow(`${isKnown ? '' : `${message.from}>${message.to} `}${summarizeMessage(message)}`);
+    const cells = Math.min(44, width - Math.min(OUTCOME_CELLS, Math.max(word.length, width - 27)) - 1);
+    return [...fitRowToWidth(text, cells, glyphs.ellipsis), createTextSpan(` ${word}`, style)];
+  };
+  if (line.type === 'fold') return createTextRow(describeFold(line.rows), 'dim');
+  if (line.type === 'flight') {
+    drawArrow(lanes, canvas, line.flight.message, 'open');
+    return beside(line.flight.message, line.flight.isHeld ? 'held' : '', 'warn');
+  }
+  const { row } = line;
+  if (row.type === 'role') {
+    const isLeader = row.role === 'leader';
+    const glyph = isLeader ? glyphs.leader : row.role.endsWith('candidate') ? glyphs.candidate : glyphs.follower;
+    const x = laneOf(lanes, row.node);
+    if (x !== null) canvas.write(x, 0, glyph, isLeader ? 'leader' : 'warn');
+    const text = `${row.node} ${row.role} T${row.term}`;
+    return createStyledRow([text, isLeader ? 'leader' : 'bold'], [`: ${formatElectionReason(row.reason)}`, 'dim']);
+  }
+  drawArrow(lanes, canvas, row.message, row.end?.type ?? 'open');
+  const { word, tone } = outcomeOf(row);
+  return beside(row.message, word, tone === 'plain' ? 'dim' : tone);
+}
+
+function laneOf({ state, left, pitch }: Lanes, node: string): number | null {
+  const at = state.status.nodes.findIndex(({ id }) => id === node);
+  return at < 0 ? null : left + at * pitch;
+}
+
+function drawArrow(lanes: Lanes, canvas: Canvas, message: TracedMessage, end: 'received' | 'dropped' | 'open'): void {
+  const [from, to] = [laneOf(lanes, message.from), laneOf(lanes, message.to)];
+  if (from === null || to === null || from === to) return;
+  const { glyphs } = lanes;
+  const style = raftTermStyle(Number(message.fields['term']) || 0);
+  const way = Math.sign(to - from);
+  const shaft = end === 'open' ? glyphs.absent : glyphs.horizontal;
+  canvas.write(Math.min(from, to) + 1, 0, shaft.repeat(Math.abs(to - from) - 1), style);
+  canvas.write(from, 0, glyphs.linkOk, style);
+  if (end === 'dropped') canvas.write(to - way, 0, glyphs.down, 'bad');
+  else canvas.write(to - way, 0, way > 0 ? '>' : '<', style);
+}

@@ -1,0 +1,62 @@
+/** What the console and the commands can ask of a cluster in virtual time. */
+import type { NodeId } from '../../../base/brand.ts';
+import type { TracedMessage } from '../../../store/replica/trace.ts';
+
+export const FLIGHT_VERBS = ['deliver', 'drop', 'duplicate', 'hold'] as const;
+export type FlightVerb = (typeof FLIGHT_VERBS)[number];
+
+/** Virtual time per real time. */
+export const DEBUG_SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10] as const;
+
+/** A message on its way. */
+export interface Flight {
+  readonly id: number;
+  readonly message: TracedMessage;
+  readonly sentAt: number;
+  /** Null while the user or a link fault holds it. */
+  readonly arrivesAt: number | null;
+  readonly isHeld: boolean;
+}
+
+export interface DebuggerStatus {
+  readonly timeMs: number;
+  /** Number of steps and actions so far. */
+  readonly step: number;
+  /** The same with those that were undone or that a scenario has yet to take. */
+  readonly lastStep: number;
+  /** Counts the moves back in time. What was read before one is void. */
+  readonly rewinds: number;
+  readonly isRunning: boolean;
+  readonly speed: number;
+  /** In the order of their sending. */
+  readonly flights: readonly Flight[];
+  /** The newest text of the scenario. */
+  readonly narration: string | null;
+  /** A violated invariant. Time stops at it. */
+  readonly violation: string | null;
+}
+
+export type DebuggerRequest =
+  /** `count` is negative for a move back. `news` skips heartbeats. */
+  | { readonly type: 'go'; readonly unit: 'step' | 'news' | 'second'; readonly count: number }
+  | { readonly type: 'run-or-pause' }
+  | { readonly type: 'speed'; readonly speed: number }
+  | { readonly type: 'flight'; readonly verb: FlightVerb; readonly id: number }
+  | { readonly type: 'timeout'; readonly node: NodeId }
+  | { readonly type: 'until'; readonly condition: string }
+  | { readonly type: 'save'; readonly file: string | null };
+
+/** The part of a command's result that drivers know. */
+export interface SentCommandResult {
+  readonly lines: readonly string[];
+  readonly json: unknown;
+  readonly exit: 0 | 1 | 2 | 3 | 4 | 5;
+}
+
+export interface ClusterDebugger {
+  status(): DebuggerStatus;
+  /** Requests are carried out in order. Resolves with a line for the user, which may be empty. */
+  request(request: DebuggerRequest): Promise<string>;
+  /** Sends a command on keys as a client would. Resolves when enough virtual time has passed, or when `signal` aborts. */
+  send(line: string, signal: AbortSignal, emit: (lines: readonly string[]) => void): Promise<SentCommandResult>;
+}

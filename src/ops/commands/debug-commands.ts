@@ -1,0 +1,115 @@
+/** Commands of a console in virtual time. */
+import { UsageError } from '../../base/usage-error.ts';
+import { type ClusterDebugger, DEBUG_SPEEDS, type DebuggerRequest } from '../cluster/trace/debugger.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandDefinition,
+  type CommandParamSpec,
+  type CommandResult,
+  type CommandSpec,
+  defineCommand,
+} from './command.ts';
+import { getRequiredArgument, nodeScope } from './common-args.ts';
+import { commandResultFromError } from './failure.ts';
+import { parseIntegerInRange } from './flag.ts';
+import type { PreparedCommand } from './gate.ts';
+import { parseSingleNodeId } from './node-set.ts';
+
+const MAX_STEPS = 100_000;
+const COUNT: CommandParamSpec = { name: 'count', kind: 'number', summary: 'how many steps (default 1)', required: false };
+const VIRTUAL = { group: 'views', surfaces: ['console'], needs: 'virtual-time' } as const;
+
+function debuggerOf({ driver }: CommandContext): ClusterDebugger {
+  if (driver.debugger !== undefined) return driver.debugger;
+  throw new UsageError('this works in virtual time only', { next: 'open it: raftkv-tui debug' });
+}
+
+function defineRequest(
+  definition: Pick<CommandDefinition<Record<never, never>>, 'name' | 'summary' | 'params' | 'examples'>,
+  requestOf: (args: CommandArgs, context: CommandContext) => DebuggerRequest,
+): CommandSpec {
+  return defineCommand({
+    ...definition,
+    ...VIRTUAL,
+    effect: definition.name === 'timeout' ? 'changes' : 'reads',
+    run: async (context, args) => {
+      const text = await debuggerOf(context).request(requestOf(args, context));
+      const { step, timeMs } = debuggerOf(context).status();
+      return { lines: text === '' ? [] : [text], json: { step, timeMs }, exit: 0 };
+    },
+  });
+}
+
+const countOf = ({ values }: CommandArgs): number => parseIntegerInRange(values.get('count') ?? '1', 'the count', 1, MAX_STEPS);
+
+export const DEBUG_COMMANDS: readonly CommandSpec[] = [
+  defineRequest(
+    { name: 'step', summary: 'Step to the next message or timer.', params: [COUNT], examples: ['step', 'step 100'] },
+    (args) => ({ type: 'go', unit: 'step', count: countOf(args) }),
+  ),
+  defineRequest(
+    { name: 'back', summary: 'Take steps and actions back.', params: [COUNT], examples: ['back', 'back 100'] },
+    (args) => ({ type: 'go', unit: 'step', count: -countOf(args) }),
+  ),
+  defineRequest(
+    {
+      name: 'until',
+      summary: 'Run until a condition of the scenario language holds, for at most 20 s of virtual time.',
+      params: [
+        {
+          name: 'condition',
+          kind: 'text',
+          summary: 'a leader, all agree, n2 is leader, x = 1 on all',
+          required: true,
+          rest: true,
+        },
+      ],
+      examples: ['until a leader', 'until n2,n3 agree', 'until x = 1 on all'],
+    },
+    ({ rest }) => ({ type: 'until', condition: rest.join(' ') }),
+  ),
+  defineRequest(
+    {
+      name: 'timeout',
+      summary: 'Let the election timeout of a node pass now.',
+      params: [{ name: 'node', kind: 'node', summary: 'the node', required: true }],
+      examples: ['timeout n2'],
+    },
+    (args, context) => ({ type: 'timeout', node: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)) }),
+  ),
+  defineRequest(
+    {
+      name: 'speed',
+      summary: 'Set how fast virtual time runs; 1 is real time.',
+      params: [
+        { name: 'factor', kind: 'choice', summary: DEBUG_SPEEDS.join(', '), required: true, choices: DEBUG_SPEEDS.map(String) },
+      ],
+      examples: ['speed 0.02', 'speed 1'],
+    },
+    (args) => ({ type: 'speed', speed: Number(getRequiredArgument(args, 'factor')) }),
+  ),
+  defineRequest(
+    {
+      name: 'save',
+      summary: 'Save what was done up to this step as a new scenario file.',
+      params: [
+        { name: 'file', kind: 'file', summary: 'a new file (default: a name with the hash, in this folder)', required: false },
+      ],
+      examples: ['save', 'save split-vote.txt'],
+    },
+    ({ values }) => ({ type: 'save', file: values.get('file') ?? null }),
+  ),
+];
+
+/** Runs a typed command. In virtual time, one on keys becomes a part of the run, and ends only when time passes. */
+export async function runTypedLine(prepared: PreparedCommand, line: string, context: CommandContext): Promise<CommandResult> {
+  const { driver, emit, readOnly, signal } = context;
+  const isRefused = readOnly !== undefined && prepared.effect !== 'reads';
+  if (driver.debugger === undefined || prepared.spec?.group !== 'keys and values' || isRefused) return prepared.run();
+  try {
+    return await driver.debugger.send(line.trim(), signal, (lines) => void emit?.({ lines, json: null, raw: '' }));
+  } catch (error) {
+    return commandResultFromError(error, false);
+  }
+}

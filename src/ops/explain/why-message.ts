@@ -1,0 +1,176 @@
+/** Puts traced messages into words. The verdict comes from the receiver's Raft core; this file decides nothing. */
+import type { MessageVerdict } from '../../store/raft/verdict.ts';
+import type { DropReason, MessageKind, ReceivedRecord, TracedMessage } from '../../store/replica/trace.ts';
+import type { MessageRow } from '../cluster/trace/message-log.ts';
+
+export type OutcomeTone = 'good' | 'bad' | 'plain';
+
+interface Context {
+  readonly from: string;
+  readonly to: string;
+  readonly fields: TracedMessage['fields'];
+  readonly receiver: ReceivedRecord['receiver'];
+  /** `vote` or `pre-vote`. */
+  readonly vote: string;
+}
+
+type Wording = readonly [word: string, tone: OutcomeTone, why: (context: Context) => string];
+
+const entry = (index: unknown, term: unknown): string => `${index}/T${term}`;
+const ownLast = ({ receiver }: Context): string => entry(receiver.lastIndex, receiver.lastTerm);
+const askedLast = ({ fields }: Context): string => entry(fields['lastLogIndex'], fields['lastLogTerm']);
+const previous = ({ fields }: Context): string => entry(fields['prevLogIndex'], fields['prevLogTerm']);
+
+const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
+  accepted: ['accepted', 'plain', (c) => `${c.to} accepts it.`],
+  malformed: ['ignored', 'bad', (c) => `${c.to} ignores it: no correct peer sends such a message.`],
+  'empty-disk': ['ignored', 'bad', (c) => `${c.to} ignores it: its disk is empty, and it takes no part yet.`],
+  'older-term': ['old term', 'bad', (c) => `${c.to} rejects it: it is in term ${c.receiver.term}, which is newer (§5.1).`],
+  'other-role': ['ignored', 'plain', (c) => `${c.to} ignores it: in its present role it waits for no such message.`],
+  granted: [
+    'granted',
+    'good',
+    (c) =>
+      `${c.to} grants its ${c.vote}: it is free, and the log of ${c.from} (${askedLast(c)}) is not behind its own (${ownLast(c)}).`,
+  ],
+  'rival-members': ['ignored', 'bad', (c) => `${c.to} gives no answer: nodes with another member list may elect another leader.`],
+  'leader-is-alive': [
+    'has leader',
+    'bad',
+    (c) => `${c.to} refuses: it knows a leader that was alive within the election timeout.`,
+  ],
+  'lease-may-hold': ['lease holds', 'bad', (c) => `${c.to} refuses: a leader's lease may still depend on its vote.`],
+  'already-voted': [
+    'vote taken',
+    'bad',
+    ({ to, receiver: { term, votedFor } }) =>
+      `${to} refuses: in term ${term} it has ${votedFor === null ? 'accepted a leader' : `voted for ${votedFor}`} (§5.2).`,
+  ],
+  repairing: ['repairing', 'bad', (c) => `${c.to} refuses: it has lost data, and has no vote until that is repaired.`],
+  'log-behind': [
+    'log behind',
+    'bad',
+    (c) => `${c.to} refuses: the log of ${c.from} (${askedLast(c)}) is behind its own (${ownLast(c)}) (§5.4.1).`,
+  ],
+  'storage-stalled': ['disk stalled', 'bad', (c) => `${c.to} refuses: its disk does not answer, so it cannot store a vote.`],
+  counted: ['counted', 'plain', (c) => `${c.to} counts the answer. The ${c.vote} is not decided yet.`],
+  'not-counted': ['not counted', 'plain', (c) => `${c.to} does not count it: it is a repeat, or belongs to another round.`],
+  won: ['majority', 'good', (c) => `With this answer ${c.to} has the ${c.vote}s of a majority.`],
+  lost: ['lost', 'bad', (c) => `With this answer ${c.to} cannot reach a majority, and gives up.`],
+  'other-leader': ['ignored', 'bad', (c) => `${c.to} ignores it: it knows another leader of this term.`],
+  'contradicts-committed': ['ignored', 'bad', (c) => `${c.to} ignores it: it contradicts committed entries.`],
+  'log-mismatch': [
+    'no match',
+    'bad',
+    (c) => `${c.to} rejects it: its log has no entry ${previous(c)}; it ends at ${ownLast(c)} (§5.3).`,
+  ],
+  'log-matches': ['matches', 'plain', (c) => `${c.to} accepts it: its log has entry ${previous(c)}. Nothing is new.`],
+  appended: ['appended', 'good', (c) => `${c.to} appends the new entries: its log has entry ${previous(c)}.`],
+  replaced: [
+    'replaced',
+    'good',
+    (c) => `${c.to} deletes its conflicting entries up to ${ownLast(c)}, and appends those of ${c.from} (§5.3).`,
+  ],
+  'has-snapshot': ['not needed', 'plain', (c) => `${c.to} already has all entries of this snapshot.`],
+  'not-a-member': ['ignored', 'bad', (c) => `${c.to} ignores it: ${c.from} is not a member.`],
+  'backs-up': [
+    'backs up',
+    'plain',
+    ({ to, from, fields }) =>
+      `${to} looks for a common entry with ${from}, at or before ${entry(fields['hintIndex'], fields['hintTerm'])} (§5.3).`,
+  ],
+  outdated: ['ignored', 'plain', (c) => `${c.to} ignores the index: it is outside of its log.`],
+  matched: [
+    'noted',
+    'plain',
+    (c) => `${c.to} notes that ${c.from} has its log up to ${c.fields['matchIndex']}. This commits nothing new.`,
+  ],
+  'older-entry': [
+    'no commit',
+    'bad',
+    (c) => `A majority has the entries, but ${c.to} commits nothing: they are from an older term (§5.4.2, figure 8).`,
+  ],
+  committed: ['commits', 'good', (c) => `${c.to} commits: with ${c.from}, a majority has an entry of its own term (§5.3).`],
+  'cannot-lead': ['ignored', 'bad', (c) => `${c.to} ignores it: it cannot lead now, or ${c.from} is not its leader.`],
+};
+
+const DROPS: Readonly<Record<DropReason, string>> = {
+  'link-fault': 'a fault on the link lost it',
+  'no-connection': 'there is no connection to the receiver, or it is full',
+  'sender-down': 'the sender stopped while a link fault delayed it',
+  'by-user': 'you dropped it',
+};
+
+const NAMES: Readonly<Partial<Record<MessageKind, string>>> = {
+  'pre-vote': 'RequestVote (pre-vote)',
+  'pre-vote-reply': 'RequestVote result (pre-vote)',
+  vote: 'RequestVote',
+  'vote-reply': 'RequestVote result',
+  append: 'AppendEntries',
+  heartbeat: 'AppendEntries (heartbeat)',
+  'append-reply': 'AppendEntries result',
+  snapshot: 'InstallSnapshot',
+  'snapshot-reply': 'InstallSnapshot result',
+  'timeout-now': 'TimeoutNow',
+};
+
+/** Words from a later release are not in the tables. */
+function lookUp<T>(table: Readonly<Partial<Record<string, T>>>, word: string): T | undefined {
+  return Object.hasOwn(table, word) ? table[word] : undefined;
+}
+
+export const rpcNameOf = ({ kind }: TracedMessage): string => lookUp(NAMES, kind) ?? kind;
+
+export function outcomeOf({ end }: Pick<MessageRow, 'end'>): { readonly word: string; readonly tone: OutcomeTone } {
+  if (end === null) return { word: 'sent', tone: 'plain' };
+  if (end.type === 'dropped') return { word: 'dropped', tone: 'bad' };
+  const [word, tone] = lookUp(VERDICTS, end.verdict) ?? [end.verdict, 'plain'];
+  return { word, tone };
+}
+
+export function explainOutcome({ end, message: { from, to, kind, fields } }: Pick<MessageRow, 'end' | 'message'>): string {
+  if (end === null) return `${to} has not reported it: it is on its way, was lost, or was left out of the sample.`;
+  if (end.type === 'dropped') return `Dropped: ${lookUp(DROPS, end.reason) ?? end.reason}.`;
+  const context = { from, to, fields, receiver: end.receiver, vote: kind.startsWith('pre-') ? 'pre-vote' : 'vote' };
+  return lookUp(VERDICTS, end.verdict)?.[2](context) ?? `${to} reports: ${end.verdict}.`;
+}
+
+/** The kind of a message and its main fields: `vote T3 last 7/T2`. */
+export function summarizeMessage({ kind, fields }: TracedMessage): string {
+  return `${kind} T${fields['term']} ${mainFields(kind, fields)}`.trimEnd();
+}
+
+function mainFields(kind: string, fields: TracedMessage['fields']): string {
+  switch (kind) {
+    case 'pre-vote':
+    case 'vote':
+      return `last ${entry(fields['lastLogIndex'], fields['lastLogTerm'])}`;
+    case 'pre-vote-reply':
+    case 'vote-reply':
+      return fields['voteGranted'] === true ? 'yes' : 'no';
+    case 'append':
+      return `+${fields['entries']} after ${entry(fields['prevLogIndex'], fields['prevLogTerm'])}`;
+    case 'heartbeat':
+      return `commit ${fields['leaderCommit']}`;
+    case 'append-reply':
+      return fields['matchIndex'] === null ? 'no' : `has ${fields['matchIndex']}`;
+    case 'snapshot':
+      return `to ${fields['lastIncludedIndex']}, byte ${fields['offset']}`;
+    case 'snapshot-reply':
+      return `byte ${fields['nextOffset']}`;
+    default:
+      return '';
+  }
+}
+
+/** All fields, with those of figure 2 that the wire leaves out because they follow from others. */
+export function listMessageFields({ kind, from, fields }: TracedMessage): readonly (readonly [name: string, value: string])[] {
+  const { term, ...others } = fields;
+  const sender = kind.endsWith('vote')
+    ? { candidateId: from }
+    : /^(?:append|heartbeat|snapshot)$/.test(kind)
+      ? { leaderId: from }
+      : {};
+  const success = kind === 'append-reply' ? { success: fields['matchIndex'] !== null } : {};
+  return Object.entries({ term, ...sender, ...success, ...others }).map(([name, value]) => [name, String(value ?? 'none')]);
+}
