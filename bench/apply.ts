@@ -8,6 +8,7 @@ import { KvStateMachine } from '../src/store/kv/machine.ts';
 import { StateHashSum } from '../src/store/kv/state-hash.ts';
 import { hashClientSession, hashKeyValue, hashSessionReply } from '../src/store/kv/state-parts.ts';
 import { argumentsOf } from './arguments.ts';
+import { median, record } from './samples.ts';
 
 argumentsOf(import.meta.filename, {});
 
@@ -18,10 +19,9 @@ const VALUE = 'v'.repeat(248);
 
 const keyAt = (at: number): string => `user:${String((at * 7_919) % KEYS).padStart(11, '0')}`;
 const valueAt = (at: number): string => `${VALUE}${String(at).padStart(8, '0')}`;
-const median = (of: readonly number[]): number => of.toSorted((a, b) => a - b)[of.length >> 1] ?? 0;
 
 /** Nanoseconds of processor time for each of `PUTS` runs: the fastest and the middle round. */
-function time(prepare: () => (at: number) => void): string {
+function time(what: string, prepare: () => (at: number) => void): string {
   const rounds = Array.from({ length: ROUNDS }, () => {
     const run = prepare();
     const before = process.cpuUsage();
@@ -29,6 +29,7 @@ function time(prepare: () => (at: number) => void): string {
     const { user, system } = process.cpuUsage(before);
     return ((user + system) * 1e3) / PUTS;
   });
+  record(what, rounds, 'ns');
   return `${Math.round(Math.min(...rounds))} (fastest) to ${Math.round(median(rounds))} ns (median)`;
 }
 
@@ -46,14 +47,14 @@ const kvs = texts.map((text, at) => ({
 }));
 
 console.log(
-  `apply, the hash included: ${time(() => {
+  `apply, the hash included: ${time('applying a put, with the state hash', () => {
     const machine = new KvStateMachine();
     machine.apply(asLogIndex(1), 'o');
     return (at) => machine.apply(asLogIndex(at + 2), texts[at] ?? '');
   })}`,
 );
 console.log(
-  `the hash of a put over another, with session and reply: ${time(() => {
+  `the hash of a put over another, with session and reply: ${time('the state hash of a put', () => {
     const sum = new StateHashSum();
     return (at) => {
       const kv = kvs[at];

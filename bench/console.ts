@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type IPty, spawn } from '@lydell/node-pty';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
+import { record } from './samples.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   seconds: { type: 'string', default: '15' },
@@ -123,6 +124,7 @@ async function opening(): Promise<void> {
     await sleep(300);
     await screen.leave();
   }
+  record('`attach` to the first frame with all five nodes', times, 'ms');
   console.log(`attach to the first frame with all five nodes: ${summary(times)}`);
   console.log(`  processor time until then: ${summary(processor)}`);
 }
@@ -136,6 +138,8 @@ async function watching(name: string, columns: number, rows: number): Promise<vo
   await sleep(seconds * 1_000);
   const perSecond = (screen.bytes - bytes) / seconds;
   const share = (100 * (processorSeconds(screen.pid) - processor)) / seconds;
+  record(`${name}, ${columns}x${rows}: output`, perSecond, 'bytes/s');
+  record(`${name}, ${columns}x${rows}: processor`, share, '% of a core');
   console.log(`${name}, ${columns}x${rows}: ${Math.round(perSecond)} bytes/s, ${share.toFixed(1)} % of a core`);
   await screen.leave();
 }
@@ -150,6 +154,11 @@ async function keys(name: string): Promise<void> {
     pressed.push(await screen.press('1', 'NODES'));
     await sleep(30);
   }
+  record(
+    `key to the output of the view, ${name}`,
+    pressed.map(({ tookMs }) => tookMs),
+    'ms',
+  );
   const late = pressed.filter(({ tookMs }) => tookMs > 50).length;
   console.log(
     `key to the bytes of the view, ${name}, 120x40: ${summary(pressed.map(({ tookMs }) => tookMs))}, ${late} over 50 ms`,

@@ -13,6 +13,7 @@ import { findNodeProcess } from '../src/ops/cluster/processes/processes.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { type Loss, leaderOf, lose, regain, untilCaughtUp } from './leader-loss.ts';
+import { record } from './samples.ts';
 
 const PROGRAM = join(import.meta.dirname, '../bin/raftkv-tui.js');
 
@@ -81,9 +82,9 @@ async function failover(how: Loss): Promise<void> {
   }
   kv.close();
   await stopCluster({ home, name });
-  console.log(
-    `${how === 'cut' ? 'isolation' : how} of the leader to the next acknowledged write, ${nodes} nodes: ${summary(times)}`,
-  );
+  const what = `${how === 'cut' ? 'isolation' : how} of the leader to the next acknowledged write, ${nodes} nodes`;
+  console.log(`${what}: ${summary(times)}`);
+  record(what, times, 'ms');
 }
 
 function cpuSeconds(pid: number): number {
@@ -102,6 +103,8 @@ async function idle(): Promise<void> {
   await sleep(seconds * 1_000);
   const shares = pids.map((pid, i) => ((cpuSeconds(pid) - (before[i] ?? 0)) / seconds) * 100);
   const memory = pids.map((pid) => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024);
+  record(`each of ${nodes} idle nodes: processor`, shares, '% of a core');
+  record(`each of ${nodes} idle nodes: resident`, memory, 'MiB');
   console.log(`idle for ${seconds} s, % of a core per node: ${shares.map((share) => share.toFixed(2)).join(' ')}`);
   console.log(`resident memory per node, MiB: ${memory.map((mib) => mib.toFixed(0)).join(' ')}`);
   await stopCluster({ home, name });

@@ -26,7 +26,8 @@ import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { type Asked, late, wiped } from './million/behind.ts';
 import { keyAt, Latencies, PacedLoad, putAll, round, summary, VALUE_BYTES, valueAt } from './million/load.ts';
-import { type Cluster, forgetStart, isTaking, snapshotFiles, statuses, usage, Watch } from './million/watch.ts';
+import { type Cluster, forgetStart, isTaking, snapshotFiles, statuses, type Usage, usage, Watch } from './million/watch.ts';
+import { record } from './samples.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   keys: { type: 'string', default: '1000000' },
@@ -91,6 +92,7 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
   const part = Math.min(100_000, keys / 10);
   const startedAt = performance.now();
   const before = await usage(cluster);
+  const marks = [Promise.resolve({ done, used: before })];
   await putAll(
     cluster.kv,
     { from: begun, to: keys, keys, inFlight },
@@ -103,20 +105,48 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
       parts.push({ done, perSecond: Math.round(((done - marked) / (now - markAt)) * 1_000), p50Ms, p99Ms, maxMs });
       say('import', parts.at(-1) ?? {});
       [markAt, marked] = [now, done];
+      marks.push(usage(cluster).then((used) => ({ done: count, used })));
     },
     signal,
   );
   const seconds = (performance.now() - startedAt) / 1_000;
   const after = await usage(cluster);
   const cpuMicros = after.map(({ cpuSeconds }, i) => round(((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / (done - begun)) * 1e6));
+  recordGrowth(await Promise.all(marks));
+  record(
+    'import: each part',
+    parts.map(({ perSecond = 0 }) => perSecond),
+    'puts/s',
+  );
+  record(
+    'import: p99 of each part',
+    parts.map(({ p99Ms = 0 }) => p99Ms),
+    'ms',
+  );
   return {
     done,
     seconds: round(seconds),
     perSecond: Math.round((done - begun) / seconds),
     parts,
     cpuMicros,
-    ...(await watch.stop()),
+    ...(await watch.stop('import')),
   };
+}
+
+/** What a further key costs a node, early and late in the import. The first tenth is left out: the code is not compiled yet. */
+function recordGrowth(marks: readonly { readonly done: number; readonly used: readonly Usage[] }[]): void {
+  const half = marks.length >> 1;
+  for (const [from, to] of [
+    [marks[1], marks[half]],
+    [marks[half], marks.at(-1)],
+  ]) {
+    if (from === undefined || to === undefined) continue;
+    const perKey = (name: 'cpuSeconds' | 'rssMiB', scale: number): readonly number[] =>
+      to.used.map((node, i) => ((node[name] - (from.used[i]?.[name] ?? 0)) * scale) / (to.done - from.done));
+    const what = `import, from ${from.done.toLocaleString('en')} to ${to.done.toLocaleString('en')} keys`;
+    record(`${what}: a node's processor time for a put`, perKey('cpuSeconds', 1e6), 'µs');
+    record(`${what}: a node's memory for a key`, perKey('rssMiB', 1_048_576), 'bytes');
+  }
 }
 
 /** Overwrites at the given rate until every node has taken a snapshot; tells the load's times with and without. */
@@ -140,6 +170,16 @@ async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unkno
   const after = await usage(cluster);
   const seconds = (performance.now() - startedAt) / 1_000;
   const cpu = after.map(({ cpuSeconds }, i) => round((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / seconds));
+  const what = `snapshot at ${perSecond.toLocaleString('en')} puts/s`;
+  record(
+    `${what}: duration`,
+    snapshotFiles(cluster)
+      .filter(isNew)
+      .map(({ tookMs }) => tookMs),
+    'ms',
+  );
+  record(`${what}: p99 of each second without`, quiet?.map(({ p99Ms }) => p99Ms) ?? [], 'ms');
+  record(`${what}: p99 of each second with one`, busy?.map(({ p99Ms }) => p99Ms) ?? [], 'ms');
   return {
     rate: perSecond,
     seconds: round(seconds),
@@ -150,7 +190,7 @@ async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unkno
       .filter(isNew)
       .map(({ node, sizeMB, tookMs }) => ({ node, sizeMB, tookMs })),
     cores: cpu,
-    ...(await watch.stop()),
+    ...(await watch.stop('snapshot')),
     rssMiB: after.map(({ rssMiB }) => rssMiB),
   };
 }

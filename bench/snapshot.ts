@@ -15,6 +15,7 @@ import type { StoredSnapshot } from '../src/store/raft/stored-state.ts';
 import { nodeFsDisk } from '../src/store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../src/store/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';
+import { record } from './samples.ts';
 
 const KEYS = Number(argumentsOf(import.meta.filename, {}).positionals[0] ?? 100_000);
 const VALUE = 'v'.repeat(256);
@@ -88,6 +89,8 @@ async function take(opened: OpenedRaftLogStore): Promise<StoredSnapshot> {
   console.log(`snapshot      ${took.toFixed(0)} ms, ${megabytes(taken.sizeBytes)}, ${writes - before} writes meanwhile`);
   console.log(`slice         longest ${longest.toFixed(1)} ms`);
   console.log(`event loop    longest ${ms(loop.max)}, p99 ${ms(loop.percentile(99))}`);
+  record(`a snapshot of ${KEYS.toLocaleString('en')} keys under writes, by the clock`, took, 'ms');
+  record('longest turn of the event loop meanwhile', loop.max / 1e6, 'ms');
   return taken;
 }
 

@@ -19,6 +19,7 @@ import { nodeFsDisk } from '../src/store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../src/store/storage/open-log-store.ts';
 import { argumentsOf } from './arguments.ts';
 import { keyAt, valueAt } from './million/load.ts';
+import { record } from './samples.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   keys: { type: 'string', default: '300000' },
@@ -144,7 +145,12 @@ if (values.measure) {
     if (!existsSync(join(dir, 'snap'))) await prepare(dir);
     for (let round = 0; round < Number(values.rounds); round += 1) {
       const args = [import.meta.filename, '--measure', '--dir', dir];
-      process.stdout.write(execFileSync(process.execPath, args, { encoding: 'utf8' }));
+      const line = execFileSync(process.execPath, args, { encoding: 'utf8' });
+      process.stdout.write(line);
+      const { snapshotSeconds, logSeconds, applySeconds, applied } = JSON.parse(line);
+      record(`start: reading a snapshot of ${keys.toLocaleString('en')} keys`, snapshotSeconds, 's');
+      record('start: reading the log', logSeconds, 's');
+      record(`start: applying ${applied.toLocaleString('en')} entries`, applySeconds, 's');
     }
   } finally {
     if (values.dir === undefined) rmSync(dir, { recursive: true });

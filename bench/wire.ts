@@ -20,6 +20,7 @@ import { parseRpcParams } from '../src/store/wire/check.ts';
 import { CLIENT_FRAME_LIMITS, PEER_FRAME_LIMITS, parseRpcFrame } from '../src/store/wire/guard.ts';
 import { decodeRaftMessage, encodeRaftMessage } from '../src/store/wire/raft-codec.ts';
 import { argumentsOf } from './arguments.ts';
+import { record } from './samples.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, { calls: { type: 'string', default: '20000' } });
 const CALLS = Number(values.calls);
@@ -114,6 +115,11 @@ async function measure(
   const seconds = (performance.now() - startedAt) / 1_000;
   const micros = [(cpuMicros() - client) / CALLS, ((await serverMicros(child)) - server) / CALLS].map((each) => each.toFixed(1));
   for (const kv of kvs) kv.close();
+  if (method === 'put' && connections === 1) {
+    const what = `a put without a store, ${clients} in flight on one connection`;
+    record(`${what}: client`, Number(micros[0]), 'µs');
+    record(`${what}: server`, Number(micros[1]), 'µs');
+  }
   const load = `${String(clients).padStart(3)} clients over ${String(connections).padStart(3)} connections`;
   const rate = Math.round(CALLS / seconds).toLocaleString('en');
   console.log(`kv.${method}, ${load}: ${rate}/s, processor time a call ${micros[0]} us client, ${micros[1]} us server`);

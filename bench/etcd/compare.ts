@@ -1,63 +1,69 @@
 /**
- * This store and etcd on the same machine, in the same run, with the same generator: alternating rounds, medians, ratios,
- * printed as rows of a table.
- * Run with: npm run bench:etcd -- [--nodes 3,5] [--rounds 5] [--seconds 4] [--only put,get,stale,range,mixed]
- *   [--clients 1,64,256,256/16] [--value-size 256] [--json FILE]
- * Everything lives in one folder for temporary files; only processes that it started are stopped. Linux.
+ * This store and etcd on the same machine, in the same run, with the same generator, in alternating rounds. Linux.
+ * Run with: npm run bench:etcd -- [--nodes 3,5] [--rounds 5] [--seconds 3] [--only put,get] [--clients 1,64,256,256/16]
+ *   [--value-size 256] [--json FILE]
+ * `--clients`: CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
+ * Loads: the mixes of `raftkv-tui bench`, and
+ * - put-2k: puts of 2 KiB of random bytes
+ * - renew: renewals of 10,000 leases by one client
+ * - fan-out: a put, until 1,000 watches have reported it
+ * - idle-watches: puts of 64 clients beside 10,000 watches of other keys, and without them
+ * - limit: one client, also against three bare processes that only pass a message over ws and sync it
  */
-
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import { type BenchmarkOperationMix, type BenchmarkOptions, prefillBenchmarkKeys } from '../../src/lab/bench/load.ts';
 import { BENCH_MIXES } from '../../src/ops/commands/program-commands.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
+import { formatFigure, formatSamples, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
+import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing, etcdVersion } from './etcd-cluster.ts';
-import { type Measured, measure, median, medianOf } from './measure.ts';
+import { fanOut, type Load, putsBesideIdleWatches, randomPuts, renewals } from './loads.ts';
+import { type Measured, measureInTurn, prefill } from './measure.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   nodes: { type: 'string', default: '3,5' },
   rounds: { type: 'string', default: '5' },
-  seconds: { type: 'string', default: '4' },
+  seconds: { type: 'string', default: '3' },
   'value-size': { type: 'string', default: '256' },
   only: { type: 'string', default: 'put,get' },
   clients: { type: 'string', default: '1,64,256,256/16' },
   json: { type: 'string' },
 });
-const rounds = Number(values.rounds);
-const mixes = values.only.split(',') as BenchmarkOperationMix[];
-const KEYS = 10_000;
+const valueBytes = Number(values['value-size']);
+const wanted = values.only.split(',').map((each) => {
+  const [name = '', clients = values.clients] = each.split(':');
+  return { name, clients: clients.split(',') };
+});
+const LOADS: readonly string[] = [...BENCH_MIXES, 'put-2k', 'renew', 'fan-out', 'idle-watches', 'limit'];
+const HEAD = ['nodes', 'load', 'clients / connections', 'against', 'ops/s (range)', 'the other', 'ratio (range)'];
 
 const missing = etcdMissing();
-const unknown = mixes.find((mix) => !BENCH_MIXES.includes(mix));
+const unknown = wanted.find(({ name }) => !LOADS.includes(name));
 if (missing !== null || unknown !== undefined) {
-  console.error(missing ?? `There is no mix ${unknown}: ${BENCH_MIXES.join(', ')}.`);
+  console.error(missing ?? `There is no load ${unknown?.name}: ${LOADS.join(', ')}.`);
   process.exit(missing === null ? 2 : 1);
 }
 
+type Rounds = readonly Measured[];
+
+/** The rounds of one load beside those of another store or load. */
 interface Row {
   readonly nodes: number;
-  readonly mix: BenchmarkOperationMix;
-  readonly clients: number;
-  readonly connections: number;
-  readonly ratios: readonly number[];
-  readonly raftkv: Measured;
-  readonly etcd: Measured;
+  readonly load: string;
+  readonly clients: string;
+  readonly against: string;
+  readonly first: Rounds;
+  readonly second: Rounds;
 }
-
-const HEAD = [
-  '| nodes | load | clients / connections | ops/s, etcd | ratio (range) | p50 ms, etcd | p99 ms, etcd | us/op: leader, etcd | follower, etcd | client, etcd |',
-  '|---|---|---|---|---|---|---|---|---|---|',
-];
 
 const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-etcd-');
 const rows: Row[] = [];
 try {
-  console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}`);
-  console.log(`16-byte keys, ${values['value-size']}-byte values, durable; medians of ${rounds} alternating rounds\n`);
-  console.log(HEAD.join('\n'));
+  printMarkdown(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}.\n`);
+  printMarkdown(tableHead([...HEAD, 'p50 ms', 'p99 ms', 'leader µs', 'follower µs', 'client µs']));
   for (const nodes of values.nodes.split(',').map(Number)) await compareAt(nodes);
   if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);
 } finally {
@@ -65,67 +71,84 @@ try {
 }
 
 async function compareAt(nodes: number): Promise<void> {
-  const contenders: Contender[] = [];
+  const stores = await Promise.all([startOurs(home, nodes), startEtcd(home, nodes, cleanup)]);
   try {
-    contenders.push(await startEtcd(home, nodes, cleanup));
-    contenders.push(await startOurs(home, nodes));
-    for (const contender of contenders) await fillIn(contender);
-    for (const mix of mixes) {
-      for (const load of values.clients.split(',')) {
-        const row = await compare(contenders, nodes, mix, load);
-        rows.push(row);
-        console.log(rowText(row));
+    await Promise.all(stores.map(prefill));
+    for (const { name, clients } of wanted) {
+      for await (const row of compare(stores, name, clients)) {
+        rows.push({ nodes, ...row });
+        printMarkdown(rowText({ nodes, ...row }));
       }
     }
   } finally {
-    await Promise.all(contenders.map((contender) => contender.stop()));
+    await Promise.all(stores.map((store) => store.stop()));
   }
 }
 
-/** `load` is `CLIENTS` with a connection each, or `CLIENTS/CONNECTIONS`. */
-async function compare(contenders: readonly Contender[], nodes: number, mix: BenchmarkOperationMix, load: string): Promise<Row> {
-  const [clients = 1, connections = clients] = load.split('/').map(Number);
-  const measured: Record<Contender['name'], Measured[]> = { raftkv: [], etcd: [] };
-  for (let round = 0; round < rounds; round += 1) {
-    // Whoever goes first changes, so that what drifts on the machine meets both.
-    const order = round % 2 === 0 ? contenders : contenders.toReversed();
-    for (const contender of order)
-      measured[contender.name].push(await measure(contender, loadOptions(mix, clients), connections));
-  }
-  const ratios = measured.raftkv.map(({ perSecond }, i) => perSecond / (measured.etcd[i]?.perSecond ?? Number.NaN));
-  const [raftkv, etcd] = [medianOf(measured.raftkv), medianOf(measured.etcd)];
-  return { nodes, mix, clients, connections, ratios, raftkv, etcd };
-}
-
-function rowText({ clients, connections, etcd, mix, nodes, raftkv, ratios }: Row): string {
-  const both = (name: keyof Measured, digits: number): string => `${raftkv[name].toFixed(digits)}, ${etcd[name].toFixed(digits)}`;
-  const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-  const failed = raftkv.errors + etcd.errors > 0 ? ` (${both('errors', 0)} errors)` : '';
-  const cells = [
-    String(nodes),
-    mix,
-    `${clients} / ${connections}`,
-    `${both('perSecond', 0)}${failed}`,
-    `${median(ratios).toFixed(2)} x (${range})`,
-    both('p50', 2),
-    both('p99', 2),
-    both('leader', 0),
-    both('follower', 0),
-    both('client', 0),
-  ];
-  return `| ${cells.join(' | ')} |`;
-}
-
-/** Reads need something to read. */
-async function fillIn(contender: Contender): Promise<void> {
-  const target = await contender.open();
-  await prefillBenchmarkKeys(target, loadOptions('put', 64), () => {});
-  target.close();
-}
-
-function loadOptions(mix: BenchmarkOperationMix, clients: number): BenchmarkOptions {
-  return {
-    ...{ mix, clients, seconds: Number(values.seconds), warmUpSeconds: 1, rate: null },
-    ...{ valueBytes: Number(values['value-size']), keys: KEYS, signal: new AbortController().signal },
+async function* compare(
+  stores: readonly Contender[],
+  name: string,
+  sizes: readonly string[],
+): AsyncGenerator<Omit<Row, 'nodes'>> {
+  const withEtcd = async (load: string, loadOf: (store: Contender) => Load | Promise<Load>): Promise<Omit<Row, 'nodes'>> => {
+    const loads = await Promise.all(stores.map(loadOf));
+    const [first = [], second = []] = await run(loads);
+    return { load, clients: `${loads[0]?.clients} / ${loads[0]?.connections}`, against: 'etcd', first, second };
   };
+  if (name === 'limit') yield* compareWithLimit(stores);
+  else if (name === 'idle-watches') yield* compareIdleWatches(stores);
+  else if (name === 'renew') yield withEtcd('renewal, of 10,000 leases', renewals);
+  else if (name === 'fan-out') yield withEtcd('a change to 1,000 watches', fanOut);
+  else {
+    const mix = BENCH_MIXES.find((each) => each === name);
+    for (const size of sizes) {
+      const [clients = 1, connections = clients] = size.split('/').map(Number);
+      if (mix === undefined)
+        yield await withEtcd('put, 2 KiB of random bytes', (store) => randomPuts(store, clients, connections));
+      else yield await withEtcd(mix, (store) => ({ store, mix, valueBytes, clients, connections }));
+    }
+  }
+}
+
+async function* compareIdleWatches(stores: readonly Contender[]): AsyncGenerator<Omit<Row, 'nodes'>> {
+  const [load, clients] = ['put beside 10,000 idle watches', '64 / 64'];
+  const loads = stores.map(putsBesideIdleWatches);
+  const [first = [], etcd = [], alone = []] = await run([...loads, ...loads.slice(0, 1).map(({ surround: _, ...rest }) => rest)]);
+  yield { load, clients, against: 'etcd', first, second: etcd };
+  yield { load, clients, against: 'no watches', first, second: alone };
+}
+
+async function* compareWithLimit(stores: readonly Contender[]): AsyncGenerator<Omit<Row, 'nodes'>> {
+  const bare = await Promise.all([startBare(home, 'thread'), startBare(home, 'loop')]);
+  const others = { put: ['etcd', 'bare, a thread writes', 'bare, the event loop writes'], get: ['etcd', 'bare'] };
+  try {
+    for (const mix of ['put', 'get'] as const) {
+      const measured = [...stores, ...bare].slice(0, 1 + others[mix].length);
+      const [first = [], ...rest] = await run(measured.map((store) => ({ store, mix, valueBytes, clients: 1, connections: 1 })));
+      for (const [i, against] of others[mix].entries())
+        yield { load: mix, clients: '1 / 1', against, first, second: rest[i] ?? [] };
+    }
+  } finally {
+    for (const each of bare) each.stop();
+  }
+}
+
+async function run(loads: readonly Load[]): Promise<readonly Rounds[]> {
+  try {
+    return await measureInTurn(loads, Number(values.rounds), Number(values.seconds));
+  } finally {
+    for (const load of loads) load.close?.();
+  }
+}
+
+function rowText({ against, clients, first, load, nodes, second }: Row): string {
+  const of = (rounds: Rounds, name: keyof Measured): readonly number[] => rounds.map((round) => round[name]);
+  const both = (name: keyof Measured): string => [first, second].map((each) => formatFigure(median(of(each, name)))).join('; ');
+  const speed = (rounds: Rounds): string => {
+    const errors = rounds.reduce((sum, round) => sum + round.errors, 0);
+    return formatSamples(of(rounds, 'perSecond')) + (errors > 0 ? `, ${errors} errors` : '');
+  };
+  const ratios = first.map(({ perSecond }, i) => perSecond / (second[i]?.perSecond ?? Number.NaN));
+  const pairs = (['p50', 'p99', 'leader', 'follower', 'client'] as const).map(both);
+  return tableRow([`${nodes}`, load, clients, against, speed(first), speed(second), formatSamples(ratios, 'x'), ...pairs]);
 }

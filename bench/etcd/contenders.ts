@@ -10,17 +10,15 @@ import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { Cleanup } from '../cleanup.ts';
 import { EtcdClient } from './etcd-client.ts';
 import { EtcdCluster } from './etcd-cluster.ts';
+import type { Measurable, Servers } from './measure.ts';
 
-export interface Servers {
-  readonly leader: number;
-  readonly followers: readonly number[];
-}
+/** As many as this store's client opens on one connection. */
+const WATCHES_PER_CONNECTION = 64;
 
-export interface Contender {
-  readonly name: 'raftkv' | 'etcd';
-  open(): Promise<BenchmarkTarget & { close(): void }>;
-  /** Process ids, as the roles are now. */
-  servers(): Promise<Servers>;
+export interface Contender extends Measurable {
+  open(): Promise<Required<BenchmarkTarget> & { close(): void }>;
+  /** Watches each key, spread over the nodes. Resolves, once all watches run, to the function that ends them. */
+  watch(keys: readonly string[], onEvent: () => void): Promise<() => void>;
   stop(): Promise<void>;
 }
 
@@ -31,8 +29,20 @@ export async function startOurs(home: string, nodes: number): Promise<Contender>
   const open = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   const watcher = open();
   return {
-    name: 'raftkv',
     open: () => Promise.resolve(open()),
+    watch: async (keys, onEvent) => {
+      const client = open();
+      const { revision } = await client.get('any');
+      const watch = (key: string): Promise<unknown> =>
+        new Promise((onStart, reject) => {
+          const read = async (): Promise<void> => {
+            for await (const _ of client.watch({ key, fromRevision: revision + 1 }, { onStart })) onEvent();
+          };
+          read().catch(reject);
+        });
+      for (const some of perConnection(keys)) await Promise.all(some.map(watch));
+      return () => client.close();
+    },
     servers: async () => {
       const all = await Promise.all(
         file.nodes.map(async ({ id }) => ({
@@ -53,14 +63,28 @@ export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): 
   const cluster = EtcdCluster.launch(join(home, `etcd-${nodes}`), nodes, await freePort(2 * nodes), cleanup);
   await cluster.leader();
   return {
-    name: 'etcd',
     open: async () => new EtcdClient((await cluster.leader()).url),
+    watch: async (keys, onEvent) => {
+      const clients: EtcdClient[] = [];
+      for (const some of perConnection(keys)) {
+        const client = new EtcdClient(cluster.members[clients.length % nodes]?.url ?? '');
+        clients.push(client);
+        await client.watch(some, onEvent);
+      }
+      return () => {
+        for (const client of clients) client.close();
+      };
+    },
     servers: async () => {
       const leader = await cluster.leader();
       return byRole(cluster.members.map(({ pid }) => ({ pid, leads: pid === leader.pid })));
     },
     stop: () => cluster.stop(),
   };
+}
+
+function* perConnection(keys: readonly string[]): Generator<readonly string[]> {
+  for (let at = 0; at < keys.length; at += WATCHES_PER_CONNECTION) yield keys.slice(at, at + WATCHES_PER_CONNECTION);
 }
 
 function byRole(all: readonly { readonly pid: number; readonly leads: boolean }[]): Servers {

@@ -24,10 +24,10 @@ export class EtcdClient implements BenchmarkTarget {
   }
 
   close(): void {
-    this.#session.close();
+    this.#session.destroy();
   }
 
-  async put(key: string, value: string): Promise<void> {
+  async put(key: string, value: string | Uint8Array): Promise<void> {
     await this.#call('/etcdserverpb.KV/Put', Buffer.concat([bytesField(1, key), bytesField(2, value)]));
   }
 
@@ -63,9 +63,27 @@ export class EtcdClient implements BenchmarkTarget {
   }
 
   /** Over one stream for all calls, as etcd's own client does it; replies come in the order of the requests. */
-  keepLeasesAlive([id = 0]: readonly number[]): Promise<void> {
+  keepLeasesAlive(ids: readonly number[]): Promise<void> {
     this.#keepAlives ??= new KeepAliveStream(this.#session.request(headersOf('/etcdserverpb.Lease/LeaseKeepAlive')));
-    return this.#keepAlives.send(framed(varintField(1, id)));
+    return this.#keepAlives.send(ids.map((id) => framed(varintField(1, id))));
+  }
+
+  /** Watches each key over one stream. Resolves when etcd has created all the watches. */
+  watch(keys: readonly string[], onEvent: () => void): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const stream = this.#session.request(headersOf('/etcdserverpb.Watch/Watch'));
+      let created = 0;
+      stream.on('error', reject);
+      onMessages(stream, (response) => {
+        // WatchResponse: `created` is field 3, an event field 11.
+        for (const [number, content] of fieldsOf(response)) {
+          if (number === 3) created += 1;
+          if (number === 11 && typeof content !== 'number' && valuesOf(content).length > 0) onEvent();
+        }
+        if (created === keys.length) resolve();
+      });
+      stream.write(Buffer.concat(keys.map((key) => framed(bytesField(1, bytesField(1, key))))));
+    });
   }
 
   async get(key: string, options: { readonly consistency?: 'linearizable' | 'stale' } = {}): Promise<string | null> {
@@ -107,12 +125,16 @@ export class EtcdClient implements BenchmarkTarget {
 
 class KeepAliveStream {
   readonly #stream: ClientHttp2Stream;
-  readonly #waiting: PromiseWithResolvers<void>[] = [];
-  #rest: Buffer = Buffer.alloc(0);
+  readonly #waiting: (PromiseWithResolvers<void> & { missing: number })[] = [];
 
   constructor(stream: ClientHttp2Stream) {
     this.#stream = stream;
-    stream.on('data', (chunk: Buffer) => this.#receive(chunk));
+    onMessages(stream, () => {
+      const [oldest] = this.#waiting;
+      if (oldest === undefined) return;
+      oldest.missing -= 1;
+      if (oldest.missing === 0) this.#waiting.shift()?.resolve();
+    });
     stream.on('error', () => {});
     stream.on('close', () => {
       for (const { reject } of this.#waiting.splice(0))
@@ -120,21 +142,25 @@ class KeepAliveStream {
     });
   }
 
-  send(message: Buffer): Promise<void> {
-    const reply = Promise.withResolvers<void>();
-    this.#waiting.push(reply);
-    this.#stream.write(message);
-    return reply.promise;
+  /** Resolves when all of them are answered. */
+  send(messages: readonly Buffer[]): Promise<void> {
+    const replies = { ...Promise.withResolvers<void>(), missing: messages.length };
+    this.#waiting.push(replies);
+    this.#stream.write(Buffer.concat(messages));
+    return replies.promise;
   }
+}
 
-  #receive(chunk: Buffer): void {
-    let bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+function onMessages(stream: ClientHttp2Stream, onMessage: (message: Buffer) => void): void {
+  let bytes: Buffer = Buffer.alloc(0);
+  stream.on('data', (chunk: Buffer) => {
+    bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
     while (bytes.length >= FRAME_PREFIX_BYTES && bytes.length >= FRAME_PREFIX_BYTES + bytes.readUInt32BE(1)) {
-      bytes = bytes.subarray(FRAME_PREFIX_BYTES + bytes.readUInt32BE(1));
-      this.#waiting.shift()?.resolve();
+      const end = FRAME_PREFIX_BYTES + bytes.readUInt32BE(1);
+      onMessage(bytes.subarray(FRAME_PREFIX_BYTES, end));
+      bytes = bytes.subarray(end);
     }
-    this.#rest = bytes;
-  }
+  });
 }
 
 function headersOf(path: string): Record<string, string> {
@@ -147,7 +173,7 @@ function framed(message: Buffer): Buffer {
   return Buffer.concat([prefix, message]);
 }
 
-/** The values of a RangeResponse: `kvs` is field 2, the value in it field 5. */
+/** The values of a RangeResponse or an Event: a KeyValue is field 2, the value in it field 5. */
 function valuesOf(response: Buffer): readonly string[] {
   const values: string[] = [];
   for (const [number, content] of fieldsOf(response)) {

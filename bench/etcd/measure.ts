@@ -1,7 +1,36 @@
-/** One round of one load against one store: its speed, and the processor time of an operation by role. */
+/** Rounds of loads against stores: the speed of each, and the processor time of an operation by role. */
 import { readFileSync } from 'node:fs';
-import { type BenchmarkOptions, runBenchmarkLoad } from '../../src/lab/bench/load.ts';
-import type { Contender } from './contenders.ts';
+import {
+  type BenchmarkOperation,
+  type BenchmarkOptions,
+  type BenchmarkTarget,
+  prefillBenchmarkKeys,
+  runBenchmarkLoad,
+} from '../../src/lab/bench/load.ts';
+
+export interface Servers {
+  readonly leader: number;
+  readonly followers: readonly number[];
+}
+
+export interface Measurable {
+  open(): Promise<BenchmarkTarget & { close(): void }>;
+  /** Process ids, as the roles are now. */
+  servers(): Promise<Servers>;
+}
+
+/** One load on one store. */
+export interface Trial extends Partial<Pick<BenchmarkOptions, 'mix' | 'valueBytes' | 'readFrom'>> {
+  readonly store: Measurable;
+  readonly clients: number;
+  readonly connections: number;
+  /** In place of the mix. */
+  readonly operation?: BenchmarkOperation;
+  /** Number of operations that one call of `operation` counts as. */
+  readonly weight?: number;
+  /** Sets up what exists only during a round, and resolves to the function that removes it. */
+  readonly surround?: () => Promise<() => void>;
+}
 
 export interface Measured {
   readonly perSecond: number;
@@ -14,59 +43,68 @@ export interface Measured {
   readonly errors: number;
 }
 
-interface Look {
-  readonly completed: number;
-  readonly leader: number;
-  readonly followers: number;
-  readonly client: number;
-}
+type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', number>>;
 
-export async function measure(contender: Contender, options: BenchmarkOptions, connections: number): Promise<Measured> {
-  const targets = await Promise.all(Array.from({ length: connections }, () => contender.open()));
+const KEYS = 10_000;
+/** The first round also compiles the code and opens the connections. */
+const WARM_UP_SECONDS = { first: 1, later: 0.2 };
+
+/** Returns the rounds of each trial. Their order alternates, so that a drift of the machine affects all alike. */
+export async function measureInTurn(trials: readonly Trial[], rounds: number, seconds: number): Promise<Measured[][]> {
+  const all = await Promise.all(
+    trials.map(async (trial) => ({
+      trial,
+      targets: await Promise.all(Array.from({ length: trial.connections }, () => trial.store.open())),
+      measured: [] as Measured[],
+    })),
+  );
   try {
-    const { leader, followers } = await contender.servers();
-    const looks: Look[] = [];
-    const observe = async (completed: number): Promise<void> => {
-      const { user, system } = process.cpuUsage();
-      looks.push({ completed, leader: cpuMicros([leader]), followers: cpuMicros(followers), client: user + system });
-    };
-    const { perSecond, latency, errors } = await runBenchmarkLoad(targets, options, {
-      measured: (_, completed) => observe(completed),
-    });
-    const [from, to] = looks;
-    if (from === undefined || to === undefined) throw new Error('the load was not measured to its end');
-    const each = (name: keyof Look): number => (to[name] - from[name]) / (to.completed - from.completed);
-    return {
-      perSecond,
-      p50: latency.percentile(0.5),
-      p99: latency.percentile(0.99),
-      leader: each('leader'),
-      follower: followers.length === 0 ? 0 : each('followers') / followers.length,
-      client: each('client'),
-      errors: [...errors.values()].reduce((sum, count) => sum + count, 0),
-    };
+    for (let round = 0; round < rounds; round += 1) {
+      for (const { trial, targets, measured } of round % 2 === 0 ? all : all.toReversed()) {
+        const remove = await trial.surround?.();
+        const warmUpSeconds = round === 0 || remove !== undefined ? WARM_UP_SECONDS.first : WARM_UP_SECONDS.later;
+        measured.push(await measure(trial, targets, { ...defaultOptions(), ...trial, seconds, warmUpSeconds }).finally(remove));
+      }
+    }
+    return all.map(({ measured }) => measured);
   } finally {
-    for (const target of targets) target.close();
+    for (const target of all.flatMap(({ targets }) => targets)) target.close();
   }
 }
 
-export function medianOf(all: readonly Measured[]): Measured {
-  const of = (name: keyof Measured): number => median(all.map((each) => each[name]));
-  return {
-    perSecond: of('perSecond'),
-    p50: of('p50'),
-    p99: of('p99'),
-    leader: of('leader'),
-    follower: of('follower'),
-    client: of('client'),
-    errors: of('errors'),
-  };
+/** Writes the keys that reads need. */
+export async function prefill(store: Measurable): Promise<void> {
+  const target = await store.open();
+  await prefillBenchmarkKeys(target, defaultOptions(), () => {});
+  target.close();
 }
 
-export function median(numbers: readonly number[]): number {
-  const sorted = numbers.toSorted((a, b) => a - b);
-  const half = sorted.length >> 1;
-  return sorted.length % 2 === 1 ? (sorted[half] ?? 0) : ((sorted[half - 1] ?? 0) + (sorted[half] ?? 0)) / 2;
+function defaultOptions(): BenchmarkOptions {
+  const { signal } = new AbortController();
+  return { mix: 'put', clients: 1, seconds: 0, warmUpSeconds: 0, rate: null, valueBytes: 256, keys: KEYS, signal };
+}
+
+async function measure(trial: Trial, targets: readonly BenchmarkTarget[], options: BenchmarkOptions): Promise<Measured> {
+  const { store, operation, weight = 1 } = trial;
+  const { leader, followers } = await store.servers();
+  const usages: Usage[] = [];
+  const measured = async (_: unknown, completed: number): Promise<void> => {
+    const { user, system } = process.cpuUsage();
+    usages.push({ completed, leader: cpuMicros([leader]), followers: cpuMicros(followers), client: user + system });
+  };
+  const { perSecond, latency, errors } = await runBenchmarkLoad(targets, options, { measured }, operation);
+  const [from, to] = usages;
+  if (from === undefined || to === undefined) throw new Error('the load was not measured to its end');
+  const each = (name: keyof Usage): number => (to[name] - from[name]) / (to.completed - from.completed) / weight;
+  return {
+    perSecond: perSecond * weight,
+    p50: latency.percentile(0.5),
+    p99: latency.percentile(0.99),
+    leader: each('leader'),
+    follower: followers.length === 0 ? 0 : each('followers') / followers.length,
+    client: each('client'),
+    errors: [...errors.values()].reduce((sum, count) => sum + count, 0),
+  };
 }
 
 /** User and system time of the processes (proc(5)); the kernel counts in hundredths of a second. */

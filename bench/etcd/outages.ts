@@ -8,8 +8,8 @@
 import { cpus } from 'node:os';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
+import { formatSamples, printMarkdown, tableHead, tableRow } from '../samples.ts';
 import { etcdMissing, etcdVersion } from './etcd-cluster.ts';
-import { median } from './measure.ts';
 import { Etcds, Ours, type Pair, type Subject } from './subjects.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
@@ -37,8 +37,7 @@ type Trial = (subject: Subject, trial: number) => Promise<number>;
 
 try {
   console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}`);
-  console.log(`${nodes} nodes, ${trials} trials in turn; the first of a pair is ours, the second etcd's, in ms\n`);
-  console.log('| what | median | ratio | least | worst |\n|---|---|---|---|---|');
+  printMarkdown(tableHead([`${nodes} nodes, median (range)`, 'this store', 'etcd']));
   if (wanted.includes('launch')) tell('launch to the first accepted put', await inTurn(launch));
   if (wanted.includes('kill') || wanted.includes('pause')) await losses();
   if (wanted.includes('restart')) await restarts();
@@ -55,12 +54,8 @@ async function inTurn(trial: Trial): Promise<readonly (readonly number[])[]> {
   return times;
 }
 
-function tell(what: string, [ours = [], theirs = []]: readonly (readonly number[])[]): void {
-  const both = (of: (times: readonly number[]) => number): string => `${of(ours).toFixed(0)}, ${of(theirs).toFixed(0)}`;
-  const ratio = (median(ours) / median(theirs)).toFixed(2);
-  console.log(
-    `| ${what} | ${both(median)} | ${ratio} | ${both((all) => Math.min(...all))} | ${both((all) => Math.max(...all))} |`,
-  );
+function tell(what: string, samples: readonly (readonly number[])[], unit = 'ms'): void {
+  printMarkdown(tableRow([what, ...samples.map((each) => formatSamples(each, unit))]));
 }
 
 async function launch(subject: Subject): Promise<number> {
@@ -102,27 +97,27 @@ function loss(how: 'SIGKILL' | 'SIGSTOP'): Trial {
 /** One at a time: two stores with a million keys would fight for the page cache. */
 async function restarts(): Promise<void> {
   const times: number[][] = [];
-  const memory: string[] = [];
+  const loaded: (readonly number[])[] = [];
+  const reloaded: (readonly number[])[] = [];
   for (const subject of subjects) {
     await subject.launch();
     await subject.put('before', VALUE);
-    const seconds = (await timed(() => subject.fill(pairs(0, keys)))) / 1_000;
+    await subject.fill(pairs(0, keys));
     await subject.fill(pairs(0, keys / 10));
-    const [loaded, restarted]: [readonly number[], number[]] = [await subject.residentMiB(), []];
+    loaded.push(await subject.residentMiB());
+    const restarted: number[] = [];
     for (let trial = 0; trial < trials; trial += 1) {
       await subject.stop();
       restarted.push(await timed(() => subject.launch().then(() => subject.put(`again-${trial}`, VALUE))));
     }
     times.push(restarted);
-    const after = (await subject.residentMiB()).join(', ');
-    memory.push(
-      `${subject.name}: ${keys} keys in ${seconds.toFixed(0)} s; resident ${loaded.join(', ')} MiB, ${after} after a restart`,
-    );
+    reloaded.push(await subject.residentMiB());
     await subject.stop();
     subject.erase();
   }
-  tell(`restart with ${keys} keys to the first accepted put`, times);
-  console.log(`\n${memory.join('\n')}`);
+  tell(`restart with ${keys.toLocaleString('en')} keys to the first accepted put`, times);
+  tell('resident with these keys, a tenth of them written again', loaded, 'MiB');
+  tell('resident right after the restart', reloaded, 'MiB');
 }
 
 /** Keys of sixteen bytes, spread over the whole order; some of them once more are overwritten. */

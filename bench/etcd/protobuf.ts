@@ -6,7 +6,7 @@ export function varintField(number: number, value: number): Buffer {
   return value === 0 ? Buffer.alloc(0) : Buffer.from([...varint((number << 3) | VARINT), ...varint(value)]);
 }
 
-export function bytesField(number: number, content: string | Buffer): Buffer {
+export function bytesField(number: number, content: string | Uint8Array): Buffer {
   const bytes = typeof content === 'string' ? Buffer.from(content) : content;
   return Buffer.concat([Buffer.from([...varint((number << 3) | BYTES), ...varint(bytes.length)]), bytes]);
 }

@@ -5,6 +5,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/processes.ts';
 import type { MemberStatus } from '../../src/store/replica/status.ts';
+import { record } from '../samples.ts';
 import { type Latencies, PacedLoad, putAll, summary } from './load.ts';
 import { type Cluster, statuses, Watch } from './watch.ts';
 
@@ -79,6 +80,12 @@ async function comesBack(cluster: Cluster, leader: NodeId, behind: NodeId, asked
   }
   const tookMs = Math.round(performance.now() - startedAt);
   await load.stop();
+  if (isBack) record(`catch-up at ${rate.toLocaleString('en')} puts/s: complete after`, tookMs / 1_000, 's');
+  record(
+    'catch-up: p99 of each second',
+    during.map(({ p99Ms }) => p99Ms),
+    'ms',
+  );
   const times = {
     rate: Number.isFinite(rate) ? rate : 'most',
     without,
@@ -86,5 +93,5 @@ async function comesBack(cluster: Cluster, leader: NodeId, behind: NodeId, asked
     seconds: during,
     errors: load.latencies.errors,
   };
-  return { node: behind, leader, isBack, tookMs, ...times, ...(await watch.stop()) };
+  return { node: behind, leader, isBack, tookMs, ...times, ...(await watch.stop('catch-up')) };
 }

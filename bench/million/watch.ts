@@ -8,6 +8,7 @@ import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { MemberStatus } from '../../src/store/replica/status.ts';
+import { record } from '../samples.ts';
 import { type Stalls, stallsSince } from './stalls.ts';
 
 const POLL_MS = 1_000;
@@ -109,7 +110,7 @@ export class Watch {
   }
 
   /** `elections`: terms beyond the one that it began with. */
-  async stop(): Promise<{
+  async stop(step: string): Promise<{
     readonly elections: number;
     readonly nodes: Readonly<Record<string, { p99Ms: number; maxMs: number; rssMiB: number }>>;
     readonly stalls: Readonly<Record<string, Stalls>>;
@@ -118,11 +119,15 @@ export class Watch {
     await this.#polling;
     await sleep(PROBE_MS);
     const terms = [...this.#terms];
-    return {
-      elections: terms.length === 0 ? 0 : Math.max(...terms) - Math.min(...terms),
-      nodes: Object.fromEntries(this.#worst),
-      stalls: stallsSince(this.#cluster.probes, (id) => this.#startedAt.get(id) ?? this.#begunAt),
-    };
+    const elections = terms.length === 0 ? 0 : Math.max(...terms) - Math.min(...terms);
+    const stalls = stallsSince(this.#cluster.probes, (id) => this.#startedAt.get(id) ?? this.#begunAt);
+    record(`${step}: elections`, elections, '');
+    record(
+      `${step}: each node's longest own lateness`,
+      Object.values(stalls).map(({ longestMs }) => longestMs.own),
+      'ms',
+    );
+    return { elections, nodes: Object.fromEntries(this.#worst), stalls };
   }
 
   async #poll(): Promise<void> {

@@ -1,7 +1,7 @@
 /**
  * What becomes of a cluster that is asked for ten times what it can do, of a leader whose follower stands still, and of a node whose
  * watchers never read. Run with: npm run bench:overload -- [--seconds 8] [--connections 16] [--times 10] [--only overload,follower,deaf]
- * A fresh local cluster of three nodes in a folder of its own for temporary files. Linux. Exit code 1 when a bound does not hold.
+ * A fresh local cluster of three nodes in a folder of its own for temporary files. Linux. Exit code 3 when a bound does not hold.
  */
 import { ClusterClient } from '../../src/client/client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
@@ -10,6 +10,7 @@ import { findNodeProcess, pauseNode, resumeNode } from '../../src/ops/cluster/pr
 import { dialWebSocket } from '../../src/store/net/connect.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
+import { BROKEN_BOUND_EXIT_CODE, record } from '../samples.ts';
 import { Flood, type FloodCounts } from './flood.ts';
 import { processorSeconds, Watch } from './watch.ts';
 
@@ -108,6 +109,13 @@ async function overload(): Promise<void> {
   console.log(
     `accepted: p50 ${flood.latency.percentile(0.5).toFixed(0)} ms, p99 ${flood.latency.percentile(0.99).toFixed(0)} ms\n`,
   );
+  record('peak', peak, 'puts/s');
+  record(`goodput at ${times} times the peak`, (goodput / peak) * 100, '% of the peak');
+  record('elections', elections, '');
+  record('largest node', Math.max(...Object.values(maxBytes)) / MIB, 'MiB');
+  record('unanswered at the end', left, 'calls');
+  record('until these are answered', answered, 'ms');
+  record('until latency is normal', recovered, 'ms');
   console.log('| under ten times the load | figure | |\n|---|---|---|');
   bound('goodput, of the peak', `${((goodput / peak) * 100).toFixed(0)} %`, goodput >= 0.8 * peak);
   bound(
@@ -215,4 +223,4 @@ try {
   client.close();
   await cleanup.run();
 }
-process.exitCode = broken === 0 ? 0 : 1;
+process.exitCode = broken === 0 ? 0 : BROKEN_BOUND_EXIT_CODE;

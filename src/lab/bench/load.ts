@@ -13,7 +13,7 @@ export type BenchmarkOperationMix = (typeof BENCH_MIXES)[number];
 
 /** The store operations that a benchmark calls. */
 export interface BenchmarkTarget {
-  put(key: string, value: string, options?: CallOptions): Promise<unknown>;
+  put(key: string, value: string | Uint8Array, options?: CallOptions): Promise<unknown>;
   get(key: string, options?: ReadOptions): Promise<unknown>;
   range(query: { readonly start: string; readonly limit: number }, options?: ReadOptions): Promise<unknown>;
   /** Runs a transaction. Called only by the benchmark load `txn`. */
@@ -54,7 +54,7 @@ const DEADLINE_MS = 10_000;
 const FILLERS = 64;
 const LEASE_TTL_MS = 60_000;
 
-type Operation = (kv: BenchmarkTarget) => Promise<unknown>;
+export type BenchmarkOperation = (kv: BenchmarkTarget) => Promise<unknown>;
 
 /** Writes the keys that the benchmark will read. */
 export async function prefillBenchmarkKeys(
@@ -78,6 +78,7 @@ export async function runBenchmarkLoad(
   kvs: readonly BenchmarkTarget[],
   options: BenchmarkOptions,
   watcher: BenchmarkCallbacks = {},
+  run = operations(options),
 ): Promise<BenchmarkMeasurements> {
   const { clients, rate, seconds, signal, warmUpSeconds } = options;
   const startsAt = performance.now();
@@ -85,7 +86,6 @@ export async function runBenchmarkLoad(
   const endsAt = measureFrom + seconds * 1_000;
   const tally = new BenchmarkRecorder(measureFrom, endsAt);
   const pace = rate === null ? createClosedLoopPacer(endsAt) : createOpenLoopBenchmarkPacer(rate, startsAt, endsAt);
-  const run = operations(options);
   const client = async (kv: BenchmarkTarget): Promise<void> => {
     while (!signal.aborted) {
       const freeAt = performance.now();
@@ -126,14 +126,14 @@ async function watchMeasured(
   await watcher.measured?.('end', completed());
 }
 
-function operations(options: BenchmarkOptions): Operation {
+function operations(options: BenchmarkOptions): BenchmarkOperation {
   const { mix, keys, readFrom = 'leader', valueBytes, signal } = options;
   const value = 'x'.repeat(valueBytes);
   const calls = { deadlineMs: DEADLINE_MS, signal };
   const anyKey = (): string => keyOf(Math.floor(Math.random() * keys));
-  const put: Operation = (kv) => kv.put(anyKey(), value, calls);
+  const put: BenchmarkOperation = (kv) => kv.put(anyKey(), value, calls);
   const reads = { ...calls, readFrom };
-  const get: Operation = (kv) => kv.get(anyKey(), reads);
+  const get: BenchmarkOperation = (kv) => kv.get(anyKey(), reads);
   switch (mix) {
     case 'put':
       return put;
@@ -161,7 +161,7 @@ function operations(options: BenchmarkOptions): Operation {
 }
 
 /** The operation of the benchmark load `keep-alive`: renews a lease. Each connection has one lease. */
-function keepAliveOperation(calls: CallOptions): Operation {
+function keepAliveOperation(calls: CallOptions): BenchmarkOperation {
   const leases = new Map<BenchmarkTarget, Promise<{ readonly id: number }>>();
   return async (kv) => {
     const granted = leases.get(kv) ?? kv.grantLease?.(LEASE_TTL_MS, calls) ?? withoutTransactions();

@@ -1,0 +1,53 @@
+/** The sections of the report, the most important first: what each runs, and about how long that takes on two cores. */
+
+export interface Settings {
+  readonly rounds: number;
+  readonly seconds: number;
+  readonly keys: number;
+}
+
+export interface Run {
+  /** An npm script and its arguments. */
+  readonly command: string;
+  /** For benchmarks without rounds of their own. */
+  readonly times?: number;
+  readonly seconds: number;
+}
+
+export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Record<string, readonly Run[]>> {
+  const timing = `--rounds ${rounds} --seconds ${seconds}`;
+  const trials = `--trials ${rounds}`;
+  /** Of one load on one store, with its warm-up. */
+  const load = rounds * (seconds + 0.3) + 1;
+  const millions = keys / 1e6;
+  const etcd = (only: string): string => `bench:etcd --nodes 3 ${timing} --only ${only}`;
+  return {
+    throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 12 + 14 * load }],
+    overload: [{ command: `bench:overload --only overload --seconds ${seconds}`, times: rounds, seconds: 6 + 2 * seconds }],
+    limit: [{ command: etcd('limit'), seconds: 12 + 7 * load }],
+    loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 20 + 14 * load }],
+    watches: [{ command: etcd('fan-out,idle-watches'), seconds: 12 + 6 * load + 8 * rounds }],
+    outages: [
+      { command: `bench:etcd-outages --only launch,kill,pause ${trials}`, seconds: 10 + 15 * rounds },
+      { command: `bench:figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },
+      { command: `bench:figures idle --nodes 5 --seconds ${rounds * seconds}`, seconds: 6 + rounds * seconds },
+    ],
+    reads: [{ command: `bench:reads ${timing}`, seconds: 5 + 6 * load }],
+    console: [{ command: `bench:console ${trials} --seconds ${rounds * seconds}`, seconds: 35 + rounds * (1 + 3 * seconds) }],
+    components: [
+      { command: 'bench:wire --calls 5000', times: rounds, seconds: 10 },
+      { command: 'bench:apply', seconds: 10 },
+      {
+        command: `bench:start --keys ${keys} --after ${Math.ceil(keys / 5)} --rounds ${rounds}`,
+        seconds: millions * (30 + 4 * rounds),
+      },
+      { command: `bench:snapshot ${Math.ceil(keys * 0.3)}`, times: rounds, seconds: 1 + 6 * millions },
+    ],
+    million: [
+      { command: `bench:million --keys ${keys} --steps import,snapshot,catchup --in-flight 256`, seconds: 50 + 300 * millions },
+    ],
+    restart: [
+      { command: `bench:etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) },
+    ],
+  };
+}

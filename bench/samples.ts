@@ -1,0 +1,52 @@
+/** Medians and ranges of repeated measurements, and how a benchmark passes its results to `bench/report.ts`. */
+
+export interface Sample {
+  readonly what: string;
+  readonly value: number;
+  readonly unit: string;
+}
+
+/** What a benchmark sends to the report: a sample, or a line of a table of its own. */
+export type Result = Sample | { readonly line: string };
+
+/** Does nothing unless the report runs this benchmark. Samples with the same `what` make one row. */
+export function record(what: string, value: number | readonly number[], unit: string): void {
+  for (const each of [value].flat()) process.send?.({ what, value: each, unit } satisfies Result);
+}
+
+/** Prints Markdown that also goes into the report as it is. */
+export function printMarkdown(line: string): void {
+  console.log(line);
+  process.send?.({ line } satisfies Result);
+}
+
+export const tableRow = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+export const tableHead = (cells: readonly string[]): string => `${tableRow(cells)}\n|${'---|'.repeat(cells.length)}`;
+
+export function median(numbers: readonly number[]): number {
+  const sorted = numbers.toSorted((a, b) => a - b);
+  const half = sorted.length >> 1;
+  return sorted.length % 2 === 1 ? (sorted[half] ?? 0) : ((sorted[half - 1] ?? 0) + (sorted[half] ?? 0)) / 2;
+}
+
+/** Whole numbers from 100, three digits below. */
+export function formatFigure(value: number): string {
+  return value.toLocaleString('en', { maximumFractionDigits: value >= 100 ? 0 : value >= 10 ? 1 : 2 });
+}
+
+/** The median, and the range in brackets if the samples differ. */
+export function formatSamples(values: readonly number[], unit = ''): string {
+  const [least, most] = [formatFigure(Math.min(...values)), formatFigure(Math.max(...values))];
+  return `${formatFigure(median(values))} ${unit}`.trimEnd() + (least === most ? '' : ` (${least} to ${most})`);
+}
+
+export function samplesTable(samples: readonly Sample[]): string {
+  const rows = [...Map.groupBy(samples, ({ what }) => what)].map(([what, same]) => {
+    const values = same.map(({ value }) => value);
+    return tableRow([what, formatSamples(values, same[0]?.unit), `${same.length}`]);
+  });
+  return [tableHead(['what', 'median (range)', 'samples']), ...rows].join('\n');
+}
+
+/** Of a benchmark that has measured everything, and found a figure outside of its bound. */
+export const BROKEN_BOUND_EXIT_CODE = 3;

@@ -1,0 +1,28 @@
+/** `npm run bench:report` can write each of its sections into docs/performance.md. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { replaceSection } from '../../bench/report/page.ts';
+import { sectionsFor } from '../../bench/report/sections.ts';
+import { samplesTable } from '../../bench/samples.ts';
+
+const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const sections = sectionsFor({ rounds: 5, seconds: 3, keys: 1_000_000 });
+
+it('has no table that the report does not write', () => {
+  const page = Object.keys(sections).reduce((text, name) => replaceSection(text, name, `(${name})`), read('docs/performance.md'));
+  expect(page.split('\n').filter((line) => line.startsWith('|'))).toEqual([]);
+  expect(Object.keys(sections).filter((name) => !page.includes(`\n(${name})\n`))).toEqual([]);
+  expect(page).toContain('## Why it is built this way');
+});
+
+it('runs only npm scripts that exist', () => {
+  const { scripts } = JSON.parse(read('package.json'));
+  const names = Object.values(sections).flatMap((runs) => runs.map(({ command }) => command.split(' ')[0] ?? ''));
+  expect(names.filter((name) => !(name in scripts))).toEqual([]);
+});
+
+it('shows the median and the range of the samples of each figure', () => {
+  const samples = [1_200.4, 9.876, 30].map((value) => ({ what: 'put', value, unit: 'ms' }));
+  const rows = samplesTable([...samples, { what: 'elections', value: 0, unit: '' }]).split('\n');
+  expect(rows.slice(2)).toEqual(['| put | 30 ms (9.88 to 1,200) | 3 |', '| elections | 0 | 1 |']);
+});
