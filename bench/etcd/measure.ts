@@ -46,7 +46,7 @@ export interface Measured {
 type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', number>>;
 
 const KEYS = 10_000;
-/** The first round also compiles the code and opens the connections. */
+/** The first round also compiles the code. */
 const WARM_UP_SECONDS = { first: 1, later: 0.2 };
 
 /** Returns the rounds of each trial. Their order alternates, so that a drift of the machine affects all alike. */
@@ -59,6 +59,8 @@ export async function measureInTurn(trials: readonly Trial[], rounds: number, se
     })),
   );
   try {
+    // Opens the connections, one after the other: a node takes only so many handshakes at once.
+    for (const target of all.flatMap(({ targets }) => targets)) await target.put('first', '');
     for (let round = 0; round < rounds; round += 1) {
       for (const { trial, targets, measured } of round % 2 === 0 ? all : all.toReversed()) {
         const remove = await trial.surround?.();

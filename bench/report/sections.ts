@@ -32,6 +32,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
       { command: `bench:figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },
       { command: `bench:figures idle --nodes 5 --seconds ${rounds * seconds}`, seconds: 6 + rounds * seconds },
     ],
+    counts: [{ command: 'bench:counts --operations 2000', seconds: 8 }],
     reads: [{ command: `bench:reads ${timing}`, seconds: 5 + 6 * load }],
     console: [{ command: `bench:console ${trials} --seconds ${rounds * seconds}`, seconds: 35 + rounds * (1 + 3 * seconds) }],
     components: [
