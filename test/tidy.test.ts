@@ -232,8 +232,6 @@ describe('the source', () => {
       'cli/main.ts',
       'lab/commands/seed-thread.ts',
       'ops/cluster/watch/check-thread.ts',
-      'store/etcd-proto/json.ts',
-      'store/etcd-proto/services.ts',
       'store/raft/invariants/invariants.ts',
       'store/wire/protocol-markdown.ts',
     ]);

@@ -49,6 +49,17 @@ export const LIMITS = {
   /** Maximum number of rows that one transaction may read. A transaction that would read more is refused. */
   transactionRows: 1_000,
   transactionReadBytes: TRANSACTION_READ_BYTES,
+  /** The same for a transaction of etcd's API. Keys that it compares as a range, sorts or filters count too. */
+  etcdTransactionRows: 20_000,
+  /** Comparisons and operations of such a transaction, with all nested ones. */
+  etcdTransactionItems: 8 * TRANSACTION_ITEMS,
+  /** Kubernetes' largest objects take a little over 1 MiB. As base64 and with its key, such a value fits into a log record. */
+  etcdValueBytes: 1_175_000,
+  /** Size of one response to a range of etcd's API, which has no pages. */
+  etcdRangeRows: 100_000,
+  etcdRangeBytes: 64 * VALUE_BYTES,
+  /** The default of `historyChanges` with etcd's API on: its clients compact by themselves, Kubernetes every five minutes. */
+  etcdHistoryChanges: 400_000,
   leases: 100_000,
   leaseTtlLeastMs: 1_000,
   leaseTtlMostMs: 365 * 24 * 60 * 60 * 1_000,

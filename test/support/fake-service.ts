@@ -122,7 +122,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
       getAt: (key, at) => this.get(key, at),
       range: (query) => this.range(query, null),
       rangeAt: (query, at) => this.range(query, at),
-      readTransaction: (command) => this.readTransaction(command),
+      readTransaction: (command) => this.readTransaction(command as TransactionCommand),
       keyHistory: (query) => this.history(query),
     };
     return reads as ReadableStore;

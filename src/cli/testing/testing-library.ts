@@ -24,6 +24,8 @@ export interface TestClusterOptions {
   readonly quotaBytes?: number;
   /** Needed for the fault `power-loss`. */
   readonly operationLog?: boolean;
+  /** Also serves etcd's API: with a login, or on loopback without one. */
+  readonly etcdApi?: boolean | 'no-login';
 }
 
 export type TestClientOptions = Omit<LocalClientOptions, 'home' | 'cluster'>;
@@ -46,6 +48,8 @@ export interface TestCluster extends AsyncDisposable {
   readonly attachCommand: string;
   /** A new client, which is closed with the cluster. */
   client(options?: TestClientOptions): Promise<RaftKvClient>;
+  /** With `etcdApi`: the variables `ETCDCTL_*`, as `raftkv-tui env` prints them. */
+  etcdEnv(): Promise<Readonly<Record<string, string>>>;
   /** Injects a fault as `raftkv-tui fault` does: `kill leader`, `pause n2 --for 3s`. */
   fault(line: string): Promise<CommandOutput>;
   /** Runs a line of `raftkv-tui sh`, such as `member add`. Rejects with a ClusterError unless its exit code is 0. */
@@ -71,6 +75,7 @@ const OPTIONS = Object.keys({
   historyChanges: true,
   quotaBytes: true,
   operationLog: true,
+  etcdApi: true,
 } satisfies Record<keyof TestClusterOptions, true>);
 
 const NAME = 'default';
@@ -85,7 +90,11 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
   try {
     const { path: home, remove } = await createTestHome();
     closers.push(remove);
-    const { dir } = await launch({ ...options, home, name: NAME, count: options.nodes ?? 3, basePort: ports.basePort });
+    const { etcdApi = false, ...others } = options;
+    const etcdPorts = etcdApi === false ? null : await reservePorts();
+    if (etcdPorts !== null) closers.unshift(etcdPorts.release);
+    const etcd = etcdPorts && { etcdApi: { port: etcdPorts.basePort, ...(etcdApi === 'no-login' && { noLogin: true }) } };
+    const { dir } = await launch({ ...others, ...etcd, home, name: NAME, count: options.nodes ?? 3, basePort: ports.basePort });
     const driver = await openLocalCluster(NAME, { home, watch: false });
     closers.push(() => driver.close());
     await untilCaughtUp(driver);
@@ -130,6 +139,11 @@ class RunningCluster implements TestCluster {
     const client = new RaftKvClient({ endpoints: this.#driver.status().nodes, token: this.token, ...options });
     this.#closers.push(() => client.close());
     return client;
+  }
+
+  async etcdEnv(): Promise<Readonly<Record<string, string>>> {
+    const { etcdEnvironment, findEtcdAccess } = await import('../../ops/cluster/etcd-access.ts');
+    return etcdEnvironment(await findEtcdAccess({ home: this.home, name: NAME }));
   }
 
   async fault(line: string): Promise<CommandOutput> {

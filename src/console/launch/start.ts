@@ -71,7 +71,7 @@ async function preload(invocation: CliCommandInvocation<'start'>, detach: boolea
 }
 
 /** Options of `start` that etcd does not support. */
-const OWN_OPTIONS = ['leaseReads', 'history', 'operationLog'] as const;
+const OWN_OPTIONS = ['leaseReads', 'history', 'operationLog', 'etcdApi'] as const;
 
 /** Selects etcd as the engine if `--engine etcd` is given, or if the existing cluster runs etcd. */
 async function engineOption({ globals, flags }: CliCommandInvocation<'start'>): Promise<Pick<StartClusterOptions, 'engine'>> {
@@ -137,6 +137,7 @@ async function summarise(invocation: CliCommandInvocation<'start'>, started: Sta
     ...file.nodes.map((node) => `  ${node.id}  ${node.url}  ${reasonOf(node.id)}`.trimEnd()),
     `  put:    raftkv-tui put hello world${flag}`,
     `  watch:  raftkv-tui attach${flag}`,
+    ...(file.options.etcdApi === undefined ? [] : [`  etcd:   eval "$(raftkv-tui env${flag})"; etcdctl put hello world`]),
     `  stop:   raftkv-tui stop${flag}`,
   ];
   if (!globals.json) {

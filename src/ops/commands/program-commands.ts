@@ -34,6 +34,9 @@ const NODE_FLAGS = {
   ),
   quota: flag.size('memory for the data of a new cluster, like 512MiB; beyond it, writes are refused'),
   leaseReads: flag.switch('allow lease reads in a new cluster (--consistency lease); failover takes longer'),
+  etcdApi: flag.switch("also serve etcd's v3 API, on a second port of each node"),
+  etcdPort: flag.integer('that port; consecutive ones on one machine (default: free ports here, 2379 with --node)', 1, 65_526),
+  etcdNoLogin: flag.switch('on that port, every program on this machine may do everything without a login'),
 };
 
 export function nodeSettings({
@@ -41,12 +44,21 @@ export function nodeSettings({
   electionMs,
   quota,
   leaseReads,
-}: FlagValues<typeof NODE_FLAGS>): Pick<StartClusterOptions, 'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads'> {
+  etcdApi,
+  etcdPort,
+  etcdNoLogin,
+}: FlagValues<typeof NODE_FLAGS>): Pick<
+  StartClusterOptions,
+  'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads' | 'etcdApi'
+> {
+  if (!etcdApi && (etcdPort !== null || etcdNoLogin))
+    throw new UsageError(`${etcdNoLogin ? '--etcd-no-login' : '--etcd-port'} needs --etcd-api`);
   return {
     ...(heartbeatMs !== null && { heartbeatMs }),
     ...(electionMs !== null && { electionMs }),
     ...(quota !== null && { quotaBytes: quota }),
     ...(leaseReads && { leaseReads }),
+    ...(etcdApi && { etcdApi: { ...(etcdPort !== null && { port: etcdPort }), ...(etcdNoLogin && { noLogin: true }) } }),
   };
 }
 
@@ -70,6 +82,7 @@ export const PROGRAM_COMMANDS = [
       'start',
       'start 3 --cluster demo',
       'start 3 --cluster real --engine etcd',
+      'start 3 --etcd-api',
       'start 5 --detach && raftkv-tui put hello world',
     ],
     // Only the launch knows whether it changes more than resuming does: see `beforeChange`.
@@ -101,6 +114,25 @@ export const PROGRAM_COMMANDS = [
     summary: "Renew all certificates in the folder of init, the authority's too. No node has to run.",
     examples: ['renew --cluster ./prod'],
     effect: 'changes',
+  }),
+  program('env', {
+    cluster: 'folder',
+    group: 'clusters',
+    summary: "Print the variables with which etcdctl reaches a cluster that serves etcd's API.",
+    examples: ['env', 'env --cluster ./prod', 'env --json'],
+    effect: 'reads',
+  }),
+  program('certificate', {
+    cluster: 'folder',
+    params: [param('<name>', 'the program that will use it')],
+    group: 'clusters',
+    summary: "Issue a certificate with which a client logs in to etcd's API.",
+    flags: {
+      out: flag.file('the folder for its files; nothing is overwritten (default: the name)', 'dir'),
+      admin: flag.switch('it may also move the leader'),
+    },
+    examples: ['certificate kube-apiserver', 'certificate patroni --cluster ./prod --out tls'],
+    effect: 'reads',
   }),
   program('attach', {
     cluster: 'any',

@@ -1,5 +1,5 @@
 import { decodeKvCommand } from './command-text.ts';
-import type { KvCommand, RangeQuery, TransactionCommand, TransactionKeyComparison, TransactionOperation } from './commands.ts';
+import type { EtcdComparison, EtcdStep, EtcdTransaction, KvCommand, RangeQuery } from './commands.ts';
 import { smallestKeyAfter } from './key-order.ts';
 import { bytesOf, isBinary, type StoredValue, storedOperand, storedValue } from './memory/value-bytes.ts';
 
@@ -21,9 +21,10 @@ export function describeKvCommand(text: string, max: number, command: KvCommand 
       return cut(`cas ${command.key} ${expect} -> ${quoted(command.value, max)}`, max);
     }
     case 'transaction':
+    case 'etcd-transaction':
       return cut(describeTransaction(command, max), max);
     case 'grant-lease':
-      return cut(`grant lease of ${command.ttlMs / 1_000} s`, max);
+      return cut(`grant lease of ${command.ttlMs / 1_000} s${command.alias === undefined ? '' : ` as ${command.alias}`}`, max);
     case 'revoke-lease':
       return cut(`revoke lease ${command.lease}`, max);
     case 'compact':
@@ -32,7 +33,7 @@ export function describeKvCommand(text: string, max: number, command: KvCommand 
 }
 
 /** Describes a transaction for people, for example `if a.version = 0 then put a "1" else get a`. Empty parts are omitted. */
-function describeTransaction({ compares, success, failure }: TransactionCommand, max: number): string {
+function describeTransaction({ compares, success, failure }: EtcdTransaction, max: number): string {
   const conditions = compares.map((comparison) => describeComparison(comparison, max >>> 2)).join(' and ');
   const then = success.map((operation) => describeOperation(operation, max)).join(', ');
   const otherwise = failure.map((operation) => describeOperation(operation, max)).join(', ');
@@ -43,18 +44,22 @@ function describeTransaction({ compares, success, failure }: TransactionCommand,
 
 const SIGNS = { equal: '=', 'not-equal': '!=', greater: '>', less: '<' } as const;
 
-function describeComparison(comparison: TransactionKeyComparison, max: number): string {
-  const { key, target, result } = comparison;
-  const field = target === 'value' ? key : `${key}.${target}`;
+function describeComparison(comparison: EtcdComparison, max: number): string {
+  const { key: start, end, target, result } = comparison;
+  const key = end === undefined ? start : `(${describeRange({ start, end, prefix: null })})`;
+  const field = target === 'value' ? key : `${key}.${target === 'public-lease' ? 'lease' : target}`;
   return `${field} ${SIGNS[result]} ${target === 'value' ? quoted(storedOperand(comparison), max) : comparison.operand}`;
 }
 
-function describeOperation(operation: TransactionOperation, max: number): string {
+function describeOperation(operation: EtcdStep, max: number): string {
   switch (operation.type) {
     case 'put': {
-      const lease = operation.lease === null ? '' : ` with lease ${operation.lease}`;
-      return `put ${operation.key} ${quoted(storedValue(operation), max)}${lease}`;
+      const id = operation.keepsLease === true ? 'unchanged' : (operation.publicLease ?? operation.lease);
+      const value = operation.keepsValue === true ? '(same value)' : quoted(storedValue(operation), max);
+      return `put ${operation.key} ${value}${id === null ? '' : ` with lease ${id}`}`;
     }
+    case 'nested':
+      return `(${describeTransaction(operation, max)})`;
     case 'delete':
       return `delete ${describeRange({ ...operation, prefix: null })}`;
     case 'range':

@@ -63,11 +63,24 @@ export class KvCommandFieldReader {
     return -1;
   }
 
+  /** Reads a signed 64-bit integer, followed by a space, and returns its text. */
+  int64(): string {
+    const text = /^(?:0|-?[1-9]\d{0,18})(?= )/.exec(this.#text.slice(this.#at, this.#at + 21))?.[0];
+    if (text === undefined || BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) return this.#fail() ?? '0';
+    this.#at += text.length + 1;
+    return text;
+  }
+
+  /** Skips `mark` if it comes next. Returns whether it did. */
+  skips(mark: string): boolean {
+    const found = this.#text.startsWith(mark, this.#at);
+    if (found) this.#at += mark.length;
+    return found;
+  }
+
   /** Skips `- `, which stands for null, if it comes next in the encoded command. Returns whether it did. */
   dash(): boolean {
-    const found = this.#text.startsWith('- ', this.#at);
-    if (found) this.#at += 2;
-    return found;
+    return this.skips('- ');
   }
 
   /** Reads the next field of the encoded command: a number, or `- `, which stands for null. */

@@ -10,14 +10,16 @@
  *     g <request> <ttl in ms>                                        grant-lease
  *     r <request> <lease>                                            revoke-lease
  *     k <request> <revision>                                         compact
+ *     e <request> ...                                                etcd-transaction (transaction-text.ts)
+ *     a <request> <ttl in ms> <alias>                                grant-lease with an alias
  *
  * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session. Release 0.1.0 cannot
- * read the last four commands; each of their numbers ends with a space.
+ * read the last six commands, nor 0.2.0 the last two; each of their numbers ends with a space.
  */
 import { asRevision } from '../../base/brand.ts';
 import { createFlatKeyString, KvCommandFieldReader } from './command-fields.ts';
 import type { KvCommand, SessionRequestId } from './commands.ts';
-import { decodeTransactionBody, encodeTransactionBody } from './transaction-text.ts';
+import { decodeEtcdTransactionBody, decodeTransactionBody, encodeTransactionBody } from './transaction-text.ts';
 
 /**
  * Encodes a key-value command as the text of a log entry. The values of `put` and `cas` must be UTF-8; other bytes can only be
@@ -37,8 +39,10 @@ export function encodeKvCommand(command: KvCommand): string {
     }
     case 'transaction':
       return `t ${request} ${encodeTransactionBody(command)}`;
+    case 'etcd-transaction':
+      return `e ${request} ${encodeTransactionBody(command)}`;
     case 'grant-lease':
-      return `g ${request} ${command.ttlMs} `;
+      return command.alias === undefined ? `g ${request} ${command.ttlMs} ` : `a ${request} ${command.ttlMs} ${command.alias} `;
     case 'revoke-lease':
       return `r ${request} ${command.lease} `;
     case 'compact':
@@ -73,6 +77,12 @@ export function decodeKvCommand(text: string): KvCommand | null {
       return bodyOfCas(fields, request);
     case 't':
       return decodeTransactionBody(fields, request);
+    case 'e':
+      return decodeEtcdTransactionBody(fields, request);
+    case 'a': {
+      const command = { type: 'grant-lease', ttlMs: fields.number(), alias: fields.int64(), request } as const;
+      return fields.isComplete && command.alias !== '0' ? command : null;
+    }
     case 'g':
     case 'r':
     case 'k':

@@ -64,11 +64,12 @@ export type KvCommand =
     }
   | { readonly type: 'open-session' }
   | TransactionCommand
+  | EtcdTransactionCommand
   /**
    * Command that grants a lease. The lease's id is the index of this log entry, or the next free id if a restored lease has that
-   * one.
+   * one. `alias` is the id that a client of etcd's API has chosen (leases.ts).
    */
-  | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly request: SessionRequestId | null }
+  | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly alias?: string; readonly request: SessionRequestId | null }
   /** Command that ends a lease and deletes its keys. */
   | { readonly type: 'revoke-lease'; readonly lease: number; readonly request: SessionRequestId | null }
   /** Command that compacts all revisions before `revision`; they can no longer be read. */
@@ -83,6 +84,56 @@ export interface TransactionCommand {
   readonly request: SessionRequestId | null;
 }
 
+/** With `end`, the comparison must hold for each key in [key, end), or for a missing key if there is none. */
+export type EtcdComparison = (
+  | TransactionKeyComparison
+  | (Pick<TransactionKeyComparison, 'key' | 'result'> & { readonly target: 'public-lease'; readonly operand: string })
+) & { readonly end?: string | null };
+
+/** The rows of a range with these revisions, bounds included, in this order. `limit` and `reverse` apply afterwards. */
+export interface RowSelection {
+  readonly sortBy: 'key' | 'version' | 'create-revision' | 'mod-revision' | 'value';
+  readonly created: readonly [least: number, most: number];
+  readonly modified: readonly [least: number, most: number];
+}
+
+export type EtcdPut = Extract<TransactionOperation, { type: 'put' }> & {
+  /** Replaces `lease`: the id by which etcd's API knows the lease (leases.ts). */
+  readonly publicLease?: string;
+  /** With either, the key must exist. */
+  readonly keepsValue?: boolean;
+  readonly keepsLease?: boolean;
+};
+
+export type EtcdOperation =
+  | EtcdPut
+  | Extract<TransactionOperation, { type: 'delete' }>
+  | { readonly type: 'range'; readonly query: RangeQuery; readonly selection?: RowSelection };
+
+/** All comparisons, those of nested transactions too, see the state before the outermost one. */
+export interface EtcdTransaction {
+  readonly compares: readonly EtcdComparison[];
+  readonly success: readonly EtcdStep[];
+  readonly failure: readonly EtcdStep[];
+}
+export type EtcdStep = EtcdOperation | (EtcdTransaction & { readonly type: 'nested' });
+
+/** A transaction with all that etcd's API allows. On a store of revision 0 it first creates the empty revision 1, as etcd has. */
+export interface EtcdTransactionCommand extends EtcdTransaction {
+  readonly type: 'etcd-transaction';
+  readonly request: SessionRequestId | null;
+}
+
+/** The operations of all branches. */
+export function allOperations({ success, failure }: EtcdTransaction): readonly EtcdOperation[] {
+  return [...success, ...failure].flatMap((step) => (step.type === 'nested' ? allOperations(step) : step));
+}
+
+/** Whether release 0.2.0 cannot read the command. */
+export function needsEtcdFeature(command: KvCommand): boolean {
+  return command.type === 'etcd-transaction' || (command.type === 'grant-lease' && command.alias !== undefined);
+}
+
 /** Whether the transaction has only reads, in both `success` and `failure`. */
 export function isReadOnlyTransaction({ failure, success }: TransactionCommand): boolean {
   return [...success, ...failure].every(({ type }) => type === 'range');
@@ -90,7 +141,7 @@ export function isReadOnlyTransaction({ failure, success }: TransactionCommand):
 
 export type TransactionLeaseOrCompactCommand = Extract<
   KvCommand,
-  { type: 'transaction' | 'grant-lease' | 'revoke-lease' | 'compact' }
+  { type: 'transaction' | 'etcd-transaction' | 'grant-lease' | 'revoke-lease' | 'compact' }
 >;
 
 /**
@@ -99,7 +150,7 @@ export type TransactionLeaseOrCompactCommand = Extract<
  */
 export function needsTransactionFeature(command: KvCommand): command is TransactionLeaseOrCompactCommand {
   const { type } = command;
-  return type === 'transaction' || type === 'grant-lease' || type === 'revoke-lease' || type === 'compact';
+  return type !== 'put' && type !== 'delete' && type !== 'cas' && type !== 'open-session';
 }
 
 export type TransactionOperationResult =
@@ -111,6 +162,9 @@ export type TransactionOperationResult =
 export type KvCommandRefusalReason =
   | 'lease-not-found'
   | 'too-many-leases'
+  | 'lease-exists'
+  /** A put was to keep the value or the lease of a key that does not exist. */
+  | 'key-not-found'
   /** A transaction was refused because it would change a key twice. */
   | 'duplicate-key'
   /**
@@ -149,6 +203,8 @@ export interface TransactionReply {
   readonly succeeded: boolean;
   readonly revision: Revision;
   readonly results: readonly TransactionOperationResult[];
+  /** Whether the comparisons held, for each executed nested transaction in order; absent if there is none. */
+  readonly nested?: readonly boolean[];
 }
 
 /** A key with its value, as in etcd: revisions count the changes of the whole store, `version` counts those of the key. */

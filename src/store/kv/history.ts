@@ -55,7 +55,7 @@ export function revisionHistoryLimitsForChanges(changes: number): RevisionHistor
 
 const HISTORY_LIMITS: RevisionHistoryLimits = { changes: LIMITS.historyChanges, units: LIMITS.historyUnits };
 
-export type ReadonlyRevisionHistory = Omit<RevisionHistory, 'add' | 'compact' | 'deletionOf' | 'shared'>;
+export type ReadonlyRevisionHistory = Omit<RevisionHistory, 'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'shared'>;
 
 /**
  * Maximum number of compacted revisions that one compaction or write removes from the history in memory, so that neither takes
@@ -98,6 +98,8 @@ export class RevisionHistory {
   /** The changes after this revision count toward the limits. Those from `#base` up to it are in memory only for a hold. */
   #floor: Revision;
   #newest: Revision;
+  /** Whether revision 1 has no changes, so that a history that begins with it is complete. */
+  #isFirstEmpty = false;
   #units = 0;
   #changes = 0;
   #hold = Number.POSITIVE_INFINITY;
@@ -119,12 +121,13 @@ export class RevisionHistory {
 
   /** The oldest revision at which the store can be read, because the history has all changes since then. */
   get compactedBelow(): Revision {
-    return this.#floor > this.#compacted ? this.#floor : this.#compacted;
+    return this.#floor > this.#compacted && !(this.#isFirstEmpty && this.#floor === 1) ? this.#floor : this.#compacted;
   }
 
   /** The changes after this revision can be listed. It is below `compactedBelow` only during a hold. */
   get heldAfter(): number {
-    return Math.max(this.#base, Math.min(this.#hold, this.compactedBelow));
+    const base = this.#isFirstEmpty && this.#base === 1 ? 0 : this.#base;
+    return Math.max(base, Math.min(this.#hold, this.compactedBelow));
   }
 
   /** Keeps the changes after `revision` in memory, up to MAX_HELD_UNITS. Replaces the last hold; null ends it. */
@@ -144,7 +147,7 @@ export class RevisionHistory {
 
   /** Number of key changes in revision `at`; 0 if the revision is compacted or in the future. */
   countOf(at: number): number {
-    return at <= this.heldAfter || at > this.#newest ? 0 : this.#countOf(at);
+    return at <= this.#base || at <= this.heldAfter || at > this.#newest ? 0 : this.#countOf(at);
   }
 
   #countOf(at: number): number {
@@ -168,7 +171,7 @@ export class RevisionHistory {
   /** Iterates over the key changes, the newest first. Their values may be empty. */
   *recentChanges(): IterableIterator<KeyChange> {
     for (let at: number = this.#newest; at > this.compactedBelow; at -= 1) {
-      for (let which = this.#countOf(at) - 1; which >= 0; which -= 1) yield this.changeOf(at, which, true);
+      for (let which = this.countOf(at) - 1; which >= 0; which -= 1) yield this.changeOf(at, which, true);
     }
   }
 
@@ -231,6 +234,15 @@ export class RevisionHistory {
     const { loose = LIMITS.looseChanges } = this.#limits;
     // Changes that are only held are soon dropped, so they are not packed.
     if (this.#looseChanges > 2 * loose && this.#looseAt(this.#floor) === undefined) this.#packAllBut(loose);
+  }
+
+  /** Adds revision 1 without changes to a history that begins at revision 0. */
+  addEmptyFirst(): void {
+    assert(this.#newest === 0, 'only the first revision is empty', () => this.#newest);
+    this.#isFirstEmpty = true;
+    this.#newest = asRevision(1);
+    this.#base = this.#newest;
+    this.#floor = this.#newest;
   }
 
   /** Compacts the history up to and including revision `at`: these changes can no longer be read. */

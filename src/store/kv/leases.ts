@@ -1,8 +1,11 @@
 /**
  * Table of the store's active leases with their keys. The time left until a lease expires is not part of the replicated state.
+ *
+ * A client of etcd's API may choose the id of a lease, any 64-bit integer. That id is an alias: keys and the store's own
+ * protocol keep the lease's number. The public id of a lease is its alias, or else its number, in decimal.
  */
 import type { StateHashSum } from './state-hash.ts';
-import { hashLease } from './state-parts.ts';
+import { hashLease, hashLeaseAlias } from './state-parts.ts';
 
 export interface Lease {
   readonly id: number;
@@ -10,12 +13,19 @@ export interface Lease {
   readonly ttlMs: number;
   /** The keys that are deleted when the lease ends, in no particular order. */
   readonly keys: ReadonlySet<string>;
+  readonly alias?: string;
 }
+
+export type ReadonlyLeaseTable = Pick<LeaseTable, 'all' | 'find' | 'publicIdOf'>;
 
 interface HeldLease extends Lease {
   ttlMs: number;
   readonly keys: Set<string>;
+  alias?: string;
 }
+
+/** A lease whose number is the alias of another lease gets the first free alias from here on. */
+const SPARE_ALIASES = 2n ** 62n;
 
 /** Placeholder for the TTL of a lease that a restored key refers to, until the lease itself is restored from the snapshot. */
 const UNKNOWN_TTL = -1;
@@ -23,6 +33,10 @@ const UNKNOWN_TTL = -1;
 export class LeaseTable {
   readonly #leases = new Map<number, HeldLease>();
   readonly #sum: StateHashSum;
+  readonly #byAlias = new Map<string, number>();
+  /** Leases with an alias that had keys. When one ends, its alias stays for as long as the history has those keys. */
+  readonly #used = new Set<number>();
+  readonly #ended = new Map<number, { readonly alias: string; readonly revision: number }>();
 
   /**
    * Creates an empty lease table. It adds the hashes of all leases to `sum`, the hash of the store's state, and keeps it up to
@@ -38,23 +52,65 @@ export class LeaseTable {
   }
 
   /** Adds a lease and returns its id: `index`, or the next free id if a lease restored from a backup has that one. */
-  grant(index: number, ttlMs: number): number {
+  grant(index: number, ttlMs: number, alias?: string): number {
     let id = index;
     while (this.#leases.has(id)) id += 1;
     this.restore(id, ttlMs);
+    if (alias !== undefined) this.setAlias(id, alias);
+    else if (this.#byAlias.has(String(id))) this.setAlias(id, this.#spareAlias(id));
     return id;
   }
 
-  /** Removes an ended lease from the table. The caller deletes its keys. */
-  remove(id: number): void {
+  #spareAlias(id: number): string {
+    let alias = SPARE_ALIASES + BigInt(id);
+    while (this.#byAlias.has(String(alias))) alias += 1n;
+    return String(alias);
+  }
+
+  setAlias(id: number, alias: string): void {
+    const lease = this.#hold(id);
+    lease.alias = alias;
+    this.#byAlias.set(alias, id);
+    if (lease.keys.size > 0) this.#used.add(id);
+    this.#sum.add(hashLeaseAlias(id, alias));
+  }
+
+  /** Returns the number of the lease with this public id; null if there is none. */
+  find(publicId: string): number | null {
+    const lease = this.#leases.get(this.#byAlias.get(publicId) ?? Number(publicId));
+    return lease !== undefined && (lease.alias ?? String(lease.id)) === publicId ? lease.id : null;
+  }
+
+  /** Also for the lease of an old version of a key. */
+  publicIdOf(id: number): string {
+    return (this.#leases.get(id) ?? this.#ended.get(id))?.alias ?? String(id);
+  }
+
+  /** Drops the aliases of leases that ended up to this revision. */
+  compact(revision: number): void {
+    for (const [id, ended] of this.#ended) {
+      if (ended.revision > revision) return;
+      this.#ended.delete(id);
+    }
+  }
+
+  /** Removes an ended lease from the table. The caller deletes its keys, at `revision`. */
+  remove(id: number, revision: number): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
     this.#sum.remove(hashLease(id, lease.ttlMs));
     this.#leases.delete(id);
+    const { alias } = lease;
+    if (alias === undefined) return;
+    this.#sum.remove(hashLeaseAlias(id, alias));
+    this.#byAlias.delete(alias);
+    if (this.#used.delete(id)) this.#ended.set(id, { alias, revision });
   }
 
   attach(id: number, key: string): void {
-    this.#hold(id).keys.add(key);
+    const lease = this.#hold(id);
+    lease.keys.add(key);
+    if (lease.alias !== undefined) this.#used.add(id);
   }
 
   detach(id: number, key: string): void {

@@ -8,10 +8,12 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { decodeKvCommand } from './command-text.ts';
 import {
+  type EtcdTransactionCommand,
   type KeyValue,
   type KvCommand,
   type KvCommandRefusalReason,
   type KvCommandReply,
+  needsEtcdFeature,
   needsTransactionFeature,
   type RangeQuery,
   type RangeResult,
@@ -26,7 +28,7 @@ import {
   type RevisionHistoryLimits,
 } from './history.ts';
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
-import { type Lease, LeaseTable } from './leases.ts';
+import { type Lease, LeaseTable, type ReadonlyLeaseTable } from './leases.ts';
 import { type StoredValue, storedValue, unitsOf, withValue } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past/past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
@@ -37,14 +39,17 @@ import { StateHashSum } from './state-hash.ts';
 import {
   combineKvHashSumWithRevision,
   hashClientSession,
+  hashEtcdMarker,
   hashKeyValue,
   hashLease,
+  hashLeaseAlias,
   hashSessionReply,
   hashTransactionsAppliedMarker,
 } from './state-parts.ts';
 import { type EvaluatedTransaction, evaluateTransaction } from './transaction.ts';
 import { VersionedKeyStore } from './versions.ts';
 
+type AnyTransaction = TransactionCommand | EtcdTransactionCommand;
 type Write = Exclude<KvCommand, { type: 'open-session' }>;
 
 export interface AppliedCommandResult {
@@ -65,13 +70,22 @@ export interface KvStateMachineParts {
    * (commands.ts).
    */
   readonly userCompactedBelow: Revision | null;
+  readonly usesEtcd: boolean;
 }
 
 export function createEmptyStateMachineParts(limits: ClientSessionLimits = LIMITS): KvStateMachineParts {
   const sum = new StateHashSum();
   const versions = new VersionedKeyStore(LIMITS.pinnedVersions, sum);
   const sessions = new ClientSessionTable(limits, sum);
-  return { versions, sessions, sum, revision: asRevision(0), leases: new LeaseTable(sum), userCompactedBelow: null };
+  return {
+    versions,
+    sessions,
+    sum,
+    revision: asRevision(0),
+    leases: new LeaseTable(sum),
+    userCompactedBelow: null,
+    usesEtcd: false,
+  };
 }
 
 const NO_CHANGES: readonly KeyChange[] = [];
@@ -84,6 +98,7 @@ export class KvStateMachine {
   readonly #sum: StateHashSum;
   readonly #leases: LeaseTable;
   #userCompactedBelow: Revision | null;
+  #usesEtcd: boolean;
   #revision: Revision;
   #history: RevisionHistory;
 
@@ -95,7 +110,15 @@ export class KvStateMachine {
     this.#leases = restored.leases;
     this.#userCompactedBelow = restored.userCompactedBelow;
     this.#revision = restored.revision;
-    this.#history = new RevisionHistory(restored.revision);
+    this.#usesEtcd = restored.usesEtcd;
+    this.#history = this.#createHistory();
+  }
+
+  #createHistory(limits?: RevisionHistoryLimits): RevisionHistory {
+    const isFirstEmpty = this.#revision === 1 && this.size === 0;
+    const history = new RevisionHistory(isFirstEmpty ? asRevision(0) : this.#revision, limits);
+    if (isFirstEmpty) history.addEmptyFirst();
+    return history;
   }
 
   /** The store's revision: 0 at first, one more with every command that changes keys (as in etcd, which starts at 1). */
@@ -130,6 +153,15 @@ export class KvStateMachine {
     return this.#userCompactedBelow !== null;
   }
 
+  /** The same for commands of etcd's API (`needsEtcdFeature`). */
+  get usesEtcd(): boolean {
+    return this.#usesEtcd;
+  }
+
+  get leaseIds(): ReadonlyLeaseTable {
+    return this.#leases;
+  }
+
   /** The oldest revision at which the store can be read. */
   get compactedBelow(): Revision {
     const { compactedBelow } = this.#history;
@@ -148,6 +180,10 @@ export class KvStateMachine {
     if (command === null) return UNREADABLE;
     if (command.type === 'open-session') return { reply: this.#sessions.open(index), changes: NO_CHANGES };
     if (this.#userCompactedBelow === null && needsTransactionFeature(command)) this.#setCompactedBelow(asRevision(0));
+    if (!this.#usesEtcd && needsEtcdFeature(command)) {
+      this.#usesEtcd = true;
+      this.#sum.add(hashEtcdMarker());
+    }
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
     return request === null ? this.#write(command, origin) : this.#writeOnce(request, command, origin);
@@ -179,10 +215,11 @@ export class KvStateMachine {
   /**
    * Evaluates a read-only transaction (`isReadOnlyTransaction`) on the current state, without a log entry, and returns its reply.
    */
-  readTransaction(command: TransactionCommand): KvCommandReply {
+  readTransaction(command: AnyTransaction): KvCommandReply {
     const evaluated = this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated).reply;
-    return { type: 'transaction', succeeded: evaluated.succeeded, revision: this.#revision, results: evaluated.results };
+    const { succeeded, results, nested } = evaluated;
+    return { type: 'transaction', succeeded, revision: this.#revision, results, ...(nested.length > 0 && { nested }) };
   }
 
   /**
@@ -208,7 +245,7 @@ export class KvStateMachine {
 
   /** Clears the history of key changes, and applies these limits to later changes. */
   limitHistory(limits: RevisionHistoryLimits): void {
-    this.#history = new RevisionHistory(this.#revision, limits);
+    this.#history = this.#createHistory(limits);
   }
 
   /** Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use. */
@@ -224,7 +261,7 @@ export class KvStateMachine {
   parts(): KvStateMachineParts {
     return {
       ...{ versions: this.#versions, sessions: this.#sessions, sum: this.#sum, revision: this.#revision },
-      ...{ leases: this.#leases, userCompactedBelow: this.#userCompactedBelow },
+      ...{ leases: this.#leases, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd },
     };
   }
 
@@ -245,7 +282,11 @@ export class KvStateMachine {
       sum.add(hashClientSession(id, usedAt, forgotten));
       for (const [sequence, reply] of replies) sum.add(hashSessionReply(id, sequence, reply));
     }
-    for (const { id, ttlMs } of this.leases.values()) sum.add(hashLease(id, ttlMs));
+    for (const { id, ttlMs, alias } of this.leases.values()) {
+      sum.add(hashLease(id, ttlMs));
+      if (alias !== undefined) sum.add(hashLeaseAlias(id, alias));
+    }
+    if (this.#usesEtcd) sum.add(hashEtcdMarker());
     if (this.#userCompactedBelow !== null) sum.add(hashTransactionsAppliedMarker(this.#userCompactedBelow));
     return combineKvHashSumWithRevision(sum, this.#revision);
   }
@@ -288,9 +329,16 @@ export class KvStateMachine {
         return this.#swap(command, origin);
       case 'transaction':
         return this.#transact(command, origin);
+      case 'etcd-transaction':
+        if (this.#revision === 0) {
+          this.#revision = this.#next;
+          this.#history.addEmptyFirst();
+        }
+        return this.#transact(command, origin);
       case 'grant-lease': {
+        if (command.alias !== undefined && this.#leases.find(command.alias) !== null) return this.#refuse('lease-exists');
         if (this.leases.size >= LIMITS.leases) return this.#refuse('too-many-leases');
-        const lease = this.#leases.grant(origin.index, command.ttlMs);
+        const lease = this.#leases.grant(origin.index, command.ttlMs, command.alias);
         return { reply: { type: 'lease', lease, ttlMs: command.ttlMs }, changes: NO_CHANGES };
       }
       case 'revoke-lease':
@@ -316,21 +364,22 @@ export class KvStateMachine {
     return { reply: { type: 'refused', reason, revision: this.#revision }, changes: NO_CHANGES };
   }
 
-  #evaluate(command: TransactionCommand): EvaluatedTransaction | KvCommandRefusalReason {
-    return evaluateTransaction({ versions: this.#versions, leases: this.leases, next: this.#next }, command);
+  #evaluate(command: AnyTransaction): EvaluatedTransaction | KvCommandRefusalReason {
+    return evaluateTransaction({ versions: this.#versions, leases: this.#leases, next: this.#next }, command);
   }
 
-  #transact(command: TransactionCommand, origin: KeyChangeOrigin): AppliedCommandResult {
+  #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
     const evaluated = this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
-    const { changed, results, succeeded } = evaluated;
+    const { changed, results, succeeded, nested } = evaluated;
+    const branches = nested.length > 0 && { nested };
     const changes: KeyChange[] = [];
     for (const [key, kv] of changed) {
       const change = kv === null ? this.#delete(key, origin) : this.#put(key, storedValue(kv), origin, kv.lease);
       if (change !== null) changes.push(change);
     }
     this.#commit(changes);
-    return { reply: { type: 'transaction', succeeded, revision: this.#revision, results }, changes };
+    return { reply: { type: 'transaction', succeeded, revision: this.#revision, results, ...branches }, changes };
   }
 
   #revoke(id: number, origin: KeyChangeOrigin): AppliedCommandResult {
@@ -338,7 +387,8 @@ export class KvStateMachine {
     // The lease's keys are sorted, because the lease can have them in another order on each replica, while the changes must have
     // the same order.
     const keys = lease === undefined ? [] : this.#versions.inOrder(lease.keys);
-    this.#leases.remove(id);
+    this.#leases.compact(this.#history.heldAfter);
+    this.#leases.remove(id, this.#next);
     const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
     const reply = { type: 'revoked' as const, revoked: lease !== undefined, deleted: changes.length, revision: this.#revision };
     return { reply, changes };

@@ -58,10 +58,10 @@ export class RevisionView implements Disposable {
           compactedBelow,
           detail: `revision ${this.revision} was compacted while its view opened`,
         });
-      const kv = this.#history.replacedBy(revision, which, this.revision, this.#range);
+      const count = this.#history.countOf(revision);
+      const kv = count === 0 ? null : this.#history.replacedBy(revision, which, this.revision, this.#range);
       if (kv !== null) this.#replaced.set(kv.key, kv);
-      this.#next =
-        which + 1 < this.#history.countOf(revision) ? { revision, which: which + 1 } : { revision: revision + 1, which: 0 };
+      this.#next = which + 1 < count ? { revision, which: which + 1 } : { revision: revision + 1, which: 0 };
     }
   }
 

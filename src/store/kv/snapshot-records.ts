@@ -15,6 +15,11 @@
  *    transactions   6, compacted below u48
  *    lease          7, id u48, ttl in ms u48; in the order in which they were granted
  *
+ * These occur only if it has applied a command of etcd's API; release 0.2.0 refuses them.
+ *
+ *    etcd    8; after the transactions record
+ *    alias   9, id u48, alias i64; after its lease
+ *
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
@@ -43,6 +48,8 @@ export interface SnapshotRecordVisitor {
   /** Called for a snapshot of a store that has applied an extended command, such as a transaction (commands.ts). */
   transactions(userCompactedBelow: number): void;
   lease(id: number, ttlMs: number): void;
+  etcd(): void;
+  alias(id: number, alias: string): void;
 }
 
 const STATE = 1;
@@ -52,6 +59,8 @@ const REPLY = 4;
 const OTHER_KEY = 5;
 const TRANSACTIONS = 6;
 const LEASE = 7;
+const ETCD = 8;
+const ALIAS = 9;
 const WIDE = 128;
 const SHORT_BYTES = 6;
 const WIDE_BYTES = 8;
@@ -125,6 +134,16 @@ export class SnapshotChunkEncoder {
     this.#begin(LEASE, Math.max(id, ttlMs));
     this.#count(id);
     this.#count(ttlMs);
+  }
+
+  etcd(): void {
+    this.#begin(ETCD, 0);
+  }
+
+  alias(id: number, alias: string): void {
+    this.#begin(ALIAS, id);
+    this.#count(id);
+    this.#end = this.#bytes.writeBigInt64LE(BigInt(alias), this.#end);
   }
 
   #begin(kind: number, largestCount: number, bytes = 0): void {
@@ -222,6 +241,12 @@ function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: num
     case LEASE:
       reader.lease(countAt(view, width, at), countAt(view, width, at + width));
       return at + 2 * width;
+    case ETCD:
+      reader.etcd();
+      return at;
+    case ALIAS:
+      reader.alias(countAt(view, width, at), String(view.getBigInt64(at + width, true)));
+      return at + width + WIDE_BYTES;
     default:
       throw new RangeError(`no record is of kind ${kind}`);
   }

@@ -5,8 +5,10 @@ import { StateHashSum } from './state-hash.ts';
 import {
   combineKvHashSumWithRevision,
   hashClientSession,
+  hashEtcdMarker,
   hashKeyWithPackedValue,
   hashLease,
+  hashLeaseAlias,
   hashSessionReply,
   hashTransactionsAppliedMarker,
 } from './state-parts.ts';
@@ -60,6 +62,8 @@ export class SnapshotContentSummarizer {
         this.#keySum.add(part);
       },
       transactions: (userCompactedBelow) => this.#sum.add(hashTransactionsAppliedMarker(userCompactedBelow)),
+      etcd: () => this.#sum.add(hashEtcdMarker()),
+      alias: (id, alias) => this.#sum.add(hashLeaseAlias(id, alias)),
       lease: (id, ttlMs) => {
         this.#leases += 1;
         this.#sum.add(hashLease(id, ttlMs));

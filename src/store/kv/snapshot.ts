@@ -10,7 +10,7 @@ import type { Lease } from './leases.ts';
 import { createEmptyStateMachineParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
 import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './sessions.ts';
 import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
-import { combineKvHashSumWithRevision, hashTransactionsAppliedMarker } from './state-parts.ts';
+import { combineKvHashSumWithRevision, hashEtcdMarker, hashTransactionsAppliedMarker } from './state-parts.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 
 /** Counts and hash in a snapshot's footer, with which the restored state must agree. */
@@ -56,6 +56,7 @@ class PinnedCut implements SnapshotChunkSource {
   /** The key at which the snapshot's scan of the store continues; null after the last key. */
   #from: string | null = '';
   readonly #userCompactedBelow: Revision | null;
+  readonly #usesEtcd: boolean;
   readonly #leases: readonly Lease[];
   /** Number of leases written to the snapshot; -1 until the `transactions` record, which precedes them, is written. */
   #leasesDone = -1;
@@ -70,6 +71,7 @@ class PinnedCut implements SnapshotChunkSource {
     this.#sessions = this.#sessionCut.records();
     this.#leases = [...leases.all.values()];
     this.#userCompactedBelow = userCompactedBelow;
+    this.#usesEtcd = parts.usesEtcd;
     this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: combineKvHashSumWithRevision(sum, at) };
     this.#writer.state(at);
   }
@@ -110,6 +112,8 @@ class PinnedCut implements SnapshotChunkSource {
     const lease = this.#leases[this.#leasesDone];
     if (lease !== undefined) this.#writer.lease(lease.id, lease.ttlMs);
     else if (this.#userCompactedBelow !== null) this.#writer.transactions(this.#userCompactedBelow);
+    if (lease === undefined && this.#usesEtcd) this.#writer.etcd();
+    if (lease?.alias !== undefined) this.#writer.alias(lease.id, lease.alias);
     this.#leasesDone += 1;
   }
 
@@ -135,6 +139,7 @@ export class SnapshotRestorer {
   #revision: Revision | null = null;
   #session: number | null = null;
   #userCompactedBelow: Revision | null = null;
+  #usesEtcd = false;
   #hasOtherKeys = false;
 
   /** Begins with an empty state. `limits` are those of the client sessions; the default is in base/limits.ts. */
@@ -176,6 +181,11 @@ export class SnapshotRestorer {
         if (this.#userCompactedBelow === null) throw new RangeError('leases come after the use of transactions');
         leases.restore(id, ttlMs);
       },
+      etcd: () => {
+        this.#usesEtcd = true;
+        sum.add(hashEtcdMarker());
+      },
+      alias: (id, alias) => leases.setAlias(id, alias),
     });
   }
 
@@ -186,7 +196,7 @@ export class SnapshotRestorer {
     const lost = this.#parts.leases.findUnrestored();
     if (lost !== null) throw new RangeError(`a key ends with lease ${lost}, which is missing`);
     if (this.#hasOtherKeys && this.#userCompactedBelow === null) throw new RangeError('the use of transactions is missing');
-    const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow };
+    const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd };
     const machine = new KvStateMachine({ ...this.#parts, ...state });
     if (machine.size !== keys || machine.sessionCount !== sessions) {
       throw new RangeError(`${keys} keys and ${sessions} sessions were announced, others came`);

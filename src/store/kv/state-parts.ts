@@ -3,7 +3,7 @@ import { bytesOf, isBinary, type StoredValue, storedCurrent, storedValue } from 
 import { StateHasher, type StateHashSum } from './state-hash.ts';
 
 /** First input of the hash of each part of the store's state, so that parts of different kinds never have equal input. */
-const KIND = { key: 1, session: 2, reply: 3, revision: 4, lease: 5, transactions: 6 } as const;
+const KIND = { key: 1, session: 2, reply: 3, revision: 4, lease: 5, transactions: 6, etcd: 7, alias: 8 } as const;
 const REPLY = {
   put: 1,
   delete: 2,
@@ -25,6 +25,8 @@ const REFUSAL: Readonly<Record<KvCommandRefusalReason, number>> = {
   'reads-too-large': 5,
   compacted: 6,
   'future-revision': 7,
+  'lease-exists': 8,
+  'key-not-found': 9,
 };
 
 /** The hasher that all functions for parts of the state share and return. Its hash is valid only until the next call. */
@@ -120,6 +122,19 @@ export function hashTransactionsAppliedMarker(compactedBelow: number): StateHash
   return hash;
 }
 
+/** Hashes the fact that a store has applied a command of etcd's API (`needsEtcdFeature`). */
+export function hashEtcdMarker(): StateHasher {
+  begin(KIND.etcd);
+  return hash;
+}
+
+export function hashLeaseAlias(id: number, alias: string): StateHasher {
+  begin(KIND.alias);
+  hash.number(id);
+  hash.text(alias);
+  return hash;
+}
+
 export function hashSessionReply(session: number, sequence: number, reply: KvCommandReply): StateHasher {
   begin(KIND.reply);
   hash.number(session);
@@ -146,6 +161,7 @@ export function hashSessionReply(session: number, sequence: number, reply: KvCom
       hash.number(reply.succeeded ? 1 : 0);
       hash.number(reply.revision);
       for (const result of reply.results) addResult(result);
+      for (const succeeded of reply.nested ?? []) hash.number(succeeded ? 1 : 0);
       break;
     case 'lease':
       hash.number(reply.lease);

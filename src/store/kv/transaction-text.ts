@@ -9,10 +9,23 @@
  *                  d <start length> <end length or -> <start><end>
  *                  r <limit> <flags> <start length> <end length or -> <prefix length or -> <start><end><prefix>
  *     value        <length> <text>, or - <length> <base64> for bytes that are not UTF-8
+ *
+ * Only an etcd-transaction has these too:
+ *
+ *     comparison   R <end length or -> <end><comparison>
+ *                  L <result> <key length> <key><public lease id>
+ *     operation    P <flags> <public lease id or 0> <put>
+ *                  S <sort by: k n c m v> <least created> <most created> <least modified> <most modified> <range>
+ *                  T <transaction>
  */
 import { createFlatKeyString, encodeKvCommandValueField, type KvCommandFieldReader } from './command-fields.ts';
 import type {
+  EtcdComparison,
+  EtcdStep,
+  EtcdTransaction,
+  EtcdTransactionCommand,
   RangeQuery,
+  RowSelection,
   SessionRequestId,
   TransactionCommand,
   TransactionKeyComparison,
@@ -38,22 +51,44 @@ const OPERATIONS: ReadonlyMap<string, TransactionOperation['type']> = new Map([
   ['d', 'delete'],
   ['r', 'range'],
 ]);
+const ORDERS: ReadonlyMap<string, RowSelection['sortBy']> = new Map([
+  ['k', 'key'],
+  ['n', 'version'],
+  ['c', 'create-revision'],
+  ['m', 'mod-revision'],
+  ['v', 'value'],
+]);
+const KEEPS_VALUE = 1;
+const KEEPS_LEASE = 2;
+/** More than a request can have, and far less than the stack holds. */
+const MAX_DEPTH = 128;
 const REVERSE = 1;
 const KEYS_ONLY = 2;
 const COUNT_ONLY = 4;
 const FLAGS = REVERSE | KEYS_ONLY | COUNT_ONLY;
 
-export function encodeTransactionBody({ compares, success, failure }: TransactionCommand): string {
+export function encodeTransactionBody({ compares, success, failure }: EtcdTransaction): string {
   const counts = `${compares.length} ${success.length} ${failure.length} `;
-  return (
-    counts + compares.map(comparisonText).join('') + success.map(operationText).join('') + failure.map(operationText).join('')
-  );
+  return counts + compares.map(comparisonText).join('') + success.map(stepText).join('') + failure.map(stepText).join('');
 }
 
-function comparisonText(comparison: TransactionKeyComparison): string {
-  const { key, result, target } = comparison;
+function comparisonText(comparison: EtcdComparison): string {
+  const { key, end, result, target } = comparison;
+  const range = end === undefined ? '' : `R ${end?.length ?? '-'} ${end ?? ''}`;
+  const sign = target === 'public-lease' ? 'L' : signOf(TARGETS, target);
   const value = target === 'value' ? encodeKvCommandValueField(storedOperand(comparison)) : `${comparison.operand} `;
-  return `${signOf(TARGETS, target)} ${signOf(RESULTS, result)} ${key.length} ${key}${value}`;
+  return `${range}${sign} ${signOf(RESULTS, result)} ${key.length} ${key}${value}`;
+}
+
+function stepText(step: EtcdStep): string {
+  if (step.type === 'nested') return `T ${encodeTransactionBody(step)}`;
+  if (step.type === 'range' && step.selection !== undefined) {
+    const { sortBy, created, modified } = step.selection;
+    return `S ${signOf(ORDERS, sortBy)} ${created.join(' ')} ${modified.join(' ')} ${operationText(step)}`;
+  }
+  if (step.type !== 'put') return operationText(step);
+  const flags = (step.keepsValue === true ? KEEPS_VALUE : 0) | (step.keepsLease === true ? KEEPS_LEASE : 0);
+  return (flags === 0 && step.publicLease === undefined ? '' : `P ${flags} ${step.publicLease ?? 0} `) + operationText(step);
 }
 
 function operationText(operation: TransactionOperation): string {
@@ -83,6 +118,61 @@ export function decodeTransactionBody(fields: KvCommandFieldReader, request: Ses
   const success = readAll(fields, counts[1] ?? 0, readOperation);
   const failure = readAll(fields, counts[2] ?? 0, readOperation);
   return fields.isComplete ? { type: 'transaction', compares, success, failure, request } : null;
+}
+
+export function decodeEtcdTransactionBody(
+  fields: KvCommandFieldReader,
+  request: SessionRequestId | null,
+): EtcdTransactionCommand | null {
+  const transaction = readEtcdTransaction(fields, 0);
+  return transaction !== null && fields.isComplete ? { type: 'etcd-transaction', ...transaction, request } : null;
+}
+
+function readEtcdTransaction(fields: KvCommandFieldReader, depth: number): EtcdTransaction | null {
+  if (depth > MAX_DEPTH) return null;
+  const counts = [fields.number(), fields.number(), fields.number()] as const;
+  const compares = readAll(fields, counts[0], readEtcdComparison);
+  const success = readAll(fields, counts[1], () => readStep(fields, depth));
+  const failure = readAll(fields, counts[2], () => readStep(fields, depth));
+  const isWhole = compares.length === counts[0] && success.length === counts[1] && failure.length === counts[2];
+  return isWhole ? { compares, success, failure } : null;
+}
+
+function readEtcdComparison(fields: KvCommandFieldReader): EtcdComparison | null {
+  const endLength = fields.skips('R ') ? fields.numberOrDash() : undefined;
+  const range = endLength === undefined ? {} : { end: endLength === null ? null : fields.take(endLength) };
+  const comparison = fields.skips('L ') ? readLeaseComparison(fields) : readComparison(fields);
+  return comparison && Object.assign(comparison, range);
+}
+
+function readLeaseComparison(fields: KvCommandFieldReader): EtcdComparison | null {
+  const result = fields.oneOf(RESULTS);
+  const key = fields.key(fields.number());
+  return result === null || key === null ? null : { key, result, target: 'public-lease', operand: fields.int64() };
+}
+
+function readStep(fields: KvCommandFieldReader, depth: number): EtcdStep | null {
+  if (fields.skips('T ')) {
+    const nested = readEtcdTransaction(fields, depth + 1);
+    return nested && { type: 'nested', ...nested };
+  }
+  if (fields.skips('S ')) {
+    const sortBy = fields.oneOf(ORDERS);
+    const created = [fields.number(), fields.number()] as const;
+    const modified = [fields.number(), fields.number()] as const;
+    const range = readOperation(fields);
+    return sortBy !== null && range?.type === 'range' ? { ...range, selection: { sortBy, created, modified } } : null;
+  }
+  if (!fields.skips('P ')) return readOperation(fields);
+  const flags = fields.flags(KEEPS_VALUE | KEEPS_LEASE);
+  const publicLease = fields.int64();
+  const put = readOperation(fields);
+  if (put?.type !== 'put' || (flags === 0 && publicLease === '0')) return null;
+  return Object.assign(put, {
+    ...((flags & KEEPS_VALUE) !== 0 && { keepsValue: true }),
+    ...((flags & KEEPS_LEASE) !== 0 && { keepsLease: true }),
+    ...(publicLease !== '0' && { publicLease }),
+  });
 }
 
 function readAll<Item>(

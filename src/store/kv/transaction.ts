@@ -5,17 +5,21 @@
 import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type {
+  EtcdComparison,
+  EtcdOperation,
+  EtcdPut,
+  EtcdTransaction,
+  EtcdTransactionCommand,
   KeyValue,
   KvCommandRefusalReason,
   RangeQuery,
+  RowSelection,
   TransactionCommand,
-  TransactionKeyComparison,
-  TransactionOperation,
   TransactionOperationResult,
 } from './commands.ts';
 import { replaceValue } from './commands.ts';
 import { compareKeys, singleKeyRange } from './key-order.ts';
-import type { Lease } from './leases.ts';
+import type { ReadonlyLeaseTable } from './leases.ts';
 import { bytesOf, type StoredValue, storedOperand, storedValue } from './memory/value-bytes.ts';
 import {
   isInRange,
@@ -26,14 +30,31 @@ import {
   ranksOf,
   resolveKeyRange,
 } from './range.ts';
+import { isSelected, sortRows } from './row-selection.ts';
 import { createKeyValueAfterPut, type VersionedKeyStore } from './versions.ts';
 
-type TransactionPut = Extract<TransactionOperation, { type: 'put' }>;
+/** How many rows a transaction may read, and what each counts toward `LIMITS.transactionReadBytes`. */
+interface ReadBudget {
+  readonly rows: number;
+  readonly bytesOf: (kv: KeyValue) => number;
+}
+
+// Every release must refuse the same transactions, so these measures cannot change.
+const BUDGETS: Readonly<Record<(TransactionCommand | EtcdTransactionCommand)['type'], ReadBudget>> = {
+  transaction: {
+    rows: LIMITS.transactionRows,
+    bytesOf: (kv) => maxJsonStringBytes(kv.key) + maxJsonStringBytes(storedValue(kv).toString()),
+  },
+  'etcd-transaction': {
+    rows: LIMITS.etcdTransactionRows,
+    bytesOf: (kv) => Buffer.byteLength(kv.key) + bytesOf(storedValue(kv)).length,
+  },
+};
 
 /** The store's state before the transaction, on which it is evaluated. */
 export interface StoreStateBeforeTransaction {
   readonly versions: VersionedKeyStore;
-  readonly leases: ReadonlyMap<number, Lease>;
+  readonly leases: ReadonlyLeaseTable;
   /** The revision that the transaction's changes will have. */
   readonly next: Revision;
 }
@@ -41,6 +62,7 @@ export interface StoreStateBeforeTransaction {
 export interface EvaluatedTransaction {
   readonly succeeded: boolean;
   readonly results: readonly TransactionOperationResult[];
+  readonly nested: readonly boolean[];
   /** Keys that the transaction changes, with their new versions or null, in the order of the changes. */
   readonly changed: ReadonlyMap<string, KeyValue | null>;
 }
@@ -50,36 +72,37 @@ export interface EvaluatedTransaction {
  */
 export function evaluateTransaction(
   state: StoreStateBeforeTransaction,
-  { compares, success, failure }: TransactionCommand,
+  command: TransactionCommand | EtcdTransactionCommand,
 ): EvaluatedTransaction | KvCommandRefusalReason {
-  // Both branches of the transaction are checked, so that a refusal does not depend on the store's content.
-  if (changesKeyTwice(success) || changesKeyTwice(failure)) return 'duplicate-key';
-  const succeeded = compares.every((comparison) =>
-    holds(comparison, state.versions.get(comparison.key, comparison.target !== 'value')),
-  );
-  const evaluation = new TransactionEvaluation(state);
+  const evaluation = new TransactionEvaluation(state, BUDGETS[command.type]);
+  const operations = evaluation.choose(command);
+  if (operations === null) return 'reads-too-large';
+  // Both branches are checked, so that a refusal does not depend on the store's content. etcd's API does so before it proposes.
+  const checked = command.type === 'transaction' ? [command.success, command.failure] : [operations];
+  if (checked.some(changesKeyTwice)) return 'duplicate-key';
   const results: TransactionOperationResult[] = [];
-  for (const operation of succeeded ? success : failure) {
+  for (const operation of operations) {
     const result = evaluation.run(operation);
     if (typeof result === 'string') return result;
     results.push(result);
   }
-  return { succeeded, results, changed: evaluation.changed };
+  const [succeeded = true, ...nested] = evaluation.outcomes;
+  return { succeeded, nested, results, changed: evaluation.changed };
 }
 
 /**
  * Whether the operations of a transaction would change a key twice: two puts have the same key, or a delete includes the key of a
  * put. Two deletes may include the same key.
  */
-export function changesKeyTwice(operations: readonly TransactionOperation[]): boolean {
+export function changesKeyTwice(operations: readonly EtcdOperation[]): boolean {
   const puts = operations.filter((operation) => operation.type === 'put');
   const deletes = operations.filter((operation) => operation.type === 'delete');
   if (new Set(puts.map(({ key }) => key)).size < puts.length) return true;
   return deletes.some((range) => puts.some(({ key }) => isInRange(key, range)));
 }
 
-function holds(comparison: TransactionKeyComparison, kv: KeyValue | null): boolean {
-  const order = orderOf(comparison, kv);
+function holds(comparison: EtcdComparison, kv: KeyValue | null, leases: ReadonlyLeaseTable): boolean {
+  const order = orderOf(comparison, kv, leases);
   if (order === null) return false;
   switch (comparison.result) {
     case 'equal':
@@ -97,7 +120,7 @@ function holds(comparison: TransactionKeyComparison, kv: KeyValue | null): boole
  * Compares what a transaction's condition names, such as the key's value or version, with its operand: negative, zero or
  * positive. Null for the value of a key that does not exist.
  */
-function orderOf(comparison: TransactionKeyComparison, kv: KeyValue | null): number | null {
+function orderOf(comparison: EtcdComparison, kv: KeyValue | null, leases: ReadonlyLeaseTable): number | null {
   switch (comparison.target) {
     case 'value':
       return kv === null ? null : compareValues(storedValue(kv), storedOperand(comparison));
@@ -109,12 +132,20 @@ function orderOf(comparison: TransactionKeyComparison, kv: KeyValue | null): num
       return (kv?.modRevision ?? 0) - comparison.operand;
     case 'lease':
       return (kv?.lease ?? 0) - comparison.operand;
+    case 'public-lease':
+      return Number(BigInt(leases.publicIdOf(kv?.lease ?? 0)) - BigInt(comparison.operand));
   }
 }
 
 /** Compares two values by their bytes. */
 function compareValues(a: StoredValue, b: StoredValue): number {
   return a === b ? 0 : Buffer.compare(bytesOf(a), bytesOf(b));
+}
+
+function select(rows: readonly KeyValue[], selection: RowSelection, { reverse, limit, keysOnly }: RangeQuery) {
+  const selected = rows.filter((kv) => isSelected(kv, selection));
+  const kvs = sortRows(selected, selection, reverse).slice(0, limit === 0 ? undefined : limit);
+  return { kvs: keysOnly ? kvs.map((kv) => replaceValue(kv, '')) : kvs, more: kvs.length < selected.length };
 }
 
 class TransactionEvaluation {
@@ -127,23 +158,58 @@ class TransactionEvaluation {
   #unchanged: readonly RankSpan[];
   /** How many of `#written` are taken out of `#unchanged`. A transaction that only writes needs no ranks. */
   #excluded = 0;
-  #rowsLeft: number = LIMITS.transactionRows;
+  /** Whether the comparisons held: of the transaction, then of each nested one that runs. */
+  readonly outcomes: boolean[] = [];
+  readonly #budget: ReadBudget;
+  #rowsLeft: number;
   #bytesLeft: number = LIMITS.transactionReadBytes;
 
-  constructor(state: StoreStateBeforeTransaction) {
+  constructor(state: StoreStateBeforeTransaction, budget: ReadBudget) {
     this.#state = state;
+    this.#budget = budget;
+    this.#rowsLeft = budget.rows;
     this.#unchanged = [[0, state.versions.newest.size]];
   }
 
-  run(operation: TransactionOperation): TransactionOperationResult | KvCommandRefusalReason {
-    if (operation.type === 'range') return this.#range(operation.query);
+  /** Returns the operations to run; null if the comparisons cover too many keys. */
+  choose(transaction: EtcdTransaction): readonly EtcdOperation[] | null {
+    const operations = this.#choose(transaction);
+    return this.#rowsLeft < 0 ? null : operations;
+  }
+
+  #choose({ compares, success, failure }: EtcdTransaction): readonly EtcdOperation[] {
+    const succeeded = compares.every((comparison) => this.#holds(comparison));
+    this.outcomes.push(succeeded);
+    return (succeeded ? success : failure).flatMap((step) => (step.type === 'nested' ? this.#choose(step) : step));
+  }
+
+  #holds(comparison: EtcdComparison): boolean {
+    const { versions, leases } = this.#state;
+    const { key, end, target } = comparison;
+    const keysOnly = target !== 'value';
+    if (end === undefined) return holds(comparison, versions.get(key, keysOnly), leases);
+    const [from, to] = ranksOf(versions.newest, { start: key, end });
+    if (from === to) return holds(comparison, null, leases);
+    this.#rowsLeft -= to - from;
+    if (this.#rowsLeft < 0) return false;
+    return versions.slice(from, to, to - from, { reverse: false, keysOnly }).every((kv) => holds(comparison, kv, leases));
+  }
+
+  run(operation: EtcdOperation): TransactionOperationResult | KvCommandRefusalReason {
+    if (operation.type === 'range') return this.#range(operation.query, operation.selection);
     const result = operation.type === 'put' ? this.#put(operation) : this.#delete(operation);
     return this.changed.size > LIMITS.changesPerRevision ? 'too-many-changes' : result;
   }
 
-  #put(put: TransactionPut): TransactionOperationResult | KvCommandRefusalReason {
-    const { key, lease } = put;
-    const { versions, leases, next } = this.#state;
+  #put(put: EtcdPut): TransactionOperationResult | KvCommandRefusalReason {
+    const { key, publicLease, keepsValue = false, keepsLease = false } = put;
+    const { versions, next } = this.#state;
+    const leases = this.#state.leases.all;
+    const before = versions.get(key, !keepsValue);
+    if (before === null && (keepsValue || keepsLease)) return 'key-not-found';
+    // No lease has the number 0.
+    const named = publicLease === undefined ? put.lease : (this.#state.leases.find(publicLease) ?? 0);
+    const lease = keepsLease ? (before?.lease ?? null) : named;
     if (lease !== null) {
       const held = leases.get(lease);
       if (held === undefined) return 'lease-not-found';
@@ -151,7 +217,7 @@ class TransactionEvaluation {
       if (held.keys.size + attached > LIMITS.changesPerRevision) return 'too-many-changes';
       this.#attached.set(lease, attached);
     }
-    const kv = createKeyValueAfterPut(versions.get(key, true), key, storedValue(put), next, lease ?? 0);
+    const kv = createKeyValueAfterPut(before, key, storedValue(keepsValue && before !== null ? before : put), next, lease ?? 0);
     this.changed.set(key, kv);
     this.#written.push(kv);
     return { type: 'put' };
@@ -176,7 +242,7 @@ class TransactionEvaluation {
    * Reads the complete range for a transaction, or refuses the transaction. With a partial result, a later delete could remove
    * keys that the client has not read.
    */
-  #range(query: RangeQuery): TransactionOperationResult | KvCommandRefusalReason {
+  #range(query: RangeQuery, selection?: RowSelection): TransactionOperationResult | KvCommandRefusalReason {
     const list = this.#state.versions.newest;
     for (const { key } of this.#written.slice(this.#excluded)) this.#exclude(ranksOf(list, singleKeyRange(key)));
     this.#excluded = this.#written.length;
@@ -184,16 +250,21 @@ class TransactionEvaluation {
     const spans = this.#unchangedIn(ranksOf(list, range));
     const written = this.#written.filter(({ key }) => isInRange(key, range));
     const count = spans.reduce((sum, [from, to]) => sum + to - from, written.length);
-    const wanted = maxRangeRows(count, query, { rows: count });
+    const scan =
+      selection === undefined
+        ? query
+        : { ...query, limit: 0, reverse: false, keysOnly: query.keysOnly && selection.sortBy !== 'value' };
+    const wanted = maxRangeRows(count, scan, { rows: count });
     this.#rowsLeft -= wanted;
     if (this.#rowsLeft < 0) return 'reads-too-large';
-    const kvs = this.#read(spans, written, wanted, query);
+    const rows = this.#read(spans, written, wanted, scan);
+    const { kvs, more } =
+      selection === undefined ? { kvs: rows, more: !query.countOnly && wanted < count } : select(rows, selection, query);
     for (const kv of kvs) {
-      // Every release must refuse the same transactions, so this measure cannot change.
-      this.#bytesLeft -= maxJsonStringBytes(kv.key) + maxJsonStringBytes(storedValue(kv).toString());
+      this.#bytesLeft -= this.#budget.bytesOf(kv);
       if (this.#bytesLeft < 0) return 'reads-too-large';
     }
-    return { type: 'range', kvs, count, more: !query.countOnly && wanted < count };
+    return { type: 'range', kvs, count, more };
   }
 
   #read(spans: readonly RankSpan[], written: readonly KeyValue[], wanted: number, query: RangeQuery): readonly KeyValue[] {

@@ -73,6 +73,9 @@ export interface HandshakeAuthConfig {
   readonly peerCertificates: boolean;
 }
 
+/** A client certificate with this organizational unit gives the role `admin` on the port for etcd's API. */
+export const ADMIN_CERTIFICATE_UNIT = 'raftkv-tui admin';
+
 const LOOPBACK_NAMES: readonly string[] = ['127.0.0.1', '[::1]', 'localhost'];
 const MAX_HEADERS = 100;
 const VISIBLE = /^[!-~]{1,64}$/;

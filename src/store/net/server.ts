@@ -146,6 +146,10 @@ export class NodeWebSocketServer {
     return this.#port;
   }
 
+  get authenticator(): Pick<HandshakeAuthenticator, 'roleOf' | 'judgePage'> {
+    return this.#handshake;
+  }
+
   get connections(): number {
     return this.#open.size;
   }

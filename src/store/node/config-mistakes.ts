@@ -11,7 +11,7 @@ export function describeNodeConfigMistakes(value: unknown, checked: z.ZodSafePar
       return `${path.join('.') || 'the file'}: ${isMissing ? 'is missing' : message}`;
     });
   }
-  const { id, listen, members, tls } = checked.data;
+  const { id, listen, members, tls, etcdApi } = checked.data;
   const ids = members.map((member) => member.id);
   const twice = ids.filter((each, place) => ids.indexOf(each) !== place);
   return [
@@ -20,6 +20,10 @@ export function describeNodeConfigMistakes(value: unknown, checked: z.ZodSafePar
     ...(tls !== undefined || LOOPBACK.includes(listen.host)
       ? []
       : [`tls: is needed to listen on ${listen.host}; raftkv-tui init makes certificates`]),
+    ...(etcdApi?.port === listen.port ? ['etcdApi.port: must differ from listen.port'] : []),
+    ...(etcdApi?.noLogin === true && !LOOPBACK.includes(listen.host)
+      ? [`etcdApi.noLogin: is not allowed on ${listen.host}; raftkv-tui certificate makes one for a client`]
+      : []),
   ];
 }
 

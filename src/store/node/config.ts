@@ -32,6 +32,28 @@ export const NodeConfig = z.strictObject({
     })
     .optional()
     .describe('Required unless the node listens on `127.0.0.1`, `::1` or `localhost`.'),
+  etcdApi: z
+    .strictObject({
+      port: z.int().min(1).max(65_535).describe('The port, at the address `listen.host`.'),
+      url: z
+        .url({ protocol: /^https?$/ })
+        .optional()
+        .describe("Where clients reach it, for the list of members. Default: the host of this member's `url`, with `port`."),
+      tls: z
+        .strictObject({
+          certFile: z.string().describe("The port's certificate (PEM)."),
+          keyFile: z.string().describe('Its private key (PEM).'),
+          caFile: z.string().describe('The authority that signs the certificates of clients (PEM).'),
+        })
+        .optional()
+        .describe('Default: the files of `tls`.'),
+      noLogin: z
+        .boolean()
+        .optional()
+        .describe('Whether every program on this machine may do everything. Only on loopback. Default: false.'),
+    })
+    .optional()
+    .describe("Serves [etcd's API](etcd-api.md) on a second port. Default: off."),
   members: z
     .array(
       z.strictObject({
@@ -86,7 +108,9 @@ export const NodeConfig = z.strictObject({
     .min(0)
     .max(LIMITS.maxHistoryChanges)
     .optional()
-    .describe(`Key changes that the node keeps for reads of old revisions and for watches. Default: ${LIMITS.historyChanges}.`),
+    .describe(
+      `Key changes that the node keeps for reads of old revisions and for watches. Default: ${LIMITS.historyChanges}, or ${LIMITS.etcdHistoryChanges} with \`etcdApi\`.`,
+    ),
   quotaBytes: z
     .int()
     .min(1)

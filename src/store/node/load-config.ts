@@ -26,6 +26,8 @@ export interface LoadedNodeConfig {
   /** All access tokens that this node accepts. */
   readonly accessTokens: readonly AccessToken[];
   readonly tls: { readonly cert: string; readonly key: string; readonly ca: string } | null;
+  /** The files of `etcdApi.tls`; absent if it names none. */
+  readonly etcdTls?: LoadedNodeConfig['tls'];
   /**
    * The folder of the configuration file, where the node writes members.json. Absent for a local cluster, which needs
    * no such file.
@@ -55,6 +57,7 @@ export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
   const files = new ConfigFileReader();
   const accessTokens = readTokens(value, at, files);
   const tls = readTls(value, at, files);
+  const etcdTls = readTls(checked.data?.etcdApi, at, files);
   // Whether the node belongs to a local cluster. It then needs no members.json, because its node.json is rewritten whenever the
   // members change.
   const isLocal = checked.success && checked.data.faults?.enabled === true;
@@ -73,6 +76,7 @@ export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
     tokens: { client: ownToken('client'), admin: ownToken('admin'), peer: ownToken('peer') },
     accessTokens,
     tls,
+    ...(etcdTls !== null && { etcdTls }),
     ...(isLocal ? {} : { folder }),
     configuredMembers: checked.data.members,
     warnings: files.warnings,

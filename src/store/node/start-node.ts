@@ -11,6 +11,8 @@ import { revisionHistoryLimitsForChanges } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { LeaderForwarder } from '../net/api/forwarder.ts';
 import { ReadPacer } from '../net/api/read-pacer.ts';
+import { KeyWatchRegistry } from '../net/api/watches.ts';
+import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
 import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
@@ -125,7 +127,13 @@ class NodeParts implements RunningNode {
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
   readonly #membership: PeerConnectionMembershipUpdater;
   readonly #addresses: AddressKeeper;
+  /** What both protocols share. */
+  readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder'> & {
+    readonly admin: ReplicaRequestService;
+    readonly watches: KeyWatchRegistry;
+  };
   #server: NodeWebSocketServer | null = null;
+  #etcd: EtcdPort | null = null;
   readonly #readStatus: () => MemberStatus;
   #metrics: Promise<NodePrometheusMetrics> | null = null;
   #begun = false;
@@ -172,7 +180,7 @@ class NodeParts implements RunningNode {
       startedAt,
       certificateEndsAt: () => this.#credentials.certificateEndsAt,
     };
-    this.#readStatus = () => collectMemberStatus(parts);
+    this.#readStatus = () => ({ ...collectMemberStatus(parts), ...(this.#etcd && { etcdApi: this.#etcd.status() }) });
     this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
     this.#forwarder = this.#createForwarder();
     this.#faults = new AdminNodeFaultController({
@@ -182,15 +190,9 @@ class NodeParts implements RunningNode {
       log,
     });
     const service = new ReplicaRequestService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
-    this.#handlers = createPublicRpcHandlers({
-      self: this.id,
-      clusterId: config.clusterId,
-      service,
-      admin: service,
-      pace: new ReadPacer().run,
-      forwarder: this.#forwarder,
-      trace: this.#trace,
-    });
+    const shared = { pace: new ReadPacer().run, watches: new KeyWatchRegistry(service), forwarder: this.#forwarder };
+    this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
+    this.#handlers = createPublicRpcHandlers({ ...this.#api, trace: this.#trace });
   }
 
   get port(): number {
@@ -234,6 +236,7 @@ class NodeParts implements RunningNode {
         }
       },
     });
+    if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, admission);
     this.#peers.start();
     void this.#collectMetrics();
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
@@ -241,9 +244,33 @@ class NodeParts implements RunningNode {
     this.#tellServing();
   }
 
+  async #openEtcdPort(
+    { port, url, noLogin = false }: NonNullable<LoadedNodeConfig['config']['etcdApi']>,
+    { authenticator }: NodeWebSocketServer,
+    admission: CallAdmissionController,
+  ): Promise<void> {
+    const { config, configuredMembers = config.members, etcdTls: tls = this.#loaded.tls } = this.#loaded;
+    const { hostname } = new URL(configuredMembers.find(({ id }) => id === this.id)?.url ?? '');
+    const { EtcdPort } = await import('../net/etcd-api/port.ts');
+    const etcd = new EtcdPort({
+      ...this.#api,
+      ...{ host: config.listen.host, port, tls, needsLogin: !noLogin, authenticator, admission },
+      url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
+      term: () => this.#replica.term,
+      log: this.#wireLog,
+      onBug: this.#onBug,
+    });
+    await etcd.listen().catch(async (error) => {
+      await this.#server?.close();
+      throw error;
+    });
+    this.#etcd = etcd;
+  }
+
   replaceCredentials(loaded: LoadedNodeConfig): void {
     this.#credentials.replace(loaded);
     this.#server?.replaceCredentials(loaded.accessTokens, loaded.tls);
+    this.#etcd?.replaceCredentials(loaded.etcdTls ?? loaded.tls);
   }
 
   async stop(): Promise<void> {
@@ -255,7 +282,7 @@ class NodeParts implements RunningNode {
     this.#loop.stop();
     this.#forwarder.close();
     this.#peers.close();
-    await this.#server?.close();
+    await Promise.all([this.#server?.close(), this.#etcd?.close()]);
     await this.#membership.close();
     await closeNodeStorage(this.#opened);
   }
@@ -369,7 +396,7 @@ class NodeParts implements RunningNode {
     const { config } = this.#loaded;
     const divergence = readDivergenceFile(this.#loaded.dataDir);
     if (divergence !== null) this.#log('error', describeStateDivergence(this.id, divergence), { ...divergence });
-    const electionMs = config.electionMs ?? LIMITS.electionMs;
+    const { electionMs = LIMITS.electionMs, historyChanges = config.etcdApi && LIMITS.etcdHistoryChanges } = config;
     const voters = config.members.map(({ id }) => asNodeId(id));
     return new KvReplica({
       id: this.id,
@@ -384,7 +411,7 @@ class NodeParts implements RunningNode {
         config.snapshotEntries === undefined
           ? staggeredSnapshotPolicy(voters.indexOf(this.id), voters.length)
           : frequentSnapshotPolicy(config.snapshotEntries),
-      ...(config.historyChanges === undefined ? {} : { historyLimits: revisionHistoryLimitsForChanges(config.historyChanges) }),
+      ...(historyChanges === undefined ? {} : { historyLimits: revisionHistoryLimitsForChanges(historyChanges) }),
       refusesGrowth: (dataBytes) => this.#growth.refuses(dataBytes),
       transport: this.#createTransport(),
       tracer: this.#trace.tracer,

@@ -220,6 +220,10 @@ export class RaftCore {
     return this.#state.membership.since <= this.#state.commitIndex;
   }
 
+  get term(): Term {
+    return this.#state.term;
+  }
+
   get configuration(): MembershipConfiguration {
     return this.#state.membership.current;
   }

@@ -98,4 +98,6 @@ export interface ProposalAdmissionTraits {
   readonly needsTransactionFeature?: boolean;
   /** Whether release 0.2.0 cannot replicate the command or write it to a snapshot. Default: false. */
   readonly needsWideFeature?: boolean;
+  /** Whether it is a command of etcd's API (`needsEtcdFeature`), which implies `needsTransactionFeature`. Default: false. */
+  readonly needsEtcdFeature?: boolean;
 }

@@ -3,7 +3,7 @@ import { RpcError } from '../../base/errors.ts';
 import { exceedsJsonBytes } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { encodeKvCommand } from '../kv/command-text.ts';
-import { type KvCommand, needsTransactionFeature } from '../kv/commands.ts';
+import { allOperations, type KvCommand, needsEtcdFeature, needsTransactionFeature } from '../kv/commands.ts';
 import { MAX_SHORT_COUNT } from '../kv/snapshot-records.ts';
 import type { ProposalAdmissionTraits } from './options.ts';
 
@@ -24,11 +24,12 @@ export function toProposal(command: KvCommand): Proposal {
     data,
     growsStore: growsStore(command),
     needsTransactionFeature: needsTransactionFeature(command),
+    needsEtcdFeature: needsEtcdFeature(command),
     needsWideFeature: sequence > MAX_SHORT_COUNT || exceedsJsonBytes(data, LIMITS.entryJsonBytes),
   };
 }
 
 function growsStore(command: KvCommand): boolean {
-  if (command.type !== 'transaction') return command.type === 'put' || command.type === 'cas' || command.type === 'grant-lease';
-  return [...command.success, ...command.failure].some(({ type }) => type === 'put');
+  if ('compares' in command) return allOperations(command).some(({ type }) => type === 'put');
+  return command.type === 'put' || command.type === 'cas' || command.type === 'grant-lease';
 }

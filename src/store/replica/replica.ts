@@ -13,7 +13,7 @@ import type { KvStateMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
-import { TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../raft/members/features.ts';
+import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../raft/members/features.ts';
 import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftReady, RaftStatus } from '../raft/messages.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
@@ -141,6 +141,7 @@ export class KvReplica {
       this.leases.applied(entry.term, reply);
     });
     if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
+    if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
     this.states.turned(this.#state.progress.isFarBehind);
     this.#waiting.answerReads(this.appliedIndex);
     if (this.machine.revision !== revision) this.#options.onChange?.();
@@ -242,7 +243,12 @@ export class KvReplica {
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    { growsStore = true, needsTransactionFeature = false, needsWideFeature = false }: ProposalAdmissionTraits = {},
+    {
+      growsStore = true,
+      needsTransactionFeature = false,
+      needsWideFeature = false,
+      needsEtcdFeature = false,
+    }: ProposalAdmissionTraits = {},
   ): void {
     const refused = this.#refused(this.#calls.isFull('proposals')) ?? this.#withoutRoom(growsStore);
     if (refused !== null) {
@@ -251,7 +257,7 @@ export class KvReplica {
     }
     const waitUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + FEATURE_REPORT_TIMEOUT_MS));
     // A member that has the later feature has the earlier one too.
-    const feature = needsWideFeature ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE;
+    const feature = needsEtcdFeature ? ETCD_RAFT_FEATURE : needsWideFeature ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE;
     const needs = needsWideFeature || needsTransactionFeature ? { feature, waitUntil } : null;
     this.#calls.proposals.push({ data, deadline, done, needs });
     this.#turns.schedule();
@@ -274,6 +280,10 @@ export class KvReplica {
   /** The state machine with all applied entries, for reading. Installing a snapshot replaces the object. */
   get machine(): Omit<KvStateMachine, 'apply' | 'parts' | 'limitHistory'> {
     return this.#state.machine;
+  }
+
+  get term(): Term {
+    return this.#core.term;
   }
 
   get appliedIndex(): LogIndex {

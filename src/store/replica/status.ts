@@ -32,6 +32,15 @@ export interface StorageLimitWarning {
   readonly detail: string;
 }
 
+/** The port for etcd's API. */
+export interface EtcdApiStatus {
+  readonly url: string;
+  readonly connections: number;
+  readonly watches: number;
+  /** Calls since the start, by method. */
+  readonly calls: Readonly<Record<string, number>>;
+}
+
 /** The answer to `node.status`: everything one member knows of itself. Times are milliseconds, sizes bytes. */
 export interface MemberStatus extends RaftStatus {
   readonly cluster: string;
@@ -67,6 +76,8 @@ export interface MemberStatus extends RaftStatus {
   readonly quotaBytes?: number | undefined;
   /** The storage limit that the node is near or beyond; absent if there is none. */
   readonly shortage?: StorageLimitWarning | undefined;
+  /** Absent unless the node serves etcd's API. */
+  readonly etcdApi?: EtcdApiStatus | undefined;
   readonly uptimeMs: Millis;
 }
 

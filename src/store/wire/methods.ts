@@ -12,6 +12,7 @@ import {
   WRITE_CALL_ERROR_KINDS,
   writeParamsSchema,
 } from './call-fields.ts';
+import { ETCD_METHOD_SPECS } from './etcd-methods.ts';
 import { activeFaultRulesSchema, eventLoopStallMsSchema } from './fault-schema.ts';
 import {
   finiteNumberSchema,
@@ -222,6 +223,7 @@ export const RPC_METHODS = {
   ...TRANSACTION_METHOD_SPECS,
   ...LEASE_METHOD_SPECS,
   ...VIEW_METHOD_SPECS,
+  ...ETCD_METHOD_SPECS,
   'session.open': defineRpcMethodWithLazySchemas({
     params: () => z.strictObject(commonRpcParamSchemas),
     result: () => z.object({ session: positiveIntSchema }),

@@ -71,6 +71,14 @@ const clocks = {
   uptimeMs: millisecondsSchema,
 };
 
+const etcdApiStatus = () =>
+  z.object({
+    url: shortTextSchema,
+    connections: nonNegativeIntSchema,
+    watches: nonNegativeIntSchema,
+    calls: z.record(shortTextSchema, nonNegativeIntSchema).describe('Since the start, by method.'),
+  });
+
 /** Schema of a node's status: everything that a member knows of itself. Times are milliseconds, sizes bytes. */
 export const memberStatusSchema = lazyValue(() =>
   z.object({
@@ -119,6 +127,7 @@ export const memberStatusSchema = lazyValue(() =>
       .object({ userMs: finiteNumberSchema, systemMs: finiteNumberSchema })
       .optional()
       .describe('Processor time that the process has used since its start.'),
+    etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
     ...roomFields(),
     ...clocks,
   }),

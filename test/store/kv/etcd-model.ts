@@ -37,6 +37,8 @@ export class EtcdModel {
       return { type: 'refused', reason, revision: revision() };
     };
     switch (command.type) {
+      case 'etcd-transaction':
+        throw new Error('the model of the simulator has these');
       case 'open-session':
         return { type: 'session', session: index };
       case 'put':

@@ -24,6 +24,7 @@ const METHODS = { delete: 'kv.delete', cas: 'kv.cas', compact: 'kv.compact', 're
 function received(command: KvCommand): KvCommand {
   switch (command.type) {
     case 'open-session':
+    case 'etcd-transaction':
       return command;
     case 'put':
       return createReplicatedPutCommand(

@@ -6,18 +6,22 @@ import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type {
+  EtcdComparison,
+  EtcdOperation,
+  EtcdPut,
+  EtcdTransaction,
   KeyValue,
   KvCommandRefusalReason,
   RangeQuery,
+  RowSelection,
   TransactionCommand,
-  TransactionKeyComparison,
-  TransactionOperation,
   TransactionOperationResult,
 } from '../../../store/kv/commands.ts';
 
 export interface SimModelTransactionOutcome {
   readonly succeeded: boolean;
   readonly results: readonly TransactionOperationResult[];
+  readonly nested?: readonly boolean[];
 }
 
 export class SimReferenceTransactionDraft {
@@ -56,35 +60,85 @@ export class SimReferenceTransactionDraft {
     return meant.length;
   }
 
-  transact({ compares, success, failure }: TransactionCommand): SimModelTransactionOutcome | KvCommandRefusalReason {
-    if (changesTwice(success) || changesTwice(failure)) return 'duplicate-key';
-    const succeeded = compares.every((comparison) => holds(comparison, this.get(comparison.key)));
+  transact(command: TransactionCommand): SimModelTransactionOutcome | KvCommandRefusalReason {
+    if (changesTwice(command.success) || changesTwice(command.failure)) return 'duplicate-key';
+    return this.transactAsEtcd(command, new Map());
+  }
+
+  /** `publicIds` has the id of each lease in etcd's API. */
+  transactAsEtcd(
+    command: EtcdTransaction,
+    publicIds: ReadonlyMap<number, string>,
+  ): SimModelTransactionOutcome | KvCommandRefusalReason {
+    const outcomes: boolean[] = [];
+    const choose = ({ compares, success, failure }: EtcdTransaction): readonly EtcdOperation[] => {
+      outcomes.push(compares.every((it) => this.#compared(it).every((kv) => holds(it, kv, publicIds))));
+      return (outcomes.at(-1) === true ? success : failure).flatMap((step) => (step.type === 'nested' ? choose(step) : [step]));
+    };
+    const operations = choose(command);
+    if (changesTwice(operations)) return 'duplicate-key';
     const results: TransactionOperationResult[] = [];
-    for (const operation of succeeded ? success : failure) {
+    for (const operation of operations) {
       if (operation.type === 'put') {
-        if (operation.lease !== null && !this.#leases.has(operation.lease)) return 'lease-not-found';
-        this.put(operation.key, operation.value, operation.lease);
+        const refusal = this.#put(operation, publicIds);
+        if (refusal !== null) return refusal;
         results.push({ type: 'put' });
       } else if (operation.type === 'delete') {
         results.push({ type: 'delete', deleted: this.delete(({ key }) => isWithin(key, operation)) });
-      } else results.push(this.#range(operation.query));
+      } else results.push(this.#range(operation.query, operation.selection));
       if (readBytes(results) > LIMITS.transactionReadBytes) return 'reads-too-large';
     }
-    return { succeeded, results };
+    return { succeeded: outcomes[0] === true, results, ...(outcomes.length > 1 && { nested: outcomes.slice(1) }) };
   }
 
-  #range(query: RangeQuery): TransactionOperationResult {
+  #compared({ key, end }: EtcdComparison): readonly (KeyValue | null)[] {
+    const found = end === undefined ? [] : this.#all().filter((kv) => isWithin(kv.key, { start: key, end }));
+    return found.length > 0 ? found : [end === undefined ? this.get(key) : null];
+  }
+
+  #put(put: EtcdPut, publicIds: ReadonlyMap<number, string>): KvCommandRefusalReason | null {
+    const old = this.get(put.key);
+    if (old === null && (put.keepsValue === true || put.keepsLease === true)) return 'key-not-found';
+    const named =
+      put.publicLease === undefined ? put.lease : ([...publicIds].find(([, id]) => id === put.publicLease)?.[0] ?? -1);
+    const lease = put.keepsLease === true ? (old?.lease ?? null) : named;
+    if (lease !== null && !this.#leases.has(lease)) return 'lease-not-found';
+    this.put(put.key, put.keepsValue === true ? (old?.value ?? '') : put.value, lease);
+    return null;
+  }
+
+  #range(query: RangeQuery, selection?: RowSelection): TransactionOperationResult {
     const found = this.#all().filter(({ key }) => isWithin(key, query) && key.startsWith(query.prefix ?? ''));
-    const ordered = query.reverse ? found.toReversed() : found;
+    const ordered = select(found, selection, query.reverse);
     const rows = query.countOnly ? [] : ordered.slice(0, query.limit === 0 ? found.length : query.limit);
     const kvs = query.keysOnly ? rows.map((kv) => ({ ...kv, value: '' })) : rows;
-    return { type: 'range', kvs, count: found.length, more: !query.countOnly && rows.length < found.length };
+    return { type: 'range', kvs, count: found.length, more: !query.countOnly && rows.length < ordered.length };
   }
 
   #all(): readonly KeyValue[] {
     const keys = [...new Set([...this.#keys.keys(), ...this.changes.keys()])].sort();
     return keys.map((key) => this.get(key)).filter((kv) => kv !== null);
   }
+}
+
+function select(rows: readonly KeyValue[], selection: RowSelection | undefined, isReverse: boolean): readonly KeyValue[] {
+  const isIn = (revision: number, [least, most]: RowSelection['created'] = [0, revision]): boolean =>
+    least <= revision && revision <= most;
+  const kept = rows.filter((kv) => isIn(kv.createRevision, selection?.created) && isIn(kv.modRevision, selection?.modified));
+  const by = selection?.sortBy ?? 'key';
+  if (by === 'key') return isReverse ? kept.toReversed() : kept;
+  const order = (a: KeyValue, b: KeyValue): number =>
+    by === 'value' ? Buffer.compare(textToBytes(a.value), textToBytes(b.value)) : numbersOf(a)[by] - numbersOf(b)[by];
+  return kept.sort((a, b) => (isReverse ? order(b, a) : order(a, b)));
+}
+
+function numbersOf(kv: KeyValue | null) {
+  return {
+    version: kv?.version ?? 0,
+    'create-revision': kv?.createRevision ?? 0,
+    'mod-revision': kv?.modRevision ?? 0,
+    lease: kv?.lease ?? 0,
+  };
 }
 
 /** Size of the values as JSON, with two bytes for each that is not UTF-8. Simulated reads stay well below or above the limit. */
@@ -101,7 +155,7 @@ function isWithin(key: string, { start, end }: { readonly start: string; readonl
  * Whether a transaction's operations change a key twice, which the store refuses. Two deletions of a key are allowed; two puts,
  * or a put and a deletion, are not.
  */
-function changesTwice(operations: readonly TransactionOperation[]): boolean {
+function changesTwice(operations: readonly EtcdOperation[]): boolean {
   return operations.some(
     (put, at) =>
       put.type === 'put' &&
@@ -112,15 +166,17 @@ function changesTwice(operations: readonly TransactionOperation[]): boolean {
   );
 }
 
-function holds({ target, result, operand }: TransactionKeyComparison, kv: KeyValue | null): boolean {
+function holds(
+  { target, result, operand }: EtcdComparison,
+  kv: KeyValue | null,
+  publicIds: ReadonlyMap<number, string>,
+): boolean {
   if (target === 'value' && kv === null) return false;
-  const numbers = {
-    version: kv?.version ?? 0,
-    'create-revision': kv?.createRevision ?? 0,
-    'mod-revision': kv?.modRevision ?? 0,
-    lease: kv?.lease ?? 0,
-  };
   const order =
-    target === 'value' ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(operand)) : numbers[target] - operand;
+    target === 'value'
+      ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(operand))
+      : target === 'public-lease'
+        ? Number(BigInt(publicIds.get(kv?.lease ?? 0) ?? 0) - BigInt(operand))
+        : numbersOf(kv)[target] - operand;
   return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[result];
 }

@@ -40,6 +40,8 @@ export class SimReferenceStoreModel {
   readonly #changes: number[] = [0];
   /** TTLs in milliseconds of the leases in the reference model, by lease id. */
   readonly #leases = new Map<number, number>();
+  /** The id of each lease in etcd's API. */
+  readonly #publicIds = new Map<number, string>();
   #compactedBelow = 0;
   readonly #sessions = new Map<number, ModelSession>();
   /**
@@ -168,6 +170,7 @@ export class SimReferenceStoreModel {
   }
 
   #write(command: Write): KvCommandReply {
+    if (command.type === 'etcd-transaction' && this.#revision === 0) this.#revision = this.#changes.push(0) - 1;
     const draft = new SimReferenceTransactionDraft(this.#newest, this.#leases, this.#revision + 1);
     switch (command.type) {
       case 'put':
@@ -183,8 +186,9 @@ export class SimReferenceStoreModel {
         draft.put(command.key, command.value);
         return { type: 'cas', swapped: true, current: command.value, revision: this.#commit(draft) };
       }
-      case 'transaction': {
-        const outcome = draft.transact(command);
+      case 'transaction':
+      case 'etcd-transaction': {
+        const outcome = command.type === 'transaction' ? draft.transact(command) : draft.transactAsEtcd(command, this.#publicIds);
         if (typeof outcome === 'string') return this.#refused(outcome);
         return { type: 'transaction', ...outcome, revision: this.#commit(draft) };
       }
@@ -202,11 +206,15 @@ export class SimReferenceStoreModel {
       case 'grant-lease': {
         // The id of a lease is the index of the log entry that grants it, in the reference model as in the real store.
         const lease = this.index + 1;
+        const taken = new Set(this.#publicIds.values());
+        if (command.alias !== undefined && taken.has(command.alias)) return this.#refused('lease-exists');
+        this.#publicIds.set(lease, command.alias ?? String(taken.has(String(lease)) ? 2n ** 62n + BigInt(lease) : lease));
         this.#leases.set(lease, command.ttlMs);
         return { type: 'lease', lease, ttlMs: command.ttlMs };
       }
       case 'revoke-lease': {
         const deleted = draft.delete(({ lease }) => lease === command.lease);
+        this.#publicIds.delete(command.lease);
         return { type: 'revoked', revoked: this.#leases.delete(command.lease), deleted, revision: this.#commit(draft) };
       }
       case 'compact':

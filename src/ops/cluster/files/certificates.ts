@@ -8,6 +8,7 @@ import {
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
   type Extension,
+  type JsonName,
   KeyUsageFlags,
   KeyUsagesExtension,
   PemConverter,
@@ -16,6 +17,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
+import { ADMIN_CERTIFICATE_UNIT } from '../../../store/net/handshake.ts';
 import { belongTogether } from '../../../store/node/load-config.ts';
 
 /** A certificate and its private key, each as PEM text. */
@@ -78,38 +80,43 @@ export function isUsable({ certificate, key }: CertificateWithKey, host: string)
 }
 
 /** Issues a certificate for client and server use. It names the node, which peers check, and `host`, which clients check. */
-export async function issueNodeCertificate(
+export function issueNodeCertificate(authority: CertificateWithKey, node: string, host: string): Promise<CertificateWithKey> {
+  const names = [...new Set([node, host, ...LOOPBACK_NAMES])];
+  return issue(authority, subjectOf(node), [
+    new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
+    new SubjectAlternativeNameExtension(names.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))),
+  ]);
+}
+
+/** Issues a certificate for a client of etcd's API. It has no alternative name, so it cannot pass for a node. */
+export function issueClientCertificate(
   authority: CertificateWithKey,
-  node: string,
-  host: string,
+  name: string,
+  isAdmin: boolean,
 ): Promise<CertificateWithKey> {
+  const subject = [...(isAdmin ? [{ OU: [ADMIN_CERTIFICATE_UNIT] }] : []), ...subjectOf(name)];
+  return issue(authority, subject, [new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth])]);
+}
+
+async function issue(authority: CertificateWithKey, subject: JsonName, uses: readonly Extension[]): Promise<CertificateWithKey> {
   const issuer = new X509Certificate(authority.certificate);
   const keys = await generateKeys();
   const certificate = await X509CertificateGenerator.create({
-    subject: subjectOf(node),
+    subject,
     issuer: issuer.subject,
     publicKey: keys.publicKey,
     signingKey: await importKey(authority.key),
     signingAlgorithm: ALGORITHM,
     ...validity(issuer.notAfter),
-    extensions: await nodeExtensions([node, host, ...LOOPBACK_NAMES], keys.publicKey, issuer),
+    extensions: [
+      new BasicConstraintsExtension(false, undefined, true),
+      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
+      ...uses,
+      await SubjectKeyIdentifierExtension.create(keys.publicKey),
+      await AuthorityKeyIdentifierExtension.create(issuer),
+    ],
   });
   return { certificate: certificate.toString('pem'), key: await exportKey(keys.privateKey) };
-}
-
-async function nodeExtensions(
-  names: readonly string[],
-  publicKey: webcrypto.CryptoKey,
-  issuer: X509Certificate,
-): Promise<Extension[]> {
-  return [
-    new BasicConstraintsExtension(false, undefined, true),
-    new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-    new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-    new SubjectAlternativeNameExtension([...new Set(names)].map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))),
-    await SubjectKeyIdentifierExtension.create(publicKey),
-    await AuthorityKeyIdentifierExtension.create(issuer),
-  ];
 }
 
 const subjectOf = (name: string): { readonly CN: string[] }[] => [{ CN: [name] }];

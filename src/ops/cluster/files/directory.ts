@@ -6,6 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config.ts';
+import { etcdApiConfigOf } from './etcd-api.ts';
 import { formatEtcdConfig } from './etcd-config.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { cliCommandForCluster, clusterDirPath, isClusterName } from './home.ts';
@@ -173,7 +174,7 @@ export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: re
     return;
   }
   const members = file.nodes.map(({ id, url }) => ({ id, url }));
-  const { basePort: _, operationLog, ...timing } = file.options;
+  const { basePort: _, operationLog, etcdApi: _etcdApi, ...timing } = file.options;
   const chosen = file.nodes.filter(({ id }) => ids.includes(id));
   await Promise.all(
     chosen.map(async ({ id, joins, port }) => {
@@ -189,6 +190,7 @@ export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: re
         tokens: { client: '../client.token', admin: '../admin.token', peer: '../peer.token' },
         faults: { enabled: true, planFile: '../plan.json', ...(operationLog === true ? { operationLog: 'operations.log' } : {}) },
         ...timing,
+        ...etcdApiConfigOf(file, id),
       };
       const text = `${JSON.stringify(config, null, 2)}\n`;
       const path = clusterFilePaths.config(dir, id);

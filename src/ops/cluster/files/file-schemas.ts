@@ -17,6 +17,8 @@ import { isClusterName } from './home.ts';
 /** A node's name, `n1` to `n9999`. Names are never reused, so the number can exceed the number of nodes. */
 const nodeName = z.string().regex(/^n[1-9]\d{0,3}$/);
 
+export const EtcdApiSettings = z.strictObject({ port: z.int().min(1).max(65_535).optional(), noLogin: z.boolean().optional() });
+
 /** `cluster.json`: the members of a local cluster, their addresses and the options of the nodes. */
 export const ClusterConfig = z.strictObject({
   name: z.string().refine(isClusterName),
@@ -59,6 +61,8 @@ export const ClusterConfig = z.strictObject({
     quotaBytes: z.int().min(1).optional(),
     /** True if the cluster's nodes log their disk operations, so that a power loss can be simulated. */
     operationLog: z.boolean().optional(),
+    /** Absent unless the nodes serve etcd's API. `ports` has the port of each node once the cluster has started. */
+    etcdApi: EtcdApiSettings.extend({ ports: z.record(nodeName, z.int().min(1).max(65_535)).optional() }).optional(),
   }),
 });
 export type ClusterConfig = z.infer<typeof ClusterConfig>;

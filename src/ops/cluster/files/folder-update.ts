@@ -117,7 +117,8 @@ async function readConfig({ dir, access, ca }: Source, id: string): Promise<Node
 function updateConfig(found: NodeConfig | null, member: Member, access: ClusterConnectionConfig): NodeConfig {
   const fresh = nodeConfigOf(machineOf(member), access);
   if (found === null) return { ...fresh, joins: true };
-  const { clusterId, members, settings } = access;
+  const { clusterId, members } = access;
+  const { etcdApi: _shared, ...settings } = access.settings;
   const { quotaBytes: _, ...kept } = found;
   const stays = found.members.some(({ id, url }) => id === member.id && url === member.url);
   // Only the first members may begin a cluster. With `joins`, an empty disk never votes before the others have answered.

@@ -10,9 +10,10 @@ import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import type { NodeConfig } from '../../../store/node/config.ts';
+import { describeNodeConfigMistakes } from '../../../store/node/config-mistakes.ts';
 import { type CertificateWithKey, createCertificateAuthority, issueNodeCertificate } from './certificates.ts';
 import { type AccessTokenRole, createAccessToken } from './directory.ts';
-import { formatHostAndPort, type MachineAddress } from './machine-address.ts';
+import { formatHostAndPort, type MachineAddress, machineOf } from './machine-address.ts';
 import {
   type ClusterConnectionConfig,
   encodeClusterConnectionConfig,
@@ -21,6 +22,8 @@ import {
   TOKEN_ROLES,
 } from './operator-folder.ts';
 import { createPrivateDir, createPrivateFile, fsyncDir } from './private-files.ts';
+
+const ETCD_PORT = 2379;
 
 export interface NodeDeploymentFoldersOptions {
   /** Path of the operator's folder to create for a cluster on several machines. The folder may exist if it is empty. */
@@ -64,6 +67,10 @@ export async function createNodeDeploymentFolders(options: NodeDeploymentFolders
     members: options.machines.map((machine) => ({ id: machine.id, url: remoteNodeWebSocketUrl(machine) })),
     settings: options.settings ?? {},
   };
+  for (const config of options.machines.map((machine) => nodeConfigOf(machine, access))) {
+    const [mistake] = describeNodeConfigMistakes(config, { success: true, data: config });
+    if (mistake !== undefined) throw new ClusterError(`${config.id} could not start with these options: ${mistake}`);
+  }
   await refuseUsedFolder(dir);
   await mkdir(dirname(dir), { recursive: true });
   const draft = join(dirname(dir), `.new-${basename(dir)}-${randomBytes(6).toString('hex')}`);
@@ -122,6 +129,11 @@ async function writeSecrets(folder: string, { authority, tokens }: ClusterSecret
 }
 
 export function nodeConfigOf(machine: MachineAddress, access: ClusterConnectionConfig): NodeConfig {
+  const { etcdApi, ...settings } = access.settings;
+  // Nodes on one machine get consecutive ports.
+  const place = access.members
+    .filter((member) => machineOf(member).host === machine.host)
+    .findIndex(({ id }) => id === machine.id);
   return {
     id: machine.id,
     clusterId: access.clusterId,
@@ -131,7 +143,8 @@ export function nodeConfigOf(machine: MachineAddress, access: ClusterConnectionC
     members: [...access.members],
     dataDir: 'data',
     tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
-    ...access.settings,
+    ...settings,
+    ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? ETCD_PORT) + Math.max(0, place) } }),
   };
 }
 

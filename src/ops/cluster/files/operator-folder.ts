@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { AccessTokenRole } from './directory.ts';
-import { parseJsonFileOrThrow } from './file-schemas.ts';
+import { EtcdApiSettings, parseJsonFileOrThrow } from './file-schemas.ts';
 import { readPrivateFile } from './private-files.ts';
 
 /** Settings that all nodes of a cluster share; each has a default. */
@@ -21,6 +21,7 @@ const SharedNodeSettings = z.strictObject({
   snapshotEntries: z.int().optional(),
   historyChanges: z.int().optional(),
   quotaBytes: z.int().optional(),
+  etcdApi: EtcdApiSettings.optional(),
 });
 export type SharedNodeSettings = z.infer<typeof SharedNodeSettings>;
 

@@ -9,7 +9,8 @@ import {
   removeNodesFromActiveFaultLedger,
   writeActiveFaultLedger,
 } from '../faults/ledger.ts';
-import { clusterFilePaths, writeNodeConfigs } from '../files/directory.ts';
+import { clusterFilePaths, writeClusterConfig, writeNodeConfigs } from '../files/directory.ts';
+import { completeEtcdApi, type EtcdApiSettings } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findCluster, findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -38,6 +39,8 @@ export interface StartClusterOptions extends ClusterSelector {
   readonly quotaBytes?: number;
   /** The nodes of a new cluster log their disk operations, which the fault `power-loss` needs. Default false. */
   readonly operationLog?: boolean;
+  /** The nodes also serve etcd's API. A cluster that exists takes these settings if it is stopped. Default: as before, or off. */
+  readonly etcdApi?: EtcdApiSettings;
   /** The database program that the cluster's nodes run. Default: the store of raftkv-tui. */
   readonly engine?: LocalClusterEngine;
   /**
@@ -122,14 +125,17 @@ async function launchMissing(
   const processes = await findMemberProcesses(dir, found);
   refuseUnseen(processes);
   const missing = processes.filter(({ state }) => state === 'down').map(({ id }) => id);
-  if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false };
   const wasDown = missing.length === found.nodes.length;
+  const wanted = withEtcdApi(dir, found, options, wasDown);
+  if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false };
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
-  const { file, blocked } =
+  const { file: placed, blocked } =
     created !== null
       ? { file: found, blocked: [] }
-      : await replaceOccupiedNodePorts(dir, found, missing, options.basePort ?? null, options.beforeChange);
+      : await replaceOccupiedNodePorts(dir, wanted, missing, options.basePort ?? null, options.beforeChange);
+  const file = await completeEtcdApi(dir, placed, wasDown);
+  if (file !== placed) await writeClusterConfig(dir, file);
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
   // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it could keep the cluster from
   // starting.
@@ -202,6 +208,23 @@ function refuseUnseen(processes: readonly MemberWithProcess[]): void {
   throw new ClusterError(
     `The data of ${unseen.join(', ')} is in use by a process that cannot be seen from here: it is paused, or in another container. Stop it there first.`,
   );
+}
+
+/** Returns the configuration with the settings for etcd's API that this start asks for. */
+function withEtcdApi(
+  dir: string,
+  file: ClusterConfig,
+  { etcdApi, beforeChange }: StartClusterOptions,
+  isStopped: boolean,
+): ClusterConfig {
+  const known = file.options.etcdApi;
+  if (etcdApi === undefined) return file;
+  const { port = known?.port, noLogin } = etcdApi;
+  if (known !== undefined && known.port === port && known.noLogin === noLogin) return file;
+  if (!isStopped)
+    throw new ClusterError(`'${file.name}' runs with other settings for etcd's API. First: ${cliCommandForCluster(dir, 'stop')}`);
+  beforeChange?.();
+  return { ...file, options: { ...file.options, etcdApi: { port, noLogin } } };
 }
 
 function refuseOtherShape(dir: string, file: ClusterConfig, options: StartClusterOptions): void {

@@ -110,6 +110,7 @@ export async function createClusterFolder(
       ...(historyChanges === undefined ? {} : { historyChanges }),
       ...(quotaBytes === undefined ? {} : { quotaBytes }),
       ...(operationLog === true ? { operationLog } : {}),
+      ...(options.etcdApi && { etcdApi: options.etcdApi }),
     },
   };
   return { dir: await createClusterDir(resolveClustersHome(options), file), file };

@@ -7,6 +7,7 @@ import { HARD_STATE_FILE_NAMES, readHardStateClusterId } from '../../../store/st
 import { clearActiveFaultLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths, readUncheckedClusterConfig, replaceClusterConfigAndTokens } from '../files/directory.ts';
+import { etcdApiFolder } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findClusterFolder } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -30,14 +31,16 @@ export async function assignNewClusterIdentity(which: ClusterSelector): Promise<
       const former = await readUncheckedClusterConfig(dir);
       const members = former?.nodes.map(({ id }) => id) ?? ids;
       const ports = await findFreePorts(members.length);
+      const etcdApi = former?.options.etcdApi;
       const file: ClusterConfig = {
         name: basename(dir),
         clusterId: randomBytes(16).toString('hex'),
         dataId: former?.dataId ?? former?.clusterId ?? (await clusterOfData(dir, ids)),
         createdAt: former?.createdAt ?? Date.now(),
         nodes: members.map((id, place) => createLocalClusterMemberConfig(id, ports[place] ?? 0)),
-        options: { ...former?.options, basePort: null },
+        options: { ...former?.options, basePort: null, ...(etcdApi && { etcdApi: { noLogin: etcdApi.noLogin } }) },
       };
+      await rm(etcdApiFolder(dir), { recursive: true, force: true });
       await replaceClusterConfigAndTokens(dir, file);
       await clearActiveFaultLedger(dir);
       await Promise.all(ids.map((id) => rm(clusterFilePaths.process(dir, id), { force: true })));

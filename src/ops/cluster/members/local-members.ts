@@ -16,6 +16,7 @@ import {
   writeClusterConfig,
   writeNodeConfigs,
 } from '../files/directory.ts';
+import { completeEtcdApi } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findFreePorts, isPortFree } from '../files/ports.ts';
 import { createPrivateDir } from '../files/private-files.ts';
@@ -170,7 +171,8 @@ async function moveLocalMember(
 }
 
 /** Writes the member list into every node's folder. A node that loses its data needs this list to rejoin. */
-async function writeMembers(dir: string, file: ClusterConfig): Promise<void> {
+async function writeMembers(dir: string, members: ClusterConfig): Promise<void> {
+  const file = await completeEtcdApi(dir, members, false);
   const ids = file.nodes.map(({ id }) => id);
   await writeClusterConfig(dir, file);
   await writeNodeConfigs(dir, file, ids);

@@ -112,7 +112,9 @@ export async function recoverNode(
       );
     });
   }
-  const named = Object.values({ ...config.tokens, ...config.tls }).map((name) => resolve(dirname(path), name));
+  const named = Object.values({ ...config.tokens, ...config.tls })
+    .concat(Object.values(config.etcdApi?.tls ?? {}))
+    .map((name) => resolve(dirname(path), name));
   return recover(confirm, {
     dataDirs: new Map([[config.id, dataDir]]),
     oldMembers: config.members.map(({ id }) => id),

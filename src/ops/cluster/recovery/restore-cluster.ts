@@ -15,7 +15,7 @@ import { type RestoredClusterInitialData, writeInitialNodeData } from './seed-da
 
 export interface RestoreClusterOptions
   extends ClusterSelector,
-    Pick<StartClusterOptions, 'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads'> {
+    Pick<StartClusterOptions, 'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads' | 'etcdApi'> {
   readonly count: number;
   /** True: an existing cluster with the name of the restored one is deleted, once the new one is complete. */
   readonly replaces: boolean;

@@ -40,6 +40,8 @@ export interface PublicRpcHandlerDependencies {
   readonly pace?: PaceRead;
   /** Default: the trace is empty. */
   readonly trace?: TraceService;
+  /** Default: a registry of its own. */
+  readonly watches?: KeyWatchRegistry;
 }
 
 type Methods = {
@@ -62,7 +64,9 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
     ...writeMethods(options.service, calls),
     ...createTransactionRpcHandlers(options.service, calls, pace),
     ...createLeaseRpcHandlers(options.service, calls, pace),
-    ...watchMethods(options.service),
+    ...watchMethods(options.watches ?? new KeyWatchRegistry(options.service)),
+    // Any member may lead, also one that does not serve that API itself.
+    'etcd.call': async (params) => (await import('../etcd-api/leader-calls.ts')).answerForwardedCall(options.service, params),
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
     ...adminMethods(options.admin),
@@ -192,8 +196,7 @@ function pathOf({ consistency, forward }: { readonly consistency: string; readon
 
 type WatchMethodName = 'kv.watch' | 'kv.unwatch';
 
-function watchMethods(service: NodeKvService): Pick<Methods, WatchMethodName> {
-  const watches = new KeyWatchRegistry(service);
+function watchMethods(watches: KeyWatchRegistry): Pick<Methods, WatchMethodName> {
   return {
     'kv.watch': (params, connection) => watches.open(connection, params),
     'kv.unwatch': ({ watch }, connection) => ({ ended: watches.close(connection, watch) }),

@@ -134,6 +134,10 @@ function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError 
       return new RpcError('TOO_LARGE', {
         detail: `there are ${LIMITS.leases} leases already: revoke some, or wait until they end`,
       });
+    case 'lease-exists':
+    case 'key-not-found':
+      // Only commands of etcd's API are refused so, and that API has errors of its own.
+      return new RpcError('INVALID_PARAMS', { detail: reason });
     case 'duplicate-key':
       return new RpcError('INVALID_PARAMS', { detail: 'a transaction may change each key only once' });
     case 'too-many-changes':

@@ -1,5 +1,5 @@
 import { LIMITS } from '../../../base/limits.ts';
-import type { KeyChange } from '../../kv/change.ts';
+import { countKeyChangeUtf16Units, type KeyChange } from '../../kv/change.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
 import { bisect } from '../../kv/key-order.ts';
 import { type KeyRangeBounds, maxJsonStringBytes, responseBytes } from '../../kv/range.ts';
@@ -74,7 +74,26 @@ export class WatchCursor {
     return { events, next, part: 0 };
   }
 
-  advance({ next, part }: EventBatch): void {
+  /** Like `read`, but returns the changes themselves, and never splits a revision. */
+  readWhole(
+    history: ReadonlyRevisionHistory,
+    indexed: number,
+  ): { readonly changes: readonly KeyChange[]; readonly next: number } {
+    const changes: KeyChange[] = [];
+    let units = 0;
+    let next = this.next(indexed);
+    for (let left = MAX_REVISIONS; next <= indexed && left > 0; next = this.next(indexed, next + 1)) {
+      const revision = next;
+      const more = history.select(revision, this.#range).map((which) => history.changeOf(revision, which));
+      for (const change of more) units += countKeyChangeUtf16Units(change);
+      if (changes.length > 0 && units > LIMITS.rangeBytes) break;
+      for (const change of more) changes.push(change);
+      left -= Math.max(1, history.countOf(revision));
+    }
+    return { changes, next };
+  }
+
+  advance({ next, part }: Pick<EventBatch, 'next' | 'part'>): void {
     this.#next = next;
     this.#part = part;
     this.#noted.splice(0, this.#notedBefore(next));

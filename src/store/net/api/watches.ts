@@ -5,7 +5,7 @@
 import { asRevision, type Revision } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
+import type { KeyChange, ReadonlyRevisionHistory } from '../../kv/history.ts';
 import { singleKeyRange } from '../../kv/key-order.ts';
 import { type KeyRangeBounds, resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
@@ -14,12 +14,29 @@ import { RangeIndex } from './range-index.ts';
 import type { NodeKvService } from './service.ts';
 import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
-type Watcher = Pick<RpcSocket, 'notify' | 'bufferedBytes' | 'whenClosed' | 'toldFeatures'>;
+type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'>;
+type Watcher = Connection & Pick<RpcSocket, 'notify' | 'toldFeatures'>;
 type Notice = RpcMethodParams<'kv.event'>;
+
+/** A watch of another protocol. It gets whole revisions and no progress, and continues without a leader. */
+export interface RangeFollower {
+  readonly range: KeyRangeBounds;
+  readonly from: number;
+  /** With these, all changes up to revision `upTo` were passed. */
+  changed(changes: readonly KeyChange[], upTo: number): void;
+  /** `compactedBelow` is null if the node has stopped serving. */
+  ended(compactedBelow: number | null): void;
+}
+
+export interface FollowedRange {
+  sentUpTo(): number;
+  close(): void;
+}
 
 interface Watch extends KeyRangeBounds {
   readonly id: number;
-  readonly connection: Watcher;
+  readonly connection: Connection;
+  readonly receiver: Watcher | RangeFollower;
   readonly cursor: WatchCursor;
   /** Whether the watching client is of release 0.1.0, which drops all but the first event of a revision. */
   readonly takesOneEvent: boolean;
@@ -46,7 +63,7 @@ const MAX_HOLD_MS = 10_000;
 export class KeyWatchRegistry {
   readonly #service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'unfitness'>;
   readonly #times: KeyWatchServerTimings;
-  readonly #watches = new Map<Watcher, Map<number, Watch>>();
+  readonly #watches = new Map<Connection, Map<number, Watch>>();
   readonly #index = new RangeIndex<Watch>();
   /** The revisions up to this one were looked up in the index. */
   #indexed = 0;
@@ -56,6 +73,7 @@ export class KeyWatchRegistry {
   readonly #blocked = new Set<Watch>();
   #progress = { time: 0, revision: 0 };
   #count = 0;
+  #followers = 0;
   #stopListening: (() => void) | null = null;
   #timer: NodeJS.Timeout | null = null;
   #again = false;
@@ -78,12 +96,9 @@ export class KeyWatchRegistry {
    * revision, OVERLOADED if there are too many watches, and INVALID_PARAMS for an id in use.
    */
   open(connection: Watcher, params: RpcMethodParams<'kv.watch'>): RpcMethodResult<'kv.watch'> {
-    const unfitness = this.#service.unfitness();
-    if (unfitness !== null) throw unfitness;
     const history = this.#service.changes();
-    const { newest, compactedBelow } = history;
-    const next = params.fromRevision ?? newest + 1;
-    if (next <= compactedBelow) throw compacted(next, compactedBelow);
+    const next = params.fromRevision ?? history.newest + 1;
+    this.#checkStart(next, history);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
     if (mine.size >= LIMITS.watchesPerConnection || this.#count >= LIMITS.watches) {
       throw new RpcError('OVERLOADED', {
@@ -98,23 +113,48 @@ export class KeyWatchRegistry {
     // A watching client of an older release that would lose events of the first revision is refused at once. If its watch ended
     // later, the client would open it again forever.
     if (takesOneEvent && history.select(next, range).length > 1) throw lostEvents(next);
-    if (this.#count === 0) this.#listen(history);
-    const cursor = new WatchCursor(range, prevKv, next, this.#indexed);
-    const watch = { ...range, id, connection, cursor, takesOneEvent, told: next - 1, heldSince: null, wantsProgress: false };
+    this.#add({ ...range, id, connection, receiver: connection, takesOneEvent }, next, prevKv);
+    return { watch: id, revision: history.newest };
+  }
+
+  /** Throws like `open`. Only the node's limit of watches applies. */
+  follow(connection: Connection, follower: RangeFollower): FollowedRange {
+    this.#checkStart(follower.from, this.#service.changes());
+    if (this.#count >= LIMITS.watches) throw new RpcError('OVERLOADED', { detail: `a node serves ${LIMITS.watches} watches` });
+    this.#followers += 1;
+    const id = this.#followers;
+    const { cursor } = this.#add(
+      { ...follower.range, id, connection, receiver: follower, takesOneEvent: false },
+      follower.from,
+      true,
+    );
+    return { sentUpTo: () => cursor.next(this.#indexed) - 1, close: () => this.close(connection, id) };
+  }
+
+  #checkStart(next: number, { compactedBelow }: ReadonlyRevisionHistory): void {
+    const unfitness = this.#service.unfitness();
+    if (unfitness !== null) throw unfitness;
+    if (next <= compactedBelow) throw compacted(next, compactedBelow);
+  }
+
+  #add(fixed: Omit<Watch, 'cursor' | 'told' | 'heldSince' | 'wantsProgress'>, next: number, prevKv: boolean): Watch {
+    if (this.#count === 0) this.#listen(this.#service.changes());
+    const cursor = new WatchCursor(fixed, prevKv, next, this.#indexed);
+    const watch = { ...fixed, cursor, told: next - 1, heldSince: null, wantsProgress: false };
     this.#index.add(watch);
     this.#ready.add(watch);
     // A watch that begins in the past needs progress too, even if no revision follows.
     this.#progress.revision = Math.min(this.#progress.revision, next - 1);
-    mine.set(id, watch);
+    (this.#watches.get(watch.connection) ?? this.#enter(watch.connection)).set(watch.id, watch);
     this.#count += 1;
     // The first events of a new key watch are sent in a later turn of the event loop, so that the client gets the response with
     // the watch's id first.
     this.#soon();
-    return { watch: id, revision: newest };
+    return watch;
   }
 
   /** Ends a client's key watch. Returns false if it does not exist. */
-  close(connection: Watcher, id: number): boolean {
+  close(connection: Connection, id: number): boolean {
     const watch = this.#watches.get(connection)?.get(id);
     if (watch === undefined) return false;
     this.#watches.get(connection)?.delete(id);
@@ -126,7 +166,7 @@ export class KeyWatchRegistry {
     return true;
   }
 
-  #enter(connection: Watcher): Map<number, Watch> {
+  #enter(connection: Connection): Map<number, Watch> {
     const mine = new Map<number, Watch>();
     this.#watches.set(connection, mine);
     connection.whenClosed(() => {
@@ -165,14 +205,14 @@ export class KeyWatchRegistry {
   #tick(): void {
     const now = performance.now();
     if (this.#service.leader() !== null) this.#leaderSeenAt = now;
-    if (now - this.#leaderSeenAt < this.#times.leaderlessMs) {
-      for (const watch of this.#blocked) this.#ready.add(watch);
-      this.#blocked.clear();
-      this.#requestProgress(now);
-      this.#feedAll();
-      return;
+    if (now - this.#leaderSeenAt >= this.#times.leaderlessMs) {
+      const detail = 'this node has not heard a leader for a while: what it knows may be old';
+      for (const watch of this.#all()) if ('notify' in watch.receiver) this.#end(watch, { kind: 'NO_QUORUM', detail });
     }
-    this.#endAll('this node has not heard a leader for a while: what it knows may be old');
+    for (const watch of this.#blocked) this.#ready.add(watch);
+    this.#blocked.clear();
+    this.#requestProgress(now);
+    this.#feedAll();
   }
 
   #requestProgress(now: number): void {
@@ -244,17 +284,29 @@ export class KeyWatchRegistry {
 
   /** Returns false if the connection did not take the notification. */
   #send(watch: Watch, history: ReadonlyRevisionHistory): boolean {
+    if ('changed' in watch.receiver) return this.#pass(watch, watch.receiver, history);
     const batch = watch.cursor.read(history, this.#indexed);
     const { events, next } = batch;
     const lost = watch.takesOneEvent ? firstSharedRevision(events) : null;
     if (lost !== null) return this.#endBefore(watch, lost, events);
     const isNews = events.length > 0 || (watch.wantsProgress && next - 1 > watch.told);
     if (isNews && !this.#tell(watch, events, next - 1)) return false;
-    watch.cursor.advance(batch);
-    if (next > history.compactedBelow) watch.heldSince = null;
-    if (next <= this.#indexed) this.#ready.add(watch);
-    else watch.wantsProgress = false;
+    this.#advance(watch, batch, history);
     return true;
+  }
+
+  #pass(watch: Watch, follower: RangeFollower, history: ReadonlyRevisionHistory): true {
+    const { changes, next } = watch.cursor.readWhole(history, this.#indexed);
+    this.#advance(watch, { next, part: 0 }, history);
+    if (changes.length > 0) follower.changed(changes, next - 1);
+    return true;
+  }
+
+  #advance(watch: Watch, position: { readonly next: number; readonly part: number }, history: ReadonlyRevisionHistory): void {
+    watch.cursor.advance(position);
+    if (position.next > history.compactedBelow) watch.heldSince = null;
+    if (position.next <= this.#indexed) this.#ready.add(watch);
+    else watch.wantsProgress = false;
   }
 
   #endCompacted(watch: Watch, { compactedBelow }: ReadonlyRevisionHistory): void {
@@ -275,7 +327,7 @@ export class KeyWatchRegistry {
 
   #tell(watch: Watch, events: WatchEvent[], upTo: number): boolean {
     const notice: Notice = { watch: watch.id, events, revision: asRevision(upTo) };
-    if (!watch.connection.notify('kv.event', notice)) return false;
+    if (!('notify' in watch.receiver && watch.receiver.notify('kv.event', notice))) return false;
     watch.told = upTo;
     return true;
   }
@@ -283,7 +335,8 @@ export class KeyWatchRegistry {
   #end(watch: Watch, ended: NonNullable<Notice['ended']>, next: number = watch.cursor.next(this.#indexed)): void {
     this.close(watch.connection, watch.id);
     const notice: Notice = { watch: watch.id, events: [], revision: asRevision(next - 1), ended };
-    watch.connection.notify('kv.event', notice);
+    if ('notify' in watch.receiver) watch.receiver.notify('kv.event', notice);
+    else watch.receiver.ended(ended.compactedBelow ?? null);
   }
 }
 

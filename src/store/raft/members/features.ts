@@ -17,11 +17,20 @@ export const TRANSACTIONS_RAFT_FEATURE = 'transactions';
 /** Feature name for entries that travel as base64, and for numbers above 48 bits in snapshots. */
 export const WIDE_RAFT_FEATURE = 'wide';
 
+/** Feature name for the commands of etcd's API in log entries, and for aliases of leases in snapshots. */
+export const ETCD_RAFT_FEATURE = 'etcd';
+
 export const SUPPORTED_RAFT_FEATURES: readonly string[] = [
   MEMBER_CHANGE_RAFT_FEATURE,
   TRANSACTIONS_RAFT_FEATURE,
   WIDE_RAFT_FEATURE,
+  ETCD_RAFT_FEATURE,
 ];
+
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  [WIDE_RAFT_FEATURE]: 'writes of over 4 MiB as JSON and sequences from 2^48',
+  [ETCD_RAFT_FEATURE]: "the commands of etcd's API",
+};
 
 /** A member that is not known to support a feature, which therefore cannot be used yet. */
 export interface MemberWithoutFeature {
@@ -54,7 +63,7 @@ export function explainMemberBlockingFeatures(
   { id, isOlder }: { readonly id: string; readonly isOlder: boolean },
   feature: string = TRANSACTIONS_RAFT_FEATURE,
 ): string {
-  const what = feature === WIDE_RAFT_FEATURE ? 'writes of over 4 MiB as JSON and sequences from 2^48' : 'transactions and leases';
+  const what = DESCRIPTIONS[feature] ?? 'transactions and leases';
   return isOlder
     ? `${id} runs an older release, which does not understand ${what}: update it first.`
     : `${id} has not reported whether it understands ${what}: start it or update it, or remove it first.`;

@@ -1,0 +1,69 @@
+/**
+ * Ports and certificates with which the nodes of a local cluster serve etcd's API. That port has an authority of its own, since
+ * kube-apiserver can log in only by a certificate.
+ *
+ *     default/etcd-api/{ca,node}.{crt,key}
+ */
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import type { NodeConfig } from '../../../store/node/config.ts';
+import type { ClusterConfig } from './file-schemas.ts';
+import { findFreePorts, isPortFree } from './ports.ts';
+import { replacePrivateFile } from './private-files.ts';
+
+export interface EtcdApiSettings {
+  /** On one machine the first of consecutive ports. Default: free ports for a local cluster, else 2379. */
+  readonly port?: number | undefined;
+  readonly noLogin?: boolean | undefined;
+}
+
+const FOLDER = 'etcd-api';
+export const etcdApiFolder = (dir: string): string => join(dir, FOLDER);
+
+/** The field `etcdApi` of a node's configuration. */
+export function etcdApiConfigOf({ options: { etcdApi } }: ClusterConfig, id: string): Pick<NodeConfig, 'etcdApi'> {
+  const port = etcdApi?.ports?.[id];
+  if (port === undefined) return {};
+  const tls = { certFile: `../${FOLDER}/node.crt`, keyFile: `../${FOLDER}/node.key`, caFile: `../${FOLDER}/ca.crt` };
+  return { etcdApi: etcdApi?.noLogin === true ? { port, noLogin: true } : { port, tls } };
+}
+
+/**
+ * Gives each node a port, and creates the certificates that are missing. With `allDown`, free ports replace those that another
+ * program has taken. Returns `file` itself if it stays the same.
+ */
+export async function completeEtcdApi(dir: string, file: ClusterConfig, allDown: boolean): Promise<ClusterConfig> {
+  const { etcdApi } = file.options;
+  if (etcdApi === undefined) return file;
+  if (etcdApi.noLogin !== true) await createCertificates(dir, file.name);
+  const free = await findFreePorts(2 * file.nodes.length);
+  const spare = free.filter((port) => file.nodes.every((node) => port !== node.port && port !== etcdApi.ports?.[node.id]));
+  const ports: Record<string, number> = {};
+  for (const { id } of file.nodes) {
+    const chosen = etcdApi.port === undefined ? undefined : etcdApi.port + Number(id.slice(1)) - 1;
+    const known = chosen ?? etcdApi.ports?.[id];
+    const isTaken = known !== undefined && allDown && !(await isPortFree(known));
+    if (chosen !== undefined && (isTaken || file.nodes.some(({ port }) => port === chosen)))
+      throw new ClusterError(`Port ${chosen} is in use. Choose another --etcd-port.`);
+    ports[id] = known === undefined || isTaken ? (spare.pop() ?? 0) : known;
+  }
+  const isSame = JSON.stringify(ports) === JSON.stringify(etcdApi.ports);
+  return isSame ? file : { ...file, options: { ...file.options, etcdApi: { ...etcdApi, ports } } };
+}
+
+async function createCertificates(dir: string, cluster: string): Promise<void> {
+  const folder = etcdApiFolder(dir);
+  if (existsSync(join(folder, 'node.crt'))) return;
+  const { createCertificateAuthority, issueNodeCertificate } = await import('./certificates.ts');
+  const authority = await createCertificateAuthority(cluster);
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  for (const [name, { key, certificate }] of Object.entries({
+    ca: authority,
+    node: await issueNodeCertificate(authority, 'localhost', '127.0.0.1'),
+  })) {
+    await replacePrivateFile(join(folder, `${name}.key`), key, { durable: true });
+    await replacePrivateFile(join(folder, `${name}.crt`), certificate, { durable: true });
+  }
+}

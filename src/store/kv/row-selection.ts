@@ -1,0 +1,23 @@
+/** Filters and sorts the rows of a range as etcd does. Rows that sort equal stay in the order of their keys. */
+import type { KeyValue, RowSelection } from './commands.ts';
+import { compareKeys } from './key-order.ts';
+import { bytesOf, storedValue } from './memory/value-bytes.ts';
+
+const NUMBERS = { version: 'version', 'create-revision': 'createRevision', 'mod-revision': 'modRevision' } as const;
+
+export function isSelected({ createRevision, modRevision }: KeyValue, { created, modified }: RowSelection): boolean {
+  return createRevision >= created[0] && createRevision <= created[1] && modRevision >= modified[0] && modRevision <= modified[1];
+}
+
+export function sortRows(rows: readonly KeyValue[], { sortBy }: RowSelection, isReverse: boolean): KeyValue[] {
+  const sign = isReverse ? -1 : 1;
+  if (sortBy === 'key') return rows.toSorted((a, b) => sign * compareKeys(a.key, b.key));
+  if (sortBy !== 'value') {
+    const name = NUMBERS[sortBy];
+    return rows.toSorted((a, b) => sign * (a[name] - b[name]) || compareKeys(a.key, b.key));
+  }
+  return rows
+    .map((kv) => ({ kv, bytes: bytesOf(storedValue(kv)) }))
+    .sort((a, b) => sign * Buffer.compare(a.bytes, b.bytes) || compareKeys(a.kv.key, b.kv.key))
+    .map(({ kv }) => kv);
+}

@@ -1,0 +1,324 @@
+/** etcd's methods, apart from their transport: which node answers each, and what it waits for. */
+import { randomUUID } from 'node:crypto';
+import { LIMITS } from '../../../base/limits.ts';
+import { pause } from '../../../base/wait.ts';
+import type { RangeRequest, ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import type { Init } from '../../etcd-proto/schema.ts';
+import { grpcMethod, type MethodName, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
+import { parseRpcResult } from '../../wire/check.ts';
+import { LeaderCallRouter } from '../api/leader-call.ts';
+import type { PaceRead } from '../api/read-pacer.ts';
+import type { NodeKvService } from '../api/service.ts';
+import type { KeyWatchRegistry } from '../api/watches.ts';
+import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { type ClusterParts, EtcdCluster } from './cluster.ts';
+import type { Caller, EtcdConnection } from './connection.ts';
+import { EtcdError, etcdError, ownError, toEtcdError } from './errors.ts';
+import { type LeaderMethod, prepareLeaderCall } from './leader-calls.ts';
+import { Reading } from './reads.ts';
+import { allRequests, rangeOf, transactionOf } from './requests.ts';
+import { WatchStream } from './watch-stream.ts';
+
+export interface EtcdApiParts extends ClusterParts {
+  readonly service: NodeKvService;
+  readonly watches: Pick<KeyWatchRegistry, 'follow'>;
+  readonly pace: PaceRead;
+  readonly term: () => number;
+  readonly log: NetworkLogger;
+  readonly onBug: (error: unknown) => void;
+}
+
+export interface Call {
+  readonly connection: EtcdConnection;
+  readonly caller: Caller;
+  readonly deadlineMs: number;
+  /** etcd's `hasleader`: fail at once without a leader, and end a stream when it is lost. */
+  readonly needsLeader: boolean;
+}
+
+export type StreamMethod = 'Watch' | 'LeaseKeepAlive';
+
+export interface Stream<M extends StreamMethod> {
+  readonly requests: AsyncIterable<RequestOf<M>>;
+  /** Bytes that the client has not taken yet. */
+  readonly bufferedBytes: number;
+  readonly closed: AbortSignal;
+  send(response: Init<ResponseOf<M>>): void;
+}
+
+type Response = { readonly header?: Init<ResponseHeader> | undefined };
+
+const NO_WRITE: TxnRequest = { compare: [], success: [], failure: [] };
+const NO_KEYS = { end: '', countOnly: true, forward: true };
+const TICK_MS = 50;
+/** etcd's default is ten minutes, which Kubernetes' installers shorten to this. */
+const PROGRESS_MS = 5_000;
+const LEADERLESS_MS = 3_000;
+const KEEP_ALIVES_AT_ONCE = 256;
+
+const INSTEAD: readonly (readonly [RegExp, string])[] = [
+  [/^Member/, 'change members with: raftkv-tui member add|remove|promote|update'],
+  [/^Snapshot/, 'save the keys with: raftkv-tui backup FILE'],
+  [/^Hash/, 'nodes compare their data by themselves; see: raftkv-tui doctor'],
+  [/^Downgrade/, 'neighbouring releases run together; see: raftkv-tui status'],
+  [/^(?:Lock|Unlock)/, 'use the locks of your client library, or: raftkv-tui lock NAME -- COMMAND'],
+  [/^(?:Campaign|Proclaim|Leader|Observe|Resign)/, 'use the elections of your client library, or: raftkv-tui claim NAME VALUE'],
+  [/^/, 'there are no users and roles; log in with a token, or make a certificate with: raftkv-tui certificate NAME'],
+];
+
+export function unimplemented(method: string): EtcdError {
+  return ownError('unimplemented', `${method} is not served; ${INSTEAD.find(([pattern]) => pattern.test(method))?.[1]}`);
+}
+
+export class EtcdApi {
+  readonly #parts: EtcdApiParts;
+  readonly #service: NodeKvService;
+  readonly #cluster: EtcdCluster;
+  readonly #router: LeaderCallRouter;
+  readonly #streams = new Set<WatchStream>();
+  #firstRevision: Promise<unknown> | null = null;
+  /** Calls and messages of streams since the start, by method. */
+  readonly calls: Record<string, number> = {};
+
+  constructor(parts: EtcdApiParts) {
+    this.#parts = parts;
+    this.#service = parts.service;
+    this.#cluster = new EtcdCluster(parts);
+    // A request is encoded only if it is forwarded.
+    this.#router = new LeaderCallRouter(parts.self, parts.service, {
+      call: (leader, name, params, deadlineMs) => {
+        if (name !== 'etcd.call') return parts.forwarder.call(leader, name, params, deadlineMs);
+        const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
+        const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
+        return parts.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs);
+      },
+    });
+  }
+
+  get watches(): number {
+    return [...this.#streams].reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** Whether a linearizable read succeeds. */
+  async isHealthy(): Promise<boolean> {
+    return this.#catchUp(1_000).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** What the client is told of an error. A bug is logged, and the client gets only the id of the incident. */
+  explain(error: unknown): EtcdError {
+    const known = toEtcdError(error);
+    if (known !== null) return known;
+    const incident = randomUUID();
+    this.#parts.log('error', 'a handler failed', { incident, detail: error instanceof Error ? error.stack : String(error) });
+    this.#parts.onBug(error);
+    return ownError('internal', `the node met an internal error; its log has incident ${incident}`);
+  }
+
+  async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
+    this.#count(method, call);
+    const response = await this.#answer(method, request as never, call);
+    return { ...response, header: this.header(response.header?.revision) } as Init<ResponseOf<M>>;
+  }
+
+  header(revision: ResponseHeader['revision'] = this.#service.changes().newest): ResponseHeader {
+    const { cluster_id, member_id } = this.#cluster.ids;
+    return { cluster_id, member_id, revision, raft_term: this.#parts.term() };
+  }
+
+  #count(method: MethodName, { needsLeader }: Call): void {
+    this.calls[method] = (this.calls[method] ?? 0) + 1;
+    if (needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
+  }
+
+  async #answer(method: MethodName, request: never, call: Call): Promise<Response> {
+    switch (method) {
+      case 'Range':
+        return this.#range(request, call);
+      case 'Txn':
+        return this.#transaction(request, call);
+      case 'Put':
+      case 'DeleteRange':
+      case 'Compact':
+      case 'LeaseGrant':
+      case 'LeaseRevoke':
+        return this.#atLeader(method, request, 'write', call);
+      case 'LeaseKeepAlive':
+      case 'LeaseTimeToLive':
+      case 'LeaseLeases':
+        return this.#atLeader(method, request, 'read', call);
+      case 'MemberList':
+        if ((request as RequestOf<'MemberList'>).linearizable) await this.#catchUp(call.deadlineMs);
+        return this.#cluster.members(call.connection.isPlain);
+      case 'Status':
+        // Also without a leader, and among members of an older release.
+        if (this.#service.leader() !== null) await this.#begin(1_000)?.catch(() => {});
+        return this.#cluster.status();
+      case 'Alarm':
+        return this.#cluster.alarms(request);
+      case 'Defragment':
+        return {};
+      case 'MoveLeader':
+        if (call.caller.role !== 'admin') throw etcdError('denied');
+        await this.#cluster.moveLeader(request, call.deadlineMs);
+        return {};
+      default:
+        throw unimplemented(method);
+    }
+  }
+
+  async #range(request: RangeRequest, call: Call): Promise<Response> {
+    const operation = rangeOf(request);
+    return (await this.#reading(request.serializable, call)).range(request, operation);
+  }
+
+  async #transaction(request: TxnRequest, call: Call): Promise<Response> {
+    const ops = allRequests(request);
+    if (ops.some((op) => op.request_range === undefined)) return this.#atLeader('Txn', request, 'write', call);
+    const transaction = transactionOf(request);
+    const isSerializable = ops.length > 0 && ops.every((op) => op.request_range?.serializable);
+    return (await this.#reading(isSerializable, call)).transaction(request, transaction);
+  }
+
+  async #reading(isSerializable: boolean, { connection, deadlineMs }: Call): Promise<Reading> {
+    if (this.#service.unfitness() !== null) throw etcdError('corrupt');
+    await this.#begin(deadlineMs);
+    if (!isSerializable) await this.#catchUp(deadlineMs);
+    return new Reading(
+      () => this.#service.store(),
+      (step) => this.#parts.pace(connection, step),
+    );
+  }
+
+  /** etcd's first revision is 1, and Kubernetes refuses a 0. An empty transaction creates that revision. */
+  #begin(deadlineMs: number): Promise<unknown> | null {
+    if (this.#service.changes().newest > 0) return null;
+    this.#firstRevision ??= this.#route('Txn', NO_WRITE, 'write', deadlineMs, prepareLeaderCall('Txn', NO_WRITE)).finally(() => {
+      this.#firstRevision = null;
+    });
+    return this.#firstRevision;
+  }
+
+  /** Resolves once this node has applied all that was committed before the call. */
+  async #catchUp(deadlineMs: number): Promise<void> {
+    const until = performance.now() + deadlineMs;
+    const params = { ...NO_KEYS, deadlineMs };
+    const forwarded = await this.#router.run('kv.range', params, 'read', (leftMs) => this.#service.read(leftMs, 'here'));
+    if (forwarded === undefined) return;
+    const { revision } = parseRpcResult('kv.range', forwarded);
+    while (this.#service.store().revision < revision) {
+      if (performance.now() > until) throw etcdError('timedOut');
+      await pause(LIMITS.commitNotifyDelayMs);
+    }
+  }
+
+  async #atLeader<M extends LeaderMethod>(
+    method: M,
+    request: RequestOf<M>,
+    effect: 'read' | 'write',
+    call: Call,
+  ): Promise<Response> {
+    const work = prepareLeaderCall(method, request);
+    await this.#begin(call.deadlineMs);
+    return this.#route(method, request, effect, call.deadlineMs, work);
+  }
+
+  async #route<M extends LeaderMethod>(
+    method: M,
+    request: RequestOf<M>,
+    effect: 'read' | 'write',
+    deadlineMs: number,
+    work: (service: NodeKvService, deadlineMs: number) => Promise<Response>,
+  ): Promise<Response> {
+    let local: Response | null = null;
+    const params = { method, request, deadlineMs, forward: true };
+    const result = await this.#router.run('etcd.call', params, effect, async (leftMs) => {
+      local = await work(this.#service, leftMs);
+    });
+    if (local !== null) return local;
+    const { code, response } = parseRpcResult('etcd.call', result);
+    if (code !== 0) throw new EtcdError(code, response);
+    const decoded = grpcMethod(method).responseDeserialize(Buffer.from(response, 'base64'));
+    // As in etcd, this node's next serializable read sees the write. If the node is cut off meanwhile, the write still happened.
+    const isApplied = method !== 'Compact' && this.#service.changes().newest >= (decoded.header?.revision ?? 0);
+    if (effect === 'write' && !isApplied) await this.#catchUp(deadlineMs).catch(() => {});
+    return decoded;
+  }
+
+  /** Resolves when the stream is to end without an error. */
+  async stream(method: StreamMethod, stream: Stream<StreamMethod>, call: Call): Promise<void> {
+    if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const cleanups: (() => void)[] = [];
+    const every = (ms: number, run: () => void): void => {
+      const timer = setInterval(() => Promise.resolve().then(run).catch(reject), ms);
+      cleanups.push(() => clearInterval(timer));
+    };
+    let leaderSeenAt = performance.now();
+    if (call.needsLeader) {
+      every(LEADERLESS_MS / 6, () => {
+        if (this.#service.leader() !== null) leaderSeenAt = performance.now();
+        if (performance.now() - leaderSeenAt > LEADERLESS_MS) throw etcdError('noLeader');
+      });
+    }
+    stream.closed.addEventListener('abort', () => resolve());
+    if (stream.closed.aborted) resolve();
+    const quiet = { ...call, needsLeader: false };
+    if (method === 'LeaseKeepAlive') this.#keepAlive(stream as Stream<'LeaseKeepAlive'>, quiet, reject).then(resolve, reject);
+    else this.#watch(stream as Stream<'Watch'>, quiet, { cleanups, every, reject }).catch(reject);
+    await promise.finally(() => {
+      for (const cleanup of cleanups.splice(0)) cleanup();
+    });
+  }
+
+  async #keepAlive(stream: Stream<'LeaseKeepAlive'>, call: Call, reject: (error: unknown) => void): Promise<void> {
+    const running = new Set<Promise<unknown>>();
+    for await (const request of stream.requests) {
+      const done: Promise<unknown> = call.connection
+        .admit(0, () => this.unary('LeaseKeepAlive', request, call))
+        .then((response) => stream.send(response), reject)
+        .finally(() => running.delete(done));
+      running.add(done);
+      if (running.size >= KEEP_ALIVES_AT_ONCE) await Promise.race(running);
+      await hasRoom(stream);
+    }
+    await Promise.all(running);
+  }
+
+  /** As in etcd, the watches continue after the client has sent its last request. */
+  async #watch(stream: Stream<'Watch'>, call: Call, { cleanups, every, reject }: StreamLife): Promise<void> {
+    const watches = new WatchStream(this.#service, this.#parts.watches, {
+      get bufferedBytes() {
+        return stream.bufferedBytes;
+      },
+      whenClosed: (run) => cleanups.push(run),
+      send: (revision, response) => stream.send({ ...response, header: this.header(revision) }),
+      fail: reject,
+    });
+    this.#streams.add(watches);
+    cleanups.push(() => this.#streams.delete(watches));
+    every(TICK_MS, () => watches.answerProgress());
+    every(PROGRESS_MS, () => watches.notifyProgress());
+    for await (const request of stream.requests) {
+      await call.connection.admit(0, async () => {
+        this.#count('Watch', call);
+        await this.#begin(LIMITS.requestDeadlineMs);
+        if (this.#streams.has(watches)) watches.receive(request);
+      });
+      await hasRoom(stream);
+    }
+  }
+}
+
+interface StreamLife {
+  readonly cleanups: (() => void)[];
+  readonly every: (ms: number, run: () => void) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** No more requests are read from a client that does not read the responses. */
+async function hasRoom(stream: Pick<Stream<StreamMethod>, 'bufferedBytes' | 'closed'>): Promise<void> {
+  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !stream.closed.aborted) await pause(TICK_MS);
+}

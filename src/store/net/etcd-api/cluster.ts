@@ -1,0 +1,115 @@
+/** The members and their state, as etcd's Cluster and Maintenance services report them. */
+import { createHash } from 'node:crypto';
+import type { NodeId } from '../../../base/brand.ts';
+import { pause } from '../../../base/wait.ts';
+import type * as etcd from '../../etcd-proto/generated/messages.ts';
+import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
+import type { MemberStatus } from '../../replica/status.ts';
+import { parseRpcResult } from '../../wire/check.ts';
+import type { LeaderForwarder } from '../api/forwarder.ts';
+import type { ClusterMember, NodeAdminService, NodeKvService } from '../api/service.ts';
+import { etcdError, ownError } from './errors.ts';
+import { meaningOf } from './requests.ts';
+
+/** The version that clients are told. Kubernetes sends requests for progress from this one on. */
+export const ETCD_VERSION = '3.5.13';
+/** How long another member may take to tell its status. */
+const ASK_MS = 500;
+const POLL_MS = 10;
+
+export interface ClusterParts {
+  readonly self: NodeId;
+  readonly clusterId: string;
+  readonly service: Pick<NodeKvService, 'members' | 'leader' | 'status'>;
+  readonly admin: Pick<NodeAdminService, 'transfer'>;
+  readonly forwarder: Pick<LeaderForwarder, 'call'>;
+}
+
+type Report = Pick<MemberStatus, 'etcdApi' | 'fullDisk' | 'shortage' | 'divergence'>;
+
+export class EtcdCluster {
+  readonly #parts: ClusterParts;
+  /** What each member told last, so that one that is down keeps its URL. */
+  readonly #reports = new Map<NodeId, Report>();
+  readonly ids: Pick<etcd.ResponseHeader, 'cluster_id' | 'member_id'>;
+
+  constructor(parts: ClusterParts) {
+    this.#parts = parts;
+    this.ids = { cluster_id: this.#idOf(''), member_id: this.#idOf(parts.self) };
+  }
+
+  /** A hash of 63 bits that is never 0. */
+  #idOf(name: string): etcd.Int64 {
+    return toInt64((createHash('sha256').update(`${this.#parts.clusterId}/${name}`).digest().readBigUInt64BE() >> 1n) | 1n);
+  }
+
+  /** `isPlain`: the caller uses no TLS, which members on loopback allow. It gets URLs that it can use. */
+  async members(isPlain: boolean): Promise<Init<etcd.MemberListResponse>> {
+    const members = this.#parts.service.members();
+    // A member that is known already is not waited for.
+    await Promise.all(members.map((member) => [this.#ask(member)].find(() => !this.#reports.has(member.id))));
+    return {
+      members: members.map(({ id, url, role }) => {
+        const told = this.#reports.get(id)?.etcdApi?.url;
+        const clientURLs = told === undefined ? [] : [isPlain ? told.replace(/^https:/, 'http:') : told];
+        return { ID: this.#idOf(id), name: id, peerURLs: [url], clientURLs, isLearner: role === 'learner' };
+      }),
+    };
+  }
+
+  async #ask(member: ClusterMember): Promise<void> {
+    const { self, service, forwarder } = this.#parts;
+    try {
+      const status =
+        member.id === self
+          ? service.status()
+          : parseRpcResult('node.status', await forwarder.call(member, 'node.status', {}, ASK_MS));
+      this.#reports.set(member.id, status);
+    } catch {
+      // The last report stands.
+    }
+  }
+
+  status(): Init<etcd.StatusResponse> {
+    const status = this.#parts.service.status();
+    const { leader, dataBytes = 0 } = status;
+    // Tools take a size of 0 for a failure.
+    const dbSize = Math.max(1, dataBytes);
+    const alarms = alarmsOf(status).map((alarm) => `memberID:${this.ids.member_id} alarm:${alarm} `);
+    return {
+      ...{ version: ETCD_VERSION, dbSize, dbSizeInUse: dbSize, leader: leader === null ? 0 : this.#idOf(leader) },
+      ...{ raftIndex: status.commitIndex, raftTerm: status.term, raftAppliedIndex: status.appliedIndex },
+      errors: [...(leader === null ? [etcdError('noLeader').message] : []), ...alarms],
+      isLearner: status.configuration.learners.includes(status.id),
+    };
+  }
+
+  /** As in etcd, `memberID` does not select. */
+  async alarms({ action, alarm }: etcd.AlarmRequest): Promise<Init<etcd.AlarmResponse>> {
+    if (action !== 'GET') throw ownError('unimplemented', 'alarms begin and end with their cause; raftkv-tui doctor names it');
+    const wanted = meaningOf('alarm', { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' }, alarm);
+    const members = this.#parts.service.members();
+    await Promise.all(members.map((member) => this.#ask(member)));
+    const all = members.flatMap(({ id }) =>
+      alarmsOf(this.#reports.get(id) ?? {}).map((it) => ({ memberID: this.#idOf(id), alarm: it })),
+    );
+    return { alarms: all.filter((it) => wanted === null || it.alarm === wanted) };
+  }
+
+  async moveLeader({ targetID }: etcd.MoveLeaderRequest, deadlineMs: number): Promise<void> {
+    const { self, service, admin } = this.#parts;
+    if (service.leader()?.id !== self) throw etcdError('notLeader');
+    const target = service.members().find(({ id, role }) => role === 'voter' && this.#idOf(id) === targetID);
+    if (target === undefined) throw etcdError('badTransferee');
+    if (target.id !== self) admin.transfer(target.id);
+    for (const until = performance.now() + deadlineMs; service.leader()?.id !== target.id; await pause(POLL_MS))
+      if (performance.now() > until) throw etcdError('timedOut');
+  }
+}
+
+function alarmsOf({ fullDisk, shortage, divergence }: Report): readonly ('NOSPACE' | 'CORRUPT')[] {
+  return [
+    ...(fullDisk !== undefined || shortage?.refusesWrites === true ? (['NOSPACE'] as const) : []),
+    ...(divergence?.stopped === true ? (['CORRUPT'] as const) : []),
+  ];
+}

@@ -1,0 +1,129 @@
+/** One client connection: its login, and its place in the node's admission control. */
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { LIMITS } from '../../../base/limits.ts';
+import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake.ts';
+import type { CallAdmissionController } from '../rpc/call-admission.ts';
+import type { ConnectionAdmissionQueue } from '../rpc/connection-queue.ts';
+import { etcdError, ownError } from './errors.ts';
+
+export interface Caller {
+  readonly role: 'client' | 'admin';
+}
+
+export interface LoginRules {
+  readonly tokens: Pick<HandshakeAuthenticator, 'roleOf'>;
+  readonly needsLogin: boolean;
+  readonly needsTls: boolean;
+}
+
+const NO_FRAME = Buffer.alloc(0);
+
+export class EtcdConnection {
+  readonly socket: Socket;
+  readonly #rules: LoginRules;
+  readonly #onLogin: () => void;
+  readonly #queue: ConnectionAdmissionQueue;
+  /** The calls that wait for admission, in the order of the queue's frames. */
+  readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
+  /** The tokens that were accepted on this connection. */
+  readonly #tokens = new Map<string, Caller>();
+  #certified: Caller | null = null;
+  #bytes = 0;
+  isPlain = true;
+  /** Size of the responses that the client has not taken yet. */
+  bufferedBytes = 0;
+
+  constructor(socket: Socket, rules: LoginRules, admission: CallAdmissionController, onLogin: () => void) {
+    this.socket = socket;
+    this.#rules = rules;
+    this.#onLogin = onLogin;
+    // Each call is a stream or request of its own, so there is nothing to pause: the transports limit their number.
+    this.#queue = admission.join({
+      hasRoom: () => this.#queue.calls < LIMITS.inflightPerConnection && this.#bytes < LIMITS.inflightPerConnectionBytes,
+      serve: () => this.#waiting.shift()?.(true),
+      refuse: () => this.#waiting.shift()?.(false),
+      pause: () => {},
+      resume: () => this.#queue.resumed(),
+    });
+    socket.once('close', () => {
+      this.#queue.close();
+      for (const start of this.#waiting.splice(0)) start(false);
+    });
+  }
+
+  get isOpen(): boolean {
+    return !this.socket.destroyed;
+  }
+
+  secured(socket: TLSSocket): void {
+    this.isPlain = false;
+    if (!socket.authorized) return;
+    this.#certified = { role: socket.getPeerCertificate().subject?.OU === ADMIN_CERTIFICATE_UNIT ? 'admin' : 'client' };
+    this.#onLogin();
+  }
+
+  /** Returns the caller with this token, or else with the connection's certificate. Throws EtcdError. */
+  login(token: string | undefined): Caller {
+    const caller = this.loginOrNull(token);
+    if (caller !== null) return caller;
+    const how = 'send a client certificate, or a token as the password; on this machine: eval "$(raftkv-tui env)"';
+    throw ownError('unauthenticated', `a login is needed: ${how}`);
+  }
+
+  loginOrNull(token: string | undefined): Caller | null {
+    this.#checkTls();
+    if (!this.#rules.needsLogin) return { role: 'admin' };
+    if (token === undefined || token === '') return this.#certified;
+    const caller = this.#callerOf(token.replace(/^bearer /i, ''));
+    if (caller === null) throw etcdError('invalidToken');
+    return caller;
+  }
+
+  /** etcd's Authenticate. The password is an access token, and serves as the token of later calls, at every node. */
+  authenticate(password: string): string {
+    this.#checkTls();
+    if (!this.#rules.needsLogin) throw etcdError('loginOff');
+    if (this.#callerOf(password) === null) throw etcdError('loginFailed');
+    return password;
+  }
+
+  #checkTls(): void {
+    if (this.isPlain && this.#rules.needsTls) throw ownError('unauthenticated', 'this port needs TLS: use https:// and ca.crt');
+  }
+
+  #callerOf(token: string): Caller | null {
+    const known = this.#tokens.get(token);
+    if (known !== undefined) return known;
+    const role = this.#rules.tokens.roleOf(`Bearer ${token}`);
+    if (role === null || role === 'peer') return null;
+    this.#tokens.set(token, { role });
+    this.#onLogin();
+    return { role };
+  }
+
+  get hasRemovedToken(): boolean {
+    return [...this.#tokens].some(([token, { role }]) => this.#rules.tokens.roleOf(`Bearer ${token}`) !== role);
+  }
+
+  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after a long wait. */
+  admit<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {
+    if (this.#queue.admits()) return this.#run(bytes, run);
+    if (!this.isOpen) return Promise.reject(etcdError('stopped'));
+    return new Promise((resolve, reject) => {
+      this.#waiting.push((isAdmitted) => (isAdmitted ? resolve(this.#run(bytes, run)) : reject(etcdError('tooManyRequests'))));
+      this.#queue.hold(NO_FRAME);
+    });
+  }
+
+  async #run<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {
+    this.#bytes += bytes;
+    this.#queue.began(1, bytes);
+    try {
+      return await run();
+    } finally {
+      this.#bytes -= bytes;
+      this.#queue.ended(1);
+    }
+  }
+}

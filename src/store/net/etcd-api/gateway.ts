@@ -1,0 +1,174 @@
+/** Serves etcd's methods as JSON over HTTP/1, as etcd's gateway does. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { LIMITS } from '../../../base/limits.ts';
+import { METHODS } from '../../etcd-proto/generated/methods.ts';
+import { MalformedJsonError, messageFromJson, messageToJson, parseExactJson } from '../../etcd-proto/json.ts';
+import { type MethodName, methodOfGatewayPath, type RequestOf } from '../../etcd-proto/services.ts';
+import type { HandshakeAuthenticator } from '../handshake.ts';
+import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
+import { ETCD_VERSION } from './cluster.ts';
+import type { EtcdConnection } from './connection.ts';
+import { CODES, etcdError, ownError } from './errors.ts';
+
+const HTTP_STATUS: Readonly<Record<number, number>> = {
+  3: 400,
+  5: 404,
+  7: 403,
+  8: 429,
+  9: 400,
+  11: 400,
+  12: 501,
+  14: 503,
+  16: 401,
+};
+const HEADERS = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+/** The largest request as base64. */
+const MAX_BODY_BYTES = (4 / 3) * LIMITS.recordBytes + LIMITS.syntaxBytes;
+
+export interface GatewayParts {
+  readonly api: EtcdApi;
+  readonly pages: Pick<HandshakeAuthenticator, 'judgePage'>;
+}
+
+export async function serveGateway(
+  parts: GatewayParts,
+  connection: EtcdConnection,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const send = (status: number, json: object): void => {
+    const body = Buffer.from(JSON.stringify(json));
+    connection.bufferedBytes += body.length;
+    response.once('close', () => {
+      connection.bufferedBytes -= body.length;
+    });
+    response.writeHead(status, { ...HEADERS, 'Content-Length': body.length }).end(body);
+  };
+  try {
+    const answer = await route(parts, connection, request, response);
+    if (answer === null) response.end();
+    else send(...answer);
+  } catch (error) {
+    if (response.destroyed) return;
+    const { code, message } = error instanceof MalformedJsonError ? ownError('invalid', error.message) : parts.api.explain(error);
+    const status = HTTP_STATUS[code] ?? 500;
+    if (response.headersSent) response.end(`${JSON.stringify({ error: { grpc_code: code, http_code: status, message } })}\n`);
+    else send(status, { error: message, message, code });
+  }
+  // What is left of the body is dropped, so that the client can finish sending and read the response.
+  request.resume();
+}
+
+/** Resolves with the status and body of the response; with null after a stream. */
+async function route(
+  { api, pages }: GatewayParts,
+  connection: EtcdConnection,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<readonly [number, object] | null> {
+  const access = pages.judgePage(request);
+  if (!access.ok) throw ownError('denied', access.hint);
+  const [path = ''] = (request.url ?? '').split('?');
+  if (path === '/version') return [200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION.replace(/\d+$/, '0') }];
+  if (path === '/health') return (await api.isHealthy()) ? [200, { health: 'true' }] : [503, { health: 'false' }];
+  const method = methodOf(path);
+  if (request.method !== 'POST') {
+    const message = `raftkv-tui: ${path} takes a POST with a JSON body${request.headers.upgrade === undefined ? '' : ', not a WebSocket'}`;
+    return [405, { error: message, message, code: CODES.unimplemented }];
+  }
+  if (method === 'Authenticate') {
+    const { password } = decode(method, await readBody(request));
+    return [200, messageToJson('AuthenticateResponse', { header: api.header(), token: connection.authenticate(password) })];
+  }
+  const { authorization, host, 'grpc-metadata-hasleader': hasLeader } = request.headers;
+  // Patroni asks for the members before it logs in. It learns only the address that it has used.
+  if (method === 'MemberList' && connection.loginOrNull(authorization) === null)
+    return [200, { members: [{ clientURLs: [`${connection.isPlain ? 'http' : 'https'}://${host}`] }] }];
+  const caller = connection.login(authorization);
+  const call = { connection, caller, deadlineMs: LIMITS.requestDeadlineMs, needsLeader: hasLeader === 'true' };
+  if (method === 'Watch' || method === 'LeaseKeepAlive') return serveStream(api, method, call, request, response);
+  const body = await readBody(request);
+  const answer = await connection.admit(body.length, () => api.unary(method, decode(method, body), call));
+  return [200, messageToJson(METHODS[method].response, answer)];
+}
+
+function methodOf(path: string): MethodName {
+  const method = methodOfGatewayPath(path);
+  if (method !== null) return method;
+  if (/^\/v3\w*\/lock\//.test(path)) throw unimplemented('Lock');
+  if (/^\/v3\w*\/election\//.test(path)) throw unimplemented('Campaign');
+  throw ownError('notFound', "this port serves etcd's v3 API, at paths such as /v3/kv/range; see docs/etcd-api.md");
+}
+
+async function serveStream(
+  api: EtcdApi,
+  method: StreamMethod,
+  call: Call,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<null> {
+  const closed = new AbortController();
+  response.once('close', () => closed.abort());
+  const stream = {
+    requests: (async function* () {
+      for await (const text of splitObjects(chunksOf(request))) yield decode(method, text);
+    })(),
+    get bufferedBytes() {
+      return response.writableLength;
+    },
+    closed: closed.signal,
+    send(message: object): void {
+      if (closed.signal.aborted) return;
+      if (!response.headersSent) response.writeHead(200, HEADERS);
+      // Some clients parse each chunk as one message.
+      response.write(`${JSON.stringify({ result: messageToJson(METHODS[method].response, message) })}\n`);
+    },
+  };
+  await api.stream(method, stream, call).finally(() => closed.abort());
+  return null;
+}
+
+function decode<M extends MethodName>(method: M, body: Buffer): RequestOf<M> {
+  return messageFromJson(METHODS[method].request, body.length === 0 ? {} : parseExactJson(body.toString())) as RequestOf<M>;
+}
+
+async function* chunksOf(request: IncomingMessage): AsyncIterable<Buffer> {
+  try {
+    yield* request.iterator({ destroyOnReturn: false });
+  } catch {
+    throw ownError('invalid', 'the connection closed within the request');
+  }
+}
+
+async function readBody(request: IncomingMessage): Promise<Buffer> {
+  if (Number(request.headers['content-length']) > MAX_BODY_BYTES) throw etcdError('tooLarge');
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of chunksOf(request)) {
+    bytes += chunk.length;
+    if (bytes > MAX_BODY_BYTES) throw etcdError('tooLarge');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Splits the body of a stream into its JSON objects. */
+async function* splitObjects(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  let text = '';
+  let [depth, isInString, isEscaped] = [0, false, false];
+  for await (const chunk of chunks) {
+    for (const character of chunk.toString('latin1')) {
+      if (depth === 0 && /\s/.test(character)) continue;
+      if (depth === 0 && character !== '{') throw new MalformedJsonError('the body is not a series of JSON objects');
+      text += character;
+      if (isInString) [isInString, isEscaped] = [isEscaped || character !== '"', !isEscaped && character === '\\'];
+      else if (character === '"') isInString = true;
+      else depth += character === '{' ? 1 : character === '}' ? -1 : 0;
+      if (depth > 0) continue;
+      yield Buffer.from(text, 'latin1');
+      text = '';
+    }
+    if (text.length > LIMITS.syntaxBytes) throw etcdError('tooLarge');
+  }
+  if (text !== '') throw new MalformedJsonError('the body ends within a JSON object');
+}

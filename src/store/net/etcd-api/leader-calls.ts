@@ -1,0 +1,143 @@
+/**
+ * The methods that only the leader can answer. Each checks its request, which any node can do, and returns the rest of the work.
+ * That rejects with NOT_LEADER on another node, which then forwards the request as `etcd.call`.
+ */
+import { asRevision } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { Int64, RequestOp, ResponseOp, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import type { Init } from '../../etcd-proto/schema.ts';
+import { grpcMethod, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
+import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
+import { sortKeys } from '../../kv/key-order.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import type { NodeKvService } from '../api/service.ts';
+import { EtcdError, etcdError, ownError, refusalError } from './errors.ts';
+import { clamp, commandOf } from './requests.ts';
+import { leaseIdOf, txnResponseOf } from './responses.ts';
+
+export type LeaderMethod = RpcMethodParams<'etcd.call'>['method'];
+type Service = Pick<NodeKvService, 'propose' | 'read' | 'store' | 'keepAlive' | 'lease' | 'leases'>;
+type Work<M extends LeaderMethod> = (service: Service, deadlineMs: number) => Promise<Init<ResponseOf<M>>>;
+
+const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => Work<M> } = {
+  Txn: transact,
+  Put: (request) => single({ request_put: request }, (op) => op.response_put),
+  DeleteRange: (request) => single({ request_delete_range: request }, (op) => op.response_delete_range),
+  Compact: (request) => async (service, deadlineMs) => {
+    const command = { type: 'compact', revision: asRevision(clamp(request.revision)), request: null } as const;
+    await propose(service, command, deadlineMs);
+    return { header: headerOf(service) };
+  },
+  LeaseGrant: ({ ID, TTL }) => {
+    const ttlMs = Math.max(LIMITS.leaseTtlLeastMs, Number(TTL) * 1_000);
+    if (ttlMs > LIMITS.leaseTtlMostMs) throw etcdError('ttlTooLarge');
+    return async (service, deadlineMs) => {
+      const command = { type: 'grant-lease', ttlMs, ...(ID !== 0 && { alias: String(ID) }), request: null } as const;
+      const reply = await propose(service, command, deadlineMs);
+      const id = ID === 0 && reply.type === 'lease' ? leaseIdOf(reply.lease, service.store().leaseIds) : ID;
+      return { header: headerOf(service), ID: id, TTL: ttlMs / 1_000 };
+    };
+  },
+  LeaseRevoke:
+    ({ ID }) =>
+    async (service, deadlineMs) => {
+      const revoked = await withLease(service, ID, deadlineMs, async (lease) => {
+        const reply = await propose(service, { type: 'revoke-lease', lease, request: null }, deadlineMs);
+        return reply.type === 'revoked' && reply.revoked ? reply : null;
+      });
+      if (revoked === null) throw etcdError('lease-not-found');
+      return { header: { revision: revoked.revision } };
+    },
+  LeaseKeepAlive:
+    ({ ID }) =>
+    async (service, deadlineMs) => {
+      const renew = async (lease: number) => (await service.keepAlive([lease], deadlineMs))[0]?.ttlMs ?? null;
+      const ttlMs = await withLease(service, ID, deadlineMs, renew);
+      return { header: headerOf(service), ID, TTL: Math.floor((ttlMs ?? 0) / 1_000) };
+    },
+  LeaseTimeToLive:
+    ({ ID, keys }) =>
+    async (service, deadlineMs) => {
+      const lease = await withLease(service, ID, deadlineMs, (id) => service.lease(id, deadlineMs));
+      if (lease === null) return { header: headerOf(service), ID, TTL: -1 };
+      const names = keys ? sortKeys(lease.keys).map((key) => Buffer.from(key)) : [];
+      if (names.reduce((sum, name) => sum + name.length, 0) > LIMITS.transactionReadBytes)
+        throw ownError('exhausted', `the keys of this lease take more than ${LIMITS.transactionReadBytes} bytes`);
+      const times = { TTL: Math.floor(lease.remainingMs / 1_000), grantedTTL: Math.floor(lease.ttlMs / 1_000) };
+      return { header: headerOf(service), ID, ...times, keys: names };
+    },
+  LeaseLeases: () => async (service, deadlineMs) => {
+    await service.read(deadlineMs, 'leader');
+    const { leaseIds } = service.store();
+    return { header: headerOf(service), leases: [...leaseIds.all.keys()].map((id) => ({ ID: leaseIdOf(id, leaseIds) })) };
+  },
+};
+
+export function prepareLeaderCall<M extends LeaderMethod>(method: M, request: RequestOf<M>): Work<M> {
+  return LEADER_CALLS[method](request);
+}
+
+/** Answers a call that a follower has forwarded. */
+export async function answerForwardedCall(
+  service: Service,
+  { method, request, deadlineMs = LIMITS.requestDeadlineMs }: RpcMethodParams<'etcd.call'>,
+): Promise<RpcMethodResult<'etcd.call'>> {
+  const { requestDeserialize, responseSerialize } = grpcMethod(method);
+  let decoded: RequestOf<LeaderMethod>;
+  try {
+    decoded = requestDeserialize(Buffer.from(request, 'base64'));
+  } catch {
+    throw new RpcError('INVALID_PARAMS', { detail: `request: is not a request of ${method}` });
+  }
+  try {
+    return {
+      code: 0,
+      response: responseSerialize(await prepareLeaderCall(method, decoded)(service, deadlineMs)).toString('base64'),
+    };
+  } catch (error) {
+    if (error instanceof EtcdError) return { code: error.code, response: error.message };
+    throw error;
+  }
+}
+
+function transact(request: TxnRequest): Work<'Txn'> {
+  const command = commandOf(request);
+  return async (service, deadlineMs) => {
+    const reply = await propose(service, command, deadlineMs);
+    const { leaseIds } = service.store();
+    if (reply.type === 'transaction') return txnResponseOf(request, reply, leaseIds);
+    if (reply.type !== 'put') throw new RpcError('INTERNAL');
+    return txnResponseOf(request, { succeeded: true, revision: reply.revision, results: [{ type: 'put' }] }, leaseIds);
+  };
+}
+
+function single<Response>(op: RequestOp, pick: (op: Init<ResponseOp>) => Response | undefined) {
+  const work = transact({ compare: [], success: [op], failure: [] });
+  return async (service: Service, deadlineMs: number) => pick((await work(service, deadlineMs)).responses?.[0] ?? {}) ?? {};
+}
+
+async function propose(service: Service, command: KvCommand, deadlineMs: number): Promise<KvCommandReply> {
+  const { reply } = await service.propose(command, deadlineMs);
+  if (reply.type === 'refused') throw refusalError(reply.reason);
+  return reply;
+}
+
+/** Runs `use` with the number of a lease. A node that has just become leader may lag, so only a confirmed null is returned. */
+async function withLease<Result>(
+  service: Service,
+  id: Int64,
+  deadlineMs: number,
+  use: (lease: number) => Promise<Result | null>,
+): Promise<Result | null> {
+  const find = (): number | null => service.store().leaseIds.find(String(id));
+  const known = find();
+  if (known === null) await service.read(deadlineMs, 'leader');
+  const result = known === null ? null : await use(known);
+  const current = result === null ? find() : null;
+  return current === null || current === known ? result : use(current);
+}
+
+function headerOf(service: Service): { readonly revision: number } {
+  return { revision: service.store().revision };
+}

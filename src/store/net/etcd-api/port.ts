@@ -1,0 +1,153 @@
+/** The port for etcd's clients. The first bytes of a connection tell whether it is TLS, gRPC or HTTP/1. */
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
+import { ServerCredentials } from '@grpc/grpc-js';
+import { LIMITS } from '../../../base/limits.ts';
+import type { EtcdApiStatus } from '../../replica/status.ts';
+import type { HandshakeAuthenticator } from '../handshake.ts';
+import type { CallAdmissionController } from '../rpc/call-admission.ts';
+import type { TlsCredentials } from '../server.ts';
+import { isLoopbackHost } from '../ws-limits.ts';
+import { EtcdApi, type EtcdApiParts } from './api.ts';
+import { EtcdConnection } from './connection.ts';
+import { serveGateway } from './gateway.ts';
+import { createGrpcServer, MAX_MESSAGE_BYTES } from './grpc.ts';
+
+export interface EtcdPortOptions extends EtcdApiParts {
+  readonly host: string;
+  readonly port: number;
+  /** Where clients reach this port. */
+  readonly url: string;
+  readonly tls: TlsCredentials | null;
+  readonly needsLogin: boolean;
+  readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'judgePage'>;
+  readonly admission: CallAdmissionController;
+}
+
+/** Limits of connections without a login. kube-apiserver opens about 60 at once, and clients keep idle ones to other members. */
+const STRANGERS = { count: 256, ms: 30_000, bytes: 8 * MAX_MESSAGE_BYTES, checkMs: 100 };
+const TLS_HANDSHAKE = 0x16;
+const HTTP2_PREFACE = 'PRI';
+
+export class EtcdPort {
+  readonly #options: EtcdPortOptions;
+  readonly #api: EtcdApi;
+  readonly #listener = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: STRANGERS.ms }, (socket) =>
+    this.#accept(socket),
+  );
+  readonly #tls: TlsServer | null;
+  readonly #grpc;
+  readonly #injector;
+  readonly #http;
+  /** By remote `address:port`, which TLS and HTTP/2 keep. */
+  readonly #connections = new Map<string, EtcdConnection>();
+  /** When each connection without a login arrived, oldest first. */
+  readonly #strangers = new Map<Socket, number>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: EtcdPortOptions) {
+    this.#options = options;
+    const api = new EtcdApi(options);
+    this.#api = api;
+    this.#grpc = createGrpcServer(api, (peer) => this.#connections.get(peer));
+    this.#injector = this.#grpc.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#http = process.getBuiltinModule('node:http').createServer({ maxHeaderSize: LIMITS.headerBytes, keepAliveTimeout: 0 });
+    this.#http.on('request', (request, response) => {
+      const connection = this.#connections.get(peerOf(request.socket));
+      if (connection === undefined) response.destroy();
+      else void serveGateway({ api, pages: options.authenticator }, connection, request, response);
+    });
+    // A client that offers both is no gRPC client, and the gateway speaks HTTP/1 only.
+    const choice = { ALPNProtocols: ['http/1.1', 'h2'], requestCert: true, rejectUnauthorized: false };
+    this.#tls = options.tls && createTlsServer({ ...options.tls, ...choice }, (socket) => this.#secured(socket));
+    this.#tls?.on('tlsClientError', (_, socket) => socket.destroy());
+    this.#listener.maxConnections = LIMITS.connections + STRANGERS.count;
+  }
+
+  /** Rejects with the system's error, such as EADDRINUSE. */
+  async listen(): Promise<void> {
+    const { host, port, log } = this.#options;
+    await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port }), 'listening');
+    this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
+    this.#timer = setInterval(() => this.#dropStrangers(), STRANGERS.checkMs);
+  }
+
+  get port(): number {
+    return (this.#listener.address() as AddressInfo).port;
+  }
+
+  status(): EtcdApiStatus {
+    const { watches, calls } = this.#api;
+    return { url: this.#options.url, connections: this.#connections.size, watches, calls: { ...calls } };
+  }
+
+  /** Call it after the authenticator has the new tokens. */
+  replaceCredentials(tls: TlsCredentials | null): void {
+    if (tls !== null) this.#tls?.setSecureContext(tls);
+    for (const connection of this.#connections.values()) if (connection.hasRemovedToken) connection.socket.destroy();
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    const closed = new Promise((resolve) => this.#listener.close(resolve));
+    this.#injector.destroy();
+    this.#grpc.forceShutdown();
+    for (const { socket } of this.#connections.values()) socket.destroy();
+    await closed;
+  }
+
+  #accept(socket: Socket): void {
+    const { authenticator: tokens, admission, host, needsLogin } = this.#options;
+    const peer = peerOf(socket);
+    const rules = { tokens, needsLogin, needsTls: !isLoopbackHost(host) };
+    const connection = new EtcdConnection(socket, rules, admission, () => this.#strangers.delete(socket));
+    this.#connections.get(peer)?.socket.destroy();
+    this.#connections.set(peer, connection);
+    if (needsLogin) this.#strangers.set(socket, performance.now());
+    if (this.#strangers.size > STRANGERS.count) this.#drop(this.#strangers.keys().next().value);
+    socket.on('error', () => {});
+    socket.once('close', () => {
+      if (this.#connections.get(peer) === connection) this.#connections.delete(peer);
+      this.#strangers.delete(socket);
+    });
+    this.#sniff(socket);
+  }
+
+  #sniff(socket: Socket): void {
+    socket.once('readable', () => {
+      const first: Buffer | null = socket.read(HTTP2_PREFACE.length);
+      if (first === null) return this.#sniff(socket);
+      if (first.length < HTTP2_PREFACE.length) return void socket.destroy();
+      socket.unshift(first);
+      if (first[0] !== TLS_HANDSHAKE) this.#serve(socket, first.toString('latin1') === HTTP2_PREFACE);
+      else if (this.#tls === null) socket.destroy();
+      else this.#tls.emit('connection', socket);
+    });
+  }
+
+  #secured(socket: TLSSocket): void {
+    socket.on('error', () => {});
+    this.#connections.get(peerOf(socket))?.secured(socket);
+    this.#serve(socket, socket.alpnProtocol === 'h2');
+  }
+
+  #serve(socket: Socket, isGrpc: boolean): void {
+    if (isGrpc) this.#injector.injectConnection(socket);
+    else this.#http.emit('connection', socket);
+  }
+
+  #dropStrangers(): void {
+    const now = performance.now();
+    for (const [socket, since] of this.#strangers)
+      if (now - since > STRANGERS.ms || socket.bytesRead > STRANGERS.bytes) this.#drop(socket);
+  }
+
+  #drop(socket: Socket | undefined): void {
+    if (socket !== undefined && this.#strangers.delete(socket)) socket.destroy();
+  }
+}
+
+function peerOf({ remoteAddress, remotePort }: Socket): string {
+  return `${remoteAddress}:${remotePort}`;
+}

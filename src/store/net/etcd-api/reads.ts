@@ -1,0 +1,99 @@
+/** Ranges and transactions that only read, from this node's own state. etcd has no pages, so they are gathered at one revision. */
+import { asRevision } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from '../../etcd-proto/generated/messages.ts';
+import type { Init } from '../../etcd-proto/schema.ts';
+import { type EtcdStep, type EtcdTransaction, type KeyValue, type RangeResult, replaceValue } from '../../kv/commands.ts';
+import { smallestKeyAfter } from '../../kv/key-order.ts';
+import { storedValue } from '../../kv/memory/value-bytes.ts';
+import { isSelected, sortRows } from '../../kv/row-selection.ts';
+import type { ReadableStore } from '../api/service.ts';
+import { etcdError, ownError, refusalError } from './errors.ts';
+import { clamp, type RangeOperation, rangeOf } from './requests.ts';
+import { chosenRequests, rangeResponseOf, txnResponseOf } from './responses.ts';
+
+const PAGE = { rows: LIMITS.rangeRows, bytes: Number.POSITIVE_INFINITY };
+
+/** One call that reads. */
+export class Reading {
+  readonly #store: () => ReadableStore;
+  readonly #pace: (step: () => void) => void | Promise<void>;
+  /** What the ranges of this call have returned so far. */
+  #rows = 0;
+  #bytes = 0;
+
+  /** `pace` runs a step now, or after other work of the node. */
+  constructor(store: () => ReadableStore, pace: (step: () => void) => void | Promise<void>) {
+    this.#store = store;
+    this.#pace = pace;
+  }
+
+  async range(request: RangeRequest, operation: RangeOperation): Promise<Init<RangeResponse>> {
+    const result = await this.#gather(operation, clamp(request.revision), null);
+    return rangeResponseOf(result, this.#store().leaseIds);
+  }
+
+  async transaction(request: TxnRequest, transaction: EtcdTransaction): Promise<Init<TxnResponse>> {
+    const reply = this.#store().readTransaction({ type: 'etcd-transaction', ...withoutOperations(transaction), request: null });
+    if (reply.type !== 'transaction') throw refusalError('reads-too-large');
+    const results = [];
+    for (const { request_range: range } of chosenRequests(request, [reply.succeeded, ...(reply.nested ?? [])])) {
+      if (range === undefined) continue;
+      results.push({ type: 'range', ...(await this.#gather(rangeOf(range), clamp(range.revision), reply.revision)) } as const);
+    }
+    return txnResponseOf(request, { ...reply, results }, this.#store().leaseIds);
+  }
+
+  /** `asked` is 0 for the newest revision. `seen` is that revision, if the call has seen it already. */
+  async #gather({ query, selection }: RangeOperation, asked: number, seen: number | null): Promise<RangeResult> {
+    const limit = query.limit || Number.POSITIVE_INFINITY;
+    const keysOnly = query.keysOnly && selection?.sortBy !== 'value';
+    let scan = selection === undefined ? query : { ...query, limit: 0, reverse: false, keysOnly };
+    let newest = seen;
+    let rows: KeyValue[] = [];
+    let count: number | null = null;
+    let found = 0;
+    let isDone = false;
+    const step = (): void => {
+      const store = this.#store();
+      newest ??= store.revision;
+      if (asked > newest) throw etcdError('future-revision');
+      const at = asRevision(asked || newest);
+      const page = at === store.revision ? store.range(scan, PAGE) : store.rangeAt(scan, at, PAGE);
+      const kept = selection === undefined ? page.kvs : page.kvs.filter((kv) => isSelected(kv, selection));
+      count ??= page.count;
+      found += kept.length;
+      rows.push(...kept);
+      this.#add(kept, 1);
+      const last = page.kvs.at(-1)?.key ?? '';
+      isDone = !page.more || (selection === undefined && found >= limit);
+      if (selection !== undefined && (isDone || rows.length > 2 * limit)) {
+        rows = sortRows(rows, selection, query.reverse);
+        this.#add(rows.splice(limit), -1);
+      }
+      this.#checkSize();
+      const rest = scan.reverse ? { end: last } : { start: smallestKeyAfter(last) };
+      if (!isDone) scan = { ...scan, ...rest, limit: scan.limit === 0 ? 0 : limit - found };
+    };
+    while (!isDone) await this.#pace(step);
+    const more = !query.countOnly && rows.length < (selection === undefined ? (count ?? 0) : found);
+    const kvs = keysOnly === query.keysOnly ? rows : rows.map((kv) => replaceValue(kv, ''));
+    return { kvs, count: count ?? 0, more, revision: asRevision(newest ?? 0) };
+  }
+
+  #add(rows: readonly KeyValue[], sign: 1 | -1): void {
+    this.#rows += sign * rows.length;
+    for (const kv of rows) this.#bytes += sign * (kv.key.length + storedValue(kv).length);
+  }
+
+  #checkSize(): void {
+    if (this.#rows <= LIMITS.etcdRangeRows && this.#bytes <= LIMITS.etcdRangeBytes) return;
+    const most = `${LIMITS.etcdRangeRows} keys and ${LIMITS.etcdRangeBytes / 2 ** 20} MiB`;
+    throw ownError('exhausted', `a response holds at most ${most}: set a limit, and read the range in pages`);
+  }
+}
+
+function withoutOperations({ compares, success, failure }: EtcdTransaction): EtcdTransaction {
+  const nested = (step: EtcdStep): EtcdStep[] => (step.type === 'nested' ? [{ type: 'nested', ...withoutOperations(step) }] : []);
+  return { compares, success: success.flatMap(nested), failure: failure.flatMap(nested) };
+}

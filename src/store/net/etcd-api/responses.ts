@@ -1,0 +1,80 @@
+/** Turns the store's results into etcd's responses. */
+import type * as etcd from '../../etcd-proto/generated/messages.ts';
+import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
+import type { KeyValue, RangeResult, TransactionOperationResult } from '../../kv/commands.ts';
+import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
+import { bytesOf, storedValue } from '../../kv/memory/value-bytes.ts';
+
+export function keyValueOf(kv: KeyValue, leases: ReadonlyLeaseTable): etcd.KeyValue {
+  return {
+    key: Buffer.from(kv.key),
+    create_revision: kv.createRevision,
+    mod_revision: kv.modRevision,
+    version: kv.version,
+    value: bytesOf(storedValue(kv)),
+    lease: kv.lease === undefined ? 0 : leaseIdOf(kv.lease, leases),
+  };
+}
+
+export function leaseIdOf(lease: number, leases: ReadonlyLeaseTable): etcd.Int64 {
+  return toInt64(BigInt(leases.publicIdOf(lease)));
+}
+
+export function rangeResponseOf(
+  { kvs, more, count, revision }: RangeResult,
+  leases: ReadonlyLeaseTable,
+): Init<etcd.RangeResponse> {
+  return { header: { revision }, kvs: kvs.map((kv) => keyValueOf(kv, leases)), more, count };
+}
+
+export interface TransactionOutcome {
+  readonly succeeded: boolean;
+  readonly nested?: readonly boolean[];
+  readonly revision: number;
+  readonly results: readonly TransactionOperationResult[];
+}
+
+/** The operations that ran, given whether the comparisons held. Consumes `outcomes`. */
+export function chosenRequests(request: etcd.TxnRequest, outcomes: boolean[]): readonly etcd.RequestOp[] {
+  const branch = outcomes.shift() === true ? request.success : request.failure;
+  return branch.flatMap((op) => (op.request_txn === undefined ? op : chosenRequests(op.request_txn, outcomes)));
+}
+
+export function txnResponseOf(
+  request: etcd.TxnRequest,
+  outcome: TransactionOutcome,
+  leases: ReadonlyLeaseTable,
+): Init<etcd.TxnResponse> {
+  const outcomes = [outcome.succeeded, ...(outcome.nested ?? [])];
+  const results = outcome.results.values();
+  // The operations before the first change report the revision before it.
+  let revision = outcome.revision - (outcome.results.some(isChange) ? 1 : 0);
+  const next = () => {
+    const result = results.next().value;
+    if (result !== undefined && isChange(result)) revision = outcome.revision;
+    const {
+      kvs = [],
+      more = false,
+      count = 0,
+      deleted = 0,
+    } = { deleted: undefined, ...result } as Partial<RangeResult & { deleted: number }>;
+    return { header: { revision }, kvs: kvs.map((kv) => keyValueOf(kv, leases)), more, count, deleted };
+  };
+  const respond = ({ request_txn, request_put, request_delete_range }: etcd.RequestOp): Init<etcd.ResponseOp> => {
+    if (request_txn !== undefined) return { response_txn: { header: {}, ...walk(request_txn) } };
+    const before = (request_put ?? request_delete_range)?.prev_kv === true ? next().kvs : [];
+    const { header, kvs, more, count, deleted } = next();
+    if (request_put !== undefined) return { response_put: { header, prev_kv: before[0] } };
+    if (request_delete_range !== undefined) return { response_delete_range: { header, deleted, prev_kvs: before } };
+    return { response_range: { header, kvs, more, count } };
+  };
+  const walk = ({ success, failure }: etcd.TxnRequest): Init<etcd.TxnResponse> => {
+    const succeeded = outcomes.shift() === true;
+    return { succeeded, responses: (succeeded ? success : failure).map(respond) };
+  };
+  return { header: { revision: outcome.revision }, ...walk(request) };
+}
+
+function isChange(result: TransactionOperationResult): boolean {
+  return result.type === 'put' || (result.type === 'delete' && result.deleted > 0);
+}

@@ -1,0 +1,30 @@
+/** The RPC method with which a follower forwards a call of etcd's API. */
+import { z } from 'zod';
+import { LIMITS } from '../../base/limits.ts';
+import { commonRpcParamSchemas } from './call-fields.ts';
+import { nonNegativeIntSchema } from './fields.ts';
+import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+
+const WRITES = ['Put', 'DeleteRange', 'Txn', 'Compact', 'LeaseGrant', 'LeaseRevoke'] as const;
+
+export const ETCD_METHOD_SPECS = {
+  'etcd.call': defineRpcMethodWithLazySchemas({
+    params: () =>
+      z.strictObject({
+        method: z.enum([...WRITES, 'LeaseKeepAlive', 'LeaseTimeToLive', 'LeaseLeases']),
+        request: z
+          .string()
+          .max(2 * LIMITS.recordBytes)
+          .describe('Its protocol buffer, as base64.'),
+        ...commonRpcParamSchemas,
+      }),
+    result: () =>
+      z.object({
+        code: nonNegativeIntSchema.describe('The status code of gRPC.'),
+        response: z.string().describe('With code 0 the protocol buffer as base64, else the text of the error.'),
+      }),
+    role: 'client',
+    summary: "Runs a call of etcd's API on the leader. Nodes forward such calls with it; programs use the port for that API.",
+    errors: ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME', 'TOO_LARGE', 'STORAGE_FULL', 'UPGRADE_NEEDED'],
+  }),
+};

@@ -1,0 +1,179 @@
+/** What the comparison with etcd cannot show: followers, restarts, limits, and the two protocols together. */
+import { describe, expect, it } from 'vitest';
+import { LIMITS } from '../../../../src/base/limits.ts';
+import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
+
+const ALL = { key: Buffer.of(0), range_end: Buffer.of(0) };
+const put = (key: string, value = '') => ({ request_put: { key: bytes(key), value: bytes(value) } });
+const puts = (group: number, count: number) => ({
+  success: Array.from({ length: count }, (_, at) => put(`${group}/${at}`, `${at % 7}`)),
+});
+
+describe('a new store', () => {
+  it('begins at revision 1 in both protocols, and a watch from there gets the first write', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const etcd = nodes.client();
+    expect((await etcd.call('Range', ALL)).header?.revision).toBe(1);
+    expect(await nodes.own(0, 'kv.put', { key: 'a', value: '1' })).toMatchObject({ revision: 2 });
+    const watch = etcd.stream('Watch');
+    watch.send({ create_request: { ...ALL, start_revision: 1 } });
+    expect(await watch.next()).toMatchObject({ created: true });
+    expect(await watch.next()).toMatchObject({ events: [{ kv: { key: bytes('a'), mod_revision: 2 } }] });
+    expect(await nodes.own(0, 'view.open', { revision: 0 })).toMatchObject({ count: 0 });
+    expect(await nodes.own(0, 'kv.usage', {})).toMatchObject({ recentWrites: 1 });
+  });
+});
+
+describe('a follower', () => {
+  it('forwards writes and leases, sees its writes at once, and knows the URLs of all members', async () => {
+    await using nodes = await new EtcdNodes().start(3);
+    const etcd = nodes.client(1);
+    const { ID, header } = await etcd.call('LeaseGrant', { TTL: 60, ID: -(2n ** 63n) });
+    for (const value of ['1', '2', '3'].map(bytes)) {
+      await etcd.call('Put', { key: bytes('k'), value, lease: ID });
+      expect((await etcd.call('Range', { key: bytes('k'), serializable: true })).kvs).toMatchObject([{ value, lease: ID }]);
+    }
+    const renewals = etcd.stream('LeaseKeepAlive');
+    renewals.send({ ID });
+    expect(await renewals.next()).toMatchObject({ ID, TTL: 60 });
+    await expect(etcd.call('LeaseGrant', { TTL: 60, ID })).rejects.toMatchObject({
+      code: 9,
+      details: 'etcdserver: lease already exists',
+    });
+    const { members } = await etcd.call('MemberList', {});
+    expect(members.map(({ clientURLs }) => clientURLs)).toEqual(nodes.endpoints.map((endpoint) => [`http://${endpoint}`]));
+    expect(members[1]?.ID).toBe(header?.member_id);
+
+    const move = { targetID: header?.member_id };
+    await expect(nodes.client(0).call('MoveLeader', move)).rejects.toMatchObject({ code: 7 });
+    await nodes.client(0, { token: tokenOf('admin') }).call('MoveLeader', move);
+    expect((await etcd.call('Status', {})).leader).toBe(header?.member_id);
+  });
+
+  it('without a leader serves serializable reads, and ends only the streams that need one', async () => {
+    await using nodes = await new EtcdNodes().start(2, {}, { electionMs: 1_000 });
+    const [plain, strict] = [nodes.client(1), nodes.client(1, { token: tokenOf('client'), hasleader: 'true' })];
+    await plain.call('Put', { key: bytes('k') });
+    const watches = [plain.stream('Watch'), strict.stream('Watch')] as const;
+    for (const watch of watches) watch.send({ create_request: ALL });
+    for (const watch of watches) await watch.next();
+    await nodes.stopNode(0);
+    await expect(watches[1].next()).rejects.toMatchObject({ code: 14, details: 'etcdserver: no leader' });
+    await expect(strict.call('Put', { key: bytes('k') })).rejects.toMatchObject({ details: 'etcdserver: no leader' });
+    expect((await plain.call('Range', { ...ALL, serializable: true })).count).toBe(1);
+    await nodes.startNode(0);
+    await expect.poll(() => plain.call('Put', { key: bytes('later') })).toBeDefined();
+    expect(await watches[0].next()).toMatchObject({ events: [{ kv: { key: bytes('later') } }] });
+  });
+});
+
+describe('a range', () => {
+  it('is gathered from several pages, in each order', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const etcd = nodes.client();
+    await Promise.all(Array.from({ length: 25 }, (_, group) => etcd.call('Txn', puts(group, 100))));
+    const all = (await etcd.call('Range', ALL)).kvs;
+    const keysOf = (kvs: typeof all): string[] => kvs.map(({ key }) => key.toString());
+    expect(new Set(keysOf(all)).size).toBe(2_500);
+    const backwards = await etcd.call('Range', { ...ALL, sort_order: 'DESCEND', limit: 2_100 });
+    expect([keysOf(backwards.kvs), backwards.more, backwards.count]).toEqual([
+      keysOf(all).reverse().slice(0, 2_100),
+      true,
+      2_500,
+    ]);
+    const byValue = await etcd.call('Range', { ...ALL, sort_target: 'VALUE', limit: 400, keys_only: true });
+    expect(keysOf(byValue.kvs)).toEqual(keysOf(all.toSorted((a, b) => a.value.compare(b.value))).slice(0, 400));
+    expect([byValue.more, byValue.kvs[0]?.value.length]).toEqual([true, 0]);
+  });
+});
+
+describe('a watch', () => {
+  it('gets a revision in one message, or in fragments, and progress only after its events', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const etcd = nodes.client();
+    for (const key of ['a', 'b', 'c'])
+      await etcd.call('Put', { key: bytes(key), value: Buffer.alloc(LIMITS.etcdValueBytes, 0xff) });
+    const revision = (await etcd.call('DeleteRange', ALL)).header?.revision;
+    for (const [fragment, sizes] of [
+      [false, [3]],
+      [true, [1, 1, 1]],
+    ] as const) {
+      const watch = etcd.stream('Watch');
+      watch.send({ create_request: { ...ALL, start_revision: revision, prev_kv: true, fragment } });
+      watch.send({ progress_request: {} });
+      expect((await watch.next()).created).toBe(true);
+      for (const [at, size] of sizes.entries()) {
+        const { events, fragment: hasMore } = await watch.next();
+        expect([events.length, hasMore, events[0]?.prev_kv?.value.length]).toEqual([
+          size,
+          at < sizes.length - 1,
+          LIMITS.etcdValueBytes,
+        ]);
+      }
+      expect(await watch.next()).toMatchObject({ watch_id: -1, header: { revision } });
+    }
+  });
+
+  it('is told where it can start after a restart has dropped the history, and chosen lease ids are kept', async () => {
+    await using nodes = await new EtcdNodes().start(1, {}, { snapshotEntries: 5 });
+    const { ID } = await nodes.client().call('LeaseGrant', { TTL: 600, ID: 2n ** 63n - 1n });
+    for (let at = 0; at < 12; at += 1) await nodes.client().call('Put', { key: bytes('k'), lease: ID });
+    await expect.poll(() => nodes.own(0, 'node.status', {})).not.toMatchObject({ snapshotIndex: 0 });
+    await nodes.stopNode(0);
+    await nodes.startNode(0);
+    const etcd = nodes.client();
+    await etcd.call('LeaseRevoke', { ID });
+    const watch = etcd.stream('Watch');
+    watch.send({ create_request: { ...ALL, start_revision: 2 } });
+    await watch.next();
+    const { canceled, compact_revision } = await watch.next();
+    expect(canceled).toBe(true);
+    watch.send({ create_request: { ...ALL, start_revision: compact_revision, prev_kv: true, filters: ['NOPUT'] } });
+    await watch.next();
+    expect(await watch.next()).toMatchObject({ events: [{ type: 'DELETE', prev_kv: { lease: ID } }] });
+  });
+});
+
+describe('what is not served', () => {
+  it('is refused with its reason, and changes nothing', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const etcd = nodes.client();
+    const key = bytes('k');
+    const garbage = new Promise((_, reject) =>
+      etcd.client.makeUnaryRequest('/etcdserverpb.Auth/Authenticate', (it: Buffer) => it, String, Buffer.of(10, 200), reject),
+    );
+    const refusals: readonly (readonly [Promise<unknown>, number, string])[] = [
+      [garbage, 3, 'is malformed'],
+      [etcd.call('Put', { key: Buffer.of(0xff) }), 3, 'a key must be UTF-8'],
+      [etcd.call('Put', { key: Buffer.alloc(1_025, 'k') }), 3, 'at most 1024 bytes'],
+      [etcd.call('Put', { key, value: Buffer.alloc(LIMITS.etcdValueBytes + 1) }), 3, 'etcdserver: request is too large'],
+      [etcd.call('Put', { key, value: Buffer.alloc(3_000_000) }), 8, 'larger than max'],
+      [etcd.call('Txn', puts(0, 129)), 3, 'too many operations'],
+      [etcd.call('Txn', { success: [{}] }), 3, 'exactly one request'],
+      [etcd.call('Range', { key, sort_order: 9 }), 3, 'sort_order has the unknown value 9'],
+      [etcd.call('Txn', { success: [put('k'), { request_range: { key, revision: 1 } }] }), 12, 'cannot read at a revision'],
+      [etcd.call('MemberAdd', {}), 12, 'raftkv-tui member add'],
+      [etcd.call('UserList', {}), 12, 'raftkv-tui certificate'],
+      [etcd.call('Snapshot', {}), 12, 'raftkv-tui backup'],
+      [etcd.call('Alarm', { action: 'ACTIVATE' }), 12, 'raftkv-tui doctor'],
+    ];
+    await Promise.all(
+      refusals.map(([call, code, text]) => expect(call).rejects.toMatchObject({ code, details: expect.stringContaining(text) })),
+    );
+    expect((await etcd.call('Range', ALL)).count).toBe(0);
+  });
+
+  it('includes writes beyond the quota, with an alarm', async () => {
+    await using nodes = await new EtcdNodes().start(1, {}, { quotaBytes: 1_000 });
+    const etcd = nodes.client();
+    await etcd.call('Txn', puts(0, 20));
+    const nested = { success: [{ request_txn: { failure: [put('k')] } }] };
+    await expect(etcd.call('Txn', nested)).rejects.toMatchObject({
+      code: 8,
+      details: 'etcdserver: mvcc: database space exceeded',
+    });
+    expect((await etcd.call('Alarm', {})).alarms).toMatchObject([{ alarm: 'NOSPACE' }]);
+    expect((await etcd.call('DeleteRange', { ...ALL, prev_kv: true })).prev_kvs).toHaveLength(20);
+    expect((await etcd.call('Alarm', {})).alarms).toEqual([]);
+  });
+});
