@@ -12,6 +12,7 @@ const TIMED_TESTS = 'test/process/{linearizable,recovery,torture,year}.test.ts';
 /** They run a second time in full searches on Linux, with the branches for macOS. */
 const PORTABLE_TESTS = [
   'test/{store/storage/lock,store/storage/node-disk,ops/cluster/processes/processes}.test.ts',
+  'test/{cli/client-library,ops/cluster/recovery/recover-cluster}.test.ts',
   'test/process/{readme,slow-start}.test.ts',
 ];
 const NO_LEAKS = './test/support/no-leaks.ts';

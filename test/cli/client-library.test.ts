@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterError } from '../../src/base/cluster-error.ts';
+import { userDataDir } from '../../src/base/platform.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { createClusterDir } from '../../src/ops/cluster/files/directory.ts';
 
@@ -10,6 +11,7 @@ let folder = '';
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'raftkv-library-'));
   vi.stubEnv('RAFTKV_HOME', undefined);
+  vi.stubEnv('HOME', folder);
   vi.stubEnv('XDG_DATA_HOME', join(folder, 'data'));
   vi.stubEnv('XDG_CONFIG_HOME', join(folder, 'config'));
 });
@@ -52,7 +54,7 @@ describe('RaftKvClient.local without a cluster that runs', () => {
   });
 
   it('looks where the command line does: options, environment, preferences, default', async () => {
-    const homes = ['given', 'environment', 'preferred', 'data/raftkv-tui'].map((name) => join(folder, name));
+    const homes = [...['given', 'environment', 'preferred'].map((name) => join(folder, name)), join(userDataDir(), 'raftkv-tui')];
     const [given = '', environment = '', preferred = '', standard = ''] = homes;
     for (const [place, home] of homes.entries()) await makeCluster(home, place === 2 ? 'chosen' : 'default');
     expect(await problem()).toContain("'default' runs. Start it with: raftkv-tui start --cluster default");

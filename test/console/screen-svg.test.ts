@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import xterm from '@xterm/headless';
 import { expect, it } from 'vitest';
-import { screenSvg } from '../support/screen-svg.ts';
+import { animationSvg, screenSvg } from '../support/screen-svg.ts';
 
 async function svgOf(written: string): Promise<string> {
   const terminal = new xterm.Terminal({ cols: 20, rows: 2, allowProposedApi: true });
@@ -21,6 +21,17 @@ it('keeps text as text, in the colours and at the columns of its cells', async (
 
 it('draws a cell whose colours are swapped', async () => {
   expect(await svgOf('\x1b[7mq')).toMatch(/<rect [^>]* fill="#d6dde5"\/><text [^>]* fill="#161b22">q</);
+});
+
+it('writes each element of an animation once, with the times at which it shows', () => {
+  const frames = [
+    { atMs: 0, elements: ['<a/>', '<b/>'] },
+    { atMs: 250, elements: ['<a/>', '<c/>'] },
+    { atMs: 500, elements: ['<a/>', '<b/>'] },
+  ];
+  const svg = animationSvg({ cols: 1, rows: 1 }, '', frames, 1_000, 1);
+  expect(svg).toContain('<g id="g0" opacity="1"><a/></g><g id="g1" opacity="0"><b/></g><g id="g2" opacity="1"><c/></g>');
+  expect(svg).toContain('@keyframes g1{0%{opacity:1}25%{opacity:0}50%{opacity:1}to{opacity:1}}');
 });
 
 it('is small enough for a page', () => {

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
 import xterm from '@xterm/headless';
-import { screenSvg } from './screen-svg.ts';
+import { screenElements, screenSvg } from './screen-svg.ts';
 
 const PATIENCE_MS = 20_000;
 const ROOT = resolve(import.meta.dirname, '../..');
@@ -71,6 +71,10 @@ export class PtyScreen {
   /** The screen with its colours. */
   svg(title: string): string {
     return screenSvg(this.#terminal, title);
+  }
+
+  get svgElements(): readonly string[] {
+    return screenElements(this.#terminal);
   }
 
   /** True while a full-screen program has the terminal. */

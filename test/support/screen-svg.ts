@@ -31,16 +31,58 @@ interface StyledRun {
   width: number;
 }
 
+/** One screen of an animation. */
+export interface SvgFrame {
+  readonly atMs: number;
+  readonly elements: readonly string[];
+}
+
+export function screenElements(terminal: Terminal): readonly string[] {
+  return Array.from({ length: terminal.rows }, (_, row) => rowRuns(terminal, row).map((run) => runSvg(run, row))).flat();
+}
+
+export function captionElement(text: string, row: number): string {
+  const style = { color: SIXTEEN[11] ?? FOREGROUND, background: BACKGROUND, bold: true, dim: false, underline: false };
+  return runSvg({ column: 1, style, text, width: text.length }, row);
+}
+
 export function screenSvg(terminal: Terminal, title: string): string {
-  const width = terminal.cols * CELL_WIDTH + 2 * MARGIN;
-  const height = terminal.rows * ROW_HEIGHT + 2 * MARGIN;
-  const rows = Array.from({ length: terminal.rows }, (_, row) => rowRuns(terminal, row).map((run) => runSvg(run, row)));
+  return documentSvg(terminal, title, screenElements(terminal));
+}
+
+/**
+ * Plays `frames` in a loop of `durationMs`, by CSS alone, which GitHub allows in images. Each element is written once, with the
+ * times at which it shows. A viewer without animation, or with reduced motion, shows the frame `still`.
+ */
+export function animationSvg(size: Size, title: string, frames: readonly SvgFrame[], durationMs: number, still: number): string {
+  const shown = frames.map(({ elements }) => new Set(elements));
+  const all = new Set(frames.flatMap(({ elements }) => elements));
+  const groups = [...Map.groupBy(all, (element) => shown.map((each) => Number(each.has(element))).join(''))];
+  const keyframes = groups.map(([pattern], id) => {
+    const steps = frames.flatMap(({ atMs }, at) =>
+      pattern[at] === pattern[at - 1] ? [] : `${Number(((100 * atMs) / durationMs).toFixed(2))}%{opacity:${pattern[at]}}`,
+    );
+    return `#g${id}{animation-name:g${id}}@keyframes g${id}{${steps.join('')}to{opacity:${pattern.at(-1)}}}`;
+  });
+  return documentSvg(size, title, [
+    `<style>@media (prefers-reduced-motion:no-preference){g g{animation:${durationMs}ms step-end infinite}`,
+    ...keyframes,
+    '}</style>',
+    ...groups.map(([pattern, elements], id) => `<g id="g${id}" opacity="${pattern[still]}">${elements.join('')}</g>`),
+  ]);
+}
+
+type Size = Pick<Terminal, 'cols' | 'rows'>;
+
+function documentSvg({ cols, rows }: Size, title: string, content: readonly string[]): string {
+  const width = cols * CELL_WIDTH + 2 * MARGIN;
+  const height = rows * ROW_HEIGHT + 2 * MARGIN;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" xml:space="preserve">`,
     `<title>${escaped(title)}</title>`,
     `<rect width="${width}" height="${height}" rx="8" fill="${BACKGROUND}"/>`,
     `<g font-family="${FONTS}" font-size="13.3" fill="${FOREGROUND}" style="white-space:pre">`,
-    ...rows.map((runs) => runs.join('')).filter((line) => line !== ''),
+    content.join(''),
     '</g>',
     '</svg>',
     '',

@@ -13,7 +13,7 @@ import { RECOVERY_JOURNAL } from '../../../store/node/data/open-disk.ts';
 import { fsyncDir, replacePrivateFile } from '../files/private-files.ts';
 
 const WORK = '.recover';
-const LOCK = /^\.node\.lock\./;
+const LOCK = /^\.node\.lock(\.|$)/;
 const NOT_DATA = /^(lost\+found$|old-\d{4}-|\.recover)/;
 
 /** Returns an empty folder for the new data. */
