@@ -1,4 +1,4 @@
-/** What the pages of the manual name exists: files, folders, other pages, and the commands of the README in both languages. */
+/** What the pages of the manual name exists: files, other pages, commands and flags. */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
@@ -73,15 +73,33 @@ it('names commits only in the table of stored formats', () => {
   expect(withCommit.filter((line) => !/^\| \d \| /.test(line))).toEqual([]);
 });
 
-it('gives the same commands and keys on the first screen in English and in Chinese', () => {
-  const firstScreen = (page: string): unknown => {
-    const text = read(page);
-    return {
-      commands: found(/```sh\n(.*?)```/s.exec(text)?.[1] ?? '', /^(.*?) +#/gm),
-      steps: found(text, /^\d\. (.*)$/gm).map((step) => found(step, /`([^`]+)`/g)),
-    };
-  };
-  const english = firstScreen('README.md');
-  expect(english).toMatchObject({ commands: [/start 5$/, /npm test$/].map((end) => expect.stringMatching(end)) });
-  expect(firstScreen('README.zh-CN.md')).toEqual(english);
+it('has the same code, figures and links in the Chinese README', () => {
+  const facts = (page: string): unknown => ({
+    blocks: found(read(page), /```\w+\n(.*?)```/gs).map((block) => block.replace(/ +#.*/g, '')),
+    code: found(prose(page), /`([^`]+)`/g),
+    figures: found(prose(page), /(\d+(?:[.,]\d+)*)/g),
+    links: found(prose(page), /\]\((?!README)([^)]+)\)/g),
+  });
+  expect(facts('README.zh-CN.md')).toEqual(facts('README.md'));
+});
+
+it("takes the README's figures from the page on performance", () => {
+  const numbersIn = (text: string): readonly string[] => found(text.replace(/(?<=\d),(?=\d{3})/g, ''), /(\d+)/g);
+  const [, section = ''] = /\n## Figures\n(.*?)\n## /s.exec(read('README.md')) ?? [];
+  const figures = numbersIn(found(section, /^(\|.*)$/gm).join(' '));
+  expect(figures.length).toBeGreaterThan(5);
+  const measured = numbersIn(read('docs/performance.md'));
+  expect(
+    figures.filter((figure) => !measured.includes(figure)),
+    'figures to update in both READMEs',
+  ).toEqual([]);
+});
+
+it('gives the reason for each bundled dependency in the README', () => {
+  const sources = globSync('src/**/*.{ts,tsx}', { cwd: ROOT }).map(read);
+  const imported = sources.flatMap((text) =>
+    found(text, /(?:from |^import |import\()'((?:@[\w.-]+\/)?\w[\w.-]*)(?:\/[^']*)?'/gm),
+  );
+  expect(imported).toContain('ink');
+  expect([...new Set(imported)].filter((name) => !read('README.md').includes(`\`${name}\``))).toEqual([]);
 });

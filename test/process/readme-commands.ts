@@ -33,5 +33,5 @@ export async function expectReadmeSession(bin: string, home: string): Promise<vo
     if (command.includes(' get ')) expect(stdout.trim(), line).toBe(comment);
   }
   expect(printed.get('raftkv-tui get user:42')).toBe('ann');
-  expect(printed.get('raftkv-tui status')).toMatch(/[23]\/3 up/);
+  expect(printed.get('raftkv-tui status')).toMatch(/[45]\/5 up/);
 }
