@@ -1,8 +1,9 @@
 /** Prints the completion scripts for bash, zsh and fish, built from the same tables as the commands themselves. */
 
 import { UsageError } from '../base/usage-error.ts';
+import { argvName } from '../ops/commands/command.ts';
 import { type Flags, listFlags } from '../ops/commands/flag.ts';
-import { argvName, listAvailableCommands } from '../ops/commands/registry.ts';
+import { listAvailableCommands } from '../ops/commands/registry.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 

@@ -2,11 +2,11 @@
 import { quoteForPosixShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
-import { type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
+import { argvName, type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
 import { type GivenFlag, listFlags, parseFlags } from '../ops/commands/flag.ts';
 import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
-import { argvName, listAvailableCommands } from '../ops/commands/registry.ts';
+import { listAvailableCommands } from '../ops/commands/registry.ts';
 import { isClusterUrl, parseUrlList } from '../ops/terminal/etcd-target.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';

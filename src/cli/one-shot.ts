@@ -9,11 +9,12 @@ import { commandResultFromError } from '../ops/commands/failure.ts';
 import { prepareCommand } from '../ops/commands/gate.ts';
 import { applyOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
+import { COMMAND_REGISTRY } from '../ops/commands/registry.ts';
 import type { ActionConsequence } from '../ops/explain/consequence.ts';
 import { appendNoticeToCommandResult, redisEtcdctlDifferenceNotice } from '../ops/shell/spellings.ts';
 import { canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
-import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
+import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
 import { readTransactionFromStandardInput, readValueFromStandardInput } from '../ops/terminal/standard-input.ts';
 import { runExternalProgram } from './run-program.ts';
@@ -28,7 +29,7 @@ export async function runOneShot(
 ): Promise<number> {
   const { io, globals } = invocation;
   const args = await withStandardInput(spec, typed, io);
-  const driver = await io.open(globals, { watch: spec.watches === true });
+  const driver = await io.open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true });
   const interrupt = installInterruptHandler();
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
@@ -38,6 +39,8 @@ export async function runOneShot(
       driver,
       marked: [],
       cursor: null,
+      commands: COMMAND_REGISTRY,
+      clusterFlags: clusterFlagsOf(globals),
       signal: interrupt.signal,
       emit: (part) => printPartialResult(io, globals, part),
       runExternalProgram: (command, options) => {
@@ -68,6 +71,23 @@ export async function runOneShot(
     interrupt.done();
     await driver.close();
   }
+}
+
+/** The flags that select the same cluster again. */
+function clusterFlagsOf({ caFile, etcd, named, tokenFile, urls }: GlobalCliOptions): readonly string[] {
+  const flags = [
+    ['--cluster', named?.cluster],
+    ['--home', named?.home],
+    ...urls.map((url) => ['--url', url]),
+    ['--token-file', tokenFile],
+    ['--ca', caFile],
+    ['--cert', etcd?.certFile],
+    ['--key', etcd?.keyFile],
+    // `NAME:PASSWORD` is never printed.
+    ['--user', etcd?.user?.split(':')[0]],
+    ['--password-file', etcd?.passwordFile],
+  ];
+  return flags.flatMap(([flag, value]) => (flag == null || value == null ? [] : [flag, value]));
 }
 
 function asked(io: CliIo, lines: readonly string[], consequence: ActionConsequence): Promise<boolean> {

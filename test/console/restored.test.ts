@@ -84,6 +84,6 @@ it('explains what a node lacks without counting from index 0', () => {
   const context = (status: ClusterStatus) => ({ status, events: [], failure: null, wall: FAKE_NOW, now: 0 });
   const lags = (status: ClusterStatus) => listFindings(context(status)).filter(({ kind }) => kind === 'lag');
   expect([UNHEARD, OUTDATED].flatMap(lags)).toEqual([]);
-  expect(lags(EMPTY)).toMatchObject([{ text: 'n3 lacks the snapshot of the leader and is catching up.' }]);
+  expect(lags(EMPTY)).toMatchObject([{ text: 'n3 has no data yet: it lacks the snapshot.' }]);
   expect(explainNodeState(context(EMPTY), asNodeId('n3')).join()).toContain('It lacks the snapshot');
 });

@@ -2,8 +2,9 @@
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { argvExamples, flagHelp, paramHelp } from '../../src/cli/program.ts';
 import type { CommandSpec } from '../../src/ops/commands/command.ts';
+import { argvName } from '../../src/ops/commands/command.ts';
 import { type Flags, listFlags } from '../../src/ops/commands/flag.ts';
-import { argvName, COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
+import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
 import { anchorOf, code, plain, table } from './markdown.ts';
 
 const GROUPS = Map.groupBy(

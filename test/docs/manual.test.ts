@@ -3,8 +3,9 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
+import { argvName } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
-import { argvName, listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { anchorOf } from './markdown.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');

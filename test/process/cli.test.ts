@@ -55,6 +55,7 @@ async function start(nodes: number): Promise<void> {
 }
 
 const NODE_SHAPE = {
+  unknown: null,
   id: expect.stringMatching(/^n\d$/),
   url: expect.stringMatching(/^ws:\/\/127\.0\.0\.1:\d+/),
   pid: expect.any(Number),
@@ -84,6 +85,7 @@ describe('a cluster on the command line', () => {
       term: expect.any(Number),
       nodes: [NODE_SHAPE, NODE_SHAPE, NODE_SHAPE],
       faults: [],
+      troubles: [],
     });
     expect((await run(['status', '--cluster', 'demo'])).out).toMatch(
       /^demo {2}3\/3 up {2}T\d+ {2}n\d leads {2}version \d\S+\nNODE /,

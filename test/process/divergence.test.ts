@@ -41,7 +41,7 @@ describe('a node that comes back with other data than it had', () => {
     expect(found).toMatchObject({ stopped: true, from: ids(3).filter((id) => id !== odd) });
     const sentence = `${odd} does not serve: its data after entry ${found.index} differ from those of ${found.from.join(', ')}, a majority.`;
     expect((await readLastLogFileLines(dir, odd, 20)).join('\n')).toContain(sentence);
-    expect((await run('status')).out).toContain(sentence);
+    expect((await run('status')).out).toContain(`${odd} does not serve: its data differ from the majority's.`);
     await expect(client.get('b', { consistency: 'stale', node: odd })).rejects.toMatchObject({
       kind: 'NO_QUORUM',
       outcome: 'definite',

@@ -12,9 +12,7 @@ const NO_LOGIN = { ca: null, cert: null, key: null, user: null, password: null }
 const MIB = 1_024 * 1_024;
 
 const troublesOf = (driver: ClusterDriver): readonly string[] =>
-  listFindings({ status: driver.status(), events: [], wall: Date.now(), now: performance.now(), failure: null }).map(
-    ({ kind }) => kind,
-  );
+  listFindings({ status: driver.status(), events: [], wall: Date.now(), now: performance.now() }).map(({ kind }) => kind);
 
 describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${skippedWithoutEtcd}`, () => {
   let subject: Awaited<ReturnType<typeof startEtcdUnderTest>>;

@@ -16,11 +16,12 @@ export class PtyScreen {
   #done = false;
   #written = '';
 
-  /** Runs the built program with these arguments. */
-  constructor(args: readonly string[], home: string, columns = 80, rows = 24) {
+  /** Runs the built program with these arguments, through the command `via` if one is given. */
+  constructor(args: readonly string[], home: string, columns = 80, rows = 24, via: readonly string[] = []) {
     // Without rows to scroll back to, the parser never wraps lines anew: that has failed when a resize met a half-drawn screen.
     this.#terminal = new xterm.Terminal({ cols: columns, rows, allowProposedApi: true, scrollback: 0 });
-    this.#pty = spawn(process.execPath, [resolve(ROOT, 'bin/raftkv-tui.js'), ...args], {
+    const [program = '', ...words] = [...via, process.execPath, resolve(ROOT, 'bin/raftkv-tui.js'), ...args];
+    this.#pty = spawn(program, words, {
       name: 'xterm-256color',
       cols: columns,
       rows,

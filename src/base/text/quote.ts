@@ -13,5 +13,5 @@ export function quoteWordIfNeeded(text: string): string {
 
 /** Formats text as one word for sh or bash, with quotes only if necessary. */
 export function quoteForPosixShell(text: string): string {
-  return /^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  return /^[\w./:@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -58,6 +58,7 @@ export type ConsoleAction =
   | 'until'
   | 'slower'
   | 'faster'
+  | 'findings'
   | 'freeze'
   | 'event-back'
   | 'event-on'

@@ -245,6 +245,7 @@ const GENERAL: readonly KeyBinding[] = [
     summary: 'Open the command line: every command of the shell, from every view.',
     views: null,
   },
+  { action: 'findings', keys: ['!'], hint: null, summary: 'List the problems; Enter puts a remedy on the prompt.', views: null },
   { action: 'view-next', keys: ['tab'], hint: null, summary: 'Open the next view.', views: null },
   { action: 'view-before', keys: ['shift-tab'], hint: null, summary: 'Open the previous view.', views: null },
   {

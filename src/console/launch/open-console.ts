@@ -54,7 +54,9 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
 /** Whether the first cluster status is complete enough for the console to open: every node that may run has reported. */
 function hasTold(driver: ClusterDriver): boolean {
   const { nodes, dir } = driver.status();
-  return nodes.every(({ state, status }) => status !== null || (dir !== null && state !== 'up'));
+  return nodes.every(
+    ({ silence, state, status }) => status !== null || silence !== undefined || (dir !== null && state !== 'up'),
+  );
 }
 
 /**

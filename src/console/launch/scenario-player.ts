@@ -61,6 +61,7 @@ export class ConsoleScenarioPlayer {
     this.#running = null;
     running?.leaving.abort();
     await running?.over;
+    this.narrator.clear();
   }
 
   /** Shows the scenario's result in the console for a while, and adds it to the event list. */

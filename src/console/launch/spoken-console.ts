@@ -2,6 +2,7 @@
 
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import { listFindings } from '../../ops/explain/findings.ts';
 import { InteractiveShell } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
@@ -95,7 +96,8 @@ export class ScreenReaderAnnouncer {
   }
 
   #diagnosis(): string {
-    return summarizeClusterHealth(this.#driver.status()).text;
+    const context = { status: this.#driver.status(), events: [], wall: Date.now(), now: performance.now() };
+    return summarizeClusterHealth(context, listFindings(context)).texts[0];
   }
 
   #sayState(): void {

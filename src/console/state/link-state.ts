@@ -1,16 +1,19 @@
 /** Computes the state of the network link from one node to another. */
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { computeConnectivity } from '../../ops/explain/connectivity.ts';
+import { observeLink } from '../../ops/explain/diagnosis/reports.ts';
 import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
 import { memoizeRenderingByStateFields } from './memoize.ts';
 
-/** State of the network link from one node to another. `lost`: the nodes are not connected, although no fault explains it. */
+/** State of a link as the nodes observe it. `impaired`: it works, and a fault is set on it, whose effect may be yet to show. */
 export type NodeLinkState = 'self' | 'ok' | 'impaired' | 'cut' | 'down' | 'lost' | 'unknown';
 
 export interface NodeLinkSummary {
   readonly state: NodeLinkState;
   readonly rttMs: number | null;
   readonly queuedBytes: number;
+  /** Why the last connection failed. */
+  readonly failure: string | null;
 }
 
 /** Computes the state of the network link between every two nodes, by `from>to`. */
@@ -35,11 +38,15 @@ function linkOf(
   rttMs: number | null,
 ): NodeLinkSummary {
   const told = from.status?.links.find(({ peer }) => peer === to.id);
-  const view = (state: NodeLinkState): NodeLinkSummary => ({ state, rttMs, queuedBytes: told?.queuedBytes ?? 0 });
+  const view = (state: NodeLinkState): NodeLinkSummary => ({
+    state,
+    rttMs,
+    queuedBytes: told?.queuedBytes ?? 0,
+    failure: told?.refusal ?? told?.failure ?? null,
+  });
   if (from.id === to.id) return view('self');
-  if (from.state !== 'up' || to.state !== 'up') return view('down');
-  if (cuts.has(`${from.id}>${to.id}`)) return view('cut');
-  if (findNewestLinkFault(status, from.id, to.id) !== null) return view('impaired');
-  if (told === undefined) return view('unknown');
-  return view(told.connected ? 'ok' : 'lost');
+  if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined)) return view('down');
+  const observed = observeLink(status, from, to);
+  const hasFault = cuts.has(`${from.id}>${to.id}`) || findNewestLinkFault(status, from.id, to.id) !== null;
+  return view(hasFault && (observed === 'ok' || observed === 'unknown') ? 'impaired' : observed);
 }

@@ -50,6 +50,7 @@ export type ConsoleOverlay =
   /** The fault menu, for the nodes that were selected when it opened. `selected`: the letter of the item under the cursor. */
   | { readonly type: 'menu'; readonly nodes: readonly NodeId[]; readonly selected: string }
   | ({ readonly type: 'edit' } & KeyEdit)
+  | { readonly type: 'findings'; readonly cursor: number }
   | {
       readonly type: 'confirm';
       readonly question: string;

@@ -3,7 +3,7 @@
  * measurements are ignored. Pure.
  */
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import { type MemberStatus, problemSignature } from '../../store/replica/status.ts';
 
 /**
  * How much two cluster statuses differ. `still`: nothing important has changed. `runs`: only log indexes and counters have grown,
@@ -26,7 +26,7 @@ export function classifyStatusChange(before: ClusterStatus | null, after: Cluste
 
 function nodeMotion(before: ObservedNode | undefined, after: ObservedNode): ClusterStatusChangeSignificance {
   if (before === undefined || before.id !== after.id || before.state !== after.state || before.pid !== after.pid) return 'turns';
-  if (before.unknown !== after.unknown) return 'turns';
+  if (before.unknown !== after.unknown || before.exitReason !== after.exitReason) return 'turns';
   if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length) return 'turns';
   if (before.status === null || after.status === null) return before.status === after.status ? 'still' : 'turns';
   return statusMotion(before.status, after.status);
@@ -48,8 +48,6 @@ const RUNNING = [
 function statusMotion(before: MemberStatus, after: MemberStatus): ClusterStatusChangeSignificance {
   if (STANDING.some((field) => before[field] !== after[field])) return 'turns';
   if (before.divergence?.stopped !== after.divergence?.stopped) return 'turns';
-  if (before.links.length !== after.links.length) return 'turns';
-  if (after.links.some(({ peer, connected }, i) => peer !== before.links[i]?.peer || connected !== before.links[i]?.connected))
-    return 'turns';
+  if (problemSignature(before) !== problemSignature(after)) return 'turns';
   return RUNNING.some((field) => before[field] !== after[field]) ? 'runs' : 'still';
 }

@@ -85,6 +85,8 @@ function generalAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdat
       return still(goTo(state, state.previous));
     case 'command':
       return openConsoleCommandLine(state, '');
+    case 'findings':
+      return still({ ...state, overlay: { type: 'findings', cursor: 0 } });
     case 'help':
       return still({ ...state, overlay: { type: 'help', palette: false, filter: '', filtering: false, cursor: 0 } });
     case 'back':

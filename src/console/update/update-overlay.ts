@@ -1,6 +1,7 @@
 /** Handles key presses while a menu, question, prompt or page covers the console's view. */
 
 import { assertUnreachable } from '../../base/assert.ts';
+import { formatRemedy, promptLineOf } from '../../ops/commands/remedy.ts';
 import { applyLineEditorInput, type LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { computeViewArea } from '../drawing/area.ts';
 import { UTF8_GLYPHS } from '../drawing/theme.ts';
@@ -10,6 +11,7 @@ import { listConsoleHelpEntries } from '../input/help-entries.ts';
 import { keyPressName, QUESTION_DEAD_MS } from '../input/key-input.ts';
 import { findConsoleActionForKeyPress } from '../input/keymap.ts';
 import { renderLeasesView } from '../leases/leases-view.ts';
+import { consoleRemedyTarget, listConsoleProblems } from '../state/diagnosis.ts';
 import { findConsoleStoredKeyDetail } from '../state/key-detail.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
@@ -47,6 +49,8 @@ export function handleConsoleOverlayKey(
       return menuKey(state, overlay, keyPressName(key));
     case 'edit':
       return handleEditKey(state, overlay, key);
+    case 'findings':
+      return leads(state, key) ?? findingsKey(state, overlay, keyPressName(key));
     case 'confirm':
       return confirmKey(state, overlay, key);
     case 'help':
@@ -122,6 +126,19 @@ function menuKey(state: ConsoleState, overlay: Of<'menu'>, name: string | null):
     left: firsts[group - 1],
   };
   return still({ ...state, overlay: { ...overlay, selected: moves[name ?? '']?.key ?? overlay.selected } });
+}
+
+function findingsKey(state: ConsoleState, overlay: Of<'findings'>, name: string | null): ConsoleUpdateResult<ConsoleState> {
+  if (name === 'escape' || name === 'q' || name === '!') return still(closed(state));
+  const problems = listConsoleProblems(state);
+  const cursor = moved(Math.min(overlay.cursor, problems.length - 1), name, 1, problems.length - 1);
+  if (name !== 'enter') return still({ ...state, overlay: { ...overlay, cursor } });
+  const target = consoleRemedyTarget(state);
+  const steps = problems[cursor]?.remedy.filter(({ when }) => when === undefined) ?? [];
+  const [line] = steps.flatMap((step) => promptLineOf(step, target) ?? []);
+  if (line !== undefined) return openConsoleCommandLine(closed(state), line);
+  const text = steps.length === 0 ? 'There is nothing to do.' : `Do this outside the console: ${formatRemedy(steps, target)}`;
+  return still(showFlashMessage(state, text, 'info'));
 }
 
 function confirmKey(state: ConsoleState, overlay: Of<'confirm'>, key: LineEditorInputEvent): ConsoleUpdateResult<ConsoleState> {

@@ -5,13 +5,11 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth } from '../../base/text/cell-width.ts';
 import { formatAge } from '../../base/text/duration.ts';
 import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
-import {
-  computeConnectivity,
-  excludeUnreadyFromConnectivity,
-  isServing,
-  listVoters,
-  maxVotersReachableByLeader,
-} from '../../ops/explain/connectivity.ts';
+import { formatLeader, formatUnknownCount } from '../../ops/commands/status-report.ts';
+import { isServing, listVoters } from '../../ops/explain/connectivity.ts';
+import { findNamedLeader } from '../../ops/explain/diagnosis/reports.ts';
+import { countSpareNodes, type HealthSummary } from '../../ops/explain/diagnosis/summary.ts';
+import type { FindingKind } from '../../ops/explain/finding.ts';
 import { suggestLineFromCommandHistory } from '../../ops/shell/completion.ts';
 import {
   alignLeftAndRight,
@@ -30,7 +28,7 @@ import { renderEditLine } from '../edit/edit-view.ts';
 import { buildFaultMenu } from '../input/fault-menu.ts';
 import { formatKeyboardKeyLabel, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { statusResponseLateAfterMs } from '../state/clock.ts';
-import { summarizeClusterHealth } from '../state/diagnosis.ts';
+import { listConsoleFindings, listConsoleProblems, summarizeClusterHealth } from '../state/diagnosis.ts';
 import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import { findClusterCommitIndex } from '../state/rate.ts';
 import type { RecordedClusterMoment } from '../state/recording-navigator.ts';
@@ -54,11 +52,12 @@ export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: 
   const parts: readonly TerminalRow[] = [
     name,
     ...(isBroken(state) ? [[createTextSpan(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')]] : []),
-    [createTextSpan(`${up}/${count} up`, up === count ? 'good' : 'warn')],
+    ...alarmPart(state),
+    [createTextSpan(`${up}/${count} up${formatUnknownCount(status)}`, up === count ? 'good' : 'warn')],
     [
-      createTextSpan(`T${status.term} `),
+      createTextSpan(status.term === 0 && status.nodes.some(({ unknown }) => unknown !== undefined) ? '' : `T${status.term} `),
       status.leader === null
-        ? createTextSpan('no leader', 'bad')
+        ? createTextSpan(formatLeader(status), findNamedLeader(status) === null ? 'bad' : 'leader')
         : createTextSpan(`${glyphs.leader} ${status.leader} leads`, 'leader'),
     ],
     quorumPart(state),
@@ -88,10 +87,28 @@ function isBroken({ checks }: ConsoleState): boolean {
   return checks.traffic.verdict === 'not-linearizable' || checks.promises.some(({ state }) => state === 'broken');
 }
 
+/** Names of the errors that the other parts of the header do not show. */
+const ALARMS: Partial<Record<FindingKind, string>> = {
+  'no-commit': 'WRITES STALLED',
+  alarm: 'ALARM',
+  diverged: 'DATA DIFFER',
+  'disk-full': 'DISK FULL',
+  shortage: 'STORE FULL',
+  certificate: 'CERTIFICATE',
+  refused: 'NODE REFUSED',
+};
+
+/** The header keeps an error in sight while a prompt or a message takes the status line. */
+function alarmPart(state: ConsoleState): readonly TerminalRow[] {
+  const [label] = listConsoleFindings(state).flatMap(({ kind, severity }) => (severity === 'error' ? (ALARMS[kind] ?? []) : []));
+  return label === undefined ? [] : [[createTextSpan(label, 'bad')]];
+}
+
 function quorumPart({ status }: ConsoleState): TerminalRow {
   if (status.nodes.length === 0) return EMPTY_TERMINAL_ROW;
   const quorum = majority(listVoters(status).length);
-  const spare = maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(status), status)) - quorum;
+  const spare = countSpareNodes(status);
+  if (spare === null) return [createTextSpan('quorum ', 'dim'), createTextSpan(String(quorum))];
   const style: TerminalTextStyle = spare < 0 ? 'bad' : spare === 0 && status.nodes.length > 1 ? 'warn' : 'plain';
   const words = spare < 0 ? 'not reached' : `${spare === 0 ? 'none' : String(spare)} to spare`;
   return [createTextSpan('quorum ', 'dim'), createTextSpan(`${quorum}, `), createTextSpan(words, style)];
@@ -102,6 +119,8 @@ function liveness({ status, now, moment, replay, writable }: ConsoleState): Term
   if (moment !== null) return [createTextSpan(replay ? 'REPLAY ' : 'PAST ', 'warn')];
   const only: TerminalRow = writable ? [] : [createTextSpan('read-only  ', 'warn')];
   const newest = Math.max(...status.nodes.map(({ seenAt }) => seenAt ?? Number.NEGATIVE_INFINITY));
+  if (status.nodes.some(({ unknown }) => unknown !== undefined) && !status.nodes.some(isServing))
+    return [...only, createTextSpan('NO CONTACT ', 'bad')];
   if (status.nodes.every((node) => node.state !== 'up')) return [...only, createTextSpan('ALL DOWN ', 'bad')];
   if (newest === Number.NEGATIVE_INFINITY) return [...only, createTextSpan('CONNECTING ', 'warn')];
   const age = now - newest;
@@ -178,26 +197,41 @@ export function renderConsoleStatusLine(
   if (overlay?.type === 'confirm') return question(overlay, width, glyphs);
   if (overlay?.type === 'menu') return chosenLine(state, overlay, width, glyphs);
   if (overlay?.type === 'edit') return renderEditLine(overlay, width, glyphs);
+  const health = summarizeClusterHealth(state, listConsoleFindings(state));
+  const shortest = health.texts.at(-1) ?? '';
+  const alarm = health.severity === 'error' ? [createTextSpan(`  ${sanitizeUntrustedText(shortest, width)}`, 'bad')] : [];
+  const withAlarm = (row: TerminalRow): RenderedStatusLine =>
+    noticeLine(measureRowWidth([...row, ...alarm]) <= width ? [...row, ...alarm] : row);
   if (flash !== null)
-    return noticeLine([
+    return withAlarm([
       createTextSpan(' '),
       createTextSpan(sanitizeUntrustedText(flash.text, width), NOTICE_STYLES[flash.severity]),
     ]);
   if (state.moment !== null) return noticeLine([createTextSpan(` ${momentText(state, state.moment, wall)}`, 'warn')]);
   if (state.narration !== null)
-    return noticeLine([createTextSpan(' '), createTextSpan(sanitizeUntrustedText(state.narration, width), 'bold')]);
+    return withAlarm([createTextSpan(' '), createTextSpan(sanitizeUntrustedText(state.narration, width), 'bold')]);
   if (state.torture !== null && state.view !== 'checks')
     return noticeLine([
       createTextSpan(' '),
       ...renderTortureTestLine(state.torture, width, glyphs, keyboardKeyLabelForAction(state.keymap, 'quit')),
     ]);
-  const {
-    severity,
-    text,
-    short = text,
-  } = summarizeClusterHealth(state.status, keyboardKeyLabelForAction(state.keymap, 'heal-all'));
-  const said = measureTextWidth(text) < width ? text : short;
-  return noticeLine([createTextSpan(` ${said}`, NOTICE_STYLES[severity])]);
+  return noticeLine(healthRow(state, health, width, glyphs));
+}
+
+/** The longest form of the cluster's health that fits, and the key that lists the problems if there is room. */
+function healthRow(state: ConsoleState, health: HealthSummary, width: number, glyphs: TerminalGlyphs): TerminalRow {
+  const count = listConsoleProblems(state).filter(({ kind }) => kind !== 'faults').length;
+  const key =
+    count === 0
+      ? []
+      : [
+          createTextSpan(`${keyboardKeyLabelForAction(state.keymap, 'findings')} `, 'key'),
+          createTextSpan(`${formatCountWithNoun(count, 'problem')} `, 'dim'),
+        ];
+  const said = health.texts.find((text) => measureTextWidth(text) < width) ?? health.texts.at(-1) ?? '';
+  const row = [createTextSpan(` ${sanitizeUntrustedText(said, width)}`, NOTICE_STYLES[health.severity])];
+  const hasRoom = count > 0 && measureRowWidth([...row, ...key]) + 2 <= width;
+  return hasRoom ? alignLeftAndRight(row, key, width, glyphs.ellipsis) : row;
 }
 
 /** Describes the displayed past moment for the status line, and names the key that returns to the present. */

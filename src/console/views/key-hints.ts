@@ -70,6 +70,8 @@ function hintsOf(state: Hinted, noFaults: boolean): readonly Hint[] {
             ['Enter', 'confirm'],
             ['Esc', 'cancel'],
           ];
+    case 'findings':
+      return FINDINGS_HINTS;
     case 'help':
       return HELP_HINTS;
     case 'edit':
@@ -81,16 +83,24 @@ function hintsOf(state: Hinted, noFaults: boolean): readonly Hint[] {
     case 'output':
     case 'leases':
     case 'node':
-      return [
-        ['j k', 'scroll'],
-        ['Esc', 'close'],
-      ];
+      return PAGE_HINTS;
     case 'event':
       return [['any key', 'close']];
     default:
       return viewHints(state, noFaults);
   }
 }
+
+const PAGE_HINTS: readonly Hint[] = [
+  ['j k', 'scroll'],
+  ['Esc', 'close'],
+];
+
+const FINDINGS_HINTS: readonly Hint[] = [
+  ['Enter', 'remedy to the prompt'],
+  ['j k', 'move'],
+  ['Esc', 'close'],
+];
 
 const HELP_HINTS: readonly Hint[] = [
   ['Enter', 'run'],

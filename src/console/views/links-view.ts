@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { padEndToWidth, padStartToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { padEndToWidth, padStartToWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
 import { formatDurationMs } from '../../base/text/duration.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../ops/explain/link-rule.ts';
 import {
@@ -169,7 +169,7 @@ function chosenLink(state: ConsoleState, glyphs: TerminalGlyphs): readonly Termi
     cut: 'is cut: every message is dropped',
     down: 'is down, since one of the two nodes is not running',
     lost: 'has no connection',
-    unknown: 'is not known yet',
+    unknown: 'is unknown',
   };
   const facts = [
     link?.rttMs == null ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
@@ -182,6 +182,9 @@ function chosenLink(state: ConsoleState, glyphs: TerminalGlyphs): readonly Termi
       createTextSpan(words[link?.state ?? 'unknown']),
       createTextSpan(`   ${facts.join(', ')}`, 'dim'),
     ],
+    ...(link?.state === 'lost' && link.failure !== null
+      ? [[createTextSpan(` ${sanitizeUntrustedText(link.failure, 200)}`, 'warn')]]
+      : []),
     ...setOnLink(state, nodeCursor, linkCursor, glyphs),
   ];
 }

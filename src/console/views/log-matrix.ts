@@ -145,6 +145,7 @@ function remarkText(node: ObservedNode, status: ClusterStatus, width: number, gl
   if (lacksSnapshot(node, status)) return 'needs the snapshot';
   const lag = Math.max(0, (leader?.status?.commitIndex ?? 0) - node.status.lastIndex);
   const behind = lag > 0 ? formatCountWithNoun(lag, 'entry', 'entries') : '';
+  if (node.unknown !== undefined) return 'unknown';
   if (node.state !== 'up') return behind === '' ? node.state : `${node.state}, ${behind} behind`;
   if (leader === null || node.id === leader.id) return '';
   const progress = leader.status?.peers.find(({ id }) => id === node.id);

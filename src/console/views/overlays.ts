@@ -8,6 +8,7 @@ import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.t
 import { createTextSpan, fitRowsToHeight, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { renderEditPanel } from '../edit/edit-view.ts';
+import { renderFindingsPage } from '../findings/findings-panel.ts';
 import { renderFaultMenu } from '../input/fault-menu-view.ts';
 import { type ConsoleHelpEntry, listConsoleHelpEntries } from '../input/help-entries.ts';
 import { renderLeasesView } from '../leases/leases-view.ts';
@@ -35,6 +36,8 @@ export function renderOverlayOnView(
       return bottom(body, renderFaultMenu(state, overlay, area, glyphs), area);
     case 'edit':
       return bottom(body, renderEditPanel(overlay, area, glyphs), area);
+    case 'findings':
+      return renderFindingsPage(state, overlay.cursor, area, glyphs);
     case 'help':
       return helpView(state, overlay, area, glyphs);
     case 'output':

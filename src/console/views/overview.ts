@@ -14,10 +14,10 @@ import {
 } from '../drawing/layout.ts';
 import { fitRowsToHeight, joinPanelsSideBySide, measureRowWidth, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { hasUnexplainedProblem, renderFindingsPanel } from '../findings/findings-panel.ts';
 import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { renderEtcdDatabasesPanel } from './databases/database-panel.ts';
-import { renderEtcdDatabaseProblemsPanel } from './databases/troubles-panel.ts';
 import { renderRecentEventsPanel } from './events-list.ts';
 import { renderActiveFaultsPanel } from './faults-view.ts';
 import { renderLinksPanel } from './links-view.ts';
@@ -33,6 +33,13 @@ export function renderClusterOverview(
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   if (!doesClusterReportLogEntries(state.status)) return withDatabases(state, area, glyphs);
+  if (!hasUnexplainedProblem(state)) return withLogs(state, area, glyphs);
+  const problems = renderFindingsPanel(state, area.width, Math.floor(area.height * 0.35), glyphs);
+  const height = area.height - problems.length;
+  return [...fitRowsToHeight(withLogs(state, { ...area, height }, glyphs), height), ...problems];
+}
+
+function withLogs(state: ConsoleState, area: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   switch (classifyTerminalSize(state.size)) {
     case 'L':
       return large(state, area, glyphs);
@@ -72,7 +79,7 @@ function withDatabases(state: ConsoleState, { width, height }: ConsoleViewArea, 
     { least: 4, most: Math.max(6, Math.floor(height * 0.4)) },
     { least: 2, most: height },
   ]);
-  const troubles = renderEtcdDatabaseProblemsPanel(state, left, problems, glyphs);
+  const troubles = renderFindingsPanel(state, left, problems, glyphs);
   const column = [
     ...fitRowsToHeight(renderNodeTable(state, left, top, glyphs, right > 0), top),
     ...databases.slice(0, middle),

@@ -86,7 +86,9 @@ function aligned(cell: TerminalRow, width: number, align: 'left' | 'right', glyp
 export const createTableCell = (text: string, style: TerminalTextStyle = 'plain'): TerminalRow => [createTextSpan(text, style)];
 
 /** Returns the state of a node in one word: its Raft role if it is running normally. */
-export function formatNodeStateOrRole({ silence, state, status }: ObservedNode): string {
+export function formatNodeStateOrRole({ silence, state, status, unknown }: ObservedNode): string {
+  if (unknown !== undefined) return 'unknown';
+  if (state === 'up' && silence !== undefined) return 'no answer';
   // For a cluster whose processes are not visible, a silent node is shown as `no answer`: it may be paused or unreachable.
   if (state !== 'up') return state === 'paused' && silence !== undefined ? 'no answer' : state;
   if (status === null) return 'starting';
@@ -95,7 +97,8 @@ export function formatNodeStateOrRole({ silence, state, status }: ObservedNode):
   return status.role === 'pre-candidate' ? 'pre-cand' : status.role;
 }
 
-export function nodeRoleStyle({ state, status }: ObservedNode): TerminalTextStyle {
+export function nodeRoleStyle({ state, status, unknown }: ObservedNode): TerminalTextStyle {
+  if (unknown !== undefined) return 'warn';
   if (state === 'down') return 'bad';
   if (state === 'paused') return 'warn';
   if (status === null) return 'dim';
@@ -104,7 +107,8 @@ export function nodeRoleStyle({ state, status }: ObservedNode): TerminalTextStyl
   return status.role === 'candidate' || status.role === 'pre-candidate' || status.repairing ? 'warn' : 'plain';
 }
 
-export function nodeRoleGlyph({ state, status }: ObservedNode, glyphs: TerminalGlyphs): string {
+export function nodeRoleGlyph({ state, status, unknown }: ObservedNode, glyphs: TerminalGlyphs): string {
+  if (unknown !== undefined) return glyphs.unknown;
   if (state === 'down') return glyphs.down;
   if (state === 'paused') return glyphs.paused;
   if (status === null) return glyphs.unknown;

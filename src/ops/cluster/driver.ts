@@ -92,10 +92,12 @@ export interface ObservedNode {
   /** Size of the node's database file; absent if the database engine has none. */
   readonly database?: EtcdDatabaseSize | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
-  /** Why the node does not respond, as a clause of a sentence. Set only if this program cannot see the node's process. */
+  /** Why the node does not respond, as a clause of a sentence. Not set if its process shows the reason. */
   readonly silence?: string | undefined;
   /** Why this program cannot tell whether the node runs or serves, as a clause. The node then counts as neither up nor down. */
   readonly unknown?: string | undefined;
+  /** The error with which the process of a node on this machine ended, from its log. */
+  readonly exitReason?: string | undefined;
 }
 
 /** An injected fault that is active until it is healed or expires. */
@@ -127,6 +129,8 @@ export interface ClusterStatus {
   readonly name: string;
   /** Folder of the cluster; null if it is known only by its URLs. */
   readonly dir: string | null;
+  /** The folder of `init` through which the cluster was opened, as the user named it. */
+  readonly operatorDir?: string | undefined;
   readonly nodes: readonly ObservedNode[];
   /** The node that leads in the highest known term, if it is up; null if no such node is known. */
   readonly leader: NodeId | null;

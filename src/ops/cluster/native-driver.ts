@@ -22,6 +22,7 @@ import {
   isMembershipChangeAction,
   type KeyStorageUsageByPrefix,
   type MessageFeed,
+  type ObservedNode,
 } from './driver.ts';
 import type { FaultController } from './faults/fault-controller.ts';
 import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
@@ -35,7 +36,8 @@ import { findNodeProcess } from './processes/processes.ts';
 import { ClusterMonitor } from './watch/cluster-watch.ts';
 import { LiveClusterChecks } from './watch/live-checks.ts';
 import { ClusterMemberListTracker } from './watch/member-follower.ts';
-import { type ClusterNameAndNodes, ClusterStatusStore, isReachableByPeer } from './watch/status-store.ts';
+import { NO_ANSWER } from './watch/silent-nodes.ts';
+import { type ClusterNameAndNodes, ClusterStatusStore } from './watch/status-store.ts';
 import { TraceWatch } from './watch/trace-watch.ts';
 
 /** What a cluster driver needs to control a cluster whose folder is on this machine. */
@@ -100,6 +102,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
   readonly #members: ClusterMemberListTracker;
   readonly #watches: boolean;
   #ownsNodes: boolean;
+  #hasAsked = false;
   #closing: Promise<void> | null = null;
 
   constructor({ start, client, local, remote = null, watch, ownsNodes }: RaftkvClusterDriverDependencies) {
@@ -140,27 +143,26 @@ export class RaftkvClusterDriver implements ClusterDriver {
   async refresh(timeoutMs: number): Promise<void> {
     await this.#watch.poll();
     await this.#askAll(timeoutMs);
+    // On a slow machine, the first call spends its time on loading code and connecting.
+    if (!this.#hasAsked) await this.#askAll(timeoutMs, ({ silence }) => silence === NO_ANSWER);
+    this.#hasAsked = true;
     const { leader } = this.#keeper.status;
     const status = this.#keeper.status.nodes.find(({ id }) => id === leader)?.status ?? null;
     if (status !== null && (await this.#members.hear(status))) await this.#askAll(timeoutMs);
   }
 
-  async #askAll(timeoutMs: number): Promise<void> {
+  async #askAll(timeoutMs: number, isWanted: (node: ObservedNode) => boolean = () => true): Promise<void> {
+    const askedAt = performance.now();
     await Promise.all(
-      this.#keeper.status.nodes.map(async ({ id, state }) => {
+      this.#keeper.status.nodes.filter(isWanted).map(async ({ id, state }) => {
         if (this.#local !== null && state !== 'up') return;
         try {
-          const status = await this.#client.status(id, { deadlineMs: timeoutMs, retry: false });
-          this.#keeper.updateNode(id, { status, seenAt: performance.now(), ...(this.#local === null ? { state: 'up' } : {}) });
-        } catch {
-          if (this.#local === null) this.#keeper.updateNode(id, { state: 'down', status: null });
+          this.#watch.noteStatus(id, await this.#client.status(id, { deadlineMs: timeoutMs, retry: false }));
+        } catch (error) {
+          if ((this.#keeper.node(id)?.seenAt ?? 0) < askedAt) this.#watch.noteFailure(id, error);
         }
       }),
     );
-    if (this.#local !== null) return;
-    const { nodes } = this.#keeper.status;
-    for (const { id, state } of nodes)
-      if (state === 'down' && isReachableByPeer(id, nodes)) this.#keeper.updateNode(id, { state: 'up' });
   }
 
   onStatus(listener: () => void): () => void {

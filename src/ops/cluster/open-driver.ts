@@ -2,14 +2,14 @@
 
 import { readFile } from 'node:fs/promises';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
-import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
-import { RpcError } from '../../base/errors.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
 import { dialNode } from '../../client/dial.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
+import { describeDialFailure } from '../../store/net/connect-problem.ts';
 import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import {
@@ -77,14 +77,16 @@ export interface ConnectByUrlsOptions {
   readonly operatorDir?: string;
   /** Timeout in milliseconds for the nodes behind the URLs to identify themselves. Default 3,000. */
   readonly timeoutMs?: number;
+  /** The cluster as it is opened if no node answers. Default: opening fails then. */
+  readonly ifSilent?: { readonly name: string; readonly nodes: readonly MemberAddress[] } | undefined;
 }
 
 /** Opens a cluster on several machines with the URLs and tokens in the operator's folder, which `init` has written. */
 export async function connectRemoteClusterByFolder(
   dir: string,
-  options: { readonly watch: boolean },
+  { mayBeSilent = false, ...options }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined },
 ): Promise<RaftkvClusterDriver> {
-  const { members } = await readClusterConnectionConfig(dir);
+  const { clusterName, members } = await readClusterConnectionConfig(dir);
   return connectClusterByUrls(
     members.map(({ url }) => url),
     operatorFolderPaths.token(dir, 'client'),
@@ -93,6 +95,7 @@ export async function connectRemoteClusterByFolder(
       caFile: operatorFolderPaths.authority(dir),
       adminTokenFile: operatorFolderPaths.token(dir, 'admin'),
       operatorDir: dir,
+      ifSilent: mayBeSilent ? { name: clusterName, nodes: members.map(({ id, url }) => ({ id: asNodeId(id), url })) } : undefined,
     },
   );
 }
@@ -113,17 +116,18 @@ export async function connectClusterByUrls(
   const answers = await Promise.all(urls.map((url) => identify({ url, token, ca, timeoutMs })));
   const found = answers.filter((answer) => 'id' in answer);
   const [first] = found;
-  if (first === undefined) {
+  const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
+  if (start === undefined) {
     const reasons = answers.flatMap((answer) => ('id' in answer ? [] : [`${answer.url}: ${answer.reason}`]));
     throw new ClusterError(`None of these nodes answers: ${reasons.join('; ')}`);
   }
   const clusterId = agreedCluster(found, options.operatorDir);
-  const nodes = withOthers(found);
+  const { nodes } = start;
   const client = new ClusterClient({ endpoints: nodes, clusterId, token, ...tls });
   const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
   const admin = new ClusterClient({ endpoints: nodes, clusterId, token: adminToken, ...tls });
   return new RaftkvClusterDriver({
-    start: { name: first.cluster, dir: null, nodes },
+    start: { ...start, dir: null, operatorDir: options.operatorDir },
     client,
     local: null,
     remote: { admin, operatorDir: options.operatorDir ?? null },
@@ -190,8 +194,6 @@ async function identify(to: {
       connection.close();
     }
   } catch (error) {
-    const detail = error instanceof RpcError ? error.data.detail : undefined;
-    const reason = (detail ?? errorMessageOf(error)).replace(`cannot reach ${to.url}: `, '').replace(`${to.url} `, '');
-    return { url: to.url, reason };
+    return { url: to.url, reason: describeDialFailure(to.url, error) };
   }
 }

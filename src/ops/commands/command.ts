@@ -60,6 +60,10 @@ export interface CommandContext {
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
   /** Shows `lines` and asks the user whether the command may continue. Absent without a terminal. */
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
+  /** On the command line: the flags that selected the cluster, for printed remedies. */
+  readonly clusterFlags?: readonly string[];
+  /** All commands, from which remedies are spelled. */
+  readonly commands?: readonly CommandSpec[];
   readonly lastFailure?: LastFailedConsoleCommand | null;
   /**
    * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver` then returns that state.
@@ -170,6 +174,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly needs: ClusterDriverCapability | null;
   /** Needs a driver that follows the cluster's events. */
   readonly watches?: boolean;
+  /** Also runs if no node of an operator's folder answers. */
+  readonly diagnoses?: boolean;
   readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
   /** Says what the call would affect, for the question before it. Null if nothing. */
   readonly preview?: (context: CommandContext, args: CommandArgs<F>) => Promise<string | null>;
@@ -187,6 +193,11 @@ export type CommandDefinition<F extends Flags> = Omit<CommandSpec<F>, keyof type
 /** Types a command's functions by its flags. The parser builds their arguments from the same flags, which makes the cast safe. */
 export function defineCommand<F extends Flags = Record<never, never>>(definition: CommandDefinition<F>): CommandSpec {
   return { ...DEFAULTS, ...definition } as CommandSpec;
+}
+
+/** The words that call a command on the command line: `put`, `fault kill`. */
+export function argvName({ name, group }: CommandSpec): string {
+  return group === 'faults' ? `fault ${name === 'faults' ? 'ls' : name}` : name;
 }
 
 export function effectOf({ effect }: CommandSpec, args: CommandArgs): Effect {

@@ -17,7 +17,7 @@ export interface CommandErrorJson {
 }
 
 const NEXT: Partial<Record<ErrorKind, string>> = {
-  NO_QUORUM: 'see status; a majority of nodes must run and reach each other',
+  NO_QUORUM: 'see doctor; a majority of nodes must run and reach each other',
   NOT_LEADER: 'see status, or try again in a moment',
   OVERLOADED: 'send less at once, or try again in a moment',
   UNAUTHENTICATED: 'check the token file of the cluster',
@@ -45,9 +45,9 @@ const READ_FIRST = 'read the key before you repeat the write';
 
 /**
  * Converts the error of a failed command to its result. `changes`: whether the command could change anything; if not, its outcome
- * is never reported as unknown.
+ * is never reported as unknown. `diagnosis` replaces the general advice.
  */
-export function commandResultFromError(error: unknown, changes: boolean): CommandResult {
+export function commandResultFromError(error: unknown, changes: boolean, diagnosis: string | null = null): CommandResult {
   if (error instanceof UsageError) return failure('USAGE', 'definite', error.message, error.next, 2);
   if (!(error instanceof RpcError)) {
     return failure('FAILED', 'definite', errorMessageOf(error), null, 1);
@@ -55,15 +55,11 @@ export function commandResultFromError(error: unknown, changes: boolean): Comman
   if (error.outcome === 'unknown' && changes) {
     const told = said(error);
     const message = told.includes('may have been applied') ? told : `${told} It may have been applied, or may be yet.`;
-    return failure(
-      error.kind,
-      'unknown',
-      message,
+    const first =
       error.data.reason === 'no-session'
         ? READ_FIRST
-        : `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`,
-      4,
-    );
+        : `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`;
+    return failure(error.kind, 'unknown', message, diagnosis === null ? first : `${first}. ${diagnosis}`, 4);
   }
   const outcome = changes ? error.outcome : 'definite';
   const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : said(error);
@@ -73,7 +69,7 @@ export function commandResultFromError(error: unknown, changes: boolean): Comman
     error.kind,
     outcome,
     message,
-    String(error.name) === 'AbortError' ? null : next,
+    String(error.name) === 'AbortError' || next === null ? null : (diagnosis ?? next),
     exitCodeForErrorKind(error.kind),
   );
 }

@@ -12,6 +12,7 @@ import { type ActionConsequence, predictActionConsequence } from '../explain/con
 import { predictMemberChange } from '../explain/member-consequence.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, type Effect, effectOf } from './command.ts';
 import { commandResultFromError } from './failure.ts';
+import { diagnoseFailure } from './remedy.ts';
 
 /** A command that is ready to run. Its targets are chosen: a `random` node is the same in the question and in the run. */
 export interface PreparedCommand {
@@ -69,7 +70,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
       assert(spec.run !== undefined, 'a command has an action or runs');
       return await spec.run(context, args);
     } catch (error) {
-      return commandResultFromError(error, effect !== 'reads');
+      return commandResultFromError(error, effect !== 'reads', await diagnoseFailure(error, context));
     }
   };
   return { spec, effect, action, consequence, question, run };

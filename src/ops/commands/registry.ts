@@ -75,11 +75,6 @@ export function unknownCommandError(
   return new UsageError(`there is no command "${name}"`, { column, next });
 }
 
-/** The words that call a command on the command line: `put`, `fault kill`. */
-export function argvName({ name, group }: CommandSpec): string {
-  return group === 'faults' ? `fault ${name === 'faults' ? 'ls' : name}` : name;
-}
-
 /** For a name that a surface does not know: throws a UsageError that says where `line` works, if it does anywhere. */
 export function assertNotElsewhere(name: string, line: string, onCommandLine = `raftkv-tui ${line}`): void {
   const spec = findCommand(name, COMMAND_REGISTRY);

@@ -1,6 +1,123 @@
-/** Prints the remedy of a finding. */
-import type { RemedyStep } from '../explain/finding.ts';
+/** Prints findings and their remedies. A command is spelled as its spec says, for the surface and the cluster at hand. */
+import { basename, dirname } from 'node:path';
+import { assert } from '../../base/assert.ts';
+import { type ErrorKind, RpcError } from '../../base/errors.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
+import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../cluster/driver.ts';
+import { defaultClustersHome } from '../cluster/files/home.ts';
+import { describeFinding, type Finding, isOutage, type RemedyStep } from '../explain/finding.ts';
+import { type DiagnosisContext, listFindings } from '../explain/findings.ts';
+import { argvName, type CommandContext, type CommandSpec } from './command.ts';
 
-export function formatRemedy(steps: readonly RemedyStep[]): string {
-  return steps.map((step) => (step.type === 'command' ? [step.name, ...step.args].join(' ') : step.text)).join('; ');
+/** Where a remedy will be typed. */
+export interface RemedyTarget {
+  readonly commands: readonly CommandSpec[];
+  readonly status: Pick<ClusterStatus, 'dir' | 'operatorDir'>;
+  /** On the command line: the flags that selected the cluster. Absent at a prompt. */
+  readonly clusterFlags?: readonly string[] | undefined;
+}
+
+/** The line for the prompt of the shell or the console; null if the step cannot be typed there. */
+export function promptLineOf(step: RemedyStep, { commands }: RemedyTarget): string | null {
+  if (step.type !== 'command') return null;
+  const isKnown = commands.some(({ name, surfaces }) => name === step.name && surfaces.includes('shell'));
+  return isKnown ? [step.name, ...step.args].join(' ') : null;
+}
+
+export function formatRemedyStep(step: RemedyStep, target: RemedyTarget): string {
+  if (step.type === 'manual') return step.machine === undefined ? step.text : `on ${step.machine}: ${step.text}`;
+  const line = target.clusterFlags === undefined ? promptLineOf(step, target) : null;
+  if (line !== null) return line;
+  const spec = target.commands.find(({ name, surfaces }) => name === step.name && surfaces.includes('argv'));
+  assert(spec !== undefined, 'a remedy names a command', () => step);
+  const flags = target.clusterFlags ?? flagsSelecting(target.status);
+  return ['raftkv-tui', argvName(spec), ...[...step.args, ...flags].map(quoteForPosixShell)].join(' ');
+}
+
+function flagsSelecting({ dir, operatorDir }: RemedyTarget['status']): readonly string[] {
+  if (dir === null) return operatorDir === undefined ? [] : ['--cluster', operatorDir];
+  return ['--cluster', basename(dir), ...(dirname(dir) === defaultClustersHome() ? [] : ['--home', dirname(dir)])];
+}
+
+/** One text for each step. A condition is said once, before the first step that has it. */
+export function formatRemedySteps(steps: readonly RemedyStep[], target: RemedyTarget): readonly string[] {
+  return steps.map((step, i) => {
+    const when = step.when === undefined ? '' : step.when === steps[i - 1]?.when ? 'and then: ' : `${step.when}: `;
+    return `${when}${formatRemedyStep(step, target)}`;
+  });
+}
+
+export const formatRemedy = (steps: readonly RemedyStep[], target: RemedyTarget): string =>
+  formatRemedySteps(steps, target).join('; ');
+
+export const markOf = ({ severity }: Finding): string => (severity === 'error' ? '!!' : ' !');
+
+/** The lines of a finding. */
+export function formatFinding(finding: Finding, target: RemedyTarget): readonly string[] {
+  return [
+    `${markOf(finding)} ${describeFinding(finding)}`,
+    ...finding.evidence.map((line) => `   ${line}`),
+    ...formatRemedySteps(finding.remedy, target).map((step) => `   -> ${step}`),
+  ];
+}
+
+/** Fields are a stable interface: `id` and `fix` are the kind and the remedy. */
+export function findingJson(finding: Finding, target: RemedyTarget): Readonly<Record<string, unknown>> {
+  const { evidence, faults = [], kind, nodes, remedy, severity, text } = finding;
+  const steps = remedy.map((step) => ({
+    command: step.type === 'command' ? formatRemedyStep(step, target) : null,
+    manual: step.type === 'manual' ? step.text : null,
+    machine: step.type === 'manual' ? (step.machine ?? null) : null,
+    when: step.when ?? null,
+  }));
+  return {
+    id: kind,
+    severity,
+    nodes,
+    text,
+    fix: formatRemedy(remedy, target),
+    evidence,
+    steps,
+    faults: faults.map(({ id }) => id),
+  };
+}
+
+export function remedyTargetOf({ clusterFlags, commands = [], driver }: CommandContext): RemedyTarget {
+  return { commands, status: driver.status(), clusterFlags };
+}
+
+/** What the driver knows now, or at the moment `wall` that it shows. */
+export function readDiagnosisContext(driver: ClusterDriver, wall?: number): DiagnosisContext {
+  const events: ClusterEvent[] = [];
+  // `onEvent` passes the past events to a new listener at once.
+  driver.onEvent((event) => events.push(event))();
+  return { status: driver.status(), events, wall: wall ?? Date.now(), now: wall ?? performance.now() };
+}
+
+/** The errors and warnings of the driver's cluster. */
+export function readProblems(driver: ClusterDriver, wall?: number): readonly Finding[] {
+  return listFindings(readDiagnosisContext(driver, wall)).filter(({ severity }) => severity !== 'info');
+}
+
+/** The findings that can explain each kind of failed request. */
+const EXPLAINS: Partial<Record<ErrorKind, (finding: Finding) => boolean>> = {
+  NO_QUORUM: isOutage,
+  NOT_LEADER: isOutage,
+  UNKNOWN_OUTCOME: isOutage,
+  STORAGE_FULL: ({ kind, severity }) => severity === 'error' && ['alarm', 'disk-full', 'shortage'].includes(kind),
+};
+const HINT_REFRESH_MS = 500;
+
+/** The finding that explains a failed request and its remedy, as the hint of the error; null if there is none. */
+export async function diagnoseFailure(error: unknown, context: CommandContext): Promise<string | null> {
+  const { driver, signal, wall } = context;
+  const explains = error instanceof RpcError ? EXPLAINS[error.kind] : undefined;
+  if (explains === undefined || signal.aborted) return null;
+  // A script with many failing lines asks the nodes at most twice a second.
+  const isFresh = driver.status().nodes.some(({ seenAt }) => seenAt !== null && performance.now() - seenAt < HINT_REFRESH_MS);
+  if (!isFresh) await driver.refresh(HINT_REFRESH_MS).catch(() => {});
+  const finding = readProblems(driver, wall).find(explains);
+  return finding === undefined
+    ? null
+    : `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, remedyTargetOf(context))}`;
 }

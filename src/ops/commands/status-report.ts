@@ -1,10 +1,12 @@
 /** Formats the cluster status as rows, for `status` in the shell, in the console and on the command line. */
 
-import { majority } from '../../base/majority.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { canReplicate, isServing, listVoters } from '../explain/connectivity.ts';
+import { isServing } from '../explain/connectivity.ts';
+import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
+import { isAdvice } from '../explain/diagnosis/summary.ts';
+import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
+import { listFindings } from '../explain/findings.ts';
 import { clampLogPositionsToLeader } from '../explain/log-cells.ts';
 
 /** Creates the output of `status --json`. Its fields are a stable interface for programs. */
@@ -14,23 +16,28 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
     dir: status.dir,
     leader: status.leader,
     term: status.term,
-    nodes: status.nodes.map((node) => ({ id: node.id, url: node.url, pid: node.pid, state: node.state, ...numbers(node) })),
+    nodes: status.nodes.map((node) => ({
+      id: node.id,
+      url: node.url,
+      pid: node.pid,
+      state: node.state,
+      unknown: describeUnknown(node),
+      ...numbers(node),
+    })),
     faults: status.faults.map(({ id, command, since, until, owner }) => ({ id, command, since, until, owner })),
+    troubles: listProblems(status).map(({ evidence, kind, nodes, severity, text }) => ({
+      id: kind,
+      severity,
+      nodes,
+      text,
+      evidence,
+    })),
   };
 }
 
-/** Warning lines of `status` for full disks, and for nodes near a storage quota or memory limit. */
-export function formatNodeResourceWarnings(nodes: readonly ObservedNode[]): readonly string[] {
-  return nodes.flatMap(({ id, state, status }) => {
-    if (state !== 'up' || status === null) return [];
-    const { fullDisk, shortage } = status;
-    const consequence =
-      shortage?.refusesWrites === true ? 'writes are refused, apart from deletes' : 'beyond it, writes are refused';
-    return [
-      ...(fullDisk === undefined ? [] : [`${id}: the disk is full, new writes are refused. Free space for ${fullDisk.dir}`]),
-      ...(shortage === undefined ? [] : [`${shortage.detail}: ${consequence}`]),
-    ];
-  });
+/** Why the node's state, or at least its role and figures, are not known; null if they are, or if it is down. */
+export function describeUnknown({ silence, state, unknown }: ObservedNode): string | null {
+  return unknown ?? (state === 'up' ? silence : undefined) ?? null;
 }
 
 /**
@@ -52,23 +59,25 @@ function numbers({ state, status }: ObservedNode): Record<string, unknown> {
   };
 }
 
-function roleWord({ state, status }: ObservedNode, isLocal: boolean): string {
+function roleWord({ silence, state, status, unknown }: ObservedNode, isLocal: boolean): string {
+  if (unknown !== undefined) return 'unknown';
   if (state !== 'up') return state;
-  if (status === null && !isLocal) return 'not reached';
+  if (silence !== undefined || (status === null && !isLocal)) return 'not reached';
   if (status?.divergence?.stopped) return 'diverged';
   return status?.repairing ? 'repairing' : (status?.role ?? 'starting');
 }
 
-/**
- * Exit code of the `status` command: 4 if the cluster has no leader or no majority although it was not stopped on purpose, else
- * 0.
- */
+/** Exit code of `status`: 4 if the cluster does not serve although it was not stopped on purpose, else 0. */
 export function clusterStatusExitCode(status: ClusterStatus): 0 | 4 {
-  const { leader, nodes } = status;
-  const voters = listVoters(status);
-  if (nodes.every(({ isStopped }) => isStopped)) return 0;
-  const up = nodes.filter((node) => canReplicate(node) && voters.includes(node.id)).length;
-  return leader !== null && up >= majority(voters.length) ? 0 : 4;
+  return !isStopped(status) && listProblems(status).some(isOutage) ? 4 : 0;
+}
+
+const isStopped = ({ nodes }: ClusterStatus): boolean => nodes.every((node) => node.isStopped === true);
+
+/** The findings that `status` shows. Advice, which needs the cluster's events, is left to `doctor`. */
+function listProblems(status: ClusterStatus): readonly Finding[] {
+  const findings = listFindings({ status, events: [], wall: Date.now(), now: performance.now() });
+  return findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
 }
 
 /** Describes the versions of the running nodes: for the first line if all have the same, otherwise as a line of its own. */
@@ -83,9 +92,26 @@ function describeVersions({ nodes }: ClusterStatus): { readonly suffix: string; 
   return { suffix: '', lines: [`versions: ${groups.join('; ')}`] };
 }
 
+export function formatUnknownCount({ nodes }: ClusterStatus): string {
+  const count = nodes.filter(({ unknown }) => unknown !== undefined).length;
+  return count === 0 ? '' : `, ${count} unknown`;
+}
+
+/** Whether no node answers, and some may run. The term and the leader are unknown then. */
+const isOutOfContact = ({ nodes }: ClusterStatus): boolean =>
+  nodes.some(({ unknown }) => unknown !== undefined) && !nodes.some(isReporting);
+
+const formatTerm = (cluster: ClusterStatus): string => (isOutOfContact(cluster) ? '' : `T${cluster.term}  `);
+
+export function formatLeader(cluster: ClusterStatus): string {
+  const leader = findNamedLeader(cluster);
+  if (leader !== null) return `${leader} leads`;
+  return isOutOfContact(cluster) ? 'leader unknown' : 'no leader';
+}
+
 export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
   const up = cluster.nodes.filter(isServing).length;
-  const leads = cluster.leader === null ? 'no leader' : `${cluster.leader} leads`;
+  const problems = isStopped(cluster) ? [] : listProblems(cluster);
   const rows = cluster.nodes.map((node) => {
     const at = clampLogPositionsToLeader(node, cluster);
     const numbers = [node.status?.term, at?.commitIndex, at?.appliedIndex, at?.lastIndex, node.status?.keys];
@@ -97,23 +123,17 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
       node.url,
     ];
   });
-  // What the nodes wait for, without duplicates, since several nodes may wait for the same thing.
-  const waits = new Set(cluster.nodes.flatMap(({ state, status }) => (state === 'up' && status?.waitsFor) || []));
   const faults = cluster.faults.map((fault) => `fault ${fault.id}: ${fault.command}`);
-  const differences = cluster.nodes.flatMap(({ id, state, status }) =>
-    state === 'up' && status?.divergence ? [describeStateDivergence(id, status.divergence)] : [],
-  );
   const versions = describeVersions(cluster);
   return [
-    `${cluster.name}  ${up}/${cluster.nodes.length} up  T${cluster.term}  ${leads}${versions.suffix}`,
+    `${cluster.name}  ${up}/${cluster.nodes.length} up${formatUnknownCount(cluster)}  ${formatTerm(cluster)}${formatLeader(cluster)}${versions.suffix}`,
     ...alignTextColumns(
       [['NODE', 'ROLE', 'TERM', 'COMMIT', 'APPLIED', 'LAST', 'KEYS', 'PID', 'URL'], ...rows],
       [2, 3, 4, 5, 6, 7],
     ),
     ...versions.lines,
-    ...[...waits].map((reason) => `${reason}.`),
-    ...formatNodeResourceWarnings(cluster.nodes),
     ...faults,
-    ...differences,
+    ...problems.map(describeFinding),
+    ...(problems.length === 0 ? [] : ['doctor shows the evidence and the remedies.']),
   ];
 }

@@ -1,4 +1,5 @@
 /** A finding is one thing that is wrong with a cluster, or worth knowing. findings.ts collects them. Pure. */
+import type { ActiveFault } from '../cluster/driver.ts';
 
 /** All kinds. Among findings of one severity, an earlier kind ranks higher. */
 export const FINDING_KINDS = [
@@ -6,6 +7,7 @@ export const FINDING_KINDS = [
   'no-contact',
   'quorum',
   'no-leader',
+  'no-commit',
   'alarm',
   'diverged',
   'disk-full',
@@ -16,9 +18,10 @@ export const FINDING_KINDS = [
   'cut-off',
   'snapshot',
   'node-down',
+  'unknown',
   'link',
   'repairing',
-  'unknown',
+  'reload',
   'quota-near',
   'slow-disk',
   'busy-node',
@@ -27,6 +30,7 @@ export const FINDING_KINDS = [
   'uncommitted',
   'fragmented',
   'clock',
+  'settings',
   'versions',
   'even-voters',
   'faults',
@@ -38,11 +42,14 @@ const SEVERITIES = ['error', 'warn', 'info'] as const;
 export type FindingSeverity = (typeof SEVERITIES)[number];
 
 /** One step of a remedy. ops/commands/remedy.ts prints it for a surface and a cluster. */
-export type RemedyStep =
-  /** A command of this program on the same cluster, by its name in the registry. */
+export type RemedyStep = {
+  /** The condition of a step that is only an alternative: `if their disks are lost for good`. */
+  readonly when?: string;
+} /** A command of this program on the same cluster, by its name in the registry. */ & (
   | { readonly type: 'command'; readonly name: string; readonly args: readonly string[] }
-  /** Work for the operator. `machine` is the host on which it happens; `shell` is a line that does it there. */
-  | { readonly type: 'manual'; readonly text: string; readonly machine?: string; readonly shell?: string };
+  /** Work for the operator. `machine` names the hosts on which it happens. */
+  | { readonly type: 'manual'; readonly text: string; readonly machine?: string }
+);
 
 export interface Finding {
   readonly kind: FindingKind;
@@ -55,6 +62,21 @@ export interface Finding {
   readonly evidence: readonly string[];
   /** The steps that fix it, in order; none if it passes by itself. */
   readonly remedy: readonly RemedyStep[];
+  /** The injected faults that cause it. */
+  readonly faults?: readonly ActiveFault[];
+}
+
+const OUTAGES: readonly FindingKind[] = ['replaced', 'no-contact', 'quorum', 'no-leader', 'no-commit'];
+
+/** Whether the finding says that the cluster as a whole does not serve. */
+export const isOutage = ({ kind }: Finding): boolean => OUTAGES.includes(kind);
+
+/** The text of a finding with the faults that cause it: `n2 is down (fault 3: kill n2).` */
+export function describeFinding({ faults = [], text }: Finding): string {
+  const [first, ...others] = faults;
+  if (first === undefined) return text;
+  const cause = others.length === 0 ? `fault ${first.id}: ${first.command}` : `faults ${faults.map(({ id }) => id).join(', ')}`;
+  return `${text.replace(/\.$/, '')} (${cause}).`;
 }
 
 export const runCommand = (name: string, ...args: readonly string[]): RemedyStep => ({ type: 'command', name, args });

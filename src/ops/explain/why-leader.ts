@@ -3,13 +3,8 @@
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
-import {
-  computeConnectivity,
-  countReachableVotes,
-  listVoters,
-  maxVotersReachableByLeader,
-  mutuallyReachableNodes,
-} from './connectivity.ts';
+import { countReachableVotes, listVoters, maxVotersReachableByLeader, mutuallyReachableNodes } from './connectivity.ts';
+import { findNamedLeader, observeConnectivity } from './diagnosis/reports.ts';
 import {
   activeFaultsOnNode,
   type ExplanationContext,
@@ -19,10 +14,13 @@ import {
 } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
 import { explainElectionWin, explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
-import { explainRefusedConnections, explainStoppedNode } from './why-silent.ts';
+import { explainStoppedNode } from './why-silent.ts';
 
 export function explainLeadership(context: ExplanationContext): readonly string[] {
   const leader = findLeaderNode(context.status);
+  const named = findNamedLeader(context.status);
+  if (leader === null && named !== null)
+    return [`${named} leads term ${context.status.term}, as its followers report. It cannot be asked from here.`];
   return leader === null ? whyNone(context) : whyThis(context, leader);
 }
 
@@ -40,9 +38,12 @@ function whyThis(context: ExplanationContext, leader: ObservedNode): readonly st
       ? 'It is the only node, so it needs no followers.'
       : voters.length === 1
         ? 'It is the only voter, so it needs no followers.'
-        : followers.length + 1 >= quorum
-          ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(cluster).length} nodes, ${quorum} are needed.`
-          : `Only ${followers.length + 1} of ${listVoters(cluster).length} nodes follow it and ${quorum} are needed: it will step down.`;
+        : followers.length + 1 < quorum &&
+            others.some((node) => node.unknown !== undefined || (node.state === 'up' && node.status === null))
+          ? 'Not all of its followers can be asked from here. It would step down without a majority.'
+          : followers.length + 1 >= quorum
+            ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(cluster).length} nodes, ${quorum} are needed.`
+            : `Only ${followers.length + 1} of ${listVoters(cluster).length} nodes follow it and ${quorum} are needed: it will step down.`;
   const stale = others
     .filter(({ state, status }) => state === 'up' && status?.role === 'leader')
     .map(
@@ -60,23 +61,25 @@ function whyThis(context: ExplanationContext, leader: ObservedNode): readonly st
 function whyNone(context: ExplanationContext): readonly string[] {
   const { status } = context;
   const quorum = majority(listVoters(status).length);
-  const links = computeConnectivity(status);
+  const links = observeConnectivity(status);
   const reach = maxVotersReachableByLeader(links);
   const last = findNewestRaftEvent(context, 'role', (event) => event.raft.role === 'leader');
   const before =
     last === null
       ? []
       : [`The last leader was ${last.node}, elected in term ${last.raft.term} ${formatEventTime(context, last.time)}.`];
+  if (reach < quorum && status.nodes.some(({ unknown }) => unknown !== undefined))
+    return [
+      `No leader is known: ${reach} of ${listVoters(status).length} nodes are known to be connected, and an election needs ${quorum}.`,
+      ...before,
+    ];
   if (reach < quorum) {
     return [
       `There is no leader: ${reach} of ${listVoters(status).length} nodes are connected, and an election needs ${quorum}.`,
       ...missing(context),
-      ...explainRefusedConnections(context, null),
       ...before,
     ];
   }
-  const refused = explainRefusedConnections(context, null);
-  if (refused.length > 0) return ['There is no leader, and some nodes refuse connections.', ...refused, ...before];
   return [
     `There is no leader now, although ${reach} of ${listVoters(status).length} nodes could elect one.`,
     ...attempts(context),
@@ -87,7 +90,7 @@ function whyNone(context: ExplanationContext): readonly string[] {
 /** Returns one line for each node that cannot take part in elections, with the reason. */
 function missing(context: ExplanationContext): readonly string[] {
   const { status } = context;
-  const links = computeConnectivity(status);
+  const links = observeConnectivity(status);
   return status.nodes.flatMap((node) => {
     const stopped = explainStoppedNode(context, node);
     if (stopped !== null) return [`${node.id} cannot take part: ${stopped}.`];

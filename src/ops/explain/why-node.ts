@@ -3,10 +3,9 @@ import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
-import { describeStateDivergence } from '../../store/replica/divergence.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
-import { isOutdated, listVoters } from './connectivity.ts';
+import { listVoters } from './connectivity.ts';
 import {
   activeFaultsOnNode,
   type ExplanationContext,
@@ -18,26 +17,26 @@ import {
 import { findLeaderNode, findLogDivergence, knownDurableIndex, lacksSnapshot } from './log-cells.ts';
 import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainLeadership } from './why-leader.ts';
-import { explainBlockedLink, explainRefusedConnections, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
+import { explainBlockedLink, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
 
 export function explainNodeState(context: ExplanationContext, id: NodeId): readonly string[] {
   const node = findObservedNode(context.status, id);
   if (node === null) return [`There is no node ${id} in this cluster.`];
   const stopped = explainStoppedNode(context, node);
   if (stopped !== null) return [...whyStopped(context, node, stopped), ...divergenceLines(context, node)];
+  if (node.silence !== undefined) return [`${id} runs, since its peers hear it, but it cannot be asked from here.`];
   if (node.status === null) return [`${id} runs but has not answered yet.`];
-  if (isOutdated(node)) return repairLines(node, node.status);
+  // The finding about its data says more than its role.
+  if (node.status.divergence?.stopped === true) return [];
   if (context.status.leader === id) return explainLeadership(context);
   const lines = whyRole(context, node, node.status);
   const told = lines.join(' ');
   const rest = activeFaultsOnNode(context.status, id).filter(({ command }) => !told.includes(command));
   const others = rest.length === 0 ? [] : [`Other faults on it: ${formatFaultList(rest)}.`];
-  const refused = explainRefusedConnections(context, id).filter((line) => !told.includes(line.split(': ')[0] ?? line));
-  return [...repairLines(node, node.status), ...lines, ...refused, ...divergenceLines(context, node), ...others];
+  return [...repairLines(node, node.status), ...lines, ...divergenceLines(context, node), ...others];
 }
 
-function repairLines({ id }: ObservedNode, { divergence, repairing, waitsFor }: MemberStatus): readonly string[] {
-  if (divergence !== undefined) return [describeStateDivergence(id, divergence)];
+function repairLines({ id }: ObservedNode, { repairing, waitsFor }: MemberStatus): readonly string[] {
   if (!repairing) return [];
   if (waitsFor !== undefined) return [`${waitsFor}.`, 'Until then it neither votes nor takes entries.'];
   return [
@@ -55,13 +54,9 @@ function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped:
     (node.status === null || lacksSnapshot(node, status)) && matchIndex === 0
       ? 'what it missed'
       : `the ${formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
-  if (node.silence !== undefined) {
-    const lacks = behind > 0 && leader !== null ? `${leader.id} sends it ${missed}` : 'it goes on where it was';
-    return [`${node.id}: ${stopped}.`, `When it answers again, ${lacks}.`];
-  }
-  const verb = node.state === 'down' ? 'restart' : 'resume';
-  const after = behind > 0 && leader !== null ? `, then ${leader.id} sends it ${missed}` : '';
-  return [`${node.id}: ${stopped}.`, `${verb} ${node.id} brings it back${after}.`];
+  if (node.unknown !== undefined) return [`${node.id}: ${stopped}.`];
+  const lacks = behind > 0 && leader !== null ? `${leader.id} sends it ${missed}` : 'it continues where it was';
+  return [`${node.id}: ${stopped}.`, `When it ${node.silence === undefined ? 'runs' : 'answers'} again, ${lacks}.`];
 }
 
 function whyRole(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {

@@ -1,8 +1,8 @@
 /** Explains why a request was refused, and whether it may have been executed nevertheless. Pure. */
 import type { ErrorKind } from '../../base/errors.ts';
-import { majority } from '../../base/majority.ts';
-import { computeConnectivity, listVoters, maxVotersReachableByLeader } from './connectivity.ts';
 import { type ExplanationContext, formatEventTime } from './explanation-context.ts';
+import { isOutage } from './finding.ts';
+import { listFindings } from './findings.ts';
 import { explainLeadership } from './why-leader.ts';
 
 const REASONS: Partial<Record<ErrorKind, string>> = {
@@ -28,8 +28,9 @@ export function explainRefusedRequest(context: ExplanationContext): readonly str
   if (failure.kind !== 'NO_QUORUM' && failure.kind !== 'NOT_LEADER' && failure.kind !== 'UNKNOWN_OUTCOME')
     return reason === undefined ? [about] : [about, reason];
   const definite = reason ?? 'No leader with a majority could be found in time, so nothing was proposed: it did not happen.';
-  const well =
-    maxVotersReachableByLeader(computeConnectivity(status)) >= majority(listVoters(status).length) && status.leader !== null;
-  const now = well ? [`Now ${status.leader} leads term ${status.term}: the request would succeed.`] : explainLeadership(context);
+  const well = !listFindings({ ...context, now: context.wall }).some(isOutage);
+  const now = well
+    ? [`Now ${status.leader ?? 'a node'} leads term ${status.term}: the request would succeed.`]
+    : explainLeadership(context);
   return [about, definite, ...now];
 }

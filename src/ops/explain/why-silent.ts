@@ -2,6 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';
+import { observeConnectivity } from './diagnosis/reports.ts';
 import {
   activeFaultsOnNode,
   type ExplanationContext,
@@ -15,8 +16,9 @@ const SLOW_SYNC_MS = 100;
 
 /** Explains why a node's process does not run: `it is down since ... (kill n4, fault 1)`; null if it runs. */
 export function explainStoppedNode(context: ExplanationContext, node: ObservedNode): string | null {
+  if (node.unknown !== undefined) return `its state is unknown: ${node.unknown}`;
   if (node.state === 'up') return null;
-  if (node.silence !== undefined) return `it does not answer: ${node.silence}`;
+  if (node.silence !== undefined) return `${node.state === 'down' ? 'it is down' : 'it does not answer'}: ${node.silence}`;
   const kind = node.state === 'down' ? 'kill' : 'pause';
   const fault = activeFaultsOnNode(context.status, node.id).find((each) => each.kind === kind);
   const end = context.events.findLast((event) => event.kind === 'process' && event.node === node.id);
@@ -31,25 +33,9 @@ export function explainBlockedLink(context: ExplanationContext, from: NodeId, to
   if (cutting.length > 0) return `nothing from ${from} reaches ${to}: ${formatFaultList(cutting)}`;
   const link = findObservedNode(context.status, from)?.status?.links.find(({ peer }) => peer === to);
   if (link?.refusal !== undefined) return `${to} refuses ${from}: ${link.refusal}`;
-  if (link !== undefined && !link.connected) return `${from} has no connection to ${to}`;
-  return null;
-}
-
-/**
- * Lists the nodes that refuse each other's connections, and why, with one line for each pair. `about` limits the list
- * to one node; null lists all.
- */
-export function explainRefusedConnections({ status: cluster }: ExplanationContext, about: NodeId | null): readonly string[] {
-  const lines = new Map<string, string>();
-  for (const { id, state, status } of cluster.nodes) {
-    if (state !== 'up' || status === null) continue;
-    for (const { peer, refusal } of status.links) {
-      const concerns = about === null || about === id || about === peer;
-      const pair = id < peer ? `${id} ${peer}` : `${peer} ${id}`;
-      if (refusal !== undefined && concerns && !lines.has(pair)) lines.set(pair, `${peer} refuses ${id}: ${refusal}.`);
-    }
-  }
-  return [...lines.values()];
+  if (link !== undefined && !link.connected)
+    return `${from} has no connection to ${to}${link.failure === undefined ? '' : `: ${link.failure}`}`;
+  return observeConnectivity(context.status).cuts.has(`${from}>${to}`) ? `nothing from ${from} reaches ${to}` : null;
 }
 
 /** Explains why `node` does not have the newest entries of `leader`. Returns a clause that may call the node `it`. */

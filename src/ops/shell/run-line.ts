@@ -65,7 +65,7 @@ function prepareWords(
   if (spec === null) throw missing([name, ...rest], surface, given);
   const emit = createFormattedResultEmitter(given.emit, form);
   const context = { ...given, ...(emit === undefined ? {} : { emit }) };
-  const once = prepareCommand(spec, parseCommandArguments(spec, rest), context);
+  const once = prepareCommand(spec, parseCommandArguments(spec, rest), { ...context, commands: COMMAND_REGISTRY });
   if (repeated !== null) assertCommandRepeatable(spec, repeated.count);
   const whole = repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
   return {

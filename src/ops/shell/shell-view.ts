@@ -8,7 +8,7 @@ import type { LineEditorState } from './line-editor.ts';
 /** The shell's prompt with the cluster and its leader: `demo n1*> `, `demo (no leader)> `, `demo (no node runs)> `. */
 export function formatClusterPrompt(status: ClusterStatus): string {
   const name = escapeForTerminal(status.name);
-  if (status.nodes.every((node) => node.state === 'down')) return `${name} (no node runs)> `;
+  if (status.nodes.every((node) => node.state === 'down' && node.unknown === undefined)) return `${name} (no node runs)> `;
   return status.leader === null ? `${name} (no leader)> ` : `${name} ${status.leader}*> `;
 }
 

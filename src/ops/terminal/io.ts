@@ -33,6 +33,8 @@ export interface CliDriverOptions {
   readonly ownsNodes?: boolean;
   /** Whether the cluster driver refuses changes until the user allows them. Default false. */
   readonly isReadOnly?: boolean;
+  /** Whether the folder of `init` opens its cluster even if no node answers. Default false. */
+  readonly mayBeSilent?: boolean;
 }
 
 export interface CliIo {
@@ -93,7 +95,8 @@ async function openUnprotected(target: ClusterTarget, options: CliDriverOptions)
     const caFile = target.caFile === null ? {} : { caFile: target.caFile };
     return connectClusterByUrls(target.urls, target.tokenFile, { watch: options.watch, ...caFile });
   }
-  if (isPathRatherThanClusterName(target.cluster)) return connectRemoteClusterByFolder(target.cluster, { watch: options.watch });
+  if (isPathRatherThanClusterName(target.cluster))
+    return connectRemoteClusterByFolder(target.cluster, { watch: options.watch, mayBeSilent: options.mayBeSilent });
   const home = target.home === null ? {} : { home: target.home };
   const { openLocalClusterOfAnyEngine } = await import('./open-local.ts');
   return openLocalClusterOfAnyEngine(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });

@@ -141,6 +141,8 @@ function parseGroups(words: readonly string[], all: readonly NodeId[]): readonly
     .join(' ')
     .split(/[/|]/)
     .map((group) => group.split(/[\s,]+/).flatMap((name) => all.find((id) => id === name) ?? []));
+  // A node that joined later is in no group, and no rule cuts it off.
+  if (groups.length > 1) return groups;
   const named = new Set(groups.flat());
   return [...groups, all.filter((id) => !named.has(id))];
 }

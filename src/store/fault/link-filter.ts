@@ -55,6 +55,11 @@ export class LinkFaultApplier {
     return { delaysMs: Array.from({ length: copies }, () => this.#delay(rules)) };
   }
 
+  /** Whether every message from this node to `to` is dropped. */
+  isCut(to: NodeId): boolean {
+    return this.#rules.some((rule) => rule.drop >= 1 && (rule.to === '*' || rule.to === to) && this.#isActive(rule));
+  }
+
   #isActive({ until }: LinkFault): boolean {
     return until === null || this.#clock.wallTime() < until;
   }

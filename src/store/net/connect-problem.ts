@@ -1,7 +1,10 @@
 /** Describes why a connection failed, with a hint for the user, and verifies the certificates of nodes. */
 import type { PeerCertificate } from 'node:tls';
 import type { NodeId } from '../../base/brand.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
 
+const MAX_FAILURE_LENGTH = 400;
 const PROBLEMS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'nothing listens there',
   ENOTFOUND: 'there is no host of that name',
@@ -38,6 +41,28 @@ export function describeConnectError(url: string, error: unknown): string {
   }
   const words = Object.hasOwn(PROBLEMS, code) ? PROBLEMS[code] : undefined;
   return words === undefined ? code || error.message : `${words} (${code})`;
+}
+
+const CAUSES = {
+  'not-listening': /\bECONNREFUSED\b/,
+  'no-such-host': /\b(?:ENOTFOUND|EAI_AGAIN)\b/,
+  expired: /\bCERT_HAS_EXPIRED\b/,
+  'not-yet-valid': /\bCERT_NOT_YET_VALID\b/,
+  misnamed: /\bERR_TLS_CERT_ALTNAME_INVALID\b/,
+  untrusted: new RegExp(`${[...UNKNOWN_AUTHORITY].join('|')}|no certificate of that member`),
+  token: /\bHTTP 401\b/,
+} as const;
+export type ConnectFailureCause = keyof typeof CAUSES | 'other';
+
+/** Finds the cause in the description of a failed connection, by the error code that it quotes. */
+export function classifyConnectFailure(text: string): ConnectFailureCause {
+  return (Object.keys(CAUSES) as (keyof typeof CAUSES)[]).find((cause) => CAUSES[cause].test(text)) ?? 'other';
+}
+
+/** Describes why a call to the node at `url` failed, as a clause without the URL. */
+export function describeDialFailure(url: string, error: unknown): string {
+  const detail = (error instanceof RpcError ? error.data.detail : undefined) ?? errorMessageOf(error);
+  return detail.replace(`cannot reach ${url}: `, '').replace(`${url} `, '').replace(/\.$/, '').slice(0, MAX_FAILURE_LENGTH);
 }
 
 /**

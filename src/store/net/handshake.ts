@@ -77,6 +77,7 @@ export interface HandshakeAuthConfig {
 export const ADMIN_CERTIFICATE_UNIT = 'raftkv-tui admin';
 
 const LOOPBACK_NAMES: readonly string[] = ['127.0.0.1', '[::1]', 'localhost'];
+const PROBE_PATH = /^\/(?:livez|readyz|health)(?:\?|$)/;
 const MAX_HEADERS = 100;
 const VISIBLE = /^[!-~]{1,64}$/;
 const BEARER = /^bearer ([A-Za-z0-9._~+/=-]{1,256})$/i;
@@ -127,11 +128,13 @@ export class HandshakeAuthenticator {
   ):
     | { readonly ok: true; readonly role: AuthenticatedCaller['role'] | null }
     | { readonly ok: false; readonly status: number; readonly hint: string } {
-    const { headers } = request;
+    const { headers, url = '' } = request;
     const name = hostName(headers.host ?? '');
+    // Load balancers probe without a Host header. A browser always sends one.
+    const isBareProbe = headers.host === undefined && PROBE_PATH.test(url);
     // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and unlike a name it cannot be
     // redirected by DNS rebinding.
-    if (!this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
+    if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
       return refuse(403, 'not called by a name of this node');
     if (isAskedByOtherPage(headers)) return refuse(403, 'pages of another origin are not welcome here');
     return { ok: true, role: this.roleOf(headers.authorization) };

@@ -211,6 +211,8 @@ export class NodeWebSocketServer {
       headersTimeout: handshakeMs,
       requestTimeout: handshakeMs,
       connectionsCheckingInterval: Math.min(1_000, handshakeMs),
+      // The handshake judges the Host header, and admits health probes without one.
+      requireHostHeader: false,
       keepAlive: true,
       noDelay: true,
     };

@@ -35,8 +35,10 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     });
   }
   process.on('SIGHUP', () => {
-    const keep = (error: Error): void =>
+    const keep = (error: Error): void => {
+      node?.noteReloadFailure(error);
       log('error', 'cannot read tokens and certificates again: the old ones stay in use', { error: error.message });
+    };
     // A node that is still reading its store has read the old tokens.
     running.promise.then(async (started) => started.replaceCredentials(await loadNodeConfig(configFile))).catch(keep);
   });

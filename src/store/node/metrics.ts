@@ -1,18 +1,23 @@
 /**
- * The metrics of one node in the Prometheus format. Names are etcd's where the meaning is the same, so that existing dashboards and alerts
- * work; all others begin with `raftkv_`.
+ * The metrics of one node in the Prometheus format. Names are etcd's where the meaning is the same, and all others begin with
+ * `raftkv_`. docs/monitoring.md lists them.
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import { RpcError } from '../../base/errors.ts';
 import type { RaftEvent } from '../raft/messages.ts';
-import type { MemberStatus } from '../replica/status.ts';
+import { isPeerSilent, type MemberStatus } from '../replica/status.ts';
 
 /** Histogram buckets for the duration of disk syncs, in seconds: 1 ms to 8 s, as in etcd. */
 const SYNC_BUCKETS = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power);
 
+/** For requests and round trips: 0.1 ms to 13 s. */
+const LATENCY_BUCKETS = Array.from({ length: 18 }, (_, power) => 0.0001 * 2 ** power);
+
 interface StatusGauge {
   readonly name: string;
   readonly help: string;
-  readonly read: (status: MemberStatus) => number;
+  /** Undefined leaves the series out. */
+  readonly read: (status: MemberStatus) => number | undefined;
 }
 
 const STATUS_GAUGES: readonly StatusGauge[] = [
@@ -41,6 +46,31 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     name: 'etcd_server_quota_backend_bytes',
     help: 'What they may take; 0 without a quota.',
     read: ({ quotaBytes = 0 }) => quotaBytes,
+  },
+  {
+    name: 'etcd_mvcc_db_total_size_in_bytes',
+    help: 'What counts against the quota. Only with a quota, since alerts divide by it.',
+    read: ({ dataBytes, quotaBytes }) => (quotaBytes === undefined ? undefined : dataBytes),
+  },
+  {
+    name: 'raftkv_writes_refused',
+    help: '1 while the node refuses writes for its quota, its memory or its disk.',
+    read: ({ fullDisk, shortage }) => Number(fullDisk !== undefined || shortage?.refusesWrites === true),
+  },
+  {
+    name: 'raftkv_commit_wait_seconds',
+    help: 'How long log entries have waited without any commit; 0 below a second.',
+    read: ({ commitWaitMs = 0 }) => commitWaitMs / 1_000,
+  },
+  {
+    name: 'raftkv_snapshot_failing',
+    help: '1 from a failed snapshot until one succeeds.',
+    read: ({ snapshotFailure }) => Number(snapshotFailure !== undefined),
+  },
+  {
+    name: 'raftkv_certificate_expiry_timestamp_seconds',
+    help: 'When the certificate of the node expires. Only with TLS.',
+    read: ({ certificateEndsAt }) => (certificateEndsAt === undefined ? undefined : certificateEndsAt / 1_000),
   },
   { name: 'raftkv_leases', help: 'Number of leases.', read: ({ leases = 0 }) => leases },
   { name: 'raftkv_term', help: 'Term of the node.', read: ({ term }) => term },
@@ -72,39 +102,72 @@ export class NodePrometheusMetrics {
   readonly #registry = new Registry();
   readonly #readStatus: () => MemberStatus;
   readonly #gauges: readonly (readonly [Gauge, StatusGauge])[];
-  readonly #syncs: Histogram;
-  readonly #leaderChanges: Counter;
-  readonly #roundTrips: Gauge<'To'>;
-  readonly #followerLag: Gauge<'To'>;
+  readonly #syncs = new Histogram({
+    name: 'etcd_disk_wal_fsync_duration_seconds',
+    help: 'Duration of the syncs of the log.',
+    buckets: SYNC_BUCKETS,
+    registers: [this.#registry],
+  });
+  readonly #leaderChanges = new Counter({
+    name: 'etcd_server_leader_changes_seen_total',
+    help: 'Changes of the leader that the node has seen.',
+    registers: [this.#registry],
+  });
+  readonly #roundTrips = new Gauge({
+    name: 'raftkv_peer_round_trip_seconds',
+    help: 'Newest round trip to a peer.',
+    labelNames: ['To'],
+    registers: [this.#registry],
+  });
+  readonly #followerLag = new Gauge({
+    name: 'raftkv_follower_lag_entries',
+    help: 'Log entries that a follower lacks, as its leader knows it.',
+    labelNames: ['To'],
+    registers: [this.#registry],
+  });
+  readonly #peerUp = new Gauge({
+    name: 'raftkv_peer_up',
+    help: '1 while the node is connected to a peer and hears it.',
+    labelNames: ['To'],
+    registers: [this.#registry],
+  });
+  readonly #peerTimes = new Histogram({
+    name: 'etcd_network_peer_round_trip_time_seconds',
+    help: 'Round trips to a peer.',
+    labelNames: ['To'],
+    buckets: LATENCY_BUCKETS,
+    registers: [this.#registry],
+  });
+  readonly #peerFailures = new Counter({
+    name: 'etcd_network_peer_sent_failures_total',
+    help: 'Failed attempts to connect to a peer.',
+    labelNames: ['To'],
+    registers: [this.#registry],
+  });
+  readonly #requests = new Histogram({
+    name: 'raftkv_request_duration_seconds',
+    help: 'Duration of requests, failed ones included.',
+    labelNames: ['method'],
+    buckets: LATENCY_BUCKETS,
+    registers: [this.#registry],
+  });
+  readonly #requestErrors = new Counter({
+    name: 'raftkv_request_errors_total',
+    help: 'Failed requests, by the kind of their error.',
+    labelNames: ['method', 'kind'],
+    registers: [this.#registry],
+  });
+  readonly #snapshotFailures = new Counter({
+    name: 'raftkv_snapshot_failures_total',
+    help: 'Snapshots that could not be written, read or received.',
+    registers: [this.#registry],
+  });
   #collectsProcess = false;
 
   constructor(readStatus: () => MemberStatus) {
     this.#readStatus = readStatus;
     const registers = [this.#registry];
     this.#gauges = STATUS_GAUGES.map((gauge) => [new Gauge({ name: gauge.name, help: gauge.help, registers }), gauge]);
-    this.#syncs = new Histogram({
-      name: 'etcd_disk_wal_fsync_duration_seconds',
-      help: 'Duration of the syncs of the log.',
-      buckets: SYNC_BUCKETS,
-      registers,
-    });
-    this.#leaderChanges = new Counter({
-      name: 'etcd_server_leader_changes_seen_total',
-      help: 'Changes of the leader that the node has seen.',
-      registers,
-    });
-    this.#roundTrips = new Gauge({
-      name: 'raftkv_peer_round_trip_seconds',
-      help: 'Newest round trip to a peer.',
-      labelNames: ['To'],
-      registers,
-    });
-    this.#followerLag = new Gauge({
-      name: 'raftkv_follower_lag_entries',
-      help: 'Log entries that a follower lacks, as its leader knows it.',
-      labelNames: ['To'],
-      registers,
-    });
   }
 
   get contentType(): string {
@@ -113,6 +176,26 @@ export class NodePrometheusMetrics {
 
   observeSync(milliseconds: number): void {
     this.#syncs.observe(milliseconds / 1_000);
+  }
+
+  observeRequest(method: string, milliseconds: number): void {
+    this.#requests.observe({ method }, milliseconds / 1_000);
+  }
+
+  countRequestError(method: string, error: unknown): void {
+    this.#requestErrors.inc({ method, kind: error instanceof RpcError ? error.kind : 'INTERNAL' });
+  }
+
+  observeRoundTrip(peer: string, milliseconds: number): void {
+    this.#peerTimes.observe({ To: peer }, milliseconds / 1_000);
+  }
+
+  countPeerFailure(peer: string): void {
+    this.#peerFailures.inc({ To: peer });
+  }
+
+  countSnapshotFailure(): void {
+    this.#snapshotFailures.inc();
   }
 
   observeRaftEvent(event: RaftEvent): void {
@@ -124,7 +207,13 @@ export class NodePrometheusMetrics {
     if (!this.#collectsProcess) collectDefaultMetrics({ register: this.#registry });
     this.#collectsProcess = true;
     const status = this.#readStatus();
-    for (const [gauge, { read }] of this.#gauges) gauge.set(read(status));
+    for (const [gauge, { read }] of this.#gauges) {
+      const value = read(status);
+      if (value === undefined) gauge.remove();
+      else gauge.set(value);
+    }
+    this.#peerUp.reset();
+    for (const link of status.links) this.#peerUp.set({ To: link.peer }, Number(link.connected && !isPeerSilent(link)));
     this.#roundTrips.reset();
     for (const { peer, rttMs } of status.links) if (rttMs !== null) this.#roundTrips.set({ To: peer }, rttMs / 1_000);
     this.#followerLag.reset();

@@ -1,6 +1,6 @@
 import { asWallClockTime, type NodeId } from '../../base/brand.ts';
 import type { RaftEvent } from '../raft/messages.ts';
-import type { MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
+import { type MemberStatus, type NodeEvent, type NodeEventTopic, problemSignature } from '../replica/status.ts';
 
 const STATUS_EVERY_MS = 100;
 /**
@@ -131,7 +131,7 @@ interface Print {
 }
 
 function printOf(status: MemberStatus): Print {
-  const { role, term, votedFor, leader, votes, transferTo, repairing, waitsFor, divergence, peers, links, queues } = status;
+  const { role, term, votedFor, leader, votes, transferTo, repairing, waitsFor, divergence, peers, queues } = status;
   const { lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision } = status;
   const waited = status.election?.elapsedMs ?? 0;
   return {
@@ -139,7 +139,7 @@ function printOf(status: MemberStatus): Print {
       [role, term, votedFor, leader, votes, transferTo, repairing, waitsFor, divergence],
       waited > ELECTION_IS_NEAR_MS ? Math.round(waited) : 0,
       peers.map((peer) => [peer.id, peer.state]),
-      links.map((link) => [link.peer, link.connected]),
+      problemSignature(status),
     ]),
     positions: JSON.stringify([
       [lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision],

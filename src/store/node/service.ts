@@ -31,12 +31,17 @@ import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/waitin
 import type { EventLoopDelayMonitor } from './health.ts';
 import type { NodeEventPublisher } from './publisher.ts';
 
+const MIN_REPORTED_WAIT_MS = 1_000;
+
 /** Injects faults into this node. Both methods throw FORBIDDEN if fault injection is disabled. */
 export interface NodeFaultController {
   set(plan: ActiveFaultRules): void;
   /** Blocks the node's event loop for this many milliseconds, like a long computation. */
   stall(ms: number): void;
 }
+
+/** Failures that the node survives, and reports until the next attempt succeeds. */
+export type NodeFailures = Pick<MemberStatus, 'reloadFailure' | 'snapshotFailure'>;
 
 export interface ReplicaRequestServiceOptions {
   readonly id: NodeId;
@@ -57,6 +62,7 @@ export interface ReplicaRequestServiceOptions {
   readonly startedAt: Millis;
   /** Returns when the node's TLS certificate for new connections expires, in milliseconds since 1970; null without TLS. */
   readonly certificateEndsAt: () => number | null;
+  readonly failures: () => NodeFailures;
 }
 
 /** Collects the status of this node, with which it answers the request `node.status`. */
@@ -78,6 +84,7 @@ export function collectMemberStatus(parts: ReplicaRequestServiceOptions): Member
     ...(parts.growth.quotaBytes === null ? {} : { quotaBytes: parts.growth.quotaBytes }),
     ...(shortage === null ? {} : { shortage }),
     ...(certificateEndsAt === null ? {} : { certificateEndsAt }),
+    ...parts.failures(),
     wallTime: Date.now(),
     uptimeMs: asMillis(Math.round(performance.now() - parts.startedAt)),
   };
@@ -89,6 +96,7 @@ export function replicaStatus(
 ): Omit<MemberStatus, 'cluster' | 'links' | 'loopDelay' | 'sync' | 'memoryBytes' | 'uptimeMs'> {
   const core = replica.coreStatus();
   const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
+  const { commitMs, diskMs } = replica.waits();
   return {
     ...core,
     appliedIndex: replica.appliedIndex,
@@ -100,6 +108,8 @@ export function replicaStatus(
     checkpoints: replica.checkpoints(),
     ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
     queues: replica.queues(),
+    ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
+    ...(commitMs < MIN_REPORTED_WAIT_MS ? {} : { commitWaitMs: Math.round(commitMs) }),
   };
 }
 

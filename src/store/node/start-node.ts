@@ -34,15 +34,15 @@ import { closeNodeStorage, type NodeStorageHandles, openNodeStorage, type Recove
 import { isNodeStateEmpty, logDamageFoundInStorage, refuseNewClusterFlagWithData } from './data/recovered-state.ts';
 import { AdminNodeFaultController } from './faults/published-faults.ts';
 import { EventLoopDelayMonitor } from './health.ts';
+import { LazyMetrics } from './lazy-metrics.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import { MemoryLimitMonitor } from './memory-limits.ts';
-import type { NodePrometheusMetrics } from './metrics.ts';
 import { createNodeLogger, type NodeLogger } from './node-log.ts';
 import { PeerConnectionMembershipUpdater } from './peer-membership.ts';
 import { NodeEventPublisher } from './publisher.ts';
 import { createRepeatSuppressingLogger } from './quiet-log.ts';
 import { systemClock } from './real-clock.ts';
-import { collectMemberStatus, ReplicaRequestService, type ReplicaRequestServiceOptions } from './service.ts';
+import { collectMemberStatus, type NodeFailures, ReplicaRequestService, type ReplicaRequestServiceOptions } from './service.ts';
 import { createNodeHttpStatusPages } from './status-pages.ts';
 import { createTraceClock } from './trace/trace-clock.ts';
 import { TracePublisher } from './trace/trace-publisher.ts';
@@ -52,12 +52,16 @@ export interface RunningNode {
   readonly port: number;
   /** Uses new access tokens and TLS certificates from now on; other changes of the configuration are ignored. */
   replaceCredentials(loaded: LoadedNodeConfig): void;
+  /** Reports in the node's status that the credentials could not be read again. */
+  noteReloadFailure(error: Error): void;
   /** Stops the node: fails all waiting calls, closes the port and the log, and releases the data directory. */
   stop(): Promise<void>;
 }
 
 /** Upper bound of the random number that identifies one start of the node; `randomInt` allows no wider range. */
 const MAX_INCARNATION = 2 ** 48 - 1;
+
+const MAX_ERROR_LENGTH = 400;
 
 /** What an operator has confirmed for this start of the node. Default: nothing. */
 export interface NodeStartConfirmations {
@@ -135,7 +139,8 @@ class NodeParts implements RunningNode {
   #server: NodeWebSocketServer | null = null;
   #etcd: EtcdPort | null = null;
   readonly #readStatus: () => MemberStatus;
-  #metrics: Promise<NodePrometheusMetrics> | null = null;
+  readonly #metrics = new LazyMetrics(() => this.#readStatus());
+  readonly #failures: { -readonly [Name in keyof NodeFailures]: NodeFailures[Name] } = {};
   #begun = false;
 
   constructor(
@@ -156,13 +161,7 @@ class NodeParts implements RunningNode {
     this.#trace = new TracePublisher(this.id, createTraceClock());
     this.#peers = this.#createPeers(random);
     this.#membership = new PeerConnectionMembershipUpdater(loaded, this.#peers, log);
-    this.#growth = new StorageGrowthGuard({
-      id: config.id,
-      quotaBytes: config.quotaBytes ?? null,
-      now: () => systemClock.now(),
-      readMemory: (dataBytes) => memory.uses(dataBytes),
-      onChange: (shortage) => this.#tellShortage(shortage),
-    });
+    this.#growth = this.#createGrowthGuard(memory);
     this.#replica = this.#createReplica(random, recovered, hooks.onFatal);
     this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
     const parts: ReplicaRequestServiceOptions = {
@@ -179,6 +178,7 @@ class NodeParts implements RunningNode {
       growth: this.#growth,
       startedAt,
       certificateEndsAt: () => this.#credentials.certificateEndsAt,
+      failures: () => this.#failures,
     };
     this.#readStatus = () => ({ ...collectMemberStatus(parts), ...(this.#etcd && { etcdApi: this.#etcd.status() }) });
     this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
@@ -192,7 +192,7 @@ class NodeParts implements RunningNode {
     const service = new ReplicaRequestService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
     const shared = { pace: new ReadPacer().run, watches: new KeyWatchRegistry(service), forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
-    this.#handlers = createPublicRpcHandlers({ ...this.#api, trace: this.#trace });
+    this.#handlers = this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, trace: this.#trace }));
   }
 
   get port(): number {
@@ -218,7 +218,7 @@ class NodeParts implements RunningNode {
       pages: createNodeHttpStatusPages({
         version: readProgramVersion(),
         status: this.#readStatus,
-        metrics: () => this.#collectMetrics(),
+        metrics: () => this.#metrics.load(),
         openMetrics: config.openMetrics === true,
       }),
       onConnection: (socket, identity) => {
@@ -238,7 +238,7 @@ class NodeParts implements RunningNode {
     });
     if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, admission);
     this.#peers.start();
-    void this.#collectMetrics();
+    void this.#metrics.load().then((metrics) => this.#opened.observeSyncs((ms) => metrics.observeSync(ms)));
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
     // opening it.
     this.#tellServing();
@@ -267,7 +267,12 @@ class NodeParts implements RunningNode {
     this.#etcd = etcd;
   }
 
+  noteReloadFailure({ message }: Error): void {
+    this.#failures.reloadFailure = message.slice(0, MAX_ERROR_LENGTH);
+  }
+
   replaceCredentials(loaded: LoadedNodeConfig): void {
+    delete this.#failures.reloadFailure;
     this.#credentials.replace(loaded);
     this.#server?.replaceCredentials(loaded.accessTokens, loaded.tls);
     this.#etcd?.replaceCredentials(loaded.etcdTls ?? loaded.tls);
@@ -287,16 +292,6 @@ class NodeParts implements RunningNode {
     await closeNodeStorage(this.#opened);
   }
 
-  /** Loads the metrics module only after the node has started, so that it does not delay the start. */
-  #collectMetrics(): Promise<NodePrometheusMetrics> {
-    this.#metrics ??= import('./metrics.ts').then(({ NodePrometheusMetrics }) => {
-      const metrics = new NodePrometheusMetrics(this.#readStatus);
-      this.#opened.observeSyncs((milliseconds) => metrics.observeSync(milliseconds));
-      return metrics;
-    });
-    return this.#metrics;
-  }
-
   /**
    * Handles an unexpected error in a request handler. Such an error affects only its own call, but a violated invariant stops the
    * node.
@@ -312,6 +307,17 @@ class NodeParts implements RunningNode {
   ): void => {
     if (level !== 'debug') this.#log(level, message, detail);
   };
+
+  #createGrowthGuard(memory: MemoryLimitMonitor): StorageGrowthGuard {
+    const { config } = this.#loaded;
+    return new StorageGrowthGuard({
+      id: config.id,
+      quotaBytes: config.quotaBytes ?? null,
+      now: () => systemClock.now(),
+      readMemory: (dataBytes) => memory.uses(dataBytes),
+      onChange: (shortage) => this.#tellShortage(shortage),
+    });
+  }
 
   #createForwarder(): LeaderForwarder {
     const credentials = this.#credentials;
@@ -360,6 +366,9 @@ class NodeParts implements RunningNode {
       onPeerOpen: (peer) => this.#replica.peerOpened(peer),
       onReached: (peers) => this.#beginCluster(peers),
       onPeerClosed: (peer) => this.#replica.peerClosed(peer),
+      isCut: (peer) => this.#opened.faults.links.isCut(peer),
+      onRoundTrip: (peer, ms) => this.#metrics.loaded?.observeRoundTrip(peer, ms),
+      onDialFailed: (peer) => this.#metrics.loaded?.countPeerFailure(peer),
     });
   }
 
@@ -429,7 +438,8 @@ class NodeParts implements RunningNode {
       onChange: () => this.#publisher.changed(),
       onEvent: (event) => {
         this.#publisher.raft(event);
-        void this.#metrics?.then((metrics) => metrics.observeRaftEvent(event));
+        this.#metrics.loaded?.observeRaftEvent(event);
+        if (event.type === 'snapshot' && event.state !== 'sending') delete this.#failures.snapshotFailure;
         if (event.type === 'repair' && event.state === 'done')
           this.#log('info', 'repaired: the log is complete again', { since: event.since });
         if (event.type === 'snapshot') this.#log('info', 'snapshot', { ...event, type: undefined });
@@ -437,9 +447,18 @@ class NodeParts implements RunningNode {
         this.#log('info', 'role', { ...event, type: undefined });
         if (event.role === 'leader') this.#tellServing();
       },
-      onTrouble: (error) => this.#log('warn', 'a snapshot failed and will be repeated', { error: error.message }),
+      onTrouble: (error) => this.#snapshotFailed(error),
       onFatal,
     });
+  }
+
+  #snapshotFailed({ message }: Error): void {
+    this.#failures.snapshotFailure = {
+      error: message.slice(0, MAX_ERROR_LENGTH),
+      count: (this.#failures.snapshotFailure?.count ?? 0) + 1,
+    };
+    this.#metrics.loaded?.countSnapshotFailure();
+    this.#log('warn', 'a snapshot failed and will be repeated', { error: message });
   }
 
   #tellShortage(shortage: StorageLimitWarning | null): void {

@@ -5,7 +5,9 @@ import type { NodeLogger } from './node-log.ts';
 /** Runs systemd's own program `systemd-notify`, since Node.js has no Unix datagram sockets. The unit needs `NotifyAccess=all`. */
 export function notifySystemd(state: 'ready' | 'stopping', log: NodeLogger, env: NodeJS.ProcessEnv = process.env): void {
   if (env['NOTIFY_SOCKET'] === undefined) return;
-  execFile('systemd-notify', [`--${state}`, `--pid=${process.pid}`], { env }, (error) => {
-    if (error !== null) log('warn', 'systemd was not told that the node is ready', { state, error: error.message });
+  // The flag --stopping exists only since systemd 253.
+  const message = state === 'ready' ? '--ready' : 'STOPPING=1';
+  execFile('systemd-notify', [message, `--pid=${process.pid}`], { env }, (error) => {
+    if (error !== null) log('warn', `systemd was not told that the node is ${state}`, { state, error: error.message });
   });
 }

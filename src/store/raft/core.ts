@@ -95,6 +95,10 @@ export class RaftCore {
     return this.#state.verdict;
   }
 
+  get lastIndex(): LogIndex {
+    return this.#state.log.lastIndex;
+  }
+
   get commitIndex(): LogIndex {
     return this.#state.commitIndex;
   }

@@ -2,6 +2,7 @@
  * Writes to the log, then sends the messages that depend on it. A message that acknowledges an entry or a vote is sent
  * only when that is durable, and never before the messages of an earlier turn.
  */
+import type { Millis } from '../../base/brand.ts';
 import type { RaftReady } from '../raft/messages.ts';
 import type { FullDiskHandler } from './full-disk.ts';
 import type { RaftLogStore, RaftTransport } from './ports.ts';
@@ -22,6 +23,7 @@ export interface RaftReadyPersisterDependencies {
 /** A batch of log entries that is being written to the disk, and the turns whose messages wait for it. */
 interface WrittenBatch {
   readonly turns: RaftReady[];
+  readonly startedAt: Millis;
   /**
    * True if the messages that wait for this batch must not be sent, because log entries of it or of an earlier one did not fit on
    * the disk.
@@ -43,15 +45,20 @@ export class RaftReadyPersister {
     return this.#batches.length;
   }
 
+  /** When the oldest unfinished write began; null if there is none. */
+  get waitingSince(): Millis | null {
+    return this.#batches[0]?.startedAt ?? null;
+  }
+
   /** Stops sending the messages that wait for the disk. Batches that are being written are still completed. */
   stop(): void {
     this.#stopped = true;
   }
 
-  persist(ready: RaftReady): void {
+  persist(ready: RaftReady, now: Millis): void {
     const newest = this.#batches.at(-1);
     if (ready.persist !== null) {
-      this.#batches.push({ turns: [ready], isVoid: false });
+      this.#batches.push({ turns: [ready], startedAt: now, isVoid: false });
       this.#options.logStore.append(ready.persist, (error, lacksRoom = false) => this.#written(ready, error, lacksRoom));
     } else if (newest !== undefined) {
       newest.turns.push(ready);

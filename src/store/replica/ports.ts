@@ -132,4 +132,8 @@ export interface PeerConnectionStatus {
   readonly queuedBytes: number;
   /** Why the peer refuses this node's connection; absent if it does not refuse it. */
   readonly refusal?: string | undefined;
+  /** Time since the peer was last heard, or since this node knows of it. Idle peers ping each second. Absent from older nodes. */
+  readonly silentMs?: number | undefined;
+  /** Why the last connection to the peer failed or ended; absent while one is open. */
+  readonly failure?: string | undefined;
 }

@@ -19,6 +19,7 @@ import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
 import { ProposalAndReadQueue } from './call-queue.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
+import { CommitWait } from './commit-wait.ts';
 import { createReplicaRaftCore } from './create-core.ts';
 import { FullDiskHandler } from './full-disk.ts';
 import { LeaseExpiryScheduler } from './lease-keeper.ts';
@@ -51,6 +52,7 @@ export class KvReplica {
   readonly #fullDisk: FullDiskHandler;
   readonly #calls: ProposalAndReadQueue;
   readonly #waiting = new PendingClientReplies();
+  readonly #commitWait = new CommitWait();
   readonly members: ReplicaMembershipChanger;
   /** Compares this member's state with that of the other members, to detect a damaged one. */
   readonly states: StateHashExchange;
@@ -132,7 +134,8 @@ export class KvReplica {
     this.leases.turn(now);
     const { revision } = this.machine;
     for (let takes = this.#state.takesCommitted; this.#core.hasReady(takes); takes = this.#state.takesCommitted)
-      this.#carryOut(this.#core.ready(takes));
+      this.#carryOut(this.#core.ready(takes), now);
+    this.#commitWait.update(this.#core, now);
     this.#state.applySome((entry, reply) => {
       this.#snapshotter.applied(entry);
       this.states.applied(entry, this.#state.hash);
@@ -155,7 +158,7 @@ export class KvReplica {
   }
 
   /** Executes the output of the Raft core. Raft's safety depends on the order of these steps. */
-  #carryOut(ready: RaftReady): void {
+  #carryOut(ready: RaftReady, now: Millis): void {
     const { tracer, transport } = this.#options;
     for (const event of ready.events) tracer?.happened(event);
     this.members.tell();
@@ -163,7 +166,7 @@ export class KvReplica {
     // The Raft messages are sent now, so that the other members can work while this turn continues.
     if (ready.messages.length > 0) transport.flush?.();
     for (const piece of ready.piecesToSend) this.#snapshotter.sendPiece(piece);
-    this.#persister.persist(ready);
+    this.#persister.persist(ready, now);
     if (ready.restore !== null) this.#restore(ready.restore);
     this.#state.addCommitted(ready.committed);
     for (const { ticket, index } of ready.grantedReads) this.#waiting.granted(ticket, index);
@@ -304,6 +307,12 @@ export class KvReplica {
       reads: this.#calls.reads.length + this.#waiting.reads,
       unsynced: this.#persister.batches,
     };
+  }
+
+  /** How long the log has waited for the disk, and for a commit. */
+  waits(): { readonly diskMs: number; readonly commitMs: number } {
+    const now = this.#options.clock.now();
+    return { diskMs: now - (this.#persister.waitingSince ?? now), commitMs: now - (this.#commitWait.since ?? now) };
   }
 
   coreStatus(): RaftStatus {

@@ -78,7 +78,30 @@ export interface MemberStatus extends RaftStatus {
   readonly shortage?: StorageLimitWarning | undefined;
   /** Absent unless the node serves etcd's API. */
   readonly etcdApi?: EtcdApiStatus | undefined;
+  /** How long the oldest unfinished write to the log has waited for the disk; absent below a second. */
+  readonly diskWaitMs?: number | undefined;
+  /** How long the log has had uncommitted entries without any commit; absent below a second. */
+  readonly commitWaitMs?: number | undefined;
+  /** The last error of a snapshot, and the number of errors since one succeeded; absent if there were none. */
+  readonly snapshotFailure?: { readonly error: string; readonly count: number } | undefined;
+  /** Why the last SIGHUP could not read the tokens and certificates again. */
+  readonly reloadFailure?: string | undefined;
   readonly uptimeMs: Millis;
+}
+
+/** Two missed pings and half a second for a busy machine. */
+const MAX_SILENT_MS = 2_500;
+
+export const isPeerSilent = ({ silentMs = 0 }: PeerConnectionStatus): boolean => silentMs > MAX_SILENT_MS;
+
+/** The parts of a status that change only when a problem begins or ends, so that such a change is sent and drawn at once. */
+export function problemSignature(status: MemberStatus): string {
+  const { commitWaitMs = 0, diskWaitMs = 0, fullDisk, links, shortage, snapshotFailure } = status;
+  return JSON.stringify([
+    [Math.floor(commitWaitMs / 1_000), Math.floor(diskWaitMs / 1_000)],
+    [fullDisk?.dir, shortage?.refusesWrites, snapshotFailure?.count, status.certificateEndsAt, status.reloadFailure],
+    links.map((link) => [link.peer, link.connected, isPeerSilent(link), link.failure, link.refusal]),
+  ]);
 }
 
 /** An event of one node, as sent to subscribers. `seq` counts the events of one process from 1, without gaps. */

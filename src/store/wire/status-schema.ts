@@ -37,6 +37,8 @@ const linkStatus = lazyValue(() =>
     rttMs: finiteNumberSchema.nullable(),
     queuedBytes: nonNegativeIntSchema,
     refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
+    silentMs: nonNegativeIntSchema.optional().describe('Time since the peer was last heard. Idle peers ping each second.'),
+    failure: shortTextSchema.optional().describe('Why the last connection to the peer failed or ended.'),
   }),
 );
 
@@ -61,6 +63,18 @@ const roomFields = () => ({
     .object({ refusesWrites: z.boolean(), detail: shortTextSchema })
     .optional()
     .describe('Only while the data are near a quota or a limit of memory, or beyond it.'),
+});
+
+const problemFields = () => ({
+  diskWaitMs: nonNegativeIntSchema
+    .optional()
+    .describe('Only from 1,000 on: how long a write to the log has waited for the disk.'),
+  commitWaitMs: nonNegativeIntSchema.optional().describe('Only from 1,000 on: how long entries have waited without any commit.'),
+  snapshotFailure: z
+    .object({ error: shortTextSchema, count: nonNegativeIntSchema })
+    .optional()
+    .describe('The last error of a snapshot, and the number of errors since one succeeded.'),
+  reloadFailure: shortTextSchema.optional().describe('Why the last SIGHUP could not read the tokens and certificates again.'),
 });
 
 const clocks = {
@@ -129,6 +143,7 @@ export const memberStatusSchema = lazyValue(() =>
       .describe('Processor time that the process has used since its start.'),
     etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
     ...roomFields(),
+    ...problemFields(),
     ...clocks,
   }),
 );

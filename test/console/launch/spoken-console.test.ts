@@ -36,7 +36,7 @@ describe('the spoken console', () => {
     expect(said).toHaveLength(1);
     driver.setClusterStatus(withNode(healthy, 'n2', { state: 'down' }));
     vi.advanceTimersByTime(1_000);
-    expect(said.slice(1)).toEqual(['If n1 or n3 fails too, writes stop.']);
+    expect(said.slice(1)).toEqual(['n2 is down. If n1 or n3 fails, writes stop.']);
     speaker.stop();
     expect(driver.listeners).toBe(0);
   });
@@ -98,7 +98,7 @@ describe('the spoken console', () => {
     expect(said.slice(1)).toEqual([
       expect.stringMatching(/^Expected of kill n1: n1 drops out, election within 0.5 s/),
       expect.stringMatching(/^kill n1: result as predicted: n2 leads term 2 after 96 ms/),
-      'If n2 or n3 fails too, writes stop.',
+      'n1 is down (fault 1: kill n1). If n2 or n3 fails, writes stop.',
     ]);
     speaker.stop();
   });

@@ -5,6 +5,12 @@ import { formatNodeStateOrRole } from '../../../src/console/views/parts.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { fakeClusterStatus, fakeFault, fakeIds, fakeLog, fakePeer, withNode } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
+import { examine } from '../../support/findings.ts';
+
+function summarize(status: ClusterStatus) {
+  const { severity, texts } = summarizeClusterHealth({ status }, examine(status));
+  return { severity, text: texts[0] };
+}
 
 const down = (status: ClusterStatus, ...ids: string[]): ClusterStatus =>
   ids.reduce(
@@ -14,55 +20,59 @@ const down = (status: ClusterStatus, ...ids: string[]): ClusterStatus =>
 
 describe('the standing diagnosis', () => {
   it('says how much may fail while all is well', () => {
-    expect(summarizeClusterHealth(fakeClusterStatus(5))).toEqual({
+    expect(summarize(fakeClusterStatus(5))).toEqual({
       severity: 'info',
       text: 'All nodes follow n1. Writes survive 2 more failures.',
     });
   });
 
   it('names the nodes without which writes stop', () => {
-    expect(summarizeClusterHealth(down(fakeClusterStatus(5), 'n4', 'n5'))).toEqual({
+    expect(summarize(down(fakeClusterStatus(5), 'n4', 'n5'))).toEqual({
       severity: 'warn',
-      text: 'If n1, n2 or n3 fails too, writes stop.',
+      text: 'n4 is down. n5 is down. If n1, n2 or n3 fails, writes stop.',
     });
   });
 
   it('counts an isolated node as lost', () => {
-    expect(summarizeClusterHealth(sceneStatus()).text).toBe('If n1, n2 or n3 fails too, writes stop.');
+    expect(summarize(sceneStatus()).text).toMatch(
+      /^n5 is cut off from n1, n2 and n3 \(fault 3: isolate n5\).* If n1, n2 or n3 fails, writes stop.$/,
+    );
   });
 
   it('says that writes are stopped, and what brings them back', () => {
-    expect(summarizeClusterHealth(down(fakeClusterStatus(5), 'n3', 'n4', 'n5'))).toEqual({
+    expect(summarize(down(fakeClusterStatus(5), 'n3', 'n4', 'n5'))).toEqual({
       severity: 'error',
-      text: 'Writes are stopped: 2 of 5 nodes connected, 3 needed. Restart n3, n4 or n5.',
+      text: 'Writes are stopped: 2 of 5 nodes connected, 3 needed. Next: restart n3,n4,n5',
     });
   });
 
   it('points to the faults where faults are the reason', () => {
     const status = { ...fakeClusterStatus(3), faults: [fakeFault(1, 'isolate n1,n2,n3')] };
-    expect(summarizeClusterHealth(status).text).toContain('H heals all faults.');
+    expect(summarize(status).text).toContain('Next: heal 1');
   });
 
   it('says who stands for election', () => {
     const status = { ...withNode(fakeClusterStatus(5), 'n2', {}, { role: 'candidate' }), leader: null };
-    expect(summarizeClusterHealth(status)).toEqual({ severity: 'warn', text: 'No leader. Election in progress: n2 for T1.' });
+    expect(summarize(status)).toEqual({
+      severity: 'error',
+      text: 'No leader. Election in progress: n2 for T1. Next: why leader',
+    });
   });
 
   it('sees a leader on the wrong side', () => {
     const status = { ...fakeClusterStatus(5), faults: [fakeFault(1, 'isolate n1')] };
-    expect(summarizeClusterHealth(status)).toEqual({
-      severity: 'warn',
-      text: 'n1 leads but reaches only 1 of 5 nodes: a new leader will be elected.',
+    expect(summarize(status)).toEqual({
+      severity: 'error',
+      text: 'n1 leads but reaches only 1 of 5 nodes: a new leader will be elected (fault 1: isolate n1). Next: heal 1',
     });
   });
 
   it('names a node with other data before all that still works, and the command that mends it', () => {
     const divergence = { index: asLogIndex(5), from: ['n1', 'n3'].map(asNodeId), stopped: true };
     const status = withNode(fakeClusterStatus(3), 'n2', {}, { divergence });
-    expect(summarizeClusterHealth(status)).toEqual({
+    expect(summarize(status)).toEqual({
       severity: 'error',
-      text: "n2 stopped serving: its data differ from the majority's. refill n2 shows the difference and copies the data again.",
-      short: 'n2 has other data than the majority: refill n2',
+      text: "n2 does not serve: its data differ from the majority's. Next: refill n2",
     });
     const [, row] = status.nodes;
     expect(row === undefined ? '' : formatNodeStateOrRole(row)).toBe('diverged');
@@ -72,37 +82,37 @@ describe('the standing diagnosis', () => {
       {},
       { divergence: { ...divergence, from: [asNodeId('n1')], stopped: false } },
     );
-    expect(summarizeClusterHealth(undecided).text).toBe(
-      'n2 has other data than n1, and no majority agrees. refill NODE shows the difference.',
-    );
+    expect(summarize(undecided).text).toBe('n2 has other data than n1, and no majority agrees. Next: refill n2');
   });
 
   it('tells of entries that will be truncated', () => {
     const status = withNode(fakeClusterStatus(5, [1, 1, 3], 3), 'n2', {}, fakeLog([1, 1, 2, 2], 2));
-    expect(summarizeClusterHealth(status).text).toBe('n2 holds 2 entries of T2 that will be deleted once n1 reaches it.');
+    expect(summarize(status).text).toBe(
+      'n2 holds 2 entries of T2 that will be deleted once n1 reaches it. Writes survive 2 more failures.',
+    );
   });
 
   it('says who repairs a log, and that too many damaged ones stop the cluster', () => {
     const one = withNode(fakeClusterStatus(5), 'n2', {}, { repairing: true });
-    expect(summarizeClusterHealth(one)).toEqual({
+    expect(summarize(one)).toEqual({
       severity: 'warn',
-      text: 'n2 is repairing its log: no vote until n1 has restored the lost entries.',
+      text: 'n2 is repairing its log: no vote until n1 has restored the lost entries. Writes survive 1 more failure.',
     });
     const two = withNode(one, 'n3', {}, { repairing: true });
-    expect(summarizeClusterHealth(two).text).toBe(
-      'n2 and n3 are repairing their logs: no votes until n1 has restored the lost entries.',
+    expect(summarize(two).text).toBe(
+      'n2 and n3 are repairing their logs: no votes until n1 has restored the lost entries. If n1, n4 or n5 fails, writes stop.',
     );
     const three = { ...withNode(two, 'n1', {}, { role: 'follower', repairing: true }), leader: null };
-    expect(summarizeClusterHealth(three)).toEqual({
+    expect(summarize(three)).toEqual({
       severity: 'error',
-      text: 'Writes are stopped: n1, n2 and n3 lost part of their logs, and 2 undamaged logs cannot elect a leader. Restore one from a backup.',
+      text: expect.stringMatching(
+        /^Writes are stopped: n1, n2 and n3 lost entries, and 2 undamaged logs cannot elect a leader. Next: stop; raftkv-tui recover --cluster demo/,
+      ),
     });
   });
 
   it('knows the cluster of one', () => {
-    expect(summarizeClusterHealth(fakeClusterStatus(1)).text).toBe(
-      'A single node: while it is down, there are no reads and no writes.',
-    );
+    expect(summarize(fakeClusterStatus(1)).text).toBe('A single node: while it is down, there are no reads and no writes.');
   });
 
   it('says who is behind, and the fault that is why', () => {
@@ -112,41 +122,37 @@ describe('the standing diagnosis', () => {
     const led = withNode(fakeClusterStatus(3, terms), 'n1', {}, { configuration, peers });
     const status = withNode(led, 'n3', {}, { durableIndex: asLogIndex(100) });
     const nearby = { ...status, nodes: [...status.nodes, ...fakeClusterStatus(5, terms).nodes.slice(3)] };
-    expect(summarizeClusterHealth(nearby).text).toBe('n3 is 300 entries behind and is catching up.');
-    const faults = [fakeFault(4, 'disk n3 --slow 300ms')];
-    expect(summarizeClusterHealth({ ...nearby, faults }).text).toBe('n3 is 300 entries behind (fault 4: disk n3 --slow 300ms).');
+    expect(summarize(nearby).text).toBe('n3 is 300 entries behind. Writes survive 2 more failures.');
+    const faults = [fakeFault(4, 'disk n3 --slow 300ms', { kind: 'disk' })];
+    expect(summarize({ ...nearby, faults }).text).toBe(
+      'n3 is 300 entries behind (fault 4: disk n3 --slow 300ms). Writes survive 2 more failures.',
+    );
   });
 
   it('names who does not hear the leader, and the fault that is why', () => {
     const alone = withNode(fakeClusterStatus(5), 'n4', {}, { leader: null, role: 'pre-candidate' });
     const cut = { ...alone, faults: [fakeFault(7, 'link n1 n4 --drop 1')] };
-    expect(summarizeClusterHealth(cut)).toEqual({
+    expect(summarize(cut)).toEqual({
       severity: 'warn',
       text: 'n4 gets no messages from n1 (fault 7: link n1 n4 --drop 1). Writes survive 2 more failures.',
-      short: 'n4 gets no messages from n1 (fault 7: link n1 n4 --drop 1). 2 more may fail.',
     });
-    expect(summarizeClusterHealth(withNode(alone, 'n5', { state: 'down' })).text).toBe(
-      'n4 gets no messages from n1. Writes survive 1 more failure.',
+    expect(summarize(withNode(alone, 'n5', { state: 'down' })).text).toBe(
+      'n4 gets no messages from n1. n5 is down. Writes survive 1 more failure.',
     );
   });
 
   it('names who does not run, and why', () => {
     const lost = down(fakeClusterStatus(5), 'n2');
-    expect(
-      summarizeClusterHealth({ ...lost, faults: [fakeFault(24, 'kill n2', { kind: 'kill', nodes: [asNodeId('n2')] })] }),
-    ).toEqual({
-      severity: 'info',
-      text: 'n2 is down (fault 24: kill n2), all other nodes follow n1. Writes survive 1 more failure.',
-      short: 'n2 is down (fault 24: kill n2), all other nodes follow n1. 1 more may fail.',
+    expect(summarize({ ...lost, faults: [fakeFault(24, 'kill n2', { kind: 'kill', nodes: [asNodeId('n2')] })] })).toEqual({
+      severity: 'warn',
+      text: 'n2 is down (fault 24: kill n2). Writes survive 1 more failure.',
     });
-    expect(summarizeClusterHealth(withNode(fakeClusterStatus(5), 'n3', {}, null)).text).toContain(
-      'n3 is starting, all other nodes follow n1.',
-    );
+    expect(summarize(withNode(fakeClusterStatus(5), 'n3', {}, null)).text).toContain('n3 is starting.');
   });
 
   it('has a sentence for a cluster that is not there', () => {
-    expect(summarizeClusterHealth({ ...fakeClusterStatus(3), nodes: [] }).text).toBe('No node is known yet.');
-    expect(summarizeClusterHealth(down(fakeClusterStatus(3), 'n1', 'n2', 'n3')).severity).toBe('error');
+    expect(summarize({ ...fakeClusterStatus(3), nodes: [] }).text).toBe('No node is known yet.');
+    expect(summarize(down(fakeClusterStatus(3), 'n1', 'n2', 'n3')).severity).toBe('error');
   });
 
   it('never throws, whoever is down, paused or leading', () => {
@@ -157,7 +163,7 @@ describe('the standing diagnosis', () => {
           state: (['up', 'down', 'paused'] as const)[Math.floor(mask / 3 ** i) % 3] ?? 'up',
         }));
         for (const leader of [null, asNodeId('n1')])
-          expect(summarizeClusterHealth({ ...fakeClusterStatus(count), nodes, leader }).text).not.toBe('');
+          expect(summarize({ ...fakeClusterStatus(count), nodes, leader }).text).not.toBe('');
       }
     }
   });

@@ -3,8 +3,9 @@ import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import { formatDuration, parseDuration, parseDurationRange } from '../../../src/base/text/duration.ts';
 import { didYouMean, suggestSimilarWords } from '../../../src/base/text/suggest.ts';
 import { UsageError } from '../../../src/base/usage-error.ts';
+import { argvName } from '../../../src/ops/commands/command.ts';
 import { formatCommandUsage, parseCommandArguments } from '../../../src/ops/commands/parse-arguments.ts';
-import { argvName, COMMAND_REGISTRY, findCommand, listAvailableCommands } from '../../../src/ops/commands/registry.ts';
+import { COMMAND_REGISTRY, findCommand, listAvailableCommands } from '../../../src/ops/commands/registry.ts';
 
 function parse(line: string): ReturnType<typeof parseCommandArguments> {
   const [verb, ...rest] = splitCommandLine(line);

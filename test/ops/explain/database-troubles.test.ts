@@ -1,19 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
-import { listFindings } from '../../../src/ops/explain/findings.ts';
 import { explainNodeState } from '../../../src/ops/explain/why-node.ts';
 import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
 import { FAKE_NOW, withNode } from '../../support/fake-picture.ts';
-
-const examine = (status: ClusterStatus) =>
-  listFindings({ status, events: [], wall: FAKE_NOW, now: 0, failure: null }).map((each) => ({
-    ...each,
-    id: each.kind,
-    fix: formatRemedy(each.remedy),
-  }));
+import { examine } from '../../support/findings.ts';
 
 describe('the doctor on databases', () => {
   it('finds nothing wrong with half-full files', () => {
@@ -21,9 +12,11 @@ describe('the doctor on databases', () => {
   });
 
   it('names the full database first, with all that gives it room, then the silent node with what it lacks', () => {
-    expect(examine(statusOfFullDatabase()).map(({ fix, id, text }) => [id, text, fix])).toEqual([
+    expect(
+      examine(statusOfFullDatabase()).map(({ evidence, fix, kind, text }) => [kind, [text, ...evidence].join(' '), fix]),
+    ).toEqual([
       ['alarm', expect.stringContaining('the database of n2 has reached its quota'), 'compact; defragment all; disarm'],
-      ['node-down', expect.stringContaining('it lacks 32,427 entries'), expect.stringContaining('n3')],
+      ['node-down', expect.stringContaining('It lacks 32,427 entries'), expect.stringContaining('n3')],
     ]);
   });
 
@@ -31,12 +24,12 @@ describe('the doctor on databases', () => {
     ['free room in the file', databaseOfMiB(40, 90, 100), 'defragment n3'],
     ['old revisions', databaseOfMiB(88, 90, 100), 'compact; defragment n3; or raise --quota-backend-bytes'],
   ])('near the quota it says what helps: %s', (_, database, fix) => {
-    expect(examine(withNode(statusesOfDatabases(), 'n3', { database }, {}))).toMatchObject([{ id: 'quota-near', fix }]);
+    expect(examine(withNode(statusesOfDatabases(), 'n3', { database }, {}))).toMatchObject([{ kind: 'quota-near', fix }]);
   });
 
   it('finds files of which little is in use, unless they are small', () => {
     const [large, small] = [databaseOfMiB(100, 900, 4_096), databaseOfMiB(1, 9, 4_096)];
-    expect(examine(withNode(statusesOfDatabases(), 'n3', { database: large }, {}))).toMatchObject([{ id: 'fragmented' }]);
+    expect(examine(withNode(statusesOfDatabases(), 'n3', { database: large }, {}))).toMatchObject([{ kind: 'fragmented' }]);
     expect(examine(withNode(statusesOfDatabases(), 'n3', { database: small }, {}))).toEqual([]);
   });
 });

@@ -63,14 +63,14 @@ describe('a full disk', () => {
 
   it('is named, with its directory, whatever is asked of the cluster or of its node', () => {
     for (const about of [null, 'leader', 'refused', 'n2']) {
-      expect(ask(about, status)).toContain('n2: the disk is full, new writes are refused. Free space for /mnt/small/n2/data');
+      expect(ask(about, status)).toContain('The disk of n2 is full (/mnt/small/n2/data)');
     }
     expect(ask('n1', status)).not.toContain('full');
     expect(ask(null, withNode(status, 'n2', { state: 'down' }, { fullDisk }))).not.toContain('disk is full');
   });
 
   it('stands in the status, for people and for programs', () => {
-    expect(formatClusterStatus(status).join('\n')).toContain('Free space for /mnt/small/n2/data');
+    expect(formatClusterStatus(status).join('\n')).toContain('The disk of n2 is full (/mnt/small/n2/data)');
     expect(clusterStatusJson(status)).toMatchObject({
       nodes: [{ fullDisk: null }, { fullDisk: fullDisk.dir }, { fullDisk: null }],
     });
@@ -123,11 +123,7 @@ describe('why a node', () => {
     [
       'down',
       'n4',
-      [
-        'n4: it is down: kill n4 (fault 1).',
-        'restart n4 brings it back, then n1 sends it',
-        'of term 6, never reached a majority',
-      ],
+      ['n4: it is down: kill n4 (fault 1).', 'When it runs again, n1 sends it', 'of term 6, never reached a majority'],
     ],
     [
       'asks for pre-votes',
@@ -313,9 +309,9 @@ describe('a node that others refuse', () => {
   const status = refused(refused(fakeClusterStatus(3, [], 0), 'n3', 'n1'), 'n1', 'n3');
 
   it('is told why, once for each pair', () => {
-    expect(ask('n3', status)).toContain(`n3 refuses n1: ${refusal}.`);
-    expect(ask('n2', status)).not.toContain('refuses');
+    expect(ask('n3', status)).toContain(`n3 cannot connect with n1: ${refusal}.`);
+    expect(ask('n2', status)).not.toContain('cannot connect');
     const text = ask('leader', { ...status, leader: null });
-    expect(text.match(/refuses/g)).toHaveLength(1);
+    expect(text.match(/n3 counts/g)).toHaveLength(1);
   });
 });

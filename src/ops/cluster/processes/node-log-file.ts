@@ -10,10 +10,15 @@ const LogLine = z.looseObject({ level: z.string(), message: z.string(), error: z
 
 /** Returns the error message with which the node ended, or after a crash the log line that names the cause. */
 export async function readNodeExitReason(dir: string, id: string): Promise<string> {
+  return (await findNodeExitError(dir, id)) ?? `${clusterFilePaths.log(dir, id)} does not say why`;
+}
+
+/** The same, but undefined if the log does not end with an error, as after a signal. */
+export async function findNodeExitError(dir: string, id: string): Promise<string | undefined> {
   const lines = await readLastLogFileLines(dir, id, EXIT_REASON_LINES);
   const last = parseLogLine(lines.at(-1));
   if (last === null) return findCrashReasonLine(lines) ?? 'its log is empty';
-  return last.level === 'error' && last.error !== undefined ? last.error : `${clusterFilePaths.log(dir, id)} does not say why`;
+  return last.level === 'error' ? last.error : undefined;
 }
 
 /** Startup progress of a node: `loading snapshot 40 %`. Null when its latest log line is about something else. */

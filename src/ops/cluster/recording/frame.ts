@@ -62,6 +62,9 @@ export interface RecordedNodeChange {
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
   readonly silence?: string | null | undefined;
   readonly unknown?: string | null | undefined;
+  readonly exitReason?: string | null | undefined;
+  /** Optional fields that the node's status has lost since the previous frame. */
+  readonly gone?: readonly string[] | undefined;
 }
 
 /** Creates frames of a recording. Remembers the last recorded values, so that a frame holds only changes. */
@@ -105,6 +108,8 @@ export class ClusterRecordingDeltaEncoder {
     if (old?.status == null) this.#fields.delete(node.id);
     const seen = node.seenAt === null ? null : Math.round(node.seenAt + toWall);
     const status = node.status === old?.status ? undefined : this.#statusChange(node.id, node.status);
+    const gone = Object.keys(old?.status ?? {}).filter((name) => node.status !== null && !(name in node.status));
+    for (const name of gone) this.#fields.get(node.id)?.delete(name);
     return [
       {
         id: node.id,
@@ -117,6 +122,8 @@ export class ClusterRecordingDeltaEncoder {
         ...(isSameValue(old?.alarms, node.alarms) ? {} : { alarms: node.alarms ?? [] }),
         ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
         ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
+        ...(old?.exitReason === node.exitReason ? {} : { exitReason: node.exitReason ?? null }),
+        ...(gone.length === 0 ? {} : { gone }),
       },
     ];
   }

@@ -64,6 +64,8 @@ const nodeChange = lazyValue(
         .optional(),
       silence: words.nullable().optional(),
       unknown: words.nullable().optional(),
+      exitReason: words.nullable().optional(),
+      gone: z.array(shortTextSchema).max(64).optional(),
     }) satisfies z.ZodType<RecordedNodeChange>,
 );
 
@@ -120,7 +122,9 @@ const NO_TERM = raftTermSchema.parse(0);
 function changed(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
   const { id, url, pid, state, seen, status } = change;
   const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
-  const merged = status === undefined ? (old?.status ?? null) : status === null ? null : { ...old?.status, ...status };
+  const { exitReason = old?.exitReason, gone = [] } = change;
+  const kept = Object.fromEntries(Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)));
+  const merged = status === undefined ? (old?.status ?? null) : status === null ? null : { ...kept, ...status };
   return {
     id,
     url: url ?? old?.url ?? '',
@@ -132,5 +136,6 @@ function changed(old: ObservedNode | null, change: RecordedNodeChange): Observed
     ...(alarms === undefined ? {} : { alarms }),
     ...(silence == null ? {} : { silence }),
     ...(unknown == null ? {} : { unknown }),
+    ...(exitReason == null ? {} : { exitReason }),
   };
 }

@@ -1,19 +1,21 @@
 /** Combines node reports, process states and the fault ledger into cluster statuses and events. */
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterClient } from '../../../client/client.ts';
+import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/divergence.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
 import { convertLedgerEntryToActiveFault, readActiveFaultLedger } from '../faults/ledger.ts';
-import { findCrashReasonLine, readLastLogFileLines } from '../processes/node-log-file.ts';
+import { findCrashReasonLine, findNodeExitError, readLastLogFileLines } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 import { RaftEventFormatter } from './event-formatter.ts';
 import { ClusterFolderWatcher } from './folder-watch.ts';
 import type { LiveClusterChecks } from './live-checks.ts';
 import type { ClusterMemberListTracker } from './member-follower.ts';
 import { ClientNodeEventSubscription } from './node-watch.ts';
-import { type ClusterStatusStore, isReachableByPeer } from './status-store.ts';
+import { describeSilence, judgeSilentNode, NO_ANSWER } from './silent-nodes.ts';
+import type { ClusterStatusStore } from './status-store.ts';
 
 /**
  * Interval in milliseconds at which node processes and faults are read, if the system has no file notifications or a fault
@@ -66,6 +68,8 @@ export class ClusterMonitor {
 
   constructor(options: ClusterMonitorDependencies) {
     this.#options = options;
+    if (options.dir === null)
+      for (const { id } of options.keeper.status.nodes) options.keeper.updateNode(id, { unknown: 'it has not been asked yet' });
   }
 
   start(): void {
@@ -92,7 +96,12 @@ export class ClusterMonitor {
       if (this.#nodes.has(id)) continue;
       const onConnected = (connected: boolean): void => this.#connection(id, connected);
       const onEvent = (event: NodeEvent): void => this.#received(event);
-      this.#nodes.set(id, new ClientNodeEventSubscription({ client, node: id, onEvent, onConnected, onOtherCluster }));
+      const onFailure = (error: unknown): void => this.noteFailure(id, error);
+      const onLate = (): void => this.#noteSilence(id, NO_ANSWER);
+      this.#nodes.set(
+        id,
+        new ClientNodeEventSubscription({ client, node: id, onEvent, onConnected, onFailure, onLate, onOtherCluster }),
+      );
     }
     this.#folder?.stop();
     if (dir !== null) this.#folder = new ClusterFolderWatcher(dir, ids, () => void this.#lookAnew());
@@ -114,6 +123,34 @@ export class ClusterMonitor {
     for (const event of this.#past.toSorted((a, b) => a.time - b.time || a.seq - b.seq)) listener(event);
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  /** Stores the status that a node has just sent. */
+  noteStatus(id: NodeId, status: MemberStatus): void {
+    const { dir, keeper } = this.#options;
+    const state = dir === null ? ({ state: 'up' } as const) : {};
+    keeper.updateNode(id, { ...state, status, seenAt: performance.now(), silence: undefined, unknown: undefined });
+    this.#judgeSilentNodes();
+  }
+
+  /** Stores why a node could not be asked. */
+  noteFailure(id: NodeId, error: unknown): void {
+    const { dir, keeper } = this.#options;
+    const silence = describeSilence(id, keeper.node(id)?.url ?? '', error);
+    // A process on this machine that does not listen is starting or has ended.
+    const isExplained = dir !== null && classifyConnectFailure(silence) === 'not-listening';
+    if (!isExplained) this.#noteSilence(id, silence);
+  }
+
+  #noteSilence(id: NodeId, silence: string): void {
+    this.#options.keeper.updateNode(id, { silence });
+    this.#judgeSilentNodes();
+  }
+
+  #judgeSilentNodes(): void {
+    const { dir, keeper } = this.#options;
+    const { nodes } = keeper.status;
+    for (const node of nodes) keeper.updateNode(node.id, judgeSilentNode(node, nodes, dir !== null));
   }
 
   /** Reports the violation of a Raft invariant or of linearizability as an event of the cluster. */
@@ -185,9 +222,12 @@ export class ClusterMonitor {
       const old = keeper.node(id);
       if (old === null) continue;
       keeper.updateProcess(id, { state, pid, isStopped }, this.#nodes.get(id)?.connected ?? false);
+      if (state !== 'down') keeper.updateNode(id, { exitReason: undefined });
+      else if (!isStopped) keeper.updateNode(id, { exitReason: (await findNodeExitError(dir, id))?.slice(0, 300) });
       if (!first) await this.#tellProcess(old, { state, pid });
       if (state === 'up') this.#nodes.get(id)?.hurry();
     }
+    this.#judgeSilentNodes();
   }
 
   #tellFaults(old: readonly ActiveFault[], now: readonly ActiveFault[]): void {
@@ -234,23 +274,14 @@ export class ClusterMonitor {
       return;
     }
     if (connected) this.#options.keeper.updateReplaced(false);
-    this.#options.keeper.updateNode(id, { state: connected ? 'up' : 'down' });
+    else this.#noteSilence(id, 'its connection was closed');
     this.#emit(id, 'process', connected ? 'info' : 'warn', connected ? 'connected' : 'not reachable');
   }
 
-  /**
-   * Processes the status that node `speaker` of a remote cluster has sent. It also tells whether nodes that this program cannot
-   * reach are up.
-   */
-  #hear(speaker: NodeId, status: MemberStatus): void {
-    const { keeper, members } = this.#options;
-    void members.hear(status).then((isOther) => {
+  #followMembers(status: MemberStatus): void {
+    void this.#options.members.hear(status).then((isOther) => {
       if (isOther) this.#followNodes();
     });
-    for (const { id } of keeper.status.nodes) {
-      if (id === speaker || this.#nodes.get(id)?.connected === true) continue;
-      keeper.updateNode(id, { state: isReachableByPeer(id, keeper.status.nodes) ? 'up' : 'down', status: null });
-    }
   }
 
   #received(event: NodeEvent): void {
@@ -258,9 +289,9 @@ export class ClusterMonitor {
     switch (event.topic) {
       case 'status':
         this.#tellDivergence(event.node, keeper.node(event.node)?.status?.divergence, event.status.divergence);
-        keeper.updateNode(event.node, { status: event.status, seenAt: performance.now() });
+        this.noteStatus(event.node, event.status);
         if (dir !== null) this.#notice(event.node);
-        else this.#hear(event.node, event.status);
+        else this.#followMembers(event.status);
         this.#options.checks.observe(event.status);
         return;
       case 'raft': {

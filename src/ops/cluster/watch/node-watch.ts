@@ -8,12 +8,18 @@ const TOPICS = ['raft', 'status', 'fault'] as const;
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1_000;
 const SUBSCRIBE_MS = 2_000;
+/** Nodes send their status every second. */
+const LATE_MS = 2_500;
 
 export interface ClientNodeEventSubscriptionOptions {
   readonly client: ClusterClient;
   readonly node: NodeId;
   readonly onEvent: (event: NodeEvent) => void;
   readonly onConnected: (connected: boolean) => void;
+  /** Called after each failed attempt to subscribe. */
+  readonly onFailure: (error: unknown) => void;
+  /** Called when a connected node has sent nothing for too long. */
+  readonly onLate: () => void;
   /** Called after each attempt that finds a node of another cluster at the address. */
   readonly onOtherCluster: () => void;
 }
@@ -21,6 +27,8 @@ export interface ClientNodeEventSubscriptionOptions {
 export class ClientNodeEventSubscription {
   readonly #options: ClientNodeEventSubscriptionOptions;
   #timer: NodeJS.Timeout | null = null;
+  #lateTimer: NodeJS.Timeout | null = null;
+  #heardAt = 0;
   #pauseMs = FIRST_PAUSE_MS;
   #connecting = false;
   #connected = false;
@@ -52,6 +60,7 @@ export class ClientNodeEventSubscription {
 
   stop(): void {
     this.#stopped = true;
+    if (this.#lateTimer !== null) clearTimeout(this.#lateTimer);
     if (this.#timer !== null) clearTimeout(this.#timer);
   }
 
@@ -76,6 +85,7 @@ export class ClientNodeEventSubscription {
       this.#options.onConnected(true);
     } catch (error) {
       if (isOtherCluster(error)) this.#options.onOtherCluster();
+      if (!this.#stopped) this.#options.onFailure(error);
       this.#connecting = false;
       this.#later();
     }
@@ -83,11 +93,19 @@ export class ClientNodeEventSubscription {
 
   #received(event: NodeEvent): void {
     if (this.#stopped) return;
+    this.#heardAt = performance.now();
+    // If this program was the one that stalled, the node's events are read before the check.
+    this.#lateTimer ??= setTimeout(() => setImmediate(() => this.#checkLate()), LATE_MS).unref();
+    this.#lateTimer.refresh();
     if (event.topic !== 'status') {
       if (event.time <= this.#newest.time && event.seq <= this.#newest.seq) return;
       this.#newest = { time: event.time, seq: event.seq };
     }
     this.#options.onEvent(event);
+  }
+
+  #checkLate(): void {
+    if (!this.#stopped && this.#connected && performance.now() - this.#heardAt > LATE_MS / 2) this.#options.onLate();
   }
 
   #ended(): void {

@@ -5,6 +5,7 @@ import type { ActiveFault, ClusterStatus, ObservedNode, StatusPollingLoad } from
 export interface ClusterNameAndNodes {
   readonly name: string;
   readonly dir: string | null;
+  readonly operatorDir?: string | undefined;
   readonly nodes: readonly { readonly id: NodeId; readonly url: string }[];
 }
 
@@ -13,9 +14,9 @@ export class ClusterStatusStore {
   #status: ClusterStatus;
   #announced = false;
 
-  constructor({ name, dir, nodes }: ClusterNameAndNodes) {
+  constructor({ nodes, ...cluster }: ClusterNameAndNodes) {
     const views = nodes.map(({ id, url }) => unseenNode(id, url));
-    this.#status = { name, dir, nodes: views, leader: null, term: asTerm(0), faults: [] };
+    this.#status = { ...cluster, nodes: views, leader: null, term: asTerm(0), faults: [] };
   }
 
   get status(): ClusterStatus {
@@ -57,7 +58,12 @@ export class ClusterStatusStore {
   updateProcess(id: NodeId, process: Pick<ObservedNode, 'state' | 'pid' | 'isStopped'>, told: boolean): void {
     const { state, pid, isStopped = false } = process;
     const isNew = pid !== null && pid !== this.node(id)?.pid && !told;
-    this.updateNode(id, { state, pid, isStopped, ...(isNew ? { status: null, seenAt: null } : {}) });
+    this.updateNode(id, {
+      state,
+      pid,
+      isStopped,
+      ...(isNew ? { status: null, seenAt: null, silence: undefined, unknown: undefined } : {}),
+    });
   }
 
   updateFaults(faults: readonly ActiveFault[]): void {
@@ -96,21 +102,7 @@ export class ClusterStatusStore {
 const unseenNode = (id: NodeId, url: string): ObservedNode => ({ id, url, pid: null, state: 'down', status: null, seenAt: null });
 
 function isSame(view: ObservedNode, change: Partial<ObservedNode>): boolean {
-  const { id = view.id, url = view.url, pid = view.pid, state = view.state, status = view.status, seenAt = view.seenAt } = change;
-  const same = id === view.id && url === view.url && pid === view.pid && (change.isStopped ?? view.isStopped) === view.isStopped;
-  const { alarms = view.alarms, database = view.database } = change;
-  const isSilent = 'silence' in change ? change.silence : view.silence;
-  const unknown = 'unknown' in change ? change.unknown : view.unknown;
-  return (
-    same &&
-    unknown === view.unknown &&
-    state === view.state &&
-    status === view.status &&
-    seenAt === view.seenAt &&
-    alarms === view.alarms &&
-    database === view.database &&
-    isSilent === view.silence
-  );
+  return (Object.keys(change) as (keyof ObservedNode)[]).every((field) => view[field] === change[field]);
 }
 
 /**
@@ -120,24 +112,19 @@ function isSame(view: ObservedNode, change: Partial<ObservedNode>): boolean {
 function leaderOf(nodes: readonly ObservedNode[]): NodeId | null {
   let leader: ObservedNode | null = null;
   for (const node of nodes) {
-    if (node.state !== 'up' || node.status?.role !== 'leader') continue;
+    if (node.state !== 'up' || node.silence !== undefined || node.status?.role !== 'leader') continue;
     if (leader === null || node.status.term > (leader.status?.term ?? 0)) leader = node;
   }
   return leader?.id ?? namedLeader(nodes);
 }
 
 function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
-  const told = nodes.filter(({ state, status }) => state === 'up' && status !== null);
+  const told = nodes.filter(({ silence, state, status }) => state === 'up' && silence === undefined && status !== null);
   const newest = told.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0];
   const named = nodes.find(({ id }) => id === newest?.status?.leader);
-  return named?.state === 'up' && named.status === null ? named.id : null;
-}
-
-/** True if a node that this program cannot reach is connected to one that it can reach. */
-export function isReachableByPeer(id: NodeId, nodes: readonly ObservedNode[]): boolean {
-  return nodes.some(
-    ({ state, status }) => state === 'up' && status?.links.some(({ peer, connected }) => peer === id && connected) === true,
-  );
+  return named?.state === 'up' && named.unknown === undefined && (named.status === null || named.silence !== undefined)
+    ? named.id
+    : null;
 }
 
 function termOf(nodes: readonly ObservedNode[]): Term {

@@ -29,11 +29,18 @@ const nodes = defineCommand({
   examples: ['nodes'],
   effect: 'reads',
   run: async ({ driver }) => {
+    // Only the processes of a local cluster can be seen without asking.
+    if (driver.status().dir === null) await driver.refresh(REFRESH_MS);
     const list = driver.status().nodes;
-    const rows = list.map((node) => [node.id, node.state, node.pid === null ? '-' : String(node.pid), node.url]);
+    const rows = list.map((node) => [
+      node.id,
+      node.unknown === undefined ? node.state : 'unknown',
+      node.pid === null ? '-' : String(node.pid),
+      node.url,
+    ]);
     return {
       lines: alignTextColumns([['NODE', 'STATE', 'PID', 'URL'], ...rows], [2]),
-      json: { nodes: list.map(({ id, state, pid, url }) => ({ id, state, pid, url })) },
+      json: { nodes: list.map(({ id, state, pid, url, unknown = null }) => ({ id, state, pid, url, unknown })) },
       exit: 0,
     };
   },

@@ -96,6 +96,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
     id: node.id,
     role: roleOf(status, node),
     state: node.state,
+    unknown: node.unknown ?? null,
     pid: node.pid,
     version: node.status?.version ?? null,
     url: node.url,
@@ -103,10 +104,10 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
   const quorum = majority(voters.length);
   const spare = voters.length - quorum;
   const diverged = status.nodes.filter((node) => node.state === 'up' && !isServing(node)).map(({ id }) => id);
-  const rows = nodes.map(({ id, role, state, version, url }) => [
+  const rows = nodes.map(({ id, role, state, unknown, version, url }) => [
     id,
     role,
-    diverged.includes(id) ? 'diverged' : state,
+    unknown !== null ? 'unknown' : diverged.includes(id) ? 'diverged' : state,
     version ?? '-',
     url,
   ]);

@@ -1,7 +1,7 @@
 /** The `why` command: explains in sentences what the cluster is doing and what led to it. */
 
-import type { ClusterDriver, ClusterEvent } from '../../cluster/driver.ts';
 import { defineCommand } from '../command.ts';
+import { readDiagnosisContext, remedyTargetOf } from '../remedy.ts';
 import { answerWhyQuestion } from './why-question.ts';
 
 const REFRESH_MS = 1_000;
@@ -26,20 +26,9 @@ export const WHY_COMMAND = defineCommand({
   run: async (context, args) => {
     const { driver, marked, cursor, lastFailure = null } = context;
     await driver.refresh(REFRESH_MS);
-    const explanation = {
-      status: driver.status(),
-      events: pastOf(driver),
-      wall: context.wall ?? Date.now(),
-      failure: lastFailure,
-    };
-    const lines = answerWhyQuestion(explanation, args.values.get('about') ?? null, { marked, cursor });
+    const explanation = { ...readDiagnosisContext(driver, context.wall), failure: lastFailure };
+    const question = args.values.get('about') ?? null;
+    const lines = answerWhyQuestion(explanation, question, { marked, cursor }, remedyTargetOf(context));
     return { lines, json: { why: lines }, exit: 0, prose: true };
   },
 });
-
-/** Returns the cluster events recorded so far, for `why` to explain. `onEvent` passes them to a new listener at once. */
-function pastOf(driver: ClusterDriver): readonly ClusterEvent[] {
-  const events: ClusterEvent[] = [];
-  driver.onEvent((event) => events.push(event))();
-  return events;
-}

@@ -1,6 +1,9 @@
 /** Parses the question given to the `why` command, and selects the explanation that answers it. */
 import { UsageError } from '../../../base/usage-error.ts';
+import { isAdvice } from '../../explain/diagnosis/summary.ts';
 import type { ExplanationContext } from '../../explain/explanation-context.ts';
+import { describeFinding, type Finding, isOutage } from '../../explain/finding.ts';
+import { listFindings } from '../../explain/findings.ts';
 import { findLessonFaqEntries, type LessonFaqEntry } from '../../explain/lesson-topics.ts';
 import { explainLogEntry } from '../../explain/why-entry.ts';
 import { explainLeadership } from '../../explain/why-leader.ts';
@@ -8,7 +11,7 @@ import { explainNodeState } from '../../explain/why-node.ts';
 import { explainRefusedRequest } from '../../explain/why-refused.ts';
 import type { CommandContext } from '../command.ts';
 import { NODE_SELECTOR_KEYWORDS, parseSingleNodeId } from '../node-set.ts';
-import { formatNodeResourceWarnings } from '../status-report.ts';
+import { formatRemedy, type RemedyTarget } from '../remedy.ts';
 
 const MAX_LESSONS = 2;
 /** Maximum age in milliseconds of a failed command that `why` without a question explains. */
@@ -22,11 +25,15 @@ export function answerWhyQuestion(
   context: ExplanationContext,
   about: string | null,
   scope: Pick<CommandContext, 'marked' | 'cursor'>,
+  target: RemedyTarget | null = null,
 ): readonly string[] {
-  const fullDisks = formatNodeResourceWarnings(context.status.nodes);
-  if (about === null) return [...whyNow(context), ...fullDisks];
-  if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...fullDisks];
-  if (about === 'refused' || about === 'request') return [...explainRefusedRequest(context), ...fullDisks];
+  const findings = listFindings({ ...context, now: context.wall });
+  const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
+  const tell = (isWanted: (finding: Finding) => boolean): readonly string[] => findingLines(problems.filter(isWanted), target);
+  const alarms = tell(({ severity }) => severity === 'error' || problems.some(isOutage));
+  if (about === null) return [...whyNow(context), ...tell(() => true)];
+  if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...alarms];
+  if (about === 'refused' || about === 'request') return [...explainRefusedRequest(context), ...alarms];
   if (/^\d+$/.test(about)) {
     const index = Number(about);
     if (index < 1 || !Number.isSafeInteger(index)) throw new UsageError('entries count from 1', { next: 'write why 1286' });
@@ -35,7 +42,16 @@ export function answerWhyQuestion(
   const lessons = isNodeName(about, context) ? [] : findLessonFaqEntries(about);
   if (lessons.length > 0) return lessons.slice(0, MAX_LESSONS).flatMap(lessonLines);
   const id = parseSingleNodeId(about, { status: context.status, ...scope, random: () => 0 });
-  return [...explainNodeState(context, id), ...formatNodeResourceWarnings(context.status.nodes.filter((node) => node.id === id))];
+  return [...explainNodeState(context, id), ...tell(({ nodes }) => nodes.includes(id))];
+}
+
+/** The findings, and the first remedy that is more than asking `why` again. */
+function findingLines(findings: readonly Finding[], target: RemedyTarget | null): readonly string[] {
+  const remedy = findings.find((each) => each.remedy.some((step) => step.type !== 'command' || step.name !== 'why'))?.remedy;
+  return [
+    ...findings.map(describeFinding),
+    ...(remedy === undefined || target === null ? [] : [`Next: ${formatRemedy(remedy, target)}`]),
+  ];
 }
 
 /** Whether the question of `why` selects nodes, by id or keyword. All other texts are matched with the questions of lessons. */

@@ -6,17 +6,18 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
 import { dialWebSocket } from '../connect.ts';
+import { describeDialFailure } from '../connect-problem.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../handshake.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './member-list-header.ts';
-import { PeerSocket } from './peer-socket.ts';
+import { PeerSocket, type PeerSocketOptions } from './peer-socket.ts';
 
 export interface PeerAddress {
   readonly id: NodeId;
   readonly url: string;
 }
 
-export interface OutboundPeerLinkOptions {
+export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'isCut' | 'onRoundTrip'> {
   readonly self: NodeId;
   readonly peer: PeerAddress;
   readonly clusterId: string;
@@ -29,6 +30,7 @@ export interface OutboundPeerLinkOptions {
   readonly onOpen: () => void;
   /** Called when the open connection to the peer is lost. */
   readonly onLost: () => void;
+  readonly onDialFailed?: () => void;
   readonly pingMs: number;
   /** Returns the URLs of this node that the handshake announces. */
   readonly ownUrls: () => readonly string[];
@@ -57,6 +59,7 @@ export class OutboundPeerLink {
    */
   #lastProblem: string | null = null;
   #refusal: string | null = null;
+  #failure: string | null = null;
   /** The peer's new URL after a membership change; null while the original one is valid. */
   #newUrl: string | null = null;
   #announced: readonly string[] = [];
@@ -93,6 +96,11 @@ export class OutboundPeerLink {
   /** The peer's reason for refusing this node's last connection; null if it did not refuse it. */
   get refusal(): string | null {
     return this.#refusal;
+  }
+
+  /** Why the last connection to the peer failed or ended; null while one is open. */
+  get failure(): string | null {
+    return this.isOpen ? null : this.#failure;
   }
 
   get rttMs(): number | null {
@@ -151,7 +159,9 @@ export class OutboundPeerLink {
             peer: peer.id,
             pingMs: this.#options.pingMs,
             log,
-            onClose: () => this.#lost(),
+            isCut: this.#options.isCut,
+            onRoundTrip: this.#options.onRoundTrip,
+            onClose: (why) => this.#lost(why),
           });
         },
       );
@@ -165,6 +175,8 @@ export class OutboundPeerLink {
     } catch (error) {
       this.#dialling = false;
       this.#failures += 1;
+      this.#failure = describeDialFailure(this.#dialled, error);
+      this.#options.onDialFailed?.();
       this.#tellFailure(errorMessageOf(error));
       this.#retryLater();
     }
@@ -195,7 +207,8 @@ export class OutboundPeerLink {
     if (list !== null) onMembersTold?.(peer.id, list);
   }
 
-  #lost(): void {
+  #lost(why: string): void {
+    this.#failure = why;
     this.#socket = null;
     if (this.#stop.signal.aborted) return;
     this.#options.onLost();

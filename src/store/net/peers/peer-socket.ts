@@ -5,17 +5,19 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
 import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../wire/raft-frames.ts';
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-writer.ts';
-import { ConnectionLivenessMonitor } from '../rpc/liveness.ts';
+import { ConnectionLivenessMonitor, type ConnectionLivenessOptions } from '../rpc/liveness.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 
-export interface PeerSocketOptions {
+export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCut' | 'onRoundTrip'> {
   readonly self: NodeId;
   readonly peer: NodeId;
   readonly pingMs: number;
   readonly log: NetworkLogger;
   /** Called with each valid Raft message that names this peer as its sender. Without it, received messages are ignored. */
   readonly onMessage?: (message: RaftMessage) => void;
-  readonly onClose: () => void;
+  /** Called with each frame and each ping from the peer. */
+  readonly onHeard?: () => void;
+  readonly onClose: (why: string) => void;
 }
 
 const POLICY_VIOLATION = 1008;
@@ -29,6 +31,7 @@ export class PeerSocket {
   readonly #liveness: ConnectionLivenessMonitor;
   /** The last message sent to the peer, if it was an append reply. While it is still unsent, a newer reply may replace it. */
   #lastReply: AppendReply | null = null;
+  #whyAborted: string | null = null;
 
   constructor(socket: WebSocket, options: PeerSocketOptions) {
     const { peer, pingMs, log } = options;
@@ -43,13 +46,16 @@ export class PeerSocket {
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
     socket.on('close', () => {
       this.#liveness.stop();
-      options.onClose();
+      options.onClose(this.#whyAborted ?? 'the connection was closed');
     });
+    socket.on('ping', () => options.onHeard?.());
     this.#liveness = new ConnectionLivenessMonitor(socket, {
       everyMs: pingMs,
       measures: true,
       paused: () => false,
       onDead: (why) => this.#abort(why),
+      isCut: options.isCut,
+      onRoundTrip: options.onRoundTrip,
     });
   }
 
@@ -94,6 +100,7 @@ export class PeerSocket {
     // Raft messages that arrive after this node has closed the connection are ignored.
     if (!this.isOpen) return;
     this.#liveness.heard();
+    this.#options.onHeard?.();
     const { onMessage, self, peer, log } = this.#options;
     const frame = decodeRaftMessagesFromJsonRpc(text, peer, self);
     if (!frame.ok) {
@@ -107,6 +114,7 @@ export class PeerSocket {
   }
 
   #abort(why: string): void {
+    this.#whyAborted = `the connection was dropped: ${why}`;
     this.#options.log('info', 'connection cut', { peer: this.#options.peer, why });
     this.#socket.terminate();
   }

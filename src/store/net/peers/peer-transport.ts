@@ -51,6 +51,10 @@ export interface PeerTransportOptions {
    * 5,000.
    */
   readonly farewellMs?: number;
+  /** Whether an injected fault drops everything that this node sends to the peer. */
+  readonly isCut?: (peer: NodeId) => boolean;
+  readonly onRoundTrip?: (peer: NodeId, ms: number) => void;
+  readonly onDialFailed?: (peer: NodeId) => void;
 }
 
 const PING_MS = 1_000;
@@ -58,6 +62,8 @@ const PING_MS = 1_000;
 interface Peer {
   readonly link: OutboundPeerLink;
   incoming: PeerSocket | null;
+  /** When the peer last sent a message or a ping over its own connection; at first, when it was added. */
+  heardAt: number;
   route: PeerRoute | null;
   /** Admitted without being a member in this node's log, which lags. */
   isGuest: boolean;
@@ -155,6 +161,9 @@ export class PeerTransport implements RaftTransport {
       pingMs,
       log,
       onMessage,
+      onHeard: () => {
+        peer.heardAt = performance.now();
+      },
       onClose: () => {
         if (peer.incoming !== incoming) return;
         peer.incoming = null;
@@ -173,11 +182,13 @@ export class PeerTransport implements RaftTransport {
   }
 
   links(): readonly PeerConnectionStatus[] {
-    return [...this.#peers].map(([peer, { link }]) => ({
+    return [...this.#peers].map(([peer, { heardAt, link }]) => ({
       peer,
       connected: link.isOpen,
       rttMs: link.rttMs,
       queuedBytes: link.queuedBytes,
+      silentMs: Math.round(performance.now() - heardAt),
+      ...(link.failure === null ? {} : { failure: link.failure }),
       ...(link.refusal === null ? {} : { refusal: link.refusal }),
     }));
   }
@@ -191,6 +202,7 @@ export class PeerTransport implements RaftTransport {
     const peer = {
       link: this.#createLink(address),
       incoming: null,
+      heardAt: performance.now(),
       route: null,
       isGuest: false,
       lossTold: false,
@@ -238,6 +250,9 @@ export class PeerTransport implements RaftTransport {
       pingMs: this.#options.pingMs ?? PING_MS,
       ...(memberList === undefined ? {} : { memberList }),
       ...(onMembersTold === undefined ? {} : { onMembersTold }),
+      isCut: () => options.isCut?.(peer.id) === true,
+      onRoundTrip: (ms) => options.onRoundTrip?.(peer.id, ms),
+      onDialFailed: () => options.onDialFailed?.(peer.id),
       onOpen: () => {
         const entry = this.#peers.get(peer.id);
         if (entry !== undefined) entry.lossTold = false;

@@ -7,6 +7,7 @@ const MISSES = 2;
 const PINGS_PER_ROUND = 256;
 /** Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298 §2). */
 const WEIGHT = 1 / 8;
+const CUT_POLL_MS = 50;
 
 export interface ConnectionLivenessOptions {
   readonly everyMs: number;
@@ -21,6 +22,9 @@ export interface ConnectionLivenessOptions {
    */
   readonly paused: () => boolean;
   readonly onDead: (why: string) => void;
+  /** Whether the link drops everything that this end sends, as under an injected fault. Pings then wait until it is healed. */
+  readonly isCut?: (() => boolean) | undefined;
+  readonly onRoundTrip?: ((ms: number) => void) | undefined;
 }
 
 /** Sends pings to the other end, measures the round trip, and detects a dead connection. */
@@ -34,6 +38,7 @@ export class ConnectionLivenessMonitor {
   #pings = 0;
   #sentAt: number | null = null;
   #rttMs: number | null = null;
+  #heldPing: NodeJS.Timeout | undefined;
 
   constructor(socket: WebSocket, options: ConnectionLivenessOptions) {
     this.#socket = socket;
@@ -57,6 +62,7 @@ export class ConnectionLivenessMonitor {
 
   stop(): void {
     clearInterval(this.#timer);
+    clearTimeout(this.#heldPing);
   }
 
   #round(): void {
@@ -76,6 +82,11 @@ export class ConnectionLivenessMonitor {
 
   #ping(): void {
     if (this.#socket.readyState !== this.#socket.OPEN) return;
+    clearTimeout(this.#heldPing);
+    if (this.#options.isCut?.() === true) {
+      this.#heldPing = setTimeout(() => this.#ping(), CUT_POLL_MS).unref();
+      return;
+    }
     this.#sentAt ??= performance.now();
     this.#socket.ping();
   }
@@ -85,6 +96,7 @@ export class ConnectionLivenessMonitor {
     if (this.#sentAt === null) return;
     const took = performance.now() - this.#sentAt;
     this.#sentAt = null;
+    this.#options.onRoundTrip?.(took);
     this.#rttMs = this.#rttMs === null ? took : this.#rttMs + WEIGHT * (took - this.#rttMs);
   }
 

@@ -153,7 +153,7 @@ describe('refill', () => {
 describe('a node with other data', () => {
   it.each([
     ['status', 'diverged'],
-    ['status', 'n3 does not serve: its data after entry 6 differ from those of n1, n2, a majority.'],
+    ['status', "n3 does not serve: its data differ from the majority's."],
     ['why n3', 'n3 does not serve'],
   ])('is named by %s: %s', async (line, words) => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
@@ -165,7 +165,7 @@ describe('a node with an outdated folder', () => {
   it.each([
     ['status', /2\/3 up/],
     ['member', /n3 +\w+ +diverged/],
-    ['why n3', /^n3 does not serve: .*operator's folder\.$/],
+    ['why n3', /^n3 runs from an outdated folder.*operator's folder$/s],
     ['refill n3', /"x" = "own".*rename its whole folder.*copy n3 from the operator's folder/s],
   ])('is described by %s', async (line, words) => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), { ...STOPPED, index: asLogIndex(0) });

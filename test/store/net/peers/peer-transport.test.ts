@@ -206,7 +206,7 @@ describe('two members', () => {
     const alone = make();
     alone.transport.start();
     alone.transport.send(timeoutNow(n1, n2));
-    expect(alone.transport.links()).toEqual([{ peer: n2, connected: false, rttMs: null, queuedBytes: 0 }]);
+    expect(alone.transport.links()).toMatchObject([{ peer: n2, connected: false, rttMs: null, queuedBytes: 0 }]);
   });
 
   it('go on without a member that their log names and their node.json does not', async () => {

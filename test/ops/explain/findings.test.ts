@@ -1,16 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
-import type { ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
-import { listFindings } from '../../../src/ops/explain/findings.ts';
+import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
-
-const examine = (status: ClusterStatus, events: readonly ClusterEvent[] = []) =>
-  listFindings({ status, events, wall: FAKE_NOW, now: 0, failure: null }).map((each) => ({
-    ...each,
-    id: each.kind,
-    fix: formatRemedy(each.remedy),
-  }));
+import { examine } from '../../support/findings.ts';
 
 const won = (ageMs: number, node: string): ClusterEvent => ({
   ...{ seq: ageMs, time: FAKE_NOW - ageMs, node: asNodeId(node), kind: 'role', severity: 'info', text: '', fault: null },
@@ -26,13 +18,8 @@ describe('the doctor', () => {
   });
 
   it.each([
-    [
-      'quorum',
-      withNode(withNode(fakeClusterStatus(3), 'n2', down, null), 'n3', down, null),
-      /1 of 3 nodes work together/,
-      /restart/,
-    ],
-    ['node-down', withNode(fakeClusterStatus(5), 'n4', down, null), /n4 does not run/, /^restart n4$/],
+    ['quorum', withNode(withNode(fakeClusterStatus(3), 'n2', down, null), 'n3', down, null), /1 of 3 nodes connected/, /restart/],
+    ['node-down', withNode(fakeClusterStatus(5), 'n4', down, null), /n4 is down/, /^restart n4$/],
     [
       'diverged',
       withNode(fakeClusterStatus(5), 'n2', {}, { divergence: { index: asLogIndex(2), from: fakeIds(1), stopped: true } }),
@@ -43,7 +30,7 @@ describe('the doctor', () => {
       'disk-full',
       withNode(fakeClusterStatus(5), 'n3', {}, { fullDisk: { dir: '/data' } }),
       /disk of n3 is full \(\/data\)/,
-      /room/,
+      /free space/,
     ],
     [
       'slow-disk',
@@ -60,7 +47,7 @@ describe('the doctor', () => {
     [
       'certificate',
       withNode(fakeClusterStatus(5), 'n2', {}, { certificateEndsAt: FAKE_NOW + 9.5 * day }),
-      /n2 serves ends in 9 days/,
+      /of n2 expires in 9 days/,
       /SIGHUP/,
     ],
     ['clock', withNode(fakeClusterStatus(5), 'n2', {}, { wallTime: FAKE_NOW - 4_000 }), /clock of n2 is 4.0 s behind/, /NTP/],
@@ -74,8 +61,8 @@ describe('the doctor', () => {
         {},
         { links: [{ peer: asNodeId('n3'), connected: false, rttMs: null, queuedBytes: 0, refusal: 'another cluster' }] },
       ),
-      /n3 refuses n2: another cluster/,
-      /why n2/,
+      /n2 cannot connect with n3: another cluster/,
+      /node.json of n2/,
     ],
     [
       'lag',
@@ -83,9 +70,9 @@ describe('the doctor', () => {
         fakeClusterStatus(3),
         'n1',
         {},
-        { lastIndex: asLogIndex(50_000), peers: [fakePeer('n2', 100), fakePeer('n3', 50_000)] },
+        { lastIndex: asLogIndex(50_000), commitIndex: asLogIndex(50_000), peers: [fakePeer('n2', 100), fakePeer('n3', 50_000)] },
       ),
-      /n2 lacks 49,900 log entries/,
+      /n2 is 49,900 entries behind/,
       /caught up/,
     ],
     [
@@ -96,14 +83,18 @@ describe('the doctor', () => {
     ],
   ])('names the trouble "%s" and what mends it', (id, status, text, fix) => {
     expect(examine(status)).toContainEqual(
-      expect.objectContaining({ id, text: expect.stringMatching(text), fix: expect.stringMatching(fix) }),
+      expect.objectContaining({ kind: id, text: expect.stringMatching(text), fix: expect.stringMatching(fix) }),
     );
   });
 
   it('says why a leader changed again and again', () => {
     const events = [won(400_000, 'n1'), won(200_000, 'n2'), won(1_000, 'n1')];
     expect(examine(fakeClusterStatus(3), events)).toMatchObject([
-      { id: 'leader-flaps', text: expect.stringMatching(/3 times.*n1 was silent/) },
+      {
+        kind: 'leader-flaps',
+        text: expect.stringContaining('3 times'),
+        evidence: expect.arrayContaining(['n2 won term 2: n1 was silent.']),
+      },
     ]);
     expect(examine(fakeClusterStatus(3), events.slice(1))).toEqual([]);
   });
@@ -111,12 +102,12 @@ describe('the doctor', () => {
   it('calls a disk dangerous whose syncs come near the election timeout', () => {
     const slow = withNode(fakeClusterStatus(3), 'n2', {}, { sync: { p50Ms: 300, p99Ms: 420, maxMs: 900, count: 90 } });
     expect(examine(slow)).toMatchObject([
-      { id: 'slow-disk', severity: 'error', text: expect.stringContaining('election timeout is 700 ms') },
+      { kind: 'slow-disk', evidence: [expect.stringContaining('election timeout is 700 ms')] },
     ]);
   });
 
   it('puts the worst first', () => {
     const status = withNode(withNode(fakeClusterStatus(5), 'n4', down, null), 'n3', {}, { fullDisk: { dir: '/data' } });
-    expect(examine(status).map(({ id }) => id)).toEqual(['disk-full', 'node-down']);
+    expect(examine(status).map(({ kind }) => kind)).toEqual(['disk-full', 'node-down']);
   });
 });

@@ -1,0 +1,36 @@
+/** Decides the state of a node that this program cannot ask, from what the other nodes report of it. Pure. */
+import { classifyConnectFailure, describeDialFailure } from '../../../store/net/connect-problem.ts';
+import { isPeerSilent } from '../../../store/replica/status.ts';
+import type { ObservedNode } from '../driver.ts';
+
+export const NO_ANSWER = 'it does not answer';
+
+/** Describes the error of a call to one node as a clause. */
+export function describeSilence(id: string, url: string, error: unknown): string {
+  const text = describeDialFailure(url, error)
+    .replace(/^.*Last error: /, '')
+    .replace(`${id}: `, '');
+  return /^Timed out|\bin time$|no time left|no answer/i.test(text) ? NO_ANSWER : text;
+}
+
+/** `isLocal`: the node's `state` comes from its process, and stays. */
+export function judgeSilentNode(
+  { id, silence, state }: ObservedNode,
+  nodes: readonly ObservedNode[],
+  isLocal: boolean,
+): Partial<ObservedNode> {
+  if (silence === undefined) return {};
+  const links = nodes
+    .filter((node) => node.state === 'up' && node.silence === undefined)
+    .flatMap(({ status }) => status?.links.filter(({ peer }) => peer === id) ?? []);
+  const isHeard = links.some((link) => link.connected && !isPeerSilent(link));
+  if (isLocal) {
+    if (state !== 'up') return { silence: undefined, unknown: undefined };
+    return { unknown: isHeard ? undefined : `its process runs, but ${silence}` };
+  }
+  if (isHeard) return { state: 'up', status: null, unknown: undefined };
+  // Only a refused connection proves that a node is down. A silent one may serve on the other side of a partition.
+  const failures = [silence, ...links.flatMap(({ failure }) => failure ?? [])];
+  const isDown = failures.some((failure) => classifyConnectFailure(failure) === 'not-listening');
+  return { state: 'down', status: null, unknown: isDown ? undefined : silence };
+}

@@ -1,0 +1,128 @@
+/** Finds out whether the cluster takes writes. These are symptoms: they count whether or not a cause is known. Pure. */
+import { majority } from '../../../base/majority.ts';
+import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
+import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
+import { isLocal, recoverFromLostDisks, startNodes } from './remedies.ts';
+import { findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
+
+/** Kinds of findings that can stop a cluster. */
+const CAUSES: readonly FindingKind[] = [
+  'diverged',
+  'disk-stalled',
+  'certificate',
+  'refused',
+  'cut-off',
+  'node-down',
+  'unknown',
+  'slow-disk',
+];
+
+type Symptom = Pick<Finding, 'kind' | 'text'> &
+  Partial<Pick<Finding, 'nodes' | 'evidence' | 'remedy'>> & {
+    readonly lastResort?: readonly RemedyStep[];
+    /** A kind of finding that cannot be the cause. */
+    readonly ignores?: FindingKind;
+  };
+
+/** Returns why writes fail, with the remedies of its likely causes among `others`, which are ranked; null if nothing says so. */
+export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): Finding | null {
+  const symptom = findSymptom(cluster);
+  if (symptom === null) return null;
+  const { ignores, lastResort = [], ...found } = symptom;
+  const causes = others.filter(({ kind, remedy }) => CAUSES.includes(kind) && kind !== ignores && remedy.length > 0);
+  const faults = [...new Set(causes.flatMap((cause) => cause.faults ?? []))];
+  const repairs = mergeSteps(
+    cluster,
+    causes.flatMap(({ remedy }) => remedy),
+  );
+  const remedy = repairs.length === 0 ? [runCommand('why', 'leader')] : [...repairs, ...(faults.length > 0 ? [] : lastResort)];
+  return { severity: 'error', nodes: [], evidence: [], remedy, faults, ...found };
+}
+
+/** Drops repeated steps, and joins commands that take a set of nodes. */
+function mergeSteps({ faults }: ClusterStatus, steps: readonly RemedyStep[]): readonly RemedyStep[] {
+  const distinct = [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
+  const argsOf = (name: string): readonly string[] =>
+    distinct.flatMap((step) => (step.type === 'command' && step.name === name ? step.args : []));
+  const healsAll = faults.length > 1 && argsOf('heal').length === faults.length;
+  const joined = ['resume', 'restart'].filter((name) => argsOf(name).length > 0);
+  return [
+    ...(healsAll ? [runCommand('heal')] : []),
+    ...distinct.filter((step) => step.type !== 'command' || !(joined.includes(step.name) || (healsAll && step.name === 'heal'))),
+    ...joined.map((name) => runCommand(name, argsOf(name).includes('all') ? 'all' : argsOf(name).join(','))),
+  ];
+}
+
+function findSymptom(cluster: ClusterStatus): Symptom | null {
+  const { isReplaced, nodes } = cluster;
+  if (isReplaced)
+    return { kind: 'replaced', text: 'The cluster was recovered or replaced.', remedy: [byHand('quit, and attach again')] };
+  if (nodes.length === 0) return null;
+  const links = observeConnectivity(cluster);
+  const { voters } = links;
+  const quorum = majority(voters.length);
+  const reporting = nodes.filter(isReporting);
+  const unknown = nodes.filter((node) => node.unknown !== undefined && voters.includes(node.id)).map(({ id }) => id);
+  if (unknown.length > 0 && reporting.length === 0)
+    return { kind: 'no-contact', text: 'No node can be asked, so it is unknown whether the cluster serves.' };
+  if (nodes.every(({ state }) => state === 'down')) {
+    const text = 'No node is running: no reads, no writes.';
+    if (cluster.faults.length > 0 || (isLocal(cluster) && !nodes.every(({ isStopped }) => isStopped === true)))
+      return { kind: 'quorum', text };
+    return {
+      kind: 'quorum',
+      text,
+      remedy: [isLocal(cluster) ? runCommand('start', '--detach') : startNodes(cluster, links.all)],
+    };
+  }
+  const reach = maxVotersReachableByLeader(links);
+  if (reach + unknown.length < quorum) {
+    const text = `Writes are stopped: ${reach} of ${voters.length} nodes connected, ${quorum} needed.`;
+    const mayBeBack = nodes.filter(({ id, state }) => voters.includes(id) && state !== 'down').length + unknown.length;
+    const recover = mayBeBack < quorum ? recoverFromLostDisks(cluster) : [];
+    return { kind: 'quorum', text, lastResort: recover.map((step) => ({ ...step, when: 'if their disks are lost for good' })) };
+  }
+  const named = findNamedLeader(cluster);
+  if (named === null) return findWhyLeaderless(cluster, quorum, unknown);
+  const status = reporting.find(({ id }) => id === named)?.status;
+  if (status === undefined) return null;
+  const own = countReachableVotes(named, links);
+  if (own + unknown.length < quorum && voters.includes(named))
+    return {
+      kind: 'no-commit',
+      nodes: [named],
+      text: `${named} leads but reaches only ${own} of ${voters.length} nodes: a new leader will be elected.`,
+    };
+  const waitMs = status.commitWaitMs ?? 0;
+  if (waitMs < MAX_WAIT_MS) return null;
+  const evidence = [`Entry ${status.commitIndex + 1} has waited ${Math.floor(waitMs / 1_000)} s for the disks of a majority.`];
+  return { kind: 'no-commit', nodes: [named], text: `Writes are stalled: ${named} leads, but commits nothing.`, evidence };
+}
+
+function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: readonly string[]): Symptom {
+  const kind = 'no-leader';
+  const reporting = cluster.nodes.filter(isReporting);
+  const [waitsFor] = reporting.flatMap(({ status }) => status.waitsFor ?? []);
+  const damaged = reporting.filter(({ status }) => status.repairing).map(({ id }) => id);
+  const whole = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
+  // Nodes with empty disks also wait in a new cluster, and for a member that has not answered.
+  const hasHalted = reporting.length === cluster.nodes.length && reporting.some(({ status }) => status.lastIndex > 0);
+  if (waitsFor !== undefined && (whole >= quorum || !hasHalted)) return { kind, text: `No leader: ${waitsFor}.` };
+  if (whole < quorum) {
+    const text = `Writes are stopped: ${list(damaged)} lost entries, and ${formatCountWithNoun(whole, 'undamaged log')} cannot elect a leader.`;
+    const evidence = waitsFor === undefined ? [] : [`${waitsFor}.`];
+    return { kind, nodes: damaged, text, evidence, remedy: recoverFromLostDisks(cluster) };
+  }
+  if (unknown.length > 0)
+    return { kind, text: `No leader is known to ${list(reporting.map(({ id }) => id))}; ${list(unknown)} cannot be asked.` };
+  const standing = reporting
+    .filter(({ status }) => status.role === 'candidate' || status.role === 'pre-candidate')
+    .map(({ id, status }) => `${id} for T${status.term + (status.role === 'pre-candidate' ? 1 : 0)}`);
+  const text =
+    standing.length === 0
+      ? 'No leader: an election starts at the next election timeout.'
+      : `No leader. Election in progress: ${list(standing)}.`;
+  return { kind, text, ignores: 'node-down' };
+}

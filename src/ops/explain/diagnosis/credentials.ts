@@ -1,0 +1,143 @@
+/** Finds connections that fail for a certificate, a token or a refusal, and the nodes that are to blame. Pure. */
+import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { type ConnectFailureCause, classifyConnectFailure } from '../../../store/net/connect-problem.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { isOutdated } from '../connectivity.ts';
+import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { blameNodes } from './blame.ts';
+import { CERTIFICATE_FILES, isEtcd, isLocal, onMachines, renewCertificates, replaceFiles } from './remedies.ts';
+import { isReporting } from './reports.ts';
+
+/** Stands for this program among the ends of connections. No node has a space in its name. */
+const SELF = 'this program';
+
+interface FailedConnection {
+  readonly from: string;
+  readonly to: string;
+  readonly reason: string;
+  readonly cause: ConnectFailureCause | 'refusal';
+}
+
+export function findCredentialProblems(cluster: ClusterStatus): readonly Finding[] {
+  const failed = listFailedConnections(cluster);
+  const findings: Finding[] = [];
+  for (const find of [findInvalidCertificates, findUntrustedCertificates, findWrongTokens, findRefusals]) {
+    const blamed = findings.flatMap(({ nodes }) => nodes);
+    findings.push(
+      ...find(
+        cluster,
+        failed.filter(({ from, to }) => !blamed.includes(from) && !blamed.includes(to)),
+      ),
+    );
+  }
+  return findings;
+}
+
+function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnection[] {
+  const outdated = nodes.filter(isOutdated).map(({ id }) => String(id));
+  const own = nodes.flatMap(({ id, silence, unknown }): FailedConnection[] => {
+    const reason = silence ?? unknown;
+    return reason === undefined ? [] : [{ from: SELF, to: id, reason, cause: classifyConnectFailure(reason) }];
+  });
+  const ofPeers = nodes.filter(isReporting).flatMap(({ id, status }) =>
+    status.links.flatMap(({ failure, peer, refusal }): FailedConnection[] => {
+      // A refusal is remembered until a connection opens, so a newer failure of another kind replaces it.
+      const isRefused = refusal !== undefined && (failure === undefined || failure.includes('HTTP 403'));
+      const reason = isRefused ? refusal : failure;
+      if (reason === undefined || !nodes.some((node) => node.id === peer)) return [];
+      const cause = classifyConnectFailure(reason);
+      return [{ from: id, to: peer, reason, cause: isRefused && cause === 'other' ? 'refusal' : cause }];
+    }),
+  );
+  return [...own, ...ofPeers].filter(({ from, to }) => !outdated.includes(from) && !outdated.includes(to));
+}
+
+const describe = ({ from, to, reason }: FailedConnection): string =>
+  `${from === SELF ? 'This program' : from} cannot connect to ${to}: ${reason}.`;
+
+const INVALID = {
+  expired: 'has expired',
+  'not-yet-valid': 'is not valid yet',
+  misnamed: 'does not name its address',
+} as const;
+
+function findInvalidCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  return Object.entries(INVALID).flatMap(([cause, words]) => {
+    const found = failed.filter((each) => each.cause === cause);
+    const nodes = [...new Set(found.map(({ to }) => to))];
+    if (nodes.length === 0) return [];
+    const remedy =
+      cause === 'not-yet-valid'
+        ? [byHand('set the clocks of all machines (NTP)'), ...renewCertificates(cluster, nodes)]
+        : renewCertificates(cluster, nodes);
+    const text = `The certificate of ${list(nodes)} ${words}.`;
+    return [{ kind: 'certificate', severity: 'error', nodes, text, evidence: found.map(describe), remedy }];
+  });
+}
+
+function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  const found = failed.filter(({ cause }) => cause === 'untrusted');
+  return blameEnds(cluster, found).map(({ nodes, evidence }) => {
+    const finding = { kind: 'certificate', severity: 'error', evidence } as const;
+    if (nodes.includes(SELF)) {
+      const text = 'This program does not trust the certificates of the nodes.';
+      return { ...finding, nodes: [], text, remedy: [byHand('use the ca.crt of this cluster')] };
+    }
+    const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority.`;
+    const remedy = isEtcd(cluster) ? renewCertificates(cluster, nodes) : [replaceFiles(cluster, nodes, CERTIFICATE_FILES)];
+    return { ...finding, nodes, text, remedy };
+  });
+}
+
+function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  const found = failed.filter(({ cause }) => cause === 'token');
+  const finding = { kind: 'refused', severity: 'error' } as const;
+  const repair = (nodes: readonly string[], file: string): readonly RemedyStep[] =>
+    // The nodes of a local cluster share one file, which they read when they start.
+    isLocal(cluster) ? [runCommand('restart', 'all')] : [replaceFiles(cluster, nodes, [file])];
+  const ofPeers = blameEnds(
+    cluster,
+    found.filter(({ from }) => from !== SELF),
+  ).map(({ evidence, nodes, peers }) => {
+    const text =
+      peers.length === 0
+        ? `The peer tokens of ${list(nodes)} differ.`
+        : `The peer token of ${list(nodes)} differs from that of ${list(peers)}.`;
+    return { ...finding, nodes, text, evidence, remedy: repair(nodes, 'peer.token') };
+  });
+  const own = found.filter(({ from }) => from === SELF);
+  const nodes = own.map(({ to }) => to);
+  if (nodes.length === 0 || isEtcd(cluster)) return ofPeers;
+  const text = `The client token of this program is unknown to ${list(nodes)}.`;
+  return [...ofPeers, { ...finding, nodes, text, evidence: own.map(describe), remedy: repair(nodes, 'client.token') }];
+}
+
+function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  const byReason = Map.groupBy(
+    failed.filter(({ cause }) => cause === 'refusal'),
+    ({ reason }) => reason,
+  );
+  return [...byReason].flatMap(([reason, found]) =>
+    blameEnds(cluster, found).map(({ evidence, nodes, peers }): Finding => {
+      const text = `${list(nodes)} ${peers.length === 0 ? 'refuse each other' : `cannot connect with ${list(peers)}`}: ${reason}.`;
+      const fix = `correct the node.json of ${list(nodes, 'or')} so that it agrees with the others, then restart that node`;
+      return { kind: 'refused', severity: 'error', nodes, text, evidence, remedy: [onMachines(cluster, nodes, fix)] };
+    }),
+  );
+}
+
+function blameEnds({ leader, nodes }: ClusterStatus, failed: readonly FailedConnection[]) {
+  const ends = new Set(failed.flatMap(({ from, to }) => [from, to]));
+  const all = [
+    ...nodes.filter(({ id, state }) => state === 'up' || ends.has(id)).map(({ id }) => id),
+    ...(ends.has(SELF) ? [SELF] : []),
+  ];
+  return blameNodes(
+    failed.map(({ from, to }) => [from, to]),
+    all,
+    [leader, SELF],
+  ).map((blamed) => ({
+    ...blamed,
+    evidence: failed.filter(({ from, to }) => blamed.nodes.includes(from) || blamed.nodes.includes(to)).map(describe),
+  }));
+}

@@ -1,0 +1,131 @@
+/** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. Pure. */
+import type { NodeId } from '../../../base/brand.ts';
+import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
+import { isPeerSilent } from '../../../store/replica/status.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { faultsBlockingLink, isServing } from '../connectivity.ts';
+import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { type Blamed, blameNodes } from './blame.ts';
+import { addressOf, isLocal, onMachines, startNodes } from './remedies.ts';
+import { isReporting, observeConnectivity, reportOn } from './reports.ts';
+
+const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map(({ id }) => id);
+const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
+
+/** `explained`: nodes whose connections fail for a cause that has its own finding. */
+export function findUnreachableNodes(cluster: ClusterStatus, explained: readonly string[]): readonly Finding[] {
+  if (cluster.nodes.every(({ isStopped }) => isStopped === true)) return [];
+  const nodes = cluster.nodes.filter(({ id }) => !explained.includes(id));
+  return [...nodes.flatMap((node) => judgeNode(cluster, node) ?? []), ...findBrokenLinks(cluster, nodes)];
+}
+
+function judgeNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
+  const { id, exitReason, silence, state, status, unknown } = node;
+  if (isReporting(node)) return null;
+  const evidence = cluster.nodes.flatMap((other) => describeLink(other, node));
+  const finding = { severity: 'warn', nodes: [id], evidence } as const;
+  if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
+  if (state === 'up' && silence !== undefined) {
+    const remedy = [
+      isLocal(cluster) ? runCommand('restart', id) : byHand(`open the way from this machine to ${addressOf(cluster, id)}`),
+    ];
+    return { ...finding, kind: 'unknown', text: `${id} cannot be asked from here, but its peers hear it: ${silence}.`, remedy };
+  }
+  if (state === 'up')
+    return status === null ? { ...finding, kind: 'node-down', severity: 'info', text: `${id} is starting.`, remedy: [] } : null;
+  const down = { ...finding, kind: 'node-down', evidence: [...evidence, ...describeMissingEntries(cluster, node)] } as const;
+  if (state === 'paused') {
+    const look = onMachines(cluster, [id], `look at the process and the disk of ${id}`);
+    if (silence !== undefined) return { ...down, text: `${id} does not answer: ${silence}.`, remedy: [look] };
+    return { ...down, text: `${id} is paused.`, remedy: [runCommand('resume', id)] };
+  }
+  const cause = exitReason ?? silence;
+  const remedy = [...repairsBeforeStart(id, exitReason ?? ''), startNodes(cluster, [id])];
+  return { ...down, text: `${id} is down${cause === undefined ? '' : `: ${cause.replace(/\.$/, '')}`}.`, remedy };
+}
+
+function repairsBeforeStart(id: string, exitReason: string): readonly RemedyStep[] {
+  if (/\b(?:EROFS|EACCES|EPERM)\b/.test(exitReason)) return [byHand(`make the data folder of ${id} writable`)];
+  if (/\b(?:ENOSPC|EDQUOT)\b/.test(exitReason)) return [byHand(`free space on the disk of ${id}`)];
+  if (/\bEADDRINUSE\b/.test(exitReason)) return [byHand(`end the program that uses the port of ${id}`)];
+  return [];
+}
+
+function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
+  const text = `The state of ${id} is unknown: ${unknown}.`;
+  if (isLocal(cluster) && state === 'up') return { text, remedy: [runCommand('restart', id)] };
+  const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
+  if (links.some((link) => link.connected && !isPeerSilent(link)))
+    return { text, remedy: [byHand(`open the way from this machine to ${addressOf(cluster, id)}`)] };
+  if (classifyConnectFailure(unknown) === 'no-such-host')
+    return { text, remedy: [byHand(`correct the DNS entry of ${addressOf(cluster, id)}`)] };
+  const check = `check that ${id} runs and is not paused, and that the firewall admits TCP to ${addressOf(cluster, id)}`;
+  return { text, remedy: [onMachines(cluster, [id], check)] };
+}
+
+/** What `node` reports of its link with `peer`, if anything is wrong with it. */
+function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[] {
+  const link = reportOn(node, peer.id);
+  if (link === undefined) return [];
+  const facts = [
+    ...(isPeerSilent(link) ? [`has not heard ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
+    ...(link.connected ? [] : [`has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${link.failure}`}`]),
+  ];
+  return facts.length === 0 ? [] : [`${node.id} ${facts.join(', and ')}.`];
+}
+
+function describeMissingEntries({ leader, nodes }: ClusterStatus, { id }: ObservedNode): readonly string[] {
+  const status = nodes.find((node) => node.id === leader)?.status;
+  const matchIndex = status?.peers.find((peer) => peer.id === id)?.matchIndex ?? 0;
+  const lag = (status?.commitIndex ?? 0) - matchIndex;
+  return matchIndex === 0 || lag <= 0 ? [] : [`It lacks ${formatCountWithNoun(lag, 'entry', 'entries')}.`];
+}
+
+function findBrokenLinks(cluster: ClusterStatus, among: readonly ObservedNode[]): readonly Finding[] {
+  // A node without a status is starting, unless it is known why it gives none.
+  const nodes = among.filter((node) => isServing(node) && (node.status !== null || node.silence !== undefined));
+  const all = idsOf(nodes);
+  const { leader } = cluster;
+  const cuts = new Set(observeConnectivity(cluster).cuts);
+  // A follower notices a silent leader at its election timeout, long before it misses a ping.
+  for (const { id, status } of nodes.filter(isReporting))
+    if (leader !== null && (status.role === 'pre-candidate' || status.role === 'candidate')) cuts.add(`${leader}>${id}`);
+  const pairs = all.flatMap((from) => all.filter((to) => cuts.has(`${from}>${to}`)).map((to) => [from, to] as const));
+  return blameNodes(pairs, all, [leader]).map((blamed): Finding => {
+    const ends = [...blamed.nodes, ...blamed.peers];
+    const broken = pairs.filter((pair) => pair.some((id) => blamed.nodes.includes(id)) && pair.every((id) => ends.includes(id)));
+    const isBetween = (a: ObservedNode, b: ObservedNode): boolean =>
+      broken.some((pair) => a !== b && pair.includes(a.id) && pair.includes(b.id));
+    const isPair = ends.length === 2;
+    const allow = (ids: readonly string[]): string => list(ids.map((id) => addressOf(cluster, id)));
+    const between = blamed.peers.length === 0 ? allow(blamed.nodes) : `${allow(blamed.nodes)} and ${allow(blamed.peers)}`;
+    return {
+      kind: leader === null || ends.includes(leader) ? 'cut-off' : 'link',
+      severity: 'warn',
+      nodes: isPair ? ends : blamed.nodes,
+      text: describeCut(blamed, broken),
+      evidence: nodes.flatMap((node) => nodes.flatMap((peer) => (isBetween(node, peer) ? describeLink(node, peer) : []))),
+      remedy: [
+        onMachines(
+          cluster,
+          isPair ? ends : blamed.nodes,
+          `let the firewall and the routes pass TCP both ways between ${between}`,
+        ),
+      ],
+      faults: cluster.faults.filter((fault) => broken.some(([from, to]) => isOnLink(cluster, fault, from, to))),
+    };
+  });
+}
+
+function isOnLink(cluster: ClusterStatus, fault: ClusterStatus['faults'][number], from: NodeId, to: NodeId): boolean {
+  if (fault.kind === 'link') return fault.nodes.includes(from) && fault.nodes.includes(to);
+  return faultsBlockingLink(cluster, from, to).includes(fault);
+}
+
+function describeCut({ nodes, peers }: Blamed, broken: readonly (readonly [string, string])[]): string {
+  const [senders, receivers] = [[...new Set(broken.map(([from]) => from))], [...new Set(broken.map(([, to]) => to))]];
+  if (senders.every((id) => !receivers.includes(id)))
+    return `${list(receivers)} ${receivers.length === 1 ? 'gets' : 'get'} no messages from ${list(senders)}.`;
+  return peers.length === 0 ? `${list(nodes)} cannot reach each other.` : `${are(nodes)} cut off from ${list(peers)}.`;
+}

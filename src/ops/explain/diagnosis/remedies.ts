@@ -1,0 +1,70 @@
+/** Steps of remedies that depend on where a cluster runs: on this machine, or on others. Pure. */
+import { joinWithConjunction } from '../../../base/text/wording.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { byHand, type RemedyStep, runCommand } from '../finding.ts';
+import { isReporting } from './reports.ts';
+
+export const isLocal = ({ dir }: ClusterStatus): boolean => dir !== null;
+
+export const isEtcd = ({ nodes, polling }: ClusterStatus): boolean =>
+  polling !== undefined || nodes.some(({ database }) => database !== undefined);
+
+/** The node's address as `host:port`. */
+export function addressOf(cluster: ClusterStatus, id: string): string {
+  return urlOf(cluster, id)?.host || id;
+}
+
+function urlOf({ nodes }: ClusterStatus, id: string): URL | null {
+  return URL.parse(nodes.find((node) => node.id === id)?.url ?? '');
+}
+
+/** Work on the machines of some nodes, which the step names unless the cluster runs on this one. */
+export function onMachines(cluster: ClusterStatus, ids: readonly string[], text: string): RemedyStep {
+  if (isLocal(cluster)) return byHand(text);
+  const hosts = new Set(ids.map((id) => urlOf(cluster, id)?.hostname || `the machine of ${id}`));
+  return { type: 'manual', text, machine: joinWithConjunction([...hosts]) };
+}
+
+export function startNodes(cluster: ClusterStatus, ids: readonly string[]): RemedyStep {
+  if (isLocal(cluster)) return runCommand('restart', ids.join(','));
+  return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}; if that fails, the log says why`);
+}
+
+/** Copies files from the operator's folder over those of running nodes, and makes the nodes read them. */
+export function replaceFiles(cluster: ClusterStatus, ids: readonly string[], files: readonly string[]): RemedyStep {
+  const folders = ids.map((id) => `${cluster.operatorDir ?? "the operator's folder"}/${id}`);
+  const source = cluster.operatorDir === undefined ? "the operator's folder" : joinWithConjunction(folders);
+  const text = `replace ${joinWithConjunction(files)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
+  return onMachines(cluster, ids, `${text}, then send SIGHUP to ${joinWithConjunction(ids)}`);
+}
+
+export const CERTIFICATE_FILES = ['ca.crt', 'node.crt', 'node.key'];
+
+export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
+  if (isEtcd(cluster)) return [onMachines(cluster, ids, 'replace the certificate and key files; no restart is needed')];
+  const renew =
+    cluster.operatorDir === undefined
+      ? byHand("run raftkv-tui renew with the operator's folder as --cluster")
+      : runCommand('renew');
+  return [renew, replaceFiles(cluster, ids, CERTIFICATE_FILES)];
+}
+
+/** What is left when a majority of the logs is lost: continuing from the node with the newest log. */
+export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedyStep[] {
+  if (isEtcd(cluster)) return [byHand('restore a snapshot with etcdutl snapshot restore')];
+  if (isLocal(cluster)) return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
+  const [best] = cluster.nodes
+    .filter(isReporting)
+    .sort((a, b) => b.status.lastTerm - a.status.lastTerm || b.status.lastIndex - a.status.lastIndex);
+  if (best === undefined) return [];
+  const { id } = best;
+  return [
+    onMachines(
+      cluster,
+      cluster.nodes.map((node) => node.id),
+      'stop the nodes that still run',
+    ),
+    onMachines(cluster, [id], `run raftkv-tui recover with the folder of ${id}, then start ${id}`),
+    ...(cluster.operatorDir === undefined ? [] : [runCommand('sync', id)]),
+  ];
+}

@@ -1,0 +1,159 @@
+/** Finds problems of the nodes' disks, memory, logs and data. Pure. */
+import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { isFork } from '../../../store/replica/divergence.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { isOutdated } from '../connectivity.ts';
+import { byHand, type Finding, runCommand } from '../finding.ts';
+import { findLeaderNode, findLogDivergence, knownDurableIndex, lacksSnapshot } from '../log-cells.ts';
+import { onMachines } from './remedies.ts';
+import { isDiskStalled, isReporting, type ReportingNode } from './reports.ts';
+
+/** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
+const SLOW_SYNC_MS = 10;
+/** Slower fsyncs than this share of the election timeout can cause elections without a failure. */
+const MAX_SYNC_SHARE = 0.5;
+const MIN_SYNCS = 20;
+const NOTED_LAG_ENTRIES = 200;
+const MAX_LAG_ENTRIES = 10_000;
+
+export function findStorageProblems(cluster: ClusterStatus): readonly Finding[] {
+  const nodes = cluster.nodes.filter(isReporting);
+  const checks = [findDivergence, findFullDisk, findStalledDisk, findSnapshotFailure, findLag, findUncommittedEntries];
+  return [
+    ...nodes.flatMap((node) => checks.flatMap((check) => check(cluster, node) ?? [])),
+    ...findShortage(cluster, nodes),
+    ...findSlowDisks(cluster, nodes),
+    ...findRepairs(cluster, nodes),
+  ];
+}
+
+function findDivergence(cluster: ClusterStatus, { id, status: { divergence } }: ReportingNode): Finding | null {
+  if (divergence === undefined) return null;
+  const finding = { kind: 'diverged', severity: 'error', nodes: [id] } as const;
+  const others = divergence.from.length === 0 ? 'the others' : list(divergence.from);
+  if (isFork(divergence)) {
+    const evidence = [`It was started as the only voter, but ${others} knows of more members.`];
+    const remedy = [
+      onMachines(cluster, [id], `stop ${id}, move its folder aside, and copy its current one from the operator's folder`),
+    ];
+    return { ...finding, text: `${id} runs from an outdated folder and does not serve.`, evidence, remedy };
+  }
+  const text = divergence.stopped
+    ? `${id} does not serve: its data differ from the majority's.`
+    : `${id} has other data than ${others}, and no majority agrees.`;
+  const evidence = [`Its data after entry ${divergence.index} differ from those of ${others}.`];
+  return { ...finding, text, evidence, remedy: [runCommand('refill', id)] };
+}
+
+function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk } }: ReportingNode): Finding | null {
+  if (fullDisk === undefined) return null;
+  const text =
+    id === cluster.leader
+      ? `Writes are refused: the disk of ${id} is full (${fullDisk.dir}).`
+      : `The disk of ${id} is full (${fullDisk.dir}): it takes no new writes.`;
+  const evidence = ['Reads and deletes continue.'];
+  const remedy = [onMachines(cluster, [id], `free space on that disk; ${id} continues by itself`)];
+  return { kind: 'disk-full', severity: 'error', nodes: [id], text, evidence, remedy };
+}
+
+function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding | null {
+  if (!isDiskStalled(node)) return null;
+  const { id, status } = node;
+  const evidence = [`A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`];
+  const remedy = [onMachines(cluster, [id], `find out what blocks the disk of ${id}; the node continues when the disk does`)];
+  return { kind: 'disk-stalled', severity: 'warn', nodes: [id], text: `The disk of ${id} does not answer.`, evidence, remedy };
+}
+
+function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
+  if (status.snapshotFailure === undefined) return null;
+  const { count, error } = status.snapshotFailure;
+  const kept = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
+  const evidence = [`${formatCountWithNoun(count, 'attempt')} failed. Its log has ${kept} and grows until a snapshot succeeds.`];
+  const remedy = [
+    onMachines(cluster, [id], `make data/snap of ${id} a writable folder with free space; the next snapshot clears this`),
+  ];
+  return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `Snapshots of ${id} fail: ${error}.`, evidence, remedy };
+}
+
+/** All nodes hold the same data, so they reach a limit together. The leader's limit decides about writes. */
+function findShortage(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+  const short = nodes.flatMap(({ id, status: { shortage } }) => (shortage === undefined ? [] : [{ id, ...shortage }]));
+  const refusing = short.filter(({ refusesWrites }) => refusesWrites);
+  const first = refusing.find(({ id }) => id === cluster.leader) ?? refusing[0] ?? short[0];
+  if (first === undefined) return [];
+  const ids = (refusing.length > 0 ? refusing : short).map(({ id }) => id);
+  const isQuota = first.detail.includes('quota');
+  const limit = isQuota ? 'quota' : 'memory limit';
+  const reached =
+    first.id === cluster.leader
+      ? `Writes are refused: the ${limit} is reached.`
+      : `${list(ids)} reached the ${limit}, and as leader would refuse writes.`;
+  const raise = isQuota ? 'raise quotaBytes in node.json, and restart one node after the other' : `give ${list(ids)} more memory`;
+  return [
+    {
+      kind: 'shortage',
+      severity: first.refusesWrites ? 'error' : 'warn',
+      nodes: ids,
+      text: first.refusesWrites ? reached : `${first.detail}: beyond it, writes are refused.`,
+      evidence: short.map(({ detail }) => `${detail}.`),
+      remedy: [
+        runCommand('usage'),
+        byHand('delete keys that it shows'),
+        { ...onMachines(cluster, ids, raise), when: 'if all keys are needed' },
+      ],
+    },
+  ];
+}
+
+/** One slow disk beside fast ones delays no write until another node fails. */
+function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+  const measured = nodes.filter(({ status }) => status.sync.count >= MIN_SYNCS);
+  const quickest = Math.min(...measured.map(({ status }) => status.sync.p99Ms));
+  return measured.flatMap(({ id, status: { election, sync } }) => {
+    const endangers = election !== null && sync.p99Ms > MAX_SYNC_SHARE * election.timeoutMs;
+    if (!endangers && (sync.p99Ms <= SLOW_SYNC_MS || sync.p99Ms <= 4 * quickest)) return [];
+    const times = Math.round(sync.p99Ms / Math.max(0.1, quickest));
+    const beside = times >= 4 ? `, ${times} times as long as on the quickest node` : '';
+    const text = `A sync of the log takes ${sync.p99Ms.toFixed(1)} ms on ${id} (p99)${beside}.`;
+    const evidence = endangers
+      ? [`The election timeout is ${Math.round(election.timeoutMs)} ms: the leader may change without a failure.`]
+      : [];
+    const remedy = [onMachines(cluster, [id], `give the data of ${id} a quicker disk, or one of its own`)];
+    return [{ kind: 'slow-disk', severity: 'warn', nodes: [id], text, evidence, remedy }];
+  });
+}
+
+function findRepairs({ leader }: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+  const repairing = nodes.filter(({ status }) => status.repairing);
+  if (repairing.length === 0) return [];
+  const ids = repairing.map(({ id }) => id);
+  const logs = ids.length === 1 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
+  const text = `${list(ids)} ${logs} until ${leader ?? 'a leader'} has restored the lost entries.`;
+  const evidence = [
+    ...new Set(repairing.flatMap(({ status }) => (status.waitsFor === undefined ? [] : [`${status.waitsFor}.`]))),
+  ];
+  return [{ kind: 'repairing', severity: 'warn', nodes: ids, text, evidence, remedy: [] }];
+}
+
+function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
+  const leader = findLeaderNode(cluster)?.status;
+  if (leader == null || leader.id === node.id || isOutdated(node)) return null;
+  const { id } = node;
+  // The match index is 0 until the node has answered this leader.
+  const lag = leader.commitIndex - (leader.peers.find((peer) => peer.id === id)?.matchIndex || knownDurableIndex(node, cluster));
+  if (lag <= NOTED_LAG_ENTRIES) return null;
+  const text = lacksSnapshot(node, cluster)
+    ? `${id} has no data yet: it lacks the snapshot.`
+    : `${id} is ${formatWithCommas(lag)} entries behind.`;
+  const finding = { kind: 'lag', nodes: [id], text, evidence: [] } as const;
+  if (lag < MAX_LAG_ENTRIES) return { ...finding, severity: 'info', remedy: [] };
+  return { ...finding, severity: 'warn', remedy: [byHand('let no other node stop until it has caught up')] };
+}
+
+function findUncommittedEntries(cluster: ClusterStatus, node: ReportingNode): Finding | null {
+  const gone = findLogDivergence(node, cluster);
+  if (gone === null) return null;
+  const entries = `${formatCountWithNoun(gone.count, 'entry', 'entries')} of ${list(gone.terms.map((term) => `T${term}`))}`;
+  const text = `${node.id} holds ${entries} that will be deleted once ${cluster.leader} reaches it.`;
+  return { kind: 'uncommitted', severity: 'info', nodes: [node.id], text, evidence: [], remedy: [] };
+}

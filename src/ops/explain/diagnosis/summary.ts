@@ -1,0 +1,85 @@
+/** Sums the findings up in one line, for the console's status line and for screen readers. Pure. */
+import { majority } from '../../../base/majority.ts';
+import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { excludeUnreadyFromConnectivity, maxVotersReachableByLeader } from '../connectivity.ts';
+import { describeFinding, type Finding, type FindingKind, type FindingSeverity, type RemedyStep } from '../finding.ts';
+import { findNamedLeader, observeConnectivity } from './reports.ts';
+
+export interface HealthSummary {
+  readonly severity: FindingSeverity;
+  /** The same in several lengths, the longest first. */
+  readonly texts: readonly [string, ...string[]];
+}
+
+/** Warnings that do not change what works now. They would hold the line for minutes or weeks, so it only counts them. */
+const ADVICE: readonly FindingKind[] = [
+  'slow-disk',
+  'busy-node',
+  'leader-flaps',
+  'fragmented',
+  'clock',
+  'settings',
+  'versions',
+  'even-voters',
+  'faults',
+];
+
+export const isAdvice = ({ kind, severity }: Finding): boolean => severity !== 'error' && ADVICE.includes(kind);
+
+export function summarizeHealth(
+  cluster: ClusterStatus,
+  findings: readonly Finding[],
+  formatRemedy: (steps: readonly RemedyStep[]) => string,
+): HealthSummary {
+  if (cluster.nodes.length === 0) return { severity: 'warn', texts: ['No node is known yet.'] };
+  const [first, second] = findings.filter((finding) => !isAdvice(finding));
+  if (first?.severity === 'error') {
+    const next = `Next: ${formatRemedy(first.remedy.filter(({ when }) => when === undefined))}`;
+    return {
+      severity: 'error',
+      texts: [`${describeFinding(first)} ${next}`, `${first.text} ${next}`, describeFinding(first), first.text],
+    };
+  }
+  const margin = describeMargin(cluster, first !== undefined);
+  if (first === undefined)
+    return {
+      severity: 'info',
+      texts: [cluster.nodes.length === 1 ? margin.text : `All nodes follow ${findNamedLeader(cluster)}. ${margin.text}`],
+    };
+  const line = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join(' ');
+  const [one, other] = [describeFinding(first), second?.severity === 'warn' ? describeFinding(second) : ''];
+  return {
+    severity: first.severity,
+    texts: [line(one, other, margin.text), line(one, margin.text), line(one, margin.short), line(first.text, margin.short)],
+  };
+}
+
+/** How many more nodes may fail; negative without a quorum. Null if that depends on nodes whose state is unknown. */
+export function countSpareNodes(cluster: ClusterStatus): number | null {
+  const links = excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
+  const spare = maxVotersReachableByLeader(links) - majority(links.voters.length);
+  return spare < 0 && cluster.nodes.some(({ unknown }) => unknown !== undefined) ? null : spare;
+}
+
+function describeMargin(cluster: ClusterStatus, hasProblem: boolean): { readonly text: string; readonly short: string } {
+  const both = (text: string) => ({ text, short: text });
+  if (cluster.nodes.length === 1)
+    return both(hasProblem ? '' : 'A single node: while it is down, there are no reads and no writes.');
+  const spare = countSpareNodes(cluster);
+  if (spare === null || spare < 0) return both('');
+  const hasUnknown = cluster.nodes.some(({ unknown }) => unknown !== undefined);
+  if (spare > 0) {
+    const least = hasUnknown ? 'at least ' : '';
+    return { text: `Writes survive ${least}${formatCountWithNoun(spare, 'more failure')}.`, short: `${spare} more may fail.` };
+  }
+  if (hasUnknown) return both('One more failure may stop writes.');
+  const links = excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
+  const critical = [...links.running].filter((id) => {
+    const running = new Set([...links.running].filter((other) => other !== id));
+    return maxVotersReachableByLeader({ ...links, running }) < majority(links.voters.length);
+  });
+  if (critical.length === 0) return { text: 'Writes survive 1 more failure.', short: '1 more may fail.' };
+  const text = `If ${critical.length === cluster.nodes.length ? 'any node' : list(critical, 'or')} fails, writes stop.`;
+  return { text, short: hasProblem ? 'No node to spare.' : text };
+}

@@ -1,0 +1,134 @@
+/** Finds what needs attention although the cluster serves: load, elections, certificates, clocks, members and versions. Pure. */
+import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';
+import { byHand, type Finding, runCommand } from '../finding.ts';
+import { isLocal, onMachines, renewCertificates } from './remedies.ts';
+import { isReporting, type ReportingNode } from './reports.ts';
+
+export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'events' | 'wall'> {
+  /** The value of `performance.now()` at the time `wall`, to compute the age of each node's status. */
+  readonly now: number;
+}
+
+const BUSY_LOOP_MS = 200;
+const FLAP_WINDOW_MS = 600_000;
+const FLAPPING_LEADERS = 3;
+const DAY_MS = 86_400_000;
+const EXPIRY_WARNING_DAYS = 30;
+const EXPIRY_ERROR_DAYS = 7;
+const MAX_CLOCK_OFFSET_MS = 1_000;
+
+const WARNING = { severity: 'warn', evidence: [] } as const;
+
+export function findUpkeep(context: DiagnosisContext): readonly Finding[] {
+  const nodes = context.status.nodes.filter(isReporting);
+  const checks = [
+    findBusyNodes,
+    findFlappingLeader,
+    findExpiringCertificates,
+    findClockOffsets,
+    findEvenVoters,
+    findUnevenVersions,
+    findUnevenQuotas,
+    findFailedReloads,
+    findActiveFaults,
+  ];
+  return checks.flatMap((check) => check(context, nodes));
+}
+
+function findBusyNodes(context: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
+  return nodes
+    .filter(({ status }) => status.loopDelay.p99Ms > BUSY_LOOP_MS)
+    .map(({ id, status }) => ({
+      ...WARNING,
+      kind: 'busy-node',
+      nodes: [id],
+      text: `${id} lacks processor time: its event loop is ${Math.round(status.loopDelay.p99Ms)} ms late (p99).`,
+      remedy: [onMachines(context.status, [id], 'move other work off the machine, or send fewer requests')],
+    }));
+}
+
+function findFlappingLeader({ events, wall }: DiagnosisContext): readonly Finding[] {
+  const wins = events
+    .filter((event) => isRaftEventOfType(event, 'role'))
+    .filter(({ raft, time }) => raft.role === 'leader' && wall - time < FLAP_WINDOW_MS);
+  if (wins.length < FLAPPING_LEADERS) return [];
+  const nodes = [...new Set(wins.map(({ node }) => node))];
+  const text = `The leader changed ${wins.length} times in the last ten minutes.`;
+  const evidence = wins.slice(-FLAPPING_LEADERS).map(({ node, raft }) => `${node} won term ${raft.term}: ${raft.reason}.`);
+  return [{ ...WARNING, kind: 'leader-flaps', nodes, text, evidence, remedy: [runCommand('why', 'leader')] }];
+}
+
+function findExpiringCertificates(
+  { status: cluster, wall }: DiagnosisContext,
+  nodes: readonly ReportingNode[],
+): readonly Finding[] {
+  const daysLeft = ({ status }: ReportingNode): number =>
+    Math.max(-1, Math.floor(((status.certificateEndsAt ?? Number.POSITIVE_INFINITY) - wall) / DAY_MS));
+  return [...Map.groupBy(nodes, daysLeft)].flatMap(([days, group]) => {
+    if (days >= EXPIRY_WARNING_DAYS) return [];
+    const ids = group.map(({ id }) => id);
+    const text = `The certificate of ${list(ids)} ${days < 0 ? 'has expired' : `expires in ${formatCountWithNoun(days, 'day')}`}.`;
+    const severity = days < EXPIRY_ERROR_DAYS ? 'error' : 'warn';
+    return [{ kind: 'certificate', severity, nodes: ids, text, evidence: [], remedy: renewCertificates(cluster, ids) }];
+  });
+}
+
+/** Raft does not use wall clocks, so only displayed times are wrong. */
+function findClockOffsets({ now, status: cluster, wall }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
+  return nodes.flatMap(({ id, seenAt, status: { wallTime } }) => {
+    if (wallTime === undefined || seenAt === null) return [];
+    const offsetMs = wallTime - (wall - (now - seenAt));
+    if (Math.abs(offsetMs) < MAX_CLOCK_OFFSET_MS) return [];
+    const text = `The clock of ${id} is ${(Math.abs(offsetMs) / 1_000).toFixed(1)} s ${offsetMs > 0 ? 'ahead' : 'behind'}: times in its log and of its changes are off. Data and elections are not affected.`;
+    return [{ ...WARNING, kind: 'clock', nodes: [id], text, remedy: [onMachines(cluster, [id], 'synchronize the clock (NTP)')] }];
+  });
+}
+
+function findEvenVoters({ status: cluster }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
+  const newest = nodes.find(({ id }) => id === cluster.leader) ?? nodes[0];
+  const voters = newest?.status.configuration.voters.length ?? 1;
+  if (voters % 2 === 1) return [];
+  const text = `${voters} voters survive no more failures than ${voters - 1}, and each write waits for one more.`;
+  const remedy = [isLocal(cluster) ? runCommand('member', 'add') : byHand('add a member, or remove one')];
+  return [{ ...WARNING, kind: 'even-voters', nodes: [], text, remedy }];
+}
+
+function findUnevenVersions(_: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
+  const versions = new Map(nodes.map(({ id, status }) => [id, status.version ?? 'of an earlier release']));
+  if (new Set(versions.values()).size < 2) return [];
+  const text = `The nodes run different versions: ${[...versions].map(([id, version]) => `${id} ${version}`).join(', ')}.`;
+  return [{ ...WARNING, kind: 'versions', nodes: [], text, remedy: [byHand('update the older nodes, one after the other')] }];
+}
+
+function findUnevenQuotas({ status: cluster }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
+  // Releases without `dataBytes` know no quota.
+  const told = nodes.filter(({ status }) => status.dataBytes !== undefined);
+  const byQuota = [...Map.groupBy(told, ({ status }) => status.quotaBytes)].sort(([, a], [, b]) => b.length - a.length);
+  if (byQuota.length < 2) return [];
+  const idsOf = (group: readonly ReportingNode[]): readonly string[] => group.map(({ id }) => id);
+  const odd = byQuota.slice(1).flatMap(([, group]) => idsOf(group));
+  const quotas = byQuota.map(
+    ([bytes, group]) => `${bytes === undefined ? 'none' : formatByteSize(bytes)} on ${list(idsOf(group))}`,
+  );
+  const text = `The quotas differ, and that of the leader counts: ${quotas.join('; ')}.`;
+  const remedy = [onMachines(cluster, odd, `give ${list(odd)} the same quotaBytes in node.json as the others, then restart`)];
+  return [{ ...WARNING, kind: 'settings', nodes: odd, text, remedy }];
+}
+
+function findFailedReloads({ status: cluster }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
+  return nodes.flatMap(({ id, status: { reloadFailure } }) => {
+    if (reloadFailure === undefined) return [];
+    const text = `${id} could not read its tokens and certificates again, and still uses the old ones.`;
+    const remedy = [onMachines(cluster, [id], `correct that file, then send SIGHUP to ${id}`)];
+    return [{ ...WARNING, kind: 'reload', nodes: [id], text, evidence: [reloadFailure], remedy }];
+  });
+}
+
+function findActiveFaults({ status: { faults } }: DiagnosisContext): readonly Finding[] {
+  if (faults.length === 0) return [];
+  const nodes = [...new Set(faults.flatMap((fault) => fault.nodes))];
+  const text = `${formatCountWithNoun(faults.length, 'fault')} injected on ${list(nodes)}: ${formatFaultList(faults)}.`;
+  return [{ ...WARNING, kind: 'faults', nodes, text, remedy: [runCommand('heal')] }];
+}

@@ -1,0 +1,47 @@
+import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
+import type { MemberStatus } from '../replica/status.ts';
+import type { NodePrometheusMetrics } from './metrics.ts';
+
+/** Loads the metrics library only after the node has started, so that it does not delay the start. */
+export class LazyMetrics {
+  loaded: NodePrometheusMetrics | null = null;
+  readonly #readStatus: () => MemberStatus;
+  #loading: Promise<NodePrometheusMetrics> | null = null;
+
+  constructor(readStatus: () => MemberStatus) {
+    this.#readStatus = readStatus;
+  }
+
+  load(): Promise<NodePrometheusMetrics> {
+    this.#loading ??= import('./metrics.ts').then(({ NodePrometheusMetrics }) => {
+      this.loaded = new NodePrometheusMetrics(this.#readStatus);
+      return this.loaded;
+    });
+    return this.#loading;
+  }
+
+  /** Wraps handlers so that their calls are counted and timed. Results and errors pass through without delay. */
+  measure(handlers: ReadonlyMap<string, RpcHandler>): ReadonlyMap<string, RpcHandler> {
+    return new Map([...handlers].map(([method, handler]) => [method, this.#measured(method, handler)]));
+  }
+
+  #measured(method: string, handler: RpcHandler): RpcHandler {
+    return (params, context) => {
+      const startedAt = performance.now();
+      const ended = (): void => this.loaded?.observeRequest(method, performance.now() - startedAt);
+      const failed = (error: unknown): void => {
+        ended();
+        this.loaded?.countRequestError(method, error);
+      };
+      try {
+        const result = handler(params, context);
+        if (result instanceof Promise) result.then(ended, failed);
+        else ended();
+        return result;
+      } catch (error) {
+        failed(error);
+        throw error;
+      }
+    };
+  }
+}

@@ -1,0 +1,81 @@
+/** The product is told nothing: for each trouble, `doctor` and the console must name it, and the printed remedy must fix it. */
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { IDS, IS_PRIVILEGED, Site } from './blind-site.ts';
+import {
+  BLACKOUTS,
+  CREDENTIALS,
+  FIREWALLS,
+  followRemedy,
+  ON_THIS_MACHINE,
+  type Roles,
+  SILENCES,
+  type Step,
+  type Trouble,
+} from './blind-troubles.ts';
+
+const PATIENCE = { timeout: 60_000, interval: 700 };
+/** A busy machine causes these, and so do the elections of earlier troubles. */
+const NOISE = ['slow-disk', 'busy-node', 'leader-flaps', 'clock'];
+
+interface Reported {
+  readonly id: string;
+  readonly nodes: readonly string[];
+  readonly text: string;
+  readonly steps: readonly Step[];
+}
+
+async function untilHealthy(site: Site): Promise<Roles> {
+  return vi.waitFor(async () => {
+    const { leader, troubles } = JSON.parse(await site.must(`raftkv-tui status --json ${site.flags}`));
+    expect(troubles).toEqual([]);
+    const [one = '', two = ''] = IDS.filter((id) => id !== leader);
+    return { leader, one, two };
+  }, PATIENCE);
+}
+
+/** Resolves with the first finding of `doctor`, once its findings are the expected ones. */
+function untilDiagnosed(site: Site, { exit, kind, says }: Trouble, nodes: readonly string[]): Promise<Reported> {
+  return vi.waitFor(async () => {
+    const run = await site.run(`raftkv-tui doctor --json ${site.flags}`);
+    const troubles: Reported[] = JSON.parse(run.out).troubles.filter(({ id }: Reported) => !NOISE.includes(id));
+    const found = troubles.find(({ id }) => id === kind);
+    expect({ exit: run.exit, nodes: found?.nodes.toSorted(), text: found?.text }, run.out).toEqual({
+      exit,
+      nodes: nodes.toSorted(),
+      text: expect.stringMatching(says),
+    });
+    if (exit !== 4) expect(troubles, 'one trouble is one finding').toEqual([found]);
+    return troubles[0] as Reported;
+  }, PATIENCE);
+}
+
+describe.concurrent.each([
+  ['firewalls', 'machines', FIREWALLS],
+  ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
+  ['credentials and signals', 'machines', CREDENTIALS],
+  ['a local cluster', 'local', ON_THIS_MACHINE],
+] as const)('%s', (_, kind, troubles) => {
+  const site = new Site(kind);
+  let roles: Roles;
+  beforeAll(async () => {
+    await site.open();
+    roles = await untilHealthy(site);
+  }, 120_000);
+  afterAll(() => site.close());
+
+  for (const trouble of troubles) {
+    it.skipIf(trouble.needsRoot && !IS_PRIVILEGED)(trouble.name, { concurrent: false, timeout: 240_000 }, async () => {
+      const first = await untilDiagnosed(site, trouble, await trouble.cause(site, roles));
+      const screen = site.attach();
+      try {
+        await screen.until((text) => trouble.says.test(text.replace(/\s*\n\s*/g, ' ')), PATIENCE.timeout);
+        expect(screen.text).not.toContain('All nodes follow');
+      } finally {
+        await screen.close();
+      }
+      await followRemedy(site, first.steps);
+      roles = await untilHealthy(site);
+      await site.must(`raftkv-tui put works yes ${site.flags}`);
+    });
+  }
+});

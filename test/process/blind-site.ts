@@ -1,0 +1,174 @@
+/**
+ * Three nodes that a test breaks from outside. As root, each machine and the operator's desk is a network namespace, with a
+ * firewall of its own; otherwise all share the loopback address.
+ */
+import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, delimiter, join, resolve } from 'node:path';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { PtyScreen } from '../support/pty-screen.ts';
+
+const ROOT = resolve(import.meta.dirname, '../..');
+const PROGRAM = join(ROOT, 'bin/raftkv-tui.js');
+const DESK = 'desk';
+export const IDS = ['n1', 'n2', 'n3'] as const;
+
+/** Whether this process may create namespaces with firewalls, and mount file systems. */
+export const IS_PRIVILEGED = spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0;
+
+const sh = (line: string, input = ''): string => execFileSync('sh', ['-ec', line], { input, encoding: 'utf8' });
+
+export class Site {
+  readonly root = mkdtempSync(join(tmpdir(), 'blind-'));
+  readonly isLocal: boolean;
+  /** What selects the cluster on the command line. */
+  readonly flags: string;
+  readonly #isIsolated: boolean;
+  readonly #running = new Map<string, ChildProcess>();
+  readonly #mounts: string[] = [];
+
+  constructor(kind: 'local' | 'machines') {
+    this.isLocal = kind === 'local';
+    this.#isIsolated = IS_PRIVILEGED && !this.isLocal;
+    this.flags = this.isLocal ? '--cluster here' : '--cluster ./prod';
+    writeFileSync(join(this.root, 'raftkv-tui'), `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' "$@"\n`, { mode: 0o755 });
+  }
+
+  async open(): Promise<void> {
+    if (this.isLocal)
+      return void (await this.must(`raftkv-tui start 3 --detach --quota 1MiB --snapshot-entries 20 ${this.flags}`));
+    if (this.#isIsolated) this.#connect();
+    const ports = await findFreePorts(IDS.length);
+    await this.must(`raftkv-tui init --out prod ${IDS.map((id, i) => `--node ${id}=${this.host(id)}:${ports[i]}`).join(' ')}`);
+    for (const id of IDS) cpSync(join(this.root, 'prod', id), this.path(id), { recursive: true });
+    for (const id of IDS) this.start(id);
+  }
+
+  async close(): Promise<void> {
+    if (this.isLocal) await this.run(`raftkv-tui stop ${this.flags}`);
+    await Promise.all(IDS.map((id) => this.end(id, 'SIGKILL')));
+    for (const path of this.#mounts) sh(`umount --lazy '${path}'`);
+    if (this.#isIsolated) for (const id of [DESK, ...IDS]) spawnSync('ip', ['netns', 'del', this.#namespace(id)]);
+    rmSync(this.root, { recursive: true, force: true });
+  }
+
+  host(id: string): string {
+    return this.#isIsolated ? `10.77.0.${id === DESK ? 100 : id.slice(1)}` : '127.0.0.1';
+  }
+
+  /** A path in the folder of a node, on its machine. */
+  path(id: string, ...parts: readonly string[]): string {
+    return join(this.root, this.isLocal ? 'here' : 'machines', id, ...parts);
+  }
+
+  /** Runs a line at the operator's desk. */
+  run(line: string): Promise<{ readonly exit: number; readonly out: string; readonly err: string }> {
+    const [program = '', ...words] = [...this.#enter(DESK), 'sh', '-c', line];
+    return new Promise((done) => {
+      execFile(program, words, { cwd: this.root, env: this.#env }, (error, out, err) =>
+        done({ exit: Number(error?.code ?? 0), out, err }),
+      );
+    });
+  }
+
+  async must(line: string): Promise<string> {
+    const { err, exit, out } = await this.run(line);
+    if (exit !== 0) throw new Error(`${line} ended with ${exit}: ${out}${err}`);
+    return out;
+  }
+
+  attach(): PtyScreen {
+    return new PtyScreen(['attach', ...this.flags.split(' ')], this.root, 80, 24, this.#enter(DESK));
+  }
+
+  start(id: string): void {
+    const [program = '', ...words] = [
+      ...this.#enter(id),
+      process.execPath,
+      PROGRAM,
+      'node',
+      '--config',
+      this.path(id, 'node.json'),
+    ];
+    this.#running.set(id, spawn(program, words, { env: this.#env, stdio: 'ignore' }));
+  }
+
+  signal(id: string, signal: NodeJS.Signals): void {
+    if (this.isLocal) process.kill(JSON.parse(readFileSync(this.path(id, 'pid.json'), 'utf8')).pid, signal);
+    else this.#running.get(id)?.kill(signal);
+  }
+
+  async end(id: string, signal: NodeJS.Signals): Promise<void> {
+    const child = this.#running.get(id);
+    this.#running.delete(id);
+    if (child === undefined || child.exitCode !== null) return;
+    child.kill(signal);
+    await once(child, 'exit');
+  }
+
+  async restart(id: string): Promise<void> {
+    await this.end(id, 'SIGTERM');
+    this.start(id);
+  }
+
+  /** Adds rules to the firewall of a machine, for what arrives from each of `sources`: nodes, or `desk`. */
+  block(id: string, sources: readonly string[], rule = 'drop'): void {
+    const rules = sources.map((source) => `ip saddr ${this.host(source)} ${rule};`).join(' ');
+    sh(`${this.#enter(id).join(' ')} nft -f -`, `table ip test { chain in { type filter hook input priority 0; ${rules} }; }`);
+  }
+
+  unblock(id: string): void {
+    if (this.#isIsolated) sh(`${this.#enter(id).join(' ')} nft flush ruleset`);
+  }
+
+  /** Moves the data folder of a node that does not run to a small file system of its own. */
+  mountDisk(id: string): void {
+    const [data, copy] = [this.path(id, 'data'), this.path(id, 'data-copy')];
+    sh(`mv '${data}' '${copy}'`);
+    mkdirSync(data);
+    sh(`mount -t tmpfs -o size=192m,mode=700 disk '${data}'`);
+    this.#mounts.push(data);
+    sh(`cp -a '${copy}/.' '${data}'; rm -r '${copy}'`);
+  }
+
+  remountDisk(id: string, mode: 'ro' | 'rw'): void {
+    sh(`mount -o remount,${mode} '${this.path(id, 'data')}'`);
+  }
+
+  #connect(): void {
+    const desk = this.#namespace(DESK);
+    sh(
+      `ip netns add ${desk}; ip -n ${desk} link add name hub type bridge; ip -n ${desk} addr add ${this.host(DESK)}/24 dev hub; ip -n ${desk} link set hub up`,
+    );
+    for (const id of IDS) {
+      const machine = this.#namespace(id);
+      sh(`ip netns add ${machine}
+        ip -n ${desk} link add name to-${id} type veth peer name eth0 netns ${machine}
+        ip -n ${desk} link set to-${id} master hub up
+        ip -n ${machine} addr add ${this.host(id)}/24 dev eth0
+        ip -n ${machine} link set eth0 up
+        ip -n ${machine} link set lo up`);
+    }
+  }
+
+  #namespace(id: string): string {
+    return `${basename(ROOT)}-${basename(this.root)}-${id}`;
+  }
+
+  #enter(id: string): readonly string[] {
+    return this.#isIsolated ? ['nsenter', `--net=/run/netns/${this.#namespace(id)}`] : [];
+  }
+
+  get #env(): NodeJS.ProcessEnv {
+    const { root } = this;
+    return {
+      ...process.env,
+      PATH: `${root}${delimiter}${process.env['PATH']}`,
+      RAFTKV_HOME: root,
+      XDG_CONFIG_HOME: root,
+      XDG_STATE_HOME: root,
+    };
+  }
+}

@@ -1,0 +1,301 @@
+/** Troubles that are caused without the fault commands, and an operator who follows printed remedies to the letter. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect } from 'vitest';
+import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
+import { IDS, type Site } from './blind-site.ts';
+
+/** The leader, and the two followers. */
+export interface Roles {
+  readonly leader: string;
+  readonly one: string;
+  readonly two: string;
+}
+
+export interface Trouble {
+  readonly name: string;
+  readonly needsRoot?: true;
+  /** Causes the trouble, and returns the nodes that the finding must name. */
+  readonly cause: (site: Site, roles: Roles) => readonly string[] | Promise<readonly string[]>;
+  readonly kind: string;
+  /** In the finding, and on the console's first screen. */
+  readonly says: RegExp;
+  readonly exit: 0 | 1 | 4;
+}
+
+const othersOf = (id: string): readonly string[] => IDS.filter((other) => other !== id);
+
+function isolate(site: Site, id: string, rule?: string): readonly string[] {
+  site.block(id, othersOf(id), rule);
+  return [id];
+}
+
+function unplug(site: Site, id: string): readonly string[] {
+  site.block(id, [...othersOf(id), 'desk']);
+  return [id];
+}
+
+const asRoot = (name: string, kind: string, says: RegExp, exit: Trouble['exit'], cause: Trouble['cause']): Trouble => ({
+  name,
+  kind,
+  says,
+  exit,
+  cause,
+  needsRoot: true,
+});
+const trouble = (name: string, kind: string, says: RegExp, exit: Trouble['exit'], cause: Trouble['cause']): Trouble => ({
+  name,
+  kind,
+  says,
+  exit,
+  cause,
+});
+
+export const FIREWALLS: readonly Trouble[] = [
+  asRoot('a firewall between all nodes', 'cut-off', /n1, n2 and n3 cannot reach each other/, 4, (site) =>
+    IDS.flatMap((id) => isolate(site, id)),
+  ),
+  asRoot('a follower behind a firewall', 'cut-off', /n\d is cut off from n\d and n\d/, 0, (site, { one }) => isolate(site, one)),
+  asRoot('the leader behind a firewall', 'cut-off', /n\d is cut off from n\d and n\d/, 0, (site, { leader }) =>
+    isolate(site, leader),
+  ),
+  asRoot('a firewall that rejects', 'cut-off', /n\d is cut off from n\d and n\d/, 0, (site, { one }) =>
+    isolate(site, one, 'meta l4proto tcp reject with tcp reset'),
+  ),
+  asRoot(
+    'a firewall between two idle followers',
+    'link',
+    /cannot reach each other|is cut off from n\d\./,
+    0,
+    (site, { one, two }) => {
+      site.block(one, [two]);
+      return [one, two];
+    },
+  ),
+  asRoot('a port that is closed to peers only', 'cut-off', /n\d gets no messages from n\d and n\d/, 0, (site, { one }) => {
+    const { port } = JSON.parse(readFileSync(site.path(one, 'node.json'), 'utf8')).listen;
+    return isolate(site, one, `tcp dport ${port} drop`);
+  }),
+];
+
+export const SILENCES: readonly Trouble[] = [
+  asRoot('a machine off the network', 'unknown', /state of n\d is unknown/, 0, (site, { one }) => unplug(site, one)),
+  asRoot('two machines off the network', 'no-leader', /No leader is known to n\d/, 4, (site, { one, two }) => {
+    unplug(site, one);
+    unplug(site, two);
+    return [];
+  }),
+  asRoot(
+    'a leader that only the operator cannot reach',
+    'unknown',
+    /cannot be asked from here, but its peers hear it/,
+    0,
+    (site, { leader }) => {
+      site.block(leader, ['desk']);
+      return [leader];
+    },
+  ),
+  trouble('a stopped process on another machine', 'unknown', /state of n\d is unknown/, 0, (site, { one }) => {
+    site.signal(one, 'SIGSTOP');
+    return [one];
+  }),
+];
+
+function writeToken(site: Site, id: string, role: string): string {
+  writeFileSync(site.path(id, `${role}.token`), randomBytes(32).toString('hex'));
+  site.signal(id, 'SIGHUP');
+  return id;
+}
+
+/** Issues the node's certificate again, in a process whose clock is twenty years behind. */
+function expire(site: Site, id: string): string {
+  const script = `
+    const { readFileSync, writeFileSync } = await import('node:fs');
+    const { issueNodeCertificate } = await import(${JSON.stringify(resolve(import.meta.dirname, '../../src/ops/cluster/files/certificates.ts'))});
+    const [prod, folder, id, host] = process.argv.slice(1);
+    const then = Date.now() - 20 * 365 * 86_400_000;
+    Date.now = () => then;
+    const authority = { certificate: readFileSync(prod + '/ca.crt', 'utf8'), key: readFileSync(prod + '/ca.key', 'utf8') };
+    const { certificate, key } = await issueNodeCertificate(authority, id, host);
+    writeFileSync(folder + '/node.crt', certificate);
+    writeFileSync(folder + '/node.key', key);`;
+  execFileSync(process.execPath, [
+    '--input-type=module',
+    '-e',
+    script,
+    join(site.root, 'prod'),
+    site.path(id),
+    id,
+    site.host(id),
+  ]);
+  site.signal(id, 'SIGHUP');
+  return id;
+}
+
+function configure(site: Site, id: string, change: object): void {
+  const path = site.path(id, 'node.json');
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), ...change }));
+}
+
+export const CREDENTIALS: readonly Trouble[] = [
+  trouble('another peer token on one node', 'refused', /peer token of n\d differs/, 1, (site, { one }) => [
+    writeToken(site, one, 'peer'),
+  ]),
+  trouble('another peer token on each node', 'refused', /peer tokens of n1, n2 and n3 differ/, 4, (site) =>
+    IDS.map((id) => writeToken(site, id, 'peer')),
+  ),
+  trouble('another client token on one node', 'refused', /client token of this program is unknown/, 1, (site, { one }) => [
+    writeToken(site, one, 'client'),
+  ]),
+  trouble('an expired certificate', 'certificate', /certificate of n\d has expired/, 1, (site, { one }) => [expire(site, one)]),
+  trouble('a certificate of another authority', 'certificate', /of n\d is from another authority/, 1, async (site, { one }) => {
+    const { certificate, key } = await issueNodeCertificate(await createCertificateAuthority('other'), one, site.host(one));
+    writeFileSync(site.path(one, 'node.crt'), certificate);
+    writeFileSync(site.path(one, 'node.key'), key);
+    await site.restart(one);
+    return [one];
+  }),
+  trouble('a token file that is missing at SIGHUP', 'reload', /could not read its tokens/, 0, (site, { one }) => {
+    rmSync(site.path(one, 'admin.token'));
+    site.signal(one, 'SIGHUP');
+    return [one];
+  }),
+  trouble('a setting that differs', 'refused', /leaseReads must be the same/, 1, async (site, { one }) => {
+    configure(site, one, { leaseReads: true });
+    await site.restart(one);
+    return [one];
+  }),
+  trouble('a killed node', 'node-down', /n\d is down/, 0, async (site, { leader }) => {
+    await site.end(leader, 'SIGKILL');
+    return [leader];
+  }),
+  trouble('a killed majority', 'quorum', /Writes are stopped: 1 of 3/, 4, async (site, { leader, one }) => {
+    await Promise.all([leader, one].map((id) => site.end(id, 'SIGKILL')));
+    return [];
+  }),
+];
+
+/** No console opens then: `attach` ends with the reason of each node. */
+export const BLACKOUTS: readonly Trouble[] = [
+  trouble('expired certificates on all nodes', 'certificate', /certificate[^.]* has expired/, 4, (site) =>
+    IDS.map((id) => expire(site, id)),
+  ),
+  trouble('all nodes terminated', 'quorum', /No node is running|nothing listens/, 4, async (site) => {
+    await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));
+    return [];
+  }),
+];
+
+const putMany = (site: Site, count: number, value: string): Promise<unknown> =>
+  site.run(`for i in $(seq ${count}); do echo "put fill/$i ${value}"; done | raftkv-tui sh ${site.flags}`);
+
+async function killLocal(site: Site, id: string): Promise<void> {
+  site.signal(id, 'SIGKILL');
+  await expect
+    .poll(async () => (await site.run(`raftkv-tui nodes ${site.flags}`)).out, { timeout: 30_000 })
+    .toMatch(new RegExp(`${id} +down`));
+}
+
+export const ON_THIS_MACHINE: readonly Trouble[] = [
+  trouble('a killed process', 'node-down', /n\d is down/, 0, (site, { one }) => {
+    site.signal(one, 'SIGKILL');
+    return [one];
+  }),
+  trouble('two stopped processes', 'quorum', /Writes are stopped: 1 of 3/, 4, (site, { leader, one }) => {
+    for (const id of [leader, one]) site.signal(id, 'SIGSTOP');
+    return [];
+  }),
+  trouble('snapshots that always fail', 'snapshot', /Snapshots of n\d fail/, 0, async (site, { one }) => {
+    rmSync(site.path(one, 'data/snap'), { recursive: true });
+    writeFileSync(site.path(one, 'data/snap'), '');
+    await putMany(site, 50, 'x');
+    return [one];
+  }),
+  asRoot('a read-only disk', 'node-down', /n1 is down.*EROFS/s, 0, async (site) => {
+    await killLocal(site, 'n1');
+    site.mountDisk('n1');
+    site.remountDisk('n1', 'ro');
+    // As a service manager would.
+    await site.run(`raftkv-tui start --detach ${site.flags}`);
+    return ['n1'];
+  }),
+  asRoot('a full disk', 'disk-full', /disk of n1 is full/, 1, (site) => {
+    spawnSync('dd', ['if=/dev/zero', `of=${site.path('n1', 'data/junk')}`, 'bs=1M']);
+    return ['n1'];
+  }),
+  trouble('a full quota', 'shortage', /Writes are refused: the quota is reached/, 1, async (site) => {
+    await putMany(site, 11, 'x'.repeat(100_000));
+    return IDS;
+  }),
+];
+
+export interface Step {
+  readonly command: string | null;
+  readonly manual: string | null;
+  readonly machine: string | null;
+  readonly when: string | null;
+}
+
+type Work = (site: Site, ids: readonly string[], text: string) => unknown;
+
+const namedIn = (text: string): readonly string[] => [...new Set(text.match(/\bn\d\b/g))];
+
+/** What the operator does on reading a step. `ids`: the nodes that it names. */
+const WORK: readonly (readonly [RegExp, Work])[] = [
+  [/^start /, (site, ids) => ids.map((id) => site.start(id))],
+  [/^let the firewall/, (site, ids) => ids.map((id) => site.unblock(id))],
+  [
+    /^open the way from this machine/,
+    (site, _, text) => IDS.filter((id) => text.includes(`${site.host(id)}:`)).map((id) => site.unblock(id)),
+  ],
+  [
+    /^check that n\d runs and is not paused, and that the firewall/,
+    (site, ids) => ids.map((id) => [site.signal(id, 'SIGCONT'), site.unblock(id)]),
+  ],
+  [
+    /^replace .* then send SIGHUP/,
+    (site, ids, text) => ids.map((id) => copyAndReload(site, id, text.match(/\w+\.(?:token|crt|key)/g) ?? [])),
+  ],
+  [/^correct that file/, (site, ids) => ids.map((id) => copyAndReload(site, id, ['admin.token']))],
+  [
+    /^correct the node.json/,
+    (site, ids) =>
+      Promise.all(
+        ids.map((id) => {
+          configure(site, id, { leaseReads: false });
+          return site.restart(id);
+        }),
+      ),
+  ],
+  [/^make the data folder of n\d writable/, (site, ids) => ids.map((id) => site.remountDisk(id, 'rw'))],
+  [/^free space on that disk/, (site, ids) => ids.map((id) => rmSync(site.path(id, 'data/junk')))],
+  [/^delete keys/, (site) => site.must(`raftkv-tui del --prefix fill/ --yes ${site.flags}`)],
+  [
+    /^make data\/snap of n\d a writable folder/,
+    (site, ids) => {
+      for (const id of ids) rmSync(site.path(id, 'data/snap'));
+      for (const id of ids) mkdirSync(site.path(id, 'data/snap'), { mode: 0o700 });
+      return putMany(site, 50, 'x');
+    },
+  ],
+];
+
+function copyAndReload(site: Site, id: string, files: readonly string[]): void {
+  for (const file of files) copyFileSync(join(site.root, 'prod', id, file), site.path(id, file));
+  site.signal(id, 'SIGHUP');
+}
+
+/** Runs commands as they are printed, and does manual work only on the machines that a step names. */
+export async function followRemedy(site: Site, steps: readonly Step[]): Promise<void> {
+  for (const { command, machine, manual } of steps.filter(({ when }) => when === null)) {
+    if (command !== null) await site.must(command);
+    if (manual === null) continue;
+    const work = WORK.find(([pattern]) => pattern.test(manual))?.[1];
+    if (work === undefined) throw new Error(`the operator does not understand: ${manual}`);
+    const there = IDS.filter((id) => site.isLocal || machine?.split(/, | and /).includes(site.host(id)));
+    const named = namedIn(manual);
+    await work(site, named.length === 0 ? there : there.filter((id) => named.includes(id)), manual);
+  }
+}
