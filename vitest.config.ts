@@ -5,7 +5,7 @@ import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
 /** Long proofs on real processes. They run in full searches only. */
 const LONG_TESTS = [
   'test/process/{admin-edges,copies,divergence,edges,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
-  'test/process/{etcd-cluster,first-programs,install,lessons,one-url,operate,package,pipes,scenario,slow-start}.test.ts',
+  'test/process/{etcd-cluster,etcd-operate,first-programs,install,lessons,one-url,operate,package,pipes,scenario,slow-start}.test.ts',
 ];
 /** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
 const TIMED_TESTS = 'test/process/{blind-diagnosis,linearizable,recovery,torture,year}.test.ts';

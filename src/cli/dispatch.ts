@@ -7,7 +7,7 @@ import { type GivenFlag, listFlags, parseFlags } from '../ops/commands/flag.ts';
 import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
 import { listAvailableCommands } from '../ops/commands/registry.ts';
-import { isClusterUrl, parseUrlList } from '../ops/terminal/etcd-target.ts';
+import { completeEtcdUrls, isClusterUrl, parseUrlList, readEtcdEndpoints } from '../ops/terminal/etcd-target.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
@@ -22,8 +22,8 @@ export interface ParsedArgv {
 }
 
 export async function dispatch(io: CliIo, { spec, word, positional, given }: ParsedArgv): Promise<number> {
-  const globals = globalsOf(given, io);
-  assertSupportsCluster(spec, globals, positional);
+  const globals = globalsOf(given, io, spec, positional);
+  assertSupportsCluster(spec, globals);
   assertComplete(spec, positional, given);
   const args = bindArguments(spec, positional, given);
   const invocation = { io, globals, args: positional, flags: args.flags, flagWords: toWords(spec, given) };
@@ -76,20 +76,33 @@ function openWritable(open: CliIo['open']): CliIo['open'] {
   };
 }
 
-function globalsOf(given: readonly GivenFlag[], { env }: CliIo): GlobalCliOptions {
+function globalsOf(
+  given: readonly GivenFlag[],
+  { env }: CliIo,
+  spec: CommandSpec,
+  positional: readonly string[],
+): GlobalCliOptions {
   const flags = parseFlags(GLOBAL_FLAGS, given);
   const settings = readUserSettings(env);
   const home = flags.home ?? env['RAFTKV_HOME'] ?? null;
   const json = flags.json || flags.writeOut === 'json';
+  const login = {
+    caFile: flags.ca ?? flags.cacert,
+    etcd: { certFile: flags.cert, keyFile: flags.key, user: flags.user, passwordFile: flags.passwordFile },
+  };
+  const attached = spec.name === 'attach' ? positional : [];
+  const urls = parseUrlList([...flags.url, ...flags.endpoints, ...attached.filter(isClusterUrl)]);
+  const isNamed = urls.length + attached.length > 0 || flags.cluster !== null;
+  // `start` has an --engine of its own.
+  const usesEnvironment = flags.engine === 'etcd' && !isNamed && !('engine' in spec.flags);
   return {
     named: { cluster: flags.cluster, home: flags.home },
     unclear: flags.cluster !== null && home !== null ? null : (settings.problem ?? null),
     home: home ?? settings.home ?? null,
     cluster: flags.cluster ?? settings.cluster ?? 'default',
-    urls: parseUrlList(flags.url),
+    urls: flags.tokenFile === null ? completeEtcdUrls(usesEnvironment ? readEtcdEndpoints(env) : urls, login, env) : urls,
     tokenFile: flags.tokenFile,
-    caFile: flags.ca,
-    etcd: { certFile: flags.cert, keyFile: flags.key, user: flags.user, passwordFile: flags.passwordFile },
+    ...login,
     json,
     table: flags.writeOut === 'table',
     color: !flags.noColor && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb',
@@ -98,7 +111,7 @@ function globalsOf(given: readonly GivenFlag[], { env }: CliIo): GlobalCliOption
   };
 }
 
-function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions, positional: readonly string[]): void {
+function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): void {
   const { cluster, urls, tokenFile, caFile, unclear } = globals;
   const remote = urls.length > 0 ? '--url' : isPathRatherThanClusterName(cluster) ? `--cluster ${cluster}` : null;
   if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
@@ -107,7 +120,7 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions, pos
       next: `by url work: ${others.map(argvName).join(', ')}`,
     });
   }
-  if (urls.length > 0 || (spec.name === 'attach' && positional.some(isClusterUrl))) return;
+  if (urls.length > 0) return;
   if (tokenFile !== null || caFile !== null) {
     throw new UsageError(`${tokenFile === null ? '--ca' : '--token-file'} belongs to a --url, and there is none`, {
       next: 'add --url ws://HOST:PORT, or leave it out for the cluster on this machine',

@@ -24,6 +24,7 @@ export const LOADERS: Loaders = {
   import: async () => (await import('../ops/transfer/import.ts')).runImportCommand,
   export: async () => (await import('../ops/transfer/export.ts')).runExportCommand,
   backup: async () => (await import('../ops/backup/backup.ts')).runBackupCommand,
+  snapshot: async () => (await import('../ops/backup/etcd-snapshot.ts')).runSnapshotCommand,
   inspect: async () => (await import('../ops/backup/inspect.ts')).runInspectCommand,
   recover: async () => (await import('../ops/backup/recover.ts')).runRecoverCommand,
   restore: async () => (await import('../ops/backup/restore.ts')).runRestoreCommand,

@@ -53,7 +53,7 @@ export function decodeTransactionResult(
 
 export function encodeLease(lease: LeaseInput): { readonly lease?: number } {
   if (lease === undefined) return {};
-  const id = typeof lease === 'number' ? lease : lease?.id;
+  const id = typeof lease === 'object' ? lease?.id : lease;
   if (id === undefined) throw invalidInput('lease must be a lease or its id; a promise of one needs await');
   return { lease: id };
 }

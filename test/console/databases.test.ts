@@ -24,7 +24,7 @@ describe.each([
   it('shows leader, lag, full database and what to do, and replication in place of the log', async () => {
     const driver = new FakeDriver(statusOfFullDatabase());
     driver.ownsNodes = false;
-    driver.capabilities = new Set(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms', 'leases']);
+    driver.capabilities = new Set(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms']);
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });
     driver.emit({ node: asNodeId('n2'), severity: 'error', text: 'alarm NOSPACE: the cluster refuses writes' });
     const overview = await bench.output.until(

@@ -14,7 +14,7 @@ const MIB = 1_024 * 1_024;
 const troublesOf = (driver: ClusterDriver): readonly string[] =>
   listFindings({ status: driver.status(), events: [], wall: Date.now(), now: performance.now() }).map(({ kind }) => kind);
 
-describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${skippedWithoutEtcd}`, () => {
+describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by its urls${skippedWithoutEtcd}`, () => {
   let subject: Awaited<ReturnType<typeof startEtcdUnderTest>>;
   let remote: ClusterDriver;
   const nodeOf = (id: NodeId) => remote.status().nodes.find((node) => node.id === id);
@@ -28,7 +28,7 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by one url${s
 
   beforeAll(async () => {
     subject = await startEtcdUnderTest({ quotaBytes: 24 * MIB });
-    remote = await openEtcdCluster(subject.urls.slice(0, 1), { watch: true, credentials: NO_LOGIN });
+    remote = await openEtcdCluster(subject.urls, { watch: true, credentials: NO_LOGIN });
     await eventually(() => remote.status().leader !== null && remote.status().nodes.every(({ status }) => status !== null));
   });
   afterAll(async () => {

@@ -1,5 +1,8 @@
 import { describe } from 'vitest';
-import { describeDriverContract } from '../support/driver-contract.ts';
+import { poll } from '../../src/base/wait.ts';
+import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
+import { type DriverUnderTest, describeDriverContract } from '../support/driver-contract.ts';
+import { startEtcdMembers } from '../support/etcd-members.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
 
 describe.skipIf(!isEtcdInstalled)(`the driver of etcd${skippedWithoutEtcd}`, () => {
@@ -12,7 +15,6 @@ describe.skipIf(!isEtcdInstalled)(`the driver of etcd${skippedWithoutEtcd}`, () 
       'defragmentation',
       'confirmed-changes',
       'alarms',
-      'leases',
       'stop-cluster',
       'detach',
     ],
@@ -20,3 +22,31 @@ describe.skipIf(!isEtcdInstalled)(`the driver of etcd${skippedWithoutEtcd}`, () 
     showsLog: false,
   });
 });
+
+const HOSTS = ['ip-10-26-0-11', 'ip-10-26-0-12', 'ip-10-26-0-13'];
+
+async function openLikeKubeadm(): Promise<DriverUnderTest> {
+  const etcd = await startEtcdMembers({ names: HOSTS.map((host) => `${host}.ec2.internal`), isSecure: true, isHidden: true });
+  const [, firstId = ''] = (await etcd.etcdctl('endpoint', 'status')).split(', ');
+  await etcd.etcdctl('move-leader', firstId, '--endpoints', etcd.urls.join());
+  const driver = await openEtcdCluster(etcd.urls.slice(0, 1), { watch: true, credentials: etcd.credentials });
+  return {
+    driver,
+    run: (work) => work,
+    until: async (isSo, timeoutMs) => (await poll(isSo, { timeoutMs })) !== null,
+    close: () => driver.close().then(etcd.close),
+  };
+}
+
+describe.skipIf(!isEtcdInstalled)(
+  `the driver of etcd with TLS, host names, one endpoint and no gateway${skippedWithoutEtcd}`,
+  () => {
+    describeDriverContract(openLikeKubeadm, {
+      capabilities: ['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'confirmed-changes', 'alarms'],
+      isWritable: true,
+      showsLog: false,
+      ids: HOSTS,
+      unknown: HOSTS.slice(1),
+    });
+  },
+);

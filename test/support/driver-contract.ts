@@ -20,6 +20,10 @@ export interface DriverContractOptions {
   readonly isWritable: boolean;
   /** False for an engine that shows no entries of its log. Default: `isWritable`. */
   readonly showsLog?: boolean;
+  /** Default: n1 to n3. */
+  readonly ids?: readonly string[];
+  /** The nodes that the driver cannot ask. None of them leads at first. */
+  readonly unknown?: readonly string[];
 }
 
 const PATIENCE_MS = 20_000;
@@ -45,7 +49,7 @@ const FAULTS = ACTIONS.slice(0, 4);
 
 export function describeDriverContract(
   open: () => Promise<DriverUnderTest>,
-  { capabilities, isWritable, showsLog = isWritable }: DriverContractOptions,
+  { capabilities, isWritable, showsLog = isWritable, ids = ['n1', 'n2', 'n3'], unknown = [] }: DriverContractOptions,
 ): void {
   let subject: DriverUnderTest;
   beforeAll(async () => {
@@ -65,7 +69,9 @@ export function describeDriverContract(
   const stateOf = (id: NodeId) => subject.driver.status().nodes.find((node) => node.id === id)?.state;
   const isWhole = (): boolean => {
     const { faults, leader, nodes } = subject.driver.status();
-    const follows = nodes.every(({ state, status }) => state === 'up' && status?.leader === leader);
+    const follows = nodes.every((node) =>
+      unknown.includes(node.id) ? node.unknown !== undefined : node.state === 'up' && node.status?.leader === leader,
+    );
     return faults.length === 0 && leader !== null && follows;
   };
   const follower = (): NodeId => {
@@ -77,7 +83,7 @@ export function describeDriverContract(
     expect([...subject.driver.capabilities].sort()).toEqual([...capabilities].sort());
     await eventually(isWhole);
     const { leader, nodes, term } = subject.driver.status();
-    expect(nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3']);
+    expect(nodes.map(({ id }) => id)).toEqual(ids);
     expect(nodes.find(({ id }) => id === leader)?.status).toMatchObject({ role: 'leader', term });
   });
 
@@ -93,6 +99,37 @@ export function describeDriverContract(
     expect(await subject.run(kv.cas('k', 'other', 'w'))).toMatchObject({ swapped: false });
     expect((await subject.run(kv.range({ prefix: 'k' }))).kvs).toMatchObject([{ key: 'k', value: 'v' }]);
     expect(await subject.run(kv.delete('k'))).toMatchObject({ deleted: true });
+  });
+
+  it.runIf(isWritable)('runs transactions, and deletes the keys of a lease with it', async () => {
+    const { kv } = subject.driver;
+    const lease = await subject.run(kv.grantLease(60_000));
+    const puts = [
+      { put: 't/a', value: '1', lease },
+      { put: 't/b', value: '2' },
+      { put: 't/c', value: '3' },
+    ];
+    const request = {
+      compare: [{ key: 't/a', exists: false }],
+      success: puts,
+      failure: [{ range: { prefix: 't/', reverse: true, limit: 2 } }],
+    };
+    expect(await subject.run(kv.transaction(request))).toMatchObject({ succeeded: true });
+    expect(await subject.run(kv.transaction(request))).toMatchObject({
+      succeeded: false,
+      results: [{ kvs: [{ key: 't/c' }, { key: 't/b' }], count: 3, more: true }],
+    });
+    expect(await subject.run(kv.get('t/a'))).toMatchObject({ kv: { lease: lease.id } });
+    expect(await subject.run(kv.listLeases())).toMatchObject({
+      count: 1,
+      leases: [{ id: lease.id, ttlMs: 60_000, keyCount: 1 }],
+    });
+    expect(await subject.run(kv.keepLeasesAlive([lease.id]))).toEqual([60_000]);
+    expect(await subject.run(kv.revokeLease(lease.id))).toMatchObject({ revoked: true, deleted: 1 });
+    expect(await subject.run(kv.revokeLease(lease.id))).toMatchObject({ revoked: false });
+    expect(await subject.run(kv.keepLeasesAlive([lease.id]))).toEqual([null]);
+    await expect(subject.run(kv.put('t/a', '1', { lease }))).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
+    expect(await subject.run(kv.deleteRange({ prefix: 't/' }))).toMatchObject({ deleted: 2 });
   });
 
   it('gives the rows of a log in order, no more than it is asked for', async () => {
@@ -142,11 +179,12 @@ export function describeDriverContract(
     const { revision } = await subject.run(kv.put('grown', 'last'));
     await act({ type: 'compact', revision: null });
     await expect(subject.run(kv.get('grown', { revision: revision - 5 }))).rejects.toMatchObject({ kind: 'COMPACTED' });
-    const nodes = subject.driver.status().nodes.map(({ id }) => id);
+    const nodes = ids.filter((id) => !unknown.includes(id)).map(asNodeId);
     const { text } = await act({ type: 'defragment', nodes });
     const { leader } = subject.driver.status();
     // The leader comes last.
-    expect(text.indexOf(`${leader} `)).toBe(Math.max(...nodes.map((id) => text.indexOf(`${id} `))));
+    const last = nodes.find((id) => id === leader) ?? nodes.at(-1);
+    expect(text.indexOf(`${last} `)).toBe(Math.max(...nodes.map((id) => text.indexOf(`${id} `))));
     expect(await subject.run(kv.get('grown'))).toMatchObject({ kv: { value: 'last' } });
     await eventually(isWhole);
   });

@@ -17,8 +17,18 @@ const MAGIC = 'k8s\0';
 /** Maximum number of characters that are read from a stored Kubernetes object: its names are at the beginning. */
 const MAX_UNITS = 4_096;
 
-/** Reads the kind and name of a Kubernetes object from its stored value; returns null for any other value. */
+/** Kubernetes begins the JSON of an object with its kind and version. */
+const JSON_SECRET = /^\{"kind":"Secret","apiVersion":"v1"/;
+
+/**
+ * Reads the kind and name of a Kubernetes object from its stored value; null for any other value. Screens show these instead of
+ * the value. Objects in JSON are readable text and yield null too, except for Secrets, which must stay hidden.
+ */
 export function parseKubernetesObjectName(value: string): KubernetesObjectName | null {
+  if (JSON_SECRET.test(value)) {
+    const field = (name: string): string | undefined => new RegExp(`"${name}":"([^"]*)"`).exec(value.slice(0, MAX_UNITS))?.[1];
+    return { kind: 'Secret', apiVersion: 'v1', name: field('name') ?? '', namespace: field('namespace') ?? null };
+  }
   if (!value.startsWith(MAGIC)) return null;
   const unknown = readFields(textToBytes(value.slice(MAGIC.length, MAGIC.length + MAX_UNITS)));
   const type = readFields(unknown.get(1) ?? EMPTY);

@@ -20,7 +20,7 @@ const MAX_ROWS = 500;
 const OFFSET_CELLS = 8;
 
 export interface RenderedStoredValue {
-  readonly kind: 'JSON' | 'text' | 'bytes' | 'empty' | 'Kubernetes protobuf';
+  readonly kind: 'JSON' | 'text' | 'bytes' | 'empty' | 'Kubernetes object';
   readonly rows: readonly TerminalRow[];
   /** True if `rows` shows only the beginning of the stored value, because it is too long. */
   readonly cut: boolean;
@@ -29,7 +29,7 @@ export interface RenderedStoredValue {
 export function renderStoredValue(value: string, width: number): RenderedStoredValue {
   if (value === '') return { kind: 'empty', rows: [], cut: false };
   const object = parseKubernetesObjectName(value);
-  if (object !== null) return { kind: 'Kubernetes protobuf', rows: objectRows(object), cut: false };
+  if (object !== null) return { kind: 'Kubernetes object', rows: objectRows(object), cut: false };
   if (isNonUtf8ByteText(value)) return byteRows(value, width);
   const json = value.length <= MAX_JSON && /^\s*[[{]/.test(value) ? parsed(value) : null;
   if (json === null) return textRows(value, width);

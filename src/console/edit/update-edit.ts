@@ -1,6 +1,7 @@
 /** The steps of an edit: typing or the external editor, saving, and conflicts. The text is kept until it is saved or discarded. */
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { parseKubernetesObjectName } from '../../base/text/kubernetes-object.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import {
   applyLineEditorInput,
@@ -42,6 +43,8 @@ function refuseReadOnly(state: ConsoleState): Result | null {
 export function beginEdit(state: ConsoleState, kv: KeyValue, inEditor: boolean): Result {
   const refusal = refuseReadOnly(state);
   if (refusal !== null) return refusal;
+  if (parseKubernetesObjectName(kv.value) !== null)
+    return still(showFlashMessage(state, 'This is an object of Kubernetes: change it with kubectl edit.', 'warn'));
   if (isNonUtf8ByteText(kv.value))
     return still(showFlashMessage(state, 'This value is not text. In a terminal: raftkv-tui put KEY - < FILE', 'warn'));
   const edit = createEdit(kv.key, kv, kv.value);

@@ -1,5 +1,5 @@
 import { UsageError } from '../../base/usage-error.ts';
-import { isClusterUrl, parseUrlList, readEtcdEndpoints } from '../../ops/terminal/etcd-target.ts';
+import { isClusterUrl } from '../../ops/terminal/etcd-target.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../../ops/terminal/io.ts';
 import { preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from './open-console.ts';
 
@@ -14,13 +14,11 @@ export async function runAttachCommand(invocation: CliCommandInvocation<'attach'
   return showClusterUntilExit(invocation, driver, { writable: flags.write });
 }
 
-function targetOf({ globals, io, flags }: CliCommandInvocation<'attach'>, words: readonly string[]): GlobalCliOptions {
-  if (flags.engine === 'etcd' && words.length + globals.urls.length === 0) return { ...globals, urls: readEtcdEndpoints(io.env) };
-  const urls = words.filter(isClusterUrl);
-  const names = words.filter((word) => !urls.includes(word));
-  const [name, ...others] = names;
-  if (others.length > 0 || (name !== undefined && urls.length + globals.urls.length > 0)) {
+/** The urls among `words` are in `globals` already. */
+function targetOf({ globals }: CliCommandInvocation<'attach'>, words: readonly string[]): GlobalCliOptions {
+  const [name, ...others] = words.filter((word) => !isClusterUrl(word));
+  if (others.length > 0 || (name !== undefined && globals.urls.length > 0)) {
     throw new UsageError('attach takes one name, or urls', { next: 'attach demo, or attach ws://HOST:PORT --token-file FILE' });
   }
-  return { ...globals, cluster: name ?? globals.cluster, urls: [...globals.urls, ...parseUrlList(urls)] };
+  return { ...globals, cluster: name ?? globals.cluster };
 }

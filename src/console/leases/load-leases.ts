@@ -32,25 +32,21 @@ export const EMPTY_LEASE_OVERVIEW_STATE: ConsoleLeaseOverviewState = {
 
 const DEADLINE_MS = 1_500;
 const MOST_LEASES = 1_000;
-/** Maximum number of leases whose keys are read on clusters without transactions: each lease takes a separate call. */
-const DETAILED_LEASES = 50;
+/** etcd needs a request for each lease. */
+const MOST_POLLED_LEASES = 50;
 
 /** Loads the leases. `isDetailed`: also loads the keys of the first leases, and the locks and elections that they hold. */
 export async function loadLeaseOverview(
-  driver: Pick<ClusterDriver, 'kv' | 'leases'>,
+  driver: Pick<ClusterDriver, 'kv' | 'status'>,
   isDetailed: boolean,
 ): Promise<Pick<ConsoleLeaseOverviewState, 'overview' | 'problem'>> {
   const options = { deadlineMs: DEADLINE_MS };
   const { kv } = driver;
+  const limit = driver.status().polling === undefined ? MOST_LEASES : MOST_POLLED_LEASES;
   try {
-    if (!kv.hasTransactions) {
-      const list = isDetailed ? await fetchClusterLeases(driver, DETAILED_LEASES) : null;
-      const problem = isDetailed && list === null ? 'This cluster has no leases.' : null;
-      return { overview: list === null ? null : { ...list, names: null }, problem };
-    }
-    if (!isDetailed)
-      return { overview: { ...(await kv.listLeases({ ...options, limit: MOST_LEASES })), names: null }, problem: null };
-    const list = await fetchClusterLeases(driver, MOST_LEASES, options);
+    if (!kv.hasTransactions) return { overview: null, problem: isDetailed ? 'This cluster has no leases.' : null };
+    if (!isDetailed) return { overview: { ...(await kv.listLeases({ ...options, limit })), names: null }, problem: null };
+    const list = await fetchClusterLeases(driver, limit, options);
     const names = list === null ? [] : await readHeldLocksAndElections(kv, list, options);
     return { overview: { leases: list?.leases ?? [], count: list?.count ?? 0, names }, problem: null };
   } catch (error) {

@@ -1,6 +1,6 @@
 /** The cluster's metrics over time, one sample a second, derived from cluster statuses. Pure. */
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
-import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
 
 /** Maximum number of metrics samples: ten minutes with one sample a second. */
 const MAX_SAMPLES = 600;
@@ -20,7 +20,8 @@ export interface ClusterMetricsSample {
   /** 99th percentile of recent fsync times in milliseconds, on the running node where it is highest. */
   readonly fsyncMs: number;
   /** 99th percentile of the event loop delay in milliseconds, on the running node where it is highest. */
-  readonly loopMs: number;
+  /** Null for etcd, which has no event loop. */
+  readonly loopMs: number | null;
   readonly memoryBytes: number;
 }
 
@@ -47,12 +48,12 @@ export function addMetricsSample(metrics: ClusterMetricsHistory, cluster: Cluste
 }
 
 function sampleOf(
-  { nodes }: ClusterStatus,
+  cluster: ClusterStatus,
   open: NonNullable<ClusterMetricsHistory['open']>,
   commit: number,
   seconds: number,
 ): ClusterMetricsSample {
-  const up = nodes.flatMap(({ state, status }) => (state === 'up' && status !== null ? [status] : []));
+  const up = cluster.nodes.flatMap(({ state, status }) => (state === 'up' && status !== null ? [status] : []));
   // 0 means that no node had reported.
   const commitsPerSecond = open.commit === 0 ? 0 : Math.max(0, commit - open.commit) / seconds;
   const waiting = open.waiting / open.looks;
@@ -62,7 +63,7 @@ function sampleOf(
     waiting,
     commitMs: commitsPerSecond > 0 ? (waiting / commitsPerSecond) * 1_000 : null,
     fsyncMs: Math.max(0, ...up.map(({ sync }) => sync.p99Ms)),
-    loopMs: Math.max(0, ...up.map(({ loopDelay }) => loopDelay.p99Ms)),
+    loopMs: doesClusterReportLogEntries(cluster) ? Math.max(0, ...up.map(({ loopDelay }) => loopDelay.p99Ms)) : null,
     memoryBytes: Math.max(0, ...up.map(({ memoryBytes }) => memoryBytes)),
   };
 }

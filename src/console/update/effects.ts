@@ -254,7 +254,10 @@ export class ConsoleEffectRunner {
     if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#sayWhere(line);
     const result = await runTypedLine(prepared.line, line, context);
     telling.flush();
-    finish(markConsoleOutputAsPastMoment(result, spec, moment), changes ? shownCommand(line) : null);
+    finish(
+      markConsoleOutputAsPastMoment(result, spec, moment),
+      changes ? shownCommand(line, this.#world.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
+    );
   }
 
   /** Shows a notice that says where the output of a long-running command appears. */
@@ -342,11 +345,13 @@ function later(run: () => void): void {
 
 /**
  * Formats a typed command for the event list. If it was kept out of the history, only its command and its key are shown, not the
- * value.
+ * value. The same holds for all values on etcd, since recordings keep the events.
  */
-function shownCommand(line: string): string {
-  const isSecret = /^\s/.test(line) || /\s--secret\b/.test(line);
-  return isSecret ? `${line.trim().split(/\s+/).slice(0, 2).join(' ')} ...` : line.slice(0, MAX_SHOWN);
+function shownCommand(line: string, hidesValues: boolean): string {
+  const words = line.trim().split(/\s+/);
+  const isSecret =
+    /^\s/.test(line) || /\s--secret\b/.test(line) || (hidesValues && words.length > 2 && !/^(del|lease)$/.test(words[0] ?? ''));
+  return isSecret ? `${words.slice(0, words[0] === 'txn' ? 1 : 2).join(' ')} ...` : line.slice(0, MAX_SHOWN);
 }
 
 /** Reads a page of the console's key list with a quorum. If that fails, reads it from any node and marks the result as stale. */

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { padEndToWidth, padStartToWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { padEndToWidth, padStartToWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatDurationMs } from '../../base/text/duration.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../ops/explain/link-rule.ts';
 import {
@@ -19,7 +19,14 @@ import { type NodeLinkSummary, summarizeNodeLinks } from '../state/link-state.ts
 import { filterConsoleNodes } from '../state/list-filter.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { consoleReadOnlyReason } from '../update/update-moment.ts';
-import { nodeRoleGlyph, nodeRoleStyle, renderFilterRemark, renderPanelTitle, renderRowCursorAndMark } from './parts.ts';
+import {
+  nodeLabel,
+  nodeRoleGlyph,
+  nodeRoleStyle,
+  renderFilterRemark,
+  renderPanelTitle,
+  renderRowCursorAndMark,
+} from './parts.ts';
 
 const CELL = 7;
 
@@ -29,7 +36,7 @@ function linkMatrix(state: ConsoleState, width: number, glyphs: TerminalGlyphs, 
   const links = summarizeNodeLinks(state);
   const ids = Math.min(8, Math.max(2, ...nodes.map(({ id }) => id.length)));
   const cellWidth = Math.max(ids + 1, Math.min(CELL, Math.floor((width - ids - 6) / Math.max(1, nodes.length))));
-  const label = (id: string): string => truncateTextToWidth(id, ids, glyphs.ellipsis);
+  const label = (id: string): string => nodeLabel(state, id, glyphs, ids);
   const header: TerminalRow = [
     createTextSpan(padEndToWidth('  FROM', ids + 6), 'dim'),
     ...nodes.map(({ id }) => {

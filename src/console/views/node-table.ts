@@ -28,6 +28,7 @@ import {
   type ConsoleTableColumn,
   createTableCell,
   formatNodeStateOrRole,
+  nodeLabel,
   nodeRoleGlyph,
   nodeRoleStyle,
   renderFilterRemark,
@@ -85,7 +86,7 @@ function columnsOf(
   const links = summarizeNodeLinks(state);
   if (!doesClusterReportLogEntries(state.status)) return fill(progressColumns(state, glyphs, links, hasLinkPanel), nodes);
   const specs = [
-    { ...left('  NODE', 100, (node) => nameCell(node, state, glyphs)), shrinkTo: 12 },
+    left('  NODE', 100, (node) => nameCell(node, state, glyphs)),
     left('ROLE', 90, (node) =>
       createTableCell(`${nodeRoleGlyph(node, glyphs)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
     ),
@@ -118,7 +119,7 @@ function progressColumns(
   const peer = ({ id }: ObservedNode): MemberStatus['peers'][number] | undefined =>
     leader?.status?.peers.find((each) => each.id === id);
   return [
-    { ...left('  NODE', 100, (node) => nameCell(node, state, glyphs)), shrinkTo: 8 },
+    left('  NODE', 100, (node) => nameCell(node, state, glyphs)),
     left('ROLE', 90, (node) =>
       createTableCell(`${nodeRoleGlyph(node, glyphs)} ${formatNodeStateOrRole(node)}`, nodeRoleStyle(node)),
     ),
@@ -142,7 +143,7 @@ function number({ state }: ObservedNode, value: number | undefined, shown: (valu
 
 function nameCell(node: ObservedNode, state: ConsoleState, glyphs: TerminalGlyphs): TerminalRow {
   const marks = renderRowCursorAndMark(node.id === state.nodeCursor, state.marked.includes(node.id), glyphs);
-  return [...marks, createTextSpan(node.id.slice(0, 40), node.state === 'up' ? 'bold' : 'dim')];
+  return [...marks, createTextSpan(nodeLabel(state, node.id, glyphs), node.state === 'up' ? 'bold' : 'dim')];
 }
 
 /** Draws the number of committed log entries that the node does not have on disk. */

@@ -1,6 +1,7 @@
 /** Drawing functions shared by several views of the console: panel titles, tables, and node states as words and glyphs. */
 
 import { measureTextWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { shortenName } from '../../base/text/short-names.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   createTextSpan,
@@ -12,6 +13,7 @@ import {
   truncateRowToWidth,
 } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
+import type { ConsoleState } from '../state/state.ts';
 
 /** Draws a panel title across the whole width: `── NODES 4/5 ─────────── remark ──`. */
 export function renderPanelTitle(title: string, width: number, glyphs: TerminalGlyphs, remark: TerminalRow = []): TerminalRow {
@@ -95,6 +97,21 @@ export function formatNodeStateOrRole({ silence, state, status, unknown }: Obser
   if (status.divergence?.stopped) return 'diverged';
   if (status.repairing) return 'repairing';
   return status.role === 'pre-candidate' ? 'pre-cand' : status.role;
+}
+
+/** A node's name for a table, shortened so that the nodes stay distinct. */
+export function nodeLabel(
+  { size, status }: Pick<ConsoleState, 'size' | 'status'>,
+  id: string,
+  glyphs: TerminalGlyphs,
+  maxCells = Math.max(14, Math.floor(size.columns / 8)),
+): string {
+  return shortenName(
+    id,
+    status.nodes.map((node) => node.id),
+    maxCells,
+    glyphs.ellipsis,
+  );
 }
 
 export function nodeRoleStyle({ state, status, unknown }: ObservedNode): TerminalTextStyle {

@@ -24,13 +24,19 @@ export function loadBackupFile(
   input: NodeJS.ReadableStream,
 ): Promise<{ readonly machine: KvStateMachine; readonly description: BackupDescription }> {
   const restorer = new SnapshotRestorer();
-  const verifier = new BackupVerifier((chunk) => restorer.add(chunk));
+  const verifier: BackupVerifier = new BackupVerifier((chunk) => {
+    if (!verifier.hasBinaryKeys) restorer.add(chunk);
+  });
   return readBackupFile(
     path,
     input,
     (bytes) => verifier.push(bytes),
     () => {
       const description = verifier.end();
+      if (verifier.hasBinaryKeys)
+        throw new UsageError('this backup of etcd has keys that are not UTF-8, which this store cannot hold', {
+          next: 'import loads it into etcd, and import --skip-bad loads the other keys into this store',
+        });
       const { keys, sessions, stateHash: hash } = description;
       return { machine: restorer.finish({ keys, sessions, hash }), description };
     },
@@ -56,6 +62,7 @@ async function readBackupFile<T>(
     }
     return end();
   } catch (error) {
+    if (error instanceof UsageError) throw error;
     if (error instanceof Error && 'syscall' in error) throw new UsageError(`cannot read ${path}: ${error.message}`);
     const place = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
     const detail = errorMessageOf(error);

@@ -4,10 +4,12 @@
  */
 import { asRevision, asWallClockTime } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -17,6 +19,9 @@ import { ProgressBar } from '../terminal/progress.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
+
+const ETCD_NOTE =
+  'import loads these keys into etcd; for a file that etcdutl restores, with revisions and users: snapshot save FILE';
 
 export async function runBackupCommand(invocation: CliCommandInvocation<'backup'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
@@ -36,7 +41,12 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     const made = await writeBackup(invocation, { kv: driver.kv, target, revision, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;
     const summary = `saved ${describeBackup(made)} in ${formatElapsedTime(seconds * 1_000)}`;
-    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}`], { file: path, ...jsonOf(made), seconds });
+    if (!toOutput)
+      await printLinesOrJson(io, globals, [`${summary} to ${path}`, ...(driver.kv.isEtcd ? [ETCD_NOTE] : [])], {
+        file: path,
+        ...jsonOf(made),
+        seconds,
+      });
     else if (!globals.quiet) io.err.write(`${summary}\n`);
     return 0;
   } finally {
@@ -124,33 +134,43 @@ async function writePages({ kv, target, signal }: BackupWork, pages: Pages, prog
   let encoder: BackupEncoder | null = null;
   let at = 0;
   let keys = 0;
-  let hasLeases = false;
+  /** The id in the backup of each lease. etcd's ids do not fit, so they are numbered. */
+  const leaseIds = new Map<number, number>();
+  const withSavedLease = (each: KeyValue): KeyValue => {
+    if (each.lease === undefined) return each;
+    const lease = leaseIds.get(each.lease) ?? (kv.isEtcd ? leaseIds.size + 1 : each.lease);
+    leaseIds.set(each.lease, lease);
+    return lease === each.lease ? each : { ...each, lease };
+  };
   for await (const page of pages()) {
     if (encoder === null) {
       at = page.revision;
       encoder = new BackupEncoder(asRevision(at), time);
       await target.write(encoder.begin(quotaBytes));
     }
-    const bytes = encoder.add(page.kvs);
+    const bytes = encoder.add(page.kvs.map(withSavedLease));
     if (bytes.length > 0) await target.write(bytes);
     keys += page.kvs.length;
-    hasLeases ||= page.kvs.some(({ lease }) => lease !== undefined);
     progress.update({ done: keys, total: page.count, count: keys, noun: 'keys' });
   }
   if (encoder === null) throw new Error('the nodes answered without a page');
-  const { bytes, keysHash } = encoder.end(hasLeases ? await readLeaseTtls(kv, signal) : new Map());
+  const { bytes, keysHash } = encoder.end(await readLeaseTtls(kv, leaseIds, signal));
   await target.write(bytes);
   return { keys, revision: at, time, keysHash };
 }
 
 /** Reads the leases of the store, to save them in the backup: the time to live in milliseconds of each one, by id. */
-async function readLeaseTtls(kv: KvClient, signal: AbortSignal): Promise<ReadonlyMap<number, number>> {
+async function readLeaseTtls(
+  kv: KvClient,
+  savedIds: ReadonlyMap<number, number>,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<number, number>> {
   const ttlsMs = new Map<number, number>();
-  if (!kv.hasTransactions) return ttlsMs;
-  for (let after = 0, more = true; more; ) {
+  for (let after = 0, more = savedIds.size > 0; more; ) {
     const page = await kv.listLeases({ after, signal, deadlineMs: PAGE_DEADLINE_MS });
     for (const { id, ttlMs } of page.leases) {
-      ttlsMs.set(id, ttlMs);
+      const saved = savedIds.get(id);
+      if (saved !== undefined) ttlsMs.set(saved, Math.min(ttlMs, LIMITS.leaseTtlMostMs));
       after = id;
     }
     more = page.more && page.leases.length > 0;

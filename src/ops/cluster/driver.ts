@@ -32,7 +32,6 @@ export type ClusterDriverCapability =
   | 'compaction'
   | 'defragmentation'
   | 'alarms'
-  | 'leases'
   /** A typed change of keys, members, the leader or the databases shows its effect first and waits for a yes. */
   | 'confirmed-changes'
   /** The user owns the cluster's time, through `debugger`. */
@@ -59,6 +58,39 @@ export interface EtcdDatabaseSize {
  */
 export type EtcdMemberAlarm = 'no-space' | 'corrupt';
 
+export interface EtcdAlarm {
+  /** Hexadecimal. */
+  readonly memberId: string;
+  readonly alarm: EtcdMemberAlarm;
+}
+
+export interface DataComparison {
+  /** Nodes with the same data, the largest group first. `data` says what they have: `hash 7 at revision 9`. */
+  readonly groups: readonly { readonly nodes: readonly NodeId[]; readonly data: string }[];
+  readonly skipped: readonly { readonly node: NodeId; readonly reason: string }[];
+}
+
+/** What concerns etcd's databases together. */
+export interface EtcdDatabasesStatus {
+  /** Alarms of members that have left. They still block writes. */
+  readonly formerAlarms?: readonly EtcdAlarm[] | undefined;
+  /** The result of the latest `compareData`. */
+  readonly comparison?: DataComparison | undefined;
+}
+
+export interface SnapshotPart {
+  /** The node that sends the snapshot. */
+  readonly node: string;
+  readonly bytes: Buffer;
+  readonly remainingBytes: number;
+}
+
+export interface UsageOptions {
+  /** Asks for sizes even if the engine must read all values for them. */
+  readonly needsBytes?: boolean;
+  readonly signal?: AbortSignal;
+}
+
 /** Load that this program causes by polling the status of nodes that send no events. */
 export interface StatusPollingLoad {
   /** Requests per second that this program sends to one node: the highest rate of all nodes. */
@@ -67,20 +99,14 @@ export interface StatusPollingLoad {
   readonly isSlowedDown: boolean;
 }
 
-/** A lease with a time to live. Its keys are deleted when it ends. */
-export interface LeaseStatus {
-  readonly id: string;
-  readonly ttlSeconds: number;
-  readonly remainingSeconds: number;
-  readonly keys: readonly string[];
-}
-
 /**
  * A node of the cluster as this program sees it. `status` is its latest response, kept when the node is gone; `seenAt` tells its
  * age.
  */
 export interface ObservedNode {
   readonly id: NodeId;
+  /** Other names that select the node in commands. For etcd, first the member's full name, then its id. */
+  readonly names?: readonly string[] | undefined;
   readonly url: string;
   readonly pid: number | null;
   readonly state: NodeProcessState;
@@ -137,6 +163,7 @@ export interface ClusterStatus {
   readonly term: Term;
   readonly faults: readonly ActiveFault[];
   readonly polling?: StatusPollingLoad | undefined;
+  readonly databases?: EtcdDatabasesStatus | undefined;
   /** Another cluster has taken this one's place, as after `recover`. The driver does not follow it. */
   readonly isReplaced?: boolean;
 }
@@ -336,9 +363,11 @@ export interface ClusterDriver {
   /** Reads at most 256 rows of one node's log, starting at index `from`. */
   logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]>;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. Absent if no node can be asked. */
-  usage?(prefix: string): Promise<KeyStorageUsageByPrefix>;
-  /** Returns at most `limit` leases, and the total number of leases. Present only with the capability `leases`. */
-  leases?(limit: number): Promise<{ readonly leases: readonly LeaseStatus[]; readonly count: number }>;
+  usage?(prefix: string, options?: UsageOptions): Promise<KeyStorageUsageByPrefix>;
+  /** Compares the data of the running nodes, and puts the result into the status. Absent if the nodes do this themselves. */
+  compareData?(signal: AbortSignal): Promise<void>;
+  /** Streams the engine's own snapshot file. Absent for this store, which has backups. */
+  snapshot?(signal: AbortSignal): AsyncIterable<SnapshotPart>;
   /** Latest results of the checks of Raft's invariants and of linearizability; null if this driver checks nothing. */
   checks(): ClusterSafetyCheckResults | null;
   /**

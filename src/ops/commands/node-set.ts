@@ -121,6 +121,14 @@ function evaluate(name: string, scope: NodeSelectionContext): readonly NodeId[] 
   }
   const byName = ids.find((id) => id === name) ?? ids.find((id) => id === `n${name}`);
   if (byName !== undefined) return [byName];
+  // etcdctl prints some ids with leading zeros.
+  const unpadded = name.replace(/^0+(?=[\da-f]+$)/, '');
+  const named = scope.status.nodes.filter(
+    ({ names = [] }) => names.includes(name) || (name.length === 16 && names.includes(unpadded)),
+  );
+  if (named.length > 1)
+    throw new UsageError(`"${name}" fits several nodes`, { next: `name one: ${named.map(({ id }) => id).join(', ')}` });
+  if (named.length === 1) return named.map(({ id }) => id);
   return evaluateWord(name, scope, ids);
 }
 

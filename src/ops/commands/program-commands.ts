@@ -13,7 +13,7 @@ import {
 } from './command.ts';
 import { type Flags, type FlagValues, flag } from './flag.ts';
 
-export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul'] as const;
+export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul', 'backup'] as const;
 export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'spreadsheet'] as const;
 export const BENCH_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
 
@@ -136,12 +136,16 @@ export const PROGRAM_COMMANDS = [
   }),
   program('attach', {
     cluster: 'any',
-    params: [param('[targets...]', 'the name of a cluster here, or urls of its nodes: ws:// of this store, https:// of etcd')],
+    params: [
+      param(
+        '[targets...]',
+        'the name of a cluster here, or urls of its nodes: ws:// of this store, https:// or host:port of etcd',
+      ),
+    ],
     group: 'clusters',
     summary: 'Open the console on a running cluster, read-only at first. The nodes keep running when it closes.',
     flags: {
       write: flag.switch('allow changes from the start; the key W does so later'),
-      engine: flag.choice('use the cluster in $ETCDCTL_ENDPOINTS', ['etcd']),
       diagnose: flag.switch('check each step of the connection instead of opening the console'),
       ...CONSOLE_FLAGS,
     },
@@ -150,7 +154,8 @@ export const PROGRAM_COMMANDS = [
       'attach demo',
       'attach ws://127.0.0.1:7001 --token-file client.token',
       'attach wss://host1:7000 --token-file client.token --ca ca.crt --diagnose',
-      'attach https://host1:2379 --ca ca.crt --cert client.crt --key client.key',
+      'attach host1:2379 --cacert ca.crt --cert client.crt --key client.key',
+      'attach --engine etcd',
     ],
     effect: 'reads',
   }),
@@ -232,7 +237,7 @@ export const PROGRAM_COMMANDS = [
     params: [
       param(
         '<file>',
-        'NDJSON {"key","value"}, JSON, TSV, CSV, .env, .properties, or a dump of etcdctl or consul; - reads standard input',
+        'NDJSON {"key","value"}, JSON, TSV, CSV, .env, .properties, a backup, or a dump of etcdctl or consul; - reads standard input',
       ),
     ],
     group: 'data',
@@ -259,6 +264,7 @@ export const PROGRAM_COMMANDS = [
       'import data.tsv --in-flight 256',
       'import people.csv --key-column id --value-column name',
       'import <(zcat dump.ndjson.gz)',
+      'import store.backup --endpoints host1:2379',
     ],
     effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
   }),
@@ -285,6 +291,14 @@ export const PROGRAM_COMMANDS = [
       rev: flag.integer('the keys at an older revision that the nodes still keep'),
     },
     examples: ['backup monday.backup', 'backup --verify monday.backup', 'backup - | gzip > monday.backup.gz'],
+    effect: 'reads',
+  }),
+  program('snapshot', {
+    cluster: 'any',
+    params: [param('<action>', 'save'), param('<file>', 'the file to write; - is standard output')],
+    group: 'backup and recovery',
+    summary: "Save etcd's own snapshot, with leases, users and history, and verify its checksum. etcdutl restores it.",
+    examples: ['snapshot save etcd.db --endpoints host1:2379'],
     effect: 'reads',
   }),
   program('restore', {

@@ -81,9 +81,11 @@ export class EtcdClusterEventDetector {
     if (!isKnown && now - pending.since < CAUSE_PATIENCE_MS && this.#transferredTo !== pending.leader) return [];
     this.#pending = null;
     const node = after.nodes.find(({ id }) => id === pending.leader);
-    if (node === undefined || node.status === null) return [];
+    if (node === undefined) return [];
+    // A leader that cannot be asked is known from its followers.
+    const status = { role: 'leader', leader: node.id, term: after.term } as const;
     // etcd elected the first leader before this driver connected, so the time of that election is unknown.
-    return this.#describe(node, node.status, pending.former === null ? null : this.#causeOf(pending, former));
+    return this.#describe(node, status, pending.former === null ? null : this.#causeOf(pending, former));
   }
 
   #causeOf({ former, leader }: PendingElection, node: ObservedNode | undefined): string {
@@ -92,6 +94,7 @@ export class EtcdClusterEventDetector {
     if (isTransfer) return 'the leadership was transferred to it';
     if (former === null) return '';
     if (node === undefined) return `${former} has left the cluster`;
+    if (node.unknown !== undefined) return `${former} led before, and cannot be asked`;
     if (node.state !== 'up') return `${former} does not answer`;
     const syncMs = node.status?.sync.p99Ms ?? 0;
     if (syncMs > SLOW_SYNC_MS) return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
@@ -113,7 +116,7 @@ export class EtcdClusterEventDetector {
    */
   #describe(
     { id }: ObservedNode,
-    { leader, role, term }: MemberStatus,
+    { leader, role, term }: Pick<MemberStatus, 'leader' | 'role' | 'term'>,
     reason: string | null,
   ): readonly UnnumberedClusterEvent[] {
     const raft: RaftEvent = { type: 'role', role, term, leader, reason: reason ?? '' };
@@ -131,7 +134,7 @@ function note(node: NodeId | null, severity: ClusterEvent['severity'], text: str
 
 function presenceEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
   // An etcd member that has not responded yet is unknown, not lost, so no event is reported.
-  if (old.state === now.state || (old.seenAt === null && now.state === 'up')) return [];
+  if (old.state === now.state || (old.seenAt === null && now.state === 'up') || now.unknown !== undefined) return [];
   const told = { node: now.id, kind: 'process', fault: null } as const;
   if (now.state === 'up') return [{ ...told, severity: 'info', text: 'answers again' }];
   return [

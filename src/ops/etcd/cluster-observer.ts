@@ -1,10 +1,15 @@
 /** Polls the members of an etcd cluster, keeps the cluster status up to date, and reports changes as events. */
+import { isDeepStrictEqual } from 'node:util';
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterEvent, ClusterStatus, NodeProcessState, ObservedNode } from '../cluster/driver.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { joinWithConjunction } from '../../base/text/wording.ts';
+import type { Member, StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
+import { describeTcpReachability, parseUrlHostAndPort } from '../cluster/connection-steps.ts';
+import type { ClusterEvent, ClusterStatus, EtcdAlarm, NodeProcessState, ObservedNode } from '../cluster/driver.ts';
 import { ClusterStatusStore } from '../cluster/watch/status-store.ts';
+import { alarmsInStatus, listAlarms } from './alarms.ts';
+import type { EtcdCaller } from './caller.ts';
 import { EtcdClusterEventDetector } from './cluster-events.ts';
-import type { EtcdGatewayCaller } from './gateway-caller.ts';
-import { EtcdCallError } from './gateway-errors.ts';
 import {
   ETCD_MONITOR_SYSTEM_TIMERS,
   EtcdMemberMonitor,
@@ -16,17 +21,19 @@ import {
   type EtcdMemberNewestReplies,
   getEtcdMemberDatabaseSize,
   NO_ETCD_MEMBER_REPLIES,
-  parseEtcdMemberAlarms,
 } from './member-status.ts';
-import { assignEtcdMemberNamesAndUrls, type EtcdMember } from './members.ts';
+import { describeMembers, type EtcdMember, namesOf } from './members.ts';
 import { parseEtcdMetrics } from './metrics-page.ts';
-import { parseEtcdReply } from './replies.ts';
+import { parseRaftPage } from './raft-page.ts';
+import { EtcdCallError, nullIfRefused } from './transport/call-error.ts';
+import { type EtcdTransport, toHex } from './transport/transport.ts';
 
 const REMEMBERED_EVENTS = 512;
 /** Polling interval in milliseconds for the member list of an etcd cluster, which rarely changes. */
 const MEMBERS_EVERY_MS = 10_000;
 const FIRST_MEMBERS_MS = 2_000;
 const RATE_EVERY_MS = 2_000;
+const TCP_CHECK_MS = 300;
 
 /** Finds the local process of an etcd member; null if the member was not started on this machine by this program. */
 export type EtcdMemberProcessFinder = (
@@ -36,11 +43,19 @@ export type EtcdMemberProcessFinder = (
 export interface EtcdClusterObserverOptions {
   readonly name: string;
   readonly dir: string | null;
-  readonly caller: EtcdGatewayCaller;
-  /** The URLs that the user gave for the etcd cluster, by the id of the member that responds there. */
-  readonly known: ReadonlyMap<string, string>;
+  readonly caller: EtcdCaller;
   readonly findProcess: EtcdMemberProcessFinder | null;
   readonly timers?: EtcdMonitorTimers;
+}
+
+interface Silence {
+  readonly state: NodeProcessState;
+  readonly reason: string;
+}
+
+export function describeListedMembers(transport: EtcdTransport, listed: readonly Member[]): Promise<readonly EtcdMember[]> {
+  const endpoints = new Map(transport.endpoints.map((url) => [url, transport.describe(url)?.memberId ?? null]));
+  return describeMembers(listed, { endpoints, hasLogin: transport.hasLogin });
 }
 
 export class EtcdClusterObserver {
@@ -48,24 +63,27 @@ export class EtcdClusterObserver {
   readonly events: EtcdClusterEventDetector = new EtcdClusterEventDetector();
   readonly #options: EtcdClusterObserverOptions;
   readonly #timers: EtcdMonitorTimers;
-  /** One of the URLs that the user gave for this etcd cluster. Addresses that members report are judged by it. */
-  readonly #origin: string;
   readonly #monitors = new Map<NodeId, EtcdMemberMonitor>();
   readonly #reports = new Map<NodeId, EtcdMemberNewestReplies>();
+  /** Why members do not answer, as far as this program can see. */
+  readonly #silences = new Map<NodeId, Silence>();
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
+  /** Silences whose cause is being checked. */
+  readonly #notes = new Set<Promise<void>>();
   readonly #cancels: (() => void)[] = [];
   #past: ClusterEvent[] = [];
   #seq = 0;
   #compared: ClusterStatus;
   #watches = false;
+  #alarms: readonly EtcdAlarm[] = [];
 
   constructor(options: EtcdClusterObserverOptions) {
     this.#options = options;
     this.#timers = options.timers ?? ETCD_MONITOR_SYSTEM_TIMERS;
     const { caller, dir, name } = options;
-    this.#origin = caller.members.find(({ url }) => url !== '')?.url ?? '';
     this.store = new ClusterStatusStore({ name, dir, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
+    this.#showMembers();
     this.#compared = this.store.status;
     this.store.onChange(() => this.#compare());
   }
@@ -78,6 +96,7 @@ export class EtcdClusterObserver {
     if (isNamed) this.#followMembers();
     else void this.readMembers(FIRST_MEMBERS_MS).catch(() => this.#followMembers());
     this.#every(MEMBERS_EVERY_MS, () => this.readMembers().catch(() => undefined));
+    this.#every(MEMBERS_EVERY_MS, () => this.#readHiddenAlarms(FIRST_MEMBERS_MS));
     this.#every(RATE_EVERY_MS, async () => this.#updateLoad());
   }
 
@@ -100,16 +119,16 @@ export class EtcdClusterObserver {
     await this.readMembers(timeoutMs).catch(() => undefined);
     this.#followMembers();
     await Promise.all([...this.#monitors.values()].map((monitor) => monitor.refresh(timeoutMs)));
+    await Promise.all([...this.#notes, this.#readHiddenAlarms(timeoutMs)]);
     this.#updateLoad();
   }
 
   async readMembers(deadlineMs: number = MEMBERS_EVERY_MS): Promise<void> {
-    const { caller, known } = this.#options;
-    // With `linearizable: false`, etcd lists its members even without a quorum. It supports this since 3.5.
-    const call = { path: 'cluster/member/list', body: { linearizable: false }, reply: 'members', changes: false } as const;
-    const { members } = await caller.call({ ...call, deadlineMs });
-    caller.replaceMembers(assignEtcdMemberNamesAndUrls(members, known, this.#origin));
+    const { caller } = this.#options;
+    const { members } = await caller.call('MemberList', {}, { deadlineMs });
+    caller.members = await describeListedMembers(caller.transport, members);
     this.store.replaceNodes(caller.members);
+    this.#showMembers();
     if (this.#watches) this.#followMembers();
   }
 
@@ -137,13 +156,17 @@ export class EtcdClusterObserver {
       monitor.stop();
       this.#monitors.delete(id);
       this.#reports.delete(id);
+      this.#silences.delete(id);
     }
     for (const { id } of members) {
       if (this.#monitors.has(id)) continue;
       const monitor = new EtcdMemberMonitor({
         timers: this.#timers,
         ask: (question, timeoutMs) => this.#ask(id, question, timeoutMs),
-        onSilence: (error) => void this.#noteSilence(id, error),
+        onSilence: (error) => {
+          const note = this.#noteSilence(id, error).finally(() => this.#notes.delete(note));
+          this.#notes.add(note);
+        },
       });
       this.#monitors.set(id, monitor);
       if (this.#watches) monitor.start();
@@ -153,78 +176,112 @@ export class EtcdClusterObserver {
   async #ask(id: NodeId, question: EtcdMemberPollKind, timeoutMs: number): Promise<void> {
     const member = this.#member(id);
     if (member === null) return;
-    if (member.url === '') throw new EtcdCallError(unusableAddress(member), { wasSent: false });
-    const { transport } = this.#options.caller;
-    const old = this.#reports.get(id) ?? NO_ETCD_MEMBER_REPLIES;
-    const answer = await this.#answerOf(member, question, timeoutMs, old);
-    this.#reports.set(id, { ...old, ...answer, certificateEndsAt: transport.certificateEndsAt(member.url) });
-    this.#options.caller.noteAnswer(member.url);
+    if (member.url === '') throw new EtcdCallError(member.unusable ?? '', { wasSent: false });
+    const { caller } = this.#options;
+    const answer = await this.#answerOf(member, question, timeoutMs);
+    const certificateEndsAt = caller.transport.describe(member.url)?.certificateEndsAt ?? null;
+    this.#reports.set(id, { ...NO_ETCD_MEMBER_REPLIES, ...this.#reports.get(id), ...answer, certificateEndsAt });
+    caller.noteAnswer(member.url);
     await this.#update(member);
   }
 
   async #answerOf(
-    { memberId, url }: EtcdMember,
+    member: EtcdMember,
     question: EtcdMemberPollKind,
     timeoutMs: number,
-    old: EtcdMemberNewestReplies,
   ): Promise<Partial<EtcdMemberNewestReplies>> {
     const { transport } = this.#options.caller;
+    const old = this.#reports.get(member.id);
     if (question === 'metrics') {
-      const page = await transport.read(url, '/metrics', { timeoutMs }).catch(optional);
-      return page === null ? {} : { metrics: parseEtcdMetrics(page), earlierMetrics: old.metrics };
+      const page = await transport.read(member, '/metrics', { timeoutMs });
+      if (page !== null) return { metrics: parseEtcdMetrics(page), earlierMetrics: old?.metrics ?? null };
     }
-    if (question === 'raft') {
-      const page = await transport.read(url, '/debug/vars', { timeoutMs }).catch(optional);
-      if (page !== null) return { raft: parseEtcdReply('variables', JSON.parse(page))['raft.status'] };
+    // Where the page is missing, the status replaces it until the member has been away.
+    if (question === 'raft' && (old?.raft !== null || this.#silences.has(member.id))) {
+      const raft = parseRaftPage((await transport.read(member, '/debug/vars', { timeoutMs })) ?? '');
+      if (raft?.id === member.memberId) return { raft };
     }
-    // Since etcd 3.5, only an administrator may request a member's status, so a refusal is ignored.
-    const reply = await transport.call(url, 'maintenance/status', {}, { timeoutMs }).catch(optional);
-    if (reply === null) return {};
-    const status = parseEtcdReply('status', reply);
-    if (memberId !== '' && status.header.member_id !== memberId)
-      throw new EtcdCallError(`${url} is the address of another member: correct --advertise-client-urls`, { wasSent: false });
-    return { status };
+    // Some releases tell their status only to administrators.
+    const status = await transport.call(member, 'Status', {}, { timeoutMs }).catch(nullIfRefused);
+    if (status?.header !== undefined && member.memberId !== '' && toHex(status.header.member_id) !== member.memberId)
+      throw new EtcdCallError('another member answers there', { wasSent: false });
+    return { status, ...(question === 'raft' && { raft: null }) };
   }
 
   async #update(member: EtcdMember): Promise<void> {
     const { caller, findProcess, name } = this.#options;
+    const found = (await findProcess?.(member.id)) ?? { pid: null };
     const report = this.#reports.get(member.id) ?? NO_ETCD_MEMBER_REPLIES;
     const status = convertEtcdMemberStatus(member, caller.members, report, { cluster: name, wall: Date.now() });
-    const found = (await findProcess?.(member.id)) ?? { pid: null };
+    this.#silences.delete(member.id);
     this.store.updateNode(member.id, {
       ...found,
       state: 'up',
       status,
       seenAt: performance.now(),
       silence: undefined,
+      unknown: status === null ? 'it tells its status only to administrators' : undefined,
       database: getEtcdMemberDatabaseSize(report),
-      alarms: this.#alarmsOf(member),
     });
+    // Each member reports the alarms of all. The report with the highest index counts.
+    const [newest] = this.#statuses().sort((one, other) => Number(other.raftIndex) - Number(one.raftIndex));
+    if (newest !== undefined) this.#alarms = alarmsInStatus(newest);
+    this.#showMembers();
   }
 
-  /**
-   * Returns the alarms of one etcd member. Each member reports the alarms of all members; the report with the highest Raft index
-   * counts.
-   */
-  #alarmsOf({ memberId }: EtcdMember): ObservedNode['alarms'] {
-    const [newest] = [...this.#reports.values()]
-      .flatMap(({ status }) => (status === null ? [] : [status]))
-      .sort((one, other) => other.raftIndex - one.raftIndex);
-    return newest === undefined ? undefined : (parseEtcdMemberAlarms(newest).get(memberId) ?? []);
+  #statuses(): StatusResponse[] {
+    return [...this.#reports].flatMap(([id, { status }]) => (status === null || this.#silences.has(id) ? [] : [status]));
+  }
+
+  /** Lists the alarms if no member tells its status. Otherwise it is avoided, since it adds an entry to the log. */
+  async #readHiddenAlarms(deadlineMs: number): Promise<void> {
+    if (this.#statuses().length > 0 || this.store.status.nodes.every(({ state }) => state !== 'up')) return;
+    this.#alarms = await listAlarms(this.#options.caller, deadlineMs).catch(() => this.#alarms);
+    this.#showMembers();
   }
 
   async #noteSilence(id: NodeId, error: unknown): Promise<void> {
     const member = this.#member(id);
     if (member === null) return;
     this.#options.caller.noteFailure(member.url);
-    const found = (await this.#options.findProcess?.(member.id)) ?? null;
-    if (found !== null) return this.store.updateNode(member.id, found);
-    const isSilent = error instanceof EtcdCallError && error.isTimeout;
-    const text = error instanceof Error ? error.message.replace(`${member.url}: `, '') : String(error);
-    this.store.updateNode(member.id, {
-      state: isSilent ? 'paused' : 'down',
-      silence: isSilent ? 'it accepts connections, so its process is paused, or its disk hangs' : text,
-    });
+    const seenAt = this.store.node(id)?.seenAt;
+    const found = (await this.#options.findProcess?.(id)) ?? null;
+    const silence = found === null ? await explainSilence(member.url, error) : { ...found, reason: '' };
+    if (this.store.node(id)?.seenAt !== seenAt) return;
+    this.#silences.set(id, silence);
+    if (found !== null) this.store.updateNode(id, found);
+    else this.store.updateNode(id, this.#judge(member, silence));
+  }
+
+  /** Silence at an address that has never answered says nothing about the member: the address may not work from here. */
+  #judge({ id, memberId, name, url }: EtcdMember, { state, reason }: Silence): Partial<ObservedNode> {
+    const wasReached = this.#options.caller.transport.endpoints.includes(url) || this.store.node(id)?.seenAt != null;
+    if (wasReached || name === '') return { state, silence: reason, unknown: undefined };
+    const links = [...this.#reports].flatMap(([other, { metrics }]) =>
+      metrics?.activePeers == null || this.#silences.has(other) ? [] : [{ other, isActive: metrics.activePeers.has(memberId) }],
+    );
+    if (links.length === 0 || links.some(({ isActive }) => isActive))
+      return { state: 'down', silence: undefined, unknown: url === '' ? reason : `it cannot be asked at ${url}: ${reason}` };
+    const witnesses = joinWithConjunction(links.map(({ other }) => other));
+    return { state: 'down', silence: `it is not connected to ${witnesses}`, unknown: undefined };
+  }
+
+  /** Shows what is known of members without their own answer. */
+  #showMembers(): void {
+    const { members } = this.#options.caller;
+    for (const member of members) {
+      const node = this.store.node(member.id);
+      const silence = this.#silences.get(member.id);
+      const alarms = this.#alarms.filter(({ memberId }) => memberId === member.memberId).map(({ alarm }) => alarm);
+      const names = namesOf(member);
+      this.store.updateNode(member.id, {
+        ...(!isDeepStrictEqual(alarms, node?.alarms) && { alarms }),
+        ...(!isDeepStrictEqual(names, node?.names) && { names }),
+        ...(silence !== undefined && silence.reason !== '' && this.#judge(member, silence)),
+      });
+    }
+    const formerAlarms = this.#alarms.filter((alarm) => !members.some(({ memberId }) => memberId === alarm.memberId));
+    this.store.updateDatabases({ formerAlarms });
   }
 
   #member(id: NodeId): EtcdMember | null {
@@ -245,17 +302,11 @@ export class EtcdClusterObserver {
   }
 }
 
-/**
- * Ignores the error if an etcd member refused a status request, since a proxy or `--listen-metrics-urls` may hide some pages.
- * Throws all other errors.
- */
-function optional(error: unknown): null {
-  if (error instanceof EtcdCallError && error.grpcCode !== null) return null;
-  throw error;
-}
-
-function unusableAddress({ hasStarted }: EtcdMember): string {
-  return hasStarted
-    ? 'its advertised address cannot be used from here: attach by its own url, too'
-    : 'it was added to the cluster and has not started yet';
+async function explainSilence(url: string, error: unknown): Promise<Silence> {
+  const reason = errorMessageOf(error).replace(`${url}: `, '');
+  if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') return { state: 'down', reason };
+  return describeTcpReachability(parseUrlHostAndPort(url, TCP_CHECK_MS)).then(
+    () => ({ state: 'paused', reason: 'it accepts connections, so its process is paused, or its disk hangs' }),
+    () => ({ state: 'down', reason }),
+  );
 }

@@ -8,11 +8,10 @@ import {
   parseUrlHostAndPort,
   runConnectionChecks,
 } from '../cluster/connection-steps.ts';
-import { classifyEtcdFailure } from './gateway-errors.ts';
-import { describeEtcdConnectionFailure, type EtcdCredentials, EtcdTransport } from './http-transport.ts';
-import { etcdMemberIdToHex } from './members.ts';
 import { deriveEtcdClusterName } from './open-etcd.ts';
-import { parseEtcdReply } from './replies.ts';
+import { classifyEtcdFailure, needsLogin, nullIfRefused } from './transport/call-error.ts';
+import { describeEtcdConnectionFailure } from './transport/http-client.ts';
+import { type EtcdCredentials, EtcdTransport, toHex } from './transport/transport.ts';
 
 export interface DiagnosedEtcdTarget {
   readonly url: string;
@@ -20,57 +19,55 @@ export interface DiagnosedEtcdTarget {
   readonly timeoutMs: number;
 }
 
-const OLDEST_VERSION = /^(?:[4-9]|3\.(?:[4-9]|\d\d))/;
+const TOO_OLD = /^(?:[0-2]\.|3\.[0-3]\.)/;
 
-/** Tests a connection to an etcd member step by step, up to the first failure. Never rejects. */
-export async function diagnoseEtcdConnection({
-  credentials,
-  timeoutMs,
-  url,
-}: DiagnosedEtcdTarget): Promise<readonly ConnectionCheckResult[]> {
+/** Ends at the first failure. Never rejects. */
+export async function diagnoseEtcdConnection(target: DiagnosedEtcdTarget): Promise<readonly ConnectionCheckResult[]> {
+  const { credentials, timeoutMs, url } = target;
   const at = parseUrlHostAndPort(url, timeoutMs);
-  const transport = new EtcdTransport(credentials);
-  const call = (path: string): Promise<unknown> => transport.call(url, path, {}, { timeoutMs });
+  const transport = new EtcdTransport([url], credentials);
   const checks: readonly ConnectionCheckStep[] = [
     ['address', () => describeHostNameResolution(at.host)],
     ['connection', () => describeTcpReachability(at)],
     ...(url.startsWith('https:') ? [['certificate', () => describeServerTlsCertificate(at, transport.tls)] as const] : []),
-    ['version', () => readVersion(transport, url, timeoutMs)],
-    [
-      'login',
-      async () => {
-        await call('cluster/member/list');
-        // Reading a key shows whether etcd requires a login. The list of members does not, since some releases return it without
-        // a login.
-        await transport.call(url, 'kv/range', { key: 'AA==', serializable: true }, { timeoutMs });
-        return credentials.user === null ? 'no user is needed' : `${credentials.user} may log in`;
-      },
-    ],
-    [
-      'node',
-      async () => {
-        const { header, members } = parseEtcdReply('members', await call('cluster/member/list'));
-        const own = members.find(({ ID }) => ID === header.member_id);
-        return `${own?.name || etcdMemberIdToHex(header.member_id)} of cluster ${deriveEtcdClusterName(header.cluster_id)}, which has ${members.length} members`;
-      },
-    ],
+    ['version', () => describeVersion(transport, target)],
+    ['login', () => describeLogin(transport, target)],
+    ['node', () => describeMember(transport, target)],
   ];
   try {
     return await runConnectionChecks(checks, (error) => {
-      const { message } = classifyEtcdFailure(error, false).error;
-      const text =
-        error instanceof Error && 'code' in error ? describeEtcdConnectionFailure(url, error) : message.replace(`${url}: `, '');
-      return /user name is empty/.test(text) ? `${text}: this cluster wants a user, --user NAME --password-file FILE` : text;
+      if (error instanceof Error && 'code' in error) return describeEtcdConnectionFailure(url, error);
+      const text = classifyEtcdFailure(error, false).error.message.replace(`${url}: `, '');
+      return needsLogin(text) ? `${text}: this cluster wants a user, --user NAME --password-file FILE` : text;
     });
   } finally {
     transport.close();
   }
 }
 
-async function readVersion(transport: EtcdTransport, url: string, timeoutMs: number): Promise<string> {
-  const answer: unknown = JSON.parse(await transport.read(url, '/version', { timeoutMs }));
-  const version = typeof answer === 'object' && answer !== null && 'etcdserver' in answer ? String(answer.etcdserver) : '';
-  if (version === '') throw new Error('the server tells no version of etcd');
-  if (!OLDEST_VERSION.test(version)) throw new Error(`etcd ${version} is too old: 3.4 or newer is needed`);
-  return `etcd ${version}`;
+async function describeVersion(transport: EtcdTransport, target: DiagnosedEtcdTarget): Promise<string> {
+  await transport.connect(target, target);
+  const status = await transport.call(target, 'Status', {}, target).catch(nullIfRefused);
+  const version = status?.version ?? /"etcdserver":"(.*?)"/.exec((await transport.read(target, '/version', target)) ?? '')?.[1];
+  if (version !== undefined && TOO_OLD.test(version)) throw new Error(`etcd ${version} is too old: 3.4 or newer is needed`);
+  return `etcd${version === undefined ? '' : ` ${version}`}, over ${transport.describe(target.url)?.protocol}`;
+}
+
+/** Only a read shows whether etcd requires a login. A user who is denied this key has logged in all the same. */
+async function describeLogin(transport: EtcdTransport, target: DiagnosedEtcdTarget): Promise<string> {
+  const { cert, user } = target.credentials;
+  const who = user ?? (cert === null ? null : 'the certificate');
+  try {
+    await transport.call(target, 'Range', { key: Buffer.of(0), serializable: true, count_only: true }, target);
+    return who === null ? 'no user is needed' : `${who} may log in`;
+  } catch (error) {
+    if (classifyEtcdFailure(error, false).error.kind !== 'FORBIDDEN') throw error;
+    return `${who} may log in, but may not read all keys`;
+  }
+}
+
+async function describeMember(transport: EtcdTransport, target: DiagnosedEtcdTarget): Promise<string> {
+  const { header, members } = await transport.call(target, 'MemberList', {}, target);
+  const name = members.find(({ ID }) => ID === header?.member_id)?.name || toHex(header?.member_id ?? 0);
+  return `${name} of cluster ${deriveEtcdClusterName(header?.cluster_id ?? 0)}, which has ${members.length} members`;
 }

@@ -11,13 +11,15 @@ import type {
   ClusterEvent,
   ClusterStatus,
   KeyStorageUsageByPrefix,
-  LeaseStatus,
+  SnapshotPart,
+  UsageOptions,
 } from '../cluster/driver.ts';
 import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-observer.ts';
-import { etcdClient } from './etcd-kv.ts';
-import { readEtcdKeyTreeLevel } from './key-tree.ts';
-import { listEtcdLeases } from './leases.ts';
+import { compareMembers } from './compare-members.ts';
+import { etcdClient } from './keys/etcd-kv.ts';
+import { measureEtcdKeyTreeLevel, readEtcdKeyTreeLevel } from './keys/key-tree.ts';
 import { runEtcdMaintenanceAction } from './maintenance.ts';
+import { streamSnapshot } from './snapshot.ts';
 
 /** What the etcd driver can do without access to the members' processes. */
 const REMOTE: readonly ClusterDriverCapability[] = [
@@ -26,7 +28,6 @@ const REMOTE: readonly ClusterDriverCapability[] = [
   'compaction',
   'defragmentation',
   'alarms',
-  'leases',
   'confirmed-changes',
 ];
 
@@ -108,12 +109,25 @@ export class EtcdDriver implements ClusterDriver {
     return [];
   }
 
-  usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
-    return readEtcdKeyTreeLevel(this.kv, prefix);
+  usage(prefix: string, { needsBytes, signal }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> {
+    return needsBytes === true ? measureEtcdKeyTreeLevel(this.kv, prefix, signal) : readEtcdKeyTreeLevel(this.kv, prefix);
   }
 
-  leases(limit: number): Promise<{ readonly leases: readonly LeaseStatus[]; readonly count: number }> {
-    return listEtcdLeases(this.#options.caller, limit);
+  async compareData(signal: AbortSignal): Promise<void> {
+    const { store } = this.#observer;
+    const { caller } = this.#options;
+    const asked = caller.members.filter(({ id, isLearner }) => !isLearner && store.node(id)?.state === 'up');
+    store.updateDatabases({
+      comparison: await compareMembers(
+        caller,
+        asked.map(({ id }) => id),
+        signal,
+      ),
+    });
+  }
+
+  snapshot(signal: AbortSignal): AsyncIterable<SnapshotPart> {
+    return streamSnapshot(this.#options.caller, signal);
   }
 
   checks(): null {

@@ -20,14 +20,12 @@ import type { LocalClusterEngine } from '../cluster/launch/launch.ts';
 import { stopAllNodes } from '../cluster/launch/lifecycle.ts';
 import { findEndedNodes } from '../cluster/launch/unavailable-nodes.ts';
 import { findNodeProcess } from '../cluster/processes/processes.ts';
+import { EtcdCaller } from './caller.ts';
 import type { EtcdMemberProcessFinder } from './cluster-observer.ts';
 import { EtcdDriver, type LocalEtcdMemberController } from './etcd-driver.ts';
-import { EtcdGatewayCaller } from './gateway-caller.ts';
-import { type EtcdCredentials, EtcdTransport } from './http-transport.ts';
 import type { EtcdMember } from './members.ts';
-import { parseEtcdReply } from './replies.ts';
+import { EtcdTransport, NO_CREDENTIALS } from './transport/transport.ts';
 
-const NO_CREDENTIALS: EtcdCredentials = { ca: null, cert: null, key: null, user: null, password: null };
 const PROCESS_CAPABILITIES: readonly ClusterDriverCapability[] = ['process-faults', 'stop-cluster', 'detach'];
 const START_MS = 30_000;
 const POLL_MS = 50;
@@ -45,16 +43,15 @@ export function assertEtcdInstalled(): void {
 export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   name: 'etcd',
   waitForLeader: async (dir, file, { launched, problems, signal }) => {
-    const transport = new EtcdTransport(NO_CREDENTIALS);
+    const transport = transportTo(file);
     const giveUpAt = performance.now() + START_MS;
     try {
       for (;;) {
         signal?.throwIfAborted();
         for (const { id, url } of file.nodes) {
-          const reply = await transport.call(url, 'maintenance/status', {}, { timeoutMs: STATUS_MS, signal }).catch(() => null);
-          const status = reply === null ? null : parseEtcdReply('status', reply);
-          if (status !== null && status.leader !== '0' && status.leader === status.header.member_id)
-            return { leader: id, term: status.raftTerm, problems };
+          const status = await transport.call({ url }, 'Status', {}, { timeoutMs: STATUS_MS, signal }).catch(() => null);
+          if (status !== null && status.leader === status.header?.member_id)
+            return { leader: id, term: Number(status.raftTerm), problems };
         }
         const ended = await findEndedNodes(dir, launched);
         if (ended.length > 0 && 2 * (file.nodes.length - ended.length) <= file.nodes.length)
@@ -68,6 +65,13 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
     }
   },
 };
+
+function transportTo({ nodes }: ClusterConfig): EtcdTransport {
+  return new EtcdTransport(
+    nodes.map(({ url }) => url),
+    NO_CREDENTIALS,
+  );
+}
 
 export interface OpenLocalEtcdOptions {
   readonly watch: boolean;
@@ -94,17 +98,17 @@ export async function openLocalEtcdCluster(
   const members = file.nodes.map(
     ({ id, peerPort, url }): EtcdMember => ({
       id: asNodeId(id),
+      name: id,
       memberId: '',
       url,
       peerUrls: [`http://127.0.0.1:${peerPort}`],
       isLearner: false,
-      hasStarted: true,
     }),
   );
-  const caller = new EtcdGatewayCaller(new EtcdTransport(NO_CREDENTIALS), members);
+  const caller = new EtcdCaller(transportTo(file), members);
   const own = new Set(file.nodes.map(({ id }) => id));
   const findProcess: EtcdMemberProcessFinder = async (id) => (own.has(id) ? findNodeProcess(dir, id) : null);
-  const driver = new EtcdDriver({ name: file.name, dir, caller, known: new Map(), findProcess, local, watch });
+  const driver = new EtcdDriver({ name: file.name, dir, caller, findProcess, local, watch });
   await driver.poll();
   return driver;
 }

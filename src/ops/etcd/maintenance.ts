@@ -4,16 +4,20 @@ import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
+import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import {
   type ClusterAction,
   type ClusterActionResult,
   isMembershipChangeAction,
   type MembershipChangeAction,
 } from '../cluster/driver.ts';
+import { formatHostAndPort } from '../cluster/files/machine-address.ts';
+import { listAlarms } from './alarms.ts';
+import type { EtcdCaller, EtcdCallOptions } from './caller.ts';
 import type { EtcdClusterObserver } from './cluster-observer.ts';
-import type { EtcdGatewayCall, EtcdGatewayCaller } from './gateway-caller.ts';
 import type { EtcdMember } from './members.ts';
-import type { EtcdReply, EtcdReplyName } from './replies.ts';
+import type { Request } from './transport/channel.ts';
+import { fromHex, toHex } from './transport/transport.ts';
 
 /**
  * Timeout in milliseconds for defragmenting an etcd member. The member reads and writes its whole database and answers no
@@ -22,9 +26,10 @@ import type { EtcdReply, EtcdReplyName } from './replies.ts';
 const DEFRAGMENT_MS = 600_000;
 const LEADER_MS = 5_000;
 const CHANGE_MS = 10_000;
+const ANY_READ = { key: Buffer.of(0), count_only: true };
 
 export interface EtcdMaintenanceDependencies {
-  readonly caller: EtcdGatewayCaller;
+  readonly caller: EtcdCaller;
   readonly observer: EtcdClusterObserver;
 }
 
@@ -50,25 +55,23 @@ export async function runEtcdMaintenanceAction(
   }
 }
 
-function change<Name extends EtcdReplyName>(
+function change<M extends MethodName>(
   { caller }: EtcdMaintenanceDependencies,
-  path: string,
-  body: object,
-  reply: Name,
-  more: Partial<EtcdGatewayCall<Name>> = {},
-): Promise<EtcdReply<Name>> {
-  return caller.call({ path, body, reply, changes: true, deadlineMs: CHANGE_MS, ...more });
+  method: M,
+  request: Request<M>,
+  options: EtcdCallOptions = {},
+): Promise<ResponseOf<M>> {
+  return caller.call(method, request, { changes: true, needsLeader: true, deadlineMs: CHANGE_MS, ...options });
 }
 
 /** Disarms all alarms of an etcd cluster one by one, since etcd has no call that disarms all of them. */
 async function disarm(context: EtcdMaintenanceDependencies): Promise<string> {
   const { caller, observer } = context;
-  const list = { path: 'maintenance/alarm', body: { action: 'GET' }, reply: 'alarms', changes: false } as const;
-  const { alarms } = await caller.call(list);
   const done: string[] = [];
-  for (const { alarm, memberID } of alarms) {
-    await change(context, 'maintenance/alarm', { action: 'DEACTIVATE', memberID, alarm }, 'header');
-    done.push(`${alarm} of ${caller.members.find(({ memberId }) => memberId === memberID)?.id ?? memberID}`);
+  for (const { alarm, memberId } of await listAlarms(caller, CHANGE_MS)) {
+    const type = alarm === 'no-space' ? 'NOSPACE' : 'CORRUPT';
+    await change(context, 'Alarm', { action: 'DEACTIVATE', memberID: fromHex(memberId), alarm: type });
+    done.push(`${type} of ${caller.members.find((member) => member.memberId === memberId)?.id ?? memberId}`);
   }
   await observer.refresh(LEADER_MS);
   return done.length === 0 ? 'there is no alarm' : `disarmed ${done.join(', ')}`;
@@ -80,8 +83,11 @@ async function moveLeader(context: EtcdMaintenanceDependencies, to: NodeId): Pro
   const leader = await findLeader(context);
   if (leader === to) throw new ClusterError(`${to} is already the leader.`);
   if (target.isLearner) throw new ClusterError(`${to} is a learner: it cannot become leader.`);
+  const { unknown } = observer.store.node(leader) ?? {};
+  if (unknown !== undefined && observer.store.node(leader)?.state !== 'up')
+    throw new ClusterError(`Only the leader ${leader} can transfer its leadership, and ${unknown}. Add it to --endpoints.`);
   observer.events.noteTransfer(to);
-  await change(context, 'maintenance/transfer-leadership', { targetID: target.memberId }, 'header', { node: leader });
+  await change(context, 'MoveLeader', { targetID: fromHex(target.memberId) }, { node: leader });
   return `asked ${leader} to transfer leadership to ${to}`;
 }
 
@@ -93,12 +99,8 @@ async function findLeader({ observer }: EtcdMaintenanceDependencies): Promise<No
 }
 
 async function compact(context: EtcdMaintenanceDependencies, revision: number | null): Promise<string> {
-  const newest = async (): Promise<number> => {
-    const body = { key: 'AA==', count_only: true };
-    return (await context.caller.call({ path: 'kv/range', body, reply: 'range', changes: false })).header.revision;
-  };
-  const below = revision ?? (await newest());
-  await change(context, 'kv/compaction', { revision: String(below), physical: true }, 'header', { deadlineMs: DEFRAGMENT_MS });
+  const below = revision ?? (await context.caller.call('Range', ANY_READ)).header?.revision;
+  await change(context, 'Compact', { revision: below, physical: true }, { deadlineMs: DEFRAGMENT_MS });
   return `compacted: revisions below ${below} are deleted; defragment gives their room back`;
 }
 
@@ -108,18 +110,19 @@ async function compact(context: EtcdMaintenanceDependencies, revision: number | 
  */
 async function defragment(context: EtcdMaintenanceDependencies, nodes: readonly NodeId[]): Promise<string> {
   const { observer } = context;
-  const leader = await findLeader(context);
+  if (observer.store.status.leader === null) await observer.refresh(LEADER_MS);
+  const { leader } = observer.store.status;
   // etcd members that do not respond are not defragmented: the call would wait for them until its timeout.
   const silent = nodes.filter((node) => observer.store.node(node)?.state !== 'up');
   const order = nodes
     .filter((node) => !silent.includes(node))
     .toSorted((one, other) => Number(one === leader) - Number(other === leader));
-  if (order.length === 0) throw new ClusterError(`${silent.join(', ')} does not answer: nothing was defragmented.`);
+  if (order.length === 0) throw new ClusterError(`No answer from ${silent.join(', ')}: nothing was defragmented.`);
   const done: string[] = [];
   for (const node of order) {
     const before = databaseBytes(context, node);
     try {
-      await change(context, 'maintenance/defragment', {}, 'header', { node, deadlineMs: DEFRAGMENT_MS });
+      await change(context, 'Defragment', {}, { node, needsLeader: false, deadlineMs: DEFRAGMENT_MS });
     } catch (error) {
       const so = done.length === 0 ? 'no member was defragmented' : `defragmented: ${done.join(', ')}`;
       throw new ClusterError(`${node} was not defragmented: ${errorMessageOf(error)} (${so})`);
@@ -139,8 +142,9 @@ function databaseBytes({ observer }: EtcdMaintenanceDependencies, id: NodeId): n
 }
 
 async function waitUntilServing({ caller }: EtcdMaintenanceDependencies, node: NodeId): Promise<void> {
-  const body = { key: 'AA==', count_only: true };
-  await caller.call({ path: 'kv/range', body, reply: 'range', changes: false, node, deadlineMs: CHANGE_MS });
+  // Learners answer no linearizable read.
+  const serializable = caller.members.some(({ id, isLearner }) => id === node && isLearner);
+  await caller.call('Range', { ...ANY_READ, serializable }, { node, deadlineMs: CHANGE_MS });
   await sleep(100);
 }
 
@@ -156,7 +160,8 @@ async function changeMembers(context: EtcdMaintenanceDependencies, action: Membe
       throw new RpcError('MEMBERSHIP_REFUSED', { detail: error.message });
     throw error;
   });
-  await context.observer.readMembers(CHANGE_MS);
+  // The only endpoint may be the member that was removed.
+  await context.observer.readMembers(LEADER_MS / 5).catch(() => undefined);
   return text;
 }
 
@@ -165,15 +170,15 @@ async function applyMemberChange(context: EtcdMaintenanceDependencies, action: M
     case 'add-member':
       return addMember(context, action);
     case 'remove-member':
-      await change(context, 'cluster/member/remove', { ID: memberNamed(context, action.node).memberId }, 'header');
+      await change(context, 'MemberRemove', { ID: fromHex(memberNamed(context, action.node).memberId) });
       return `removed ${action.node}`;
     case 'promote-member':
-      await change(context, 'cluster/member/promote', { ID: memberNamed(context, action.node).memberId }, 'header');
+      await change(context, 'MemberPromote', { ID: fromHex(memberNamed(context, action.node).memberId) });
       return `${action.node} votes now`;
     case 'update-member': {
       const { memberId } = memberNamed(context, action.node);
       const url = peerUrl(context, action.address);
-      await change(context, 'cluster/member/update', { ID: memberId, peerURLs: [url] }, 'header');
+      await change(context, 'MemberUpdate', { ID: fromHex(memberId), peerURLs: [url] });
       return `${action.node} is expected at ${url}`;
     }
   }
@@ -185,12 +190,11 @@ async function addMember(
   action: MembershipChangeAction & { readonly type: 'add-member' },
 ): Promise<string> {
   const url = peerUrl(context, action.address);
-  const body = { peerURLs: [url], isLearner: true };
-  const { member } = await change(context, 'cluster/member/add', body, 'addedMember');
+  const { member } = await change(context, 'MemberAdd', { peerURLs: [url], isLearner: true });
   const name = action.node ?? 'NAME';
-  const peers = context.caller.members.flatMap(({ id, peerUrls }) => peerUrls.map((peer) => `${id}=${peer}`));
+  const peers = context.caller.members.flatMap((each) => each.peerUrls.map((peer) => `${each.name || each.id}=${peer}`));
   const start = `etcd --name ${name} --initial-cluster-state existing --initial-advertise-peer-urls ${url} --initial-cluster ${[...peers, `${name}=${url}`].join(',')}`;
-  return `added a learner (${BigInt(member.ID).toString(16)}). Start it with: ${start}; then: member promote ${name}`;
+  return `added a learner (${toHex(member?.ID ?? 0)}). Start it with: ${start}; then: member promote ${name}`;
 }
 
 function peerUrl(
@@ -199,5 +203,5 @@ function peerUrl(
 ): string {
   if (address === null) throw new ClusterError('Where do the others reach it? Give its peer address: member add NAME=HOST:2380');
   const isSecure = caller.members.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
-  return `${isSecure ? 'https' : 'http'}://${address.host}:${address.port}`;
+  return `${isSecure ? 'https' : 'http'}://${formatHostAndPort(address)}`;
 }

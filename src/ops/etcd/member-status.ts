@@ -1,17 +1,19 @@
 /** Converts the replies of an etcd member to the status that the console shows. Pure functions. */
 import { asLogIndex, asMillis, asRevision, asTerm, type NodeId } from '../../base/brand.ts';
+import type { StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
 import type { PeerReplicationMode, PeerReplicationStatus, RaftRole } from '../../store/raft/messages.ts';
 import type { PeerConnectionStatus } from '../../store/replica/ports.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
-import type { EtcdDatabaseSize, EtcdMemberAlarm } from '../cluster/driver.ts';
-import { type EtcdMember, etcdMemberIdToHex } from './members.ts';
+import type { EtcdDatabaseSize } from '../cluster/driver.ts';
+import type { EtcdMember } from './members.ts';
 import { type EtcdMetrics, estimateHistogramQuantileMs, subtractHistogram } from './metrics-page.ts';
-import type { EtcdDebugRaftStatus, EtcdStatusReply } from './replies.ts';
+import type { EtcdRaftStatus } from './raft-page.ts';
+import { toHex } from './transport/transport.ts';
 
 /** The newest replies of one etcd member; null for each kind of reply that has not arrived. */
 export interface EtcdMemberNewestReplies {
-  readonly raft: EtcdDebugRaftStatus | null;
-  readonly status: EtcdStatusReply | null;
+  readonly raft: EtcdRaftStatus | null;
+  readonly status: StatusResponse | null;
   readonly metrics: EtcdMetrics | null;
   /**
    * The etcd member's metrics page before `metrics`. Recent disk sync times are computed from the difference between the two
@@ -78,7 +80,7 @@ export function convertEtcdMemberStatus(
     repairing: false,
     election: null,
     votes: null,
-    revision: asRevision(status?.header.revision ?? metrics?.revision ?? 0),
+    revision: asRevision(Number(status?.header?.revision ?? metrics?.revision ?? 0)),
     keys: metrics?.keys ?? 0,
     sessions: 0,
     // The log tail is empty, since etcd gives no access to its log entries.
@@ -104,19 +106,21 @@ function raftPartOf(
   members: readonly EtcdMember[],
   { raft, status }: EtcdMemberNewestReplies,
 ): RaftPart | null {
-  const byHex = new Map(members.map(({ id, memberId }) => [etcdMemberIdToHex(memberId), id]));
+  const byHex = new Map(members.map(({ id, memberId }) => [memberId, id]));
   const named = (hex: string): NodeId | null => byHex.get(hex) ?? null;
   if (raft !== null) {
     const own = raft.progress[raft.id];
     const sent = Object.values(raft.progress).map(({ next }) => next - 1);
     const isLeading = raft.raftState === 'StateLeader';
+    // Raft counts an entry as applied once it is queued for the database. Only the status tells how long that queue is.
+    const backlog = status === null ? 0 : Number(status.raftIndex) - Number(status.raftAppliedIndex);
     return {
       role: ROLES[raft.raftState] ?? 'follower',
       term: asTerm(raft.term),
       votedFor: named(raft.vote),
       leader: named(raft.lead),
       commitIndex: asLogIndex(raft.commit),
-      appliedIndex: asLogIndex(raft.applied),
+      appliedIndex: asLogIndex(Math.max(0, Math.min(raft.applied, raft.commit - backlog))),
       lastIndex: asLogIndex(isLeading ? Math.max(raft.commit, ...sent) : raft.commit),
       durableIndex: asLogIndex(own?.match ?? raft.commit),
       peers: isLeading ? peersOf(raft, byHex) : [],
@@ -124,14 +128,14 @@ function raftPartOf(
     };
   }
   if (status === null) return null;
-  const commitIndex = asLogIndex(status.raftIndex);
+  const commitIndex = asLogIndex(Number(status.raftIndex));
   return {
-    role: status.leader === member.memberId ? 'leader' : 'follower',
-    term: asTerm(status.raftTerm),
+    role: toHex(status.leader) === member.memberId ? 'leader' : 'follower',
+    term: asTerm(Number(status.raftTerm)),
     votedFor: null,
-    leader: members.find(({ memberId }) => memberId === status.leader)?.id ?? null,
+    leader: named(toHex(status.leader)),
     commitIndex,
-    appliedIndex: asLogIndex(status.raftAppliedIndex),
+    appliedIndex: asLogIndex(Number(status.raftAppliedIndex)),
     lastIndex: commitIndex,
     durableIndex: commitIndex,
     peers: [],
@@ -139,10 +143,7 @@ function raftPartOf(
   };
 }
 
-function peersOf(
-  { id: self, progress }: EtcdDebugRaftStatus,
-  names: ReadonlyMap<string, NodeId>,
-): readonly PeerReplicationStatus[] {
+function peersOf({ id: self, progress }: EtcdRaftStatus, names: ReadonlyMap<string, NodeId>): readonly PeerReplicationStatus[] {
   return Object.entries(progress).flatMap(([hex, { match, next, state }]) => {
     const id = names.get(hex);
     if (id === undefined || hex === self) return [];
@@ -168,9 +169,8 @@ function linksOf(
   return members
     .filter(({ memberId }) => memberId !== member.memberId)
     .map(({ id, memberId }) => {
-      const hex = etcdMemberIdToHex(memberId);
-      const rttMs = metrics.roundTripMs.get(hex) ?? null;
-      return { peer: id, connected: metrics.activePeers?.has(hex) ?? true, rttMs, queuedBytes: 0 };
+      const rttMs = metrics.roundTripMs.get(memberId) ?? null;
+      return { peer: id, connected: metrics.activePeers?.has(memberId) ?? true, rttMs, queuedBytes: 0 };
     });
 }
 
@@ -184,26 +184,8 @@ function syncOf({ earlierMetrics, metrics }: EtcdMemberNewestReplies): MemberSta
 }
 
 export function getEtcdMemberDatabaseSize({ metrics, status }: EtcdMemberNewestReplies): EtcdDatabaseSize | undefined {
-  const quotaBytes = status !== null && status.dbSizeQuota > 0 ? status.dbSizeQuota : (metrics?.quotaBytes ?? null);
-  if (status !== null) return { usedBytes: status.dbSizeInUse, allocatedBytes: status.dbSize, quotaBytes };
+  const quotaBytes = metrics?.quotaBytes ?? null;
+  if (status !== null) return { usedBytes: Number(status.dbSizeInUse), allocatedBytes: Number(status.dbSize), quotaBytes };
   if (metrics === null) return undefined;
   return { usedBytes: metrics.databaseUsedBytes, allocatedBytes: metrics.databaseBytes, quotaBytes };
-}
-
-const ALARMS: Readonly<Record<string, EtcdMemberAlarm>> = { NOSPACE: 'no-space', CORRUPT: 'corrupt' };
-
-/**
- * Parses the alarms of all etcd members, by decimal member id. Each member reports all of them among its errors, as `memberID:1
- * alarm:NOSPACE`.
- */
-export function parseEtcdMemberAlarms({
-  errors,
-}: Pick<EtcdStatusReply, 'errors'>): ReadonlyMap<string, readonly EtcdMemberAlarm[]> {
-  const alarms = new Map<string, EtcdMemberAlarm[]>();
-  for (const text of errors) {
-    const [, member = '', name = ''] = /memberID:(\d+)\s+alarm:(\w+)/.exec(text) ?? [];
-    const alarm = ALARMS[name];
-    if (alarm !== undefined) alarms.set(member, [...(alarms.get(member) ?? []), alarm]);
-  }
-  return alarms;
 }

@@ -1,55 +1,122 @@
-/** Assigns names and URLs to the members of an etcd cluster, from the member list that one of them returns. */
+/** Gives each member of an etcd cluster a short name, and an address at which it may be asked. */
+import { lookup } from 'node:dns/promises';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
-import { isSafeTokenDestination } from '../../client/leader-finder.ts';
-import type { EtcdMemberListEntry } from './replies.ts';
+import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../../client/deadline.ts';
+import type { Member } from '../../store/etcd-proto/generated/messages.ts';
+import { parseUrlHostAndPort } from '../cluster/connection-steps.ts';
+import { toHex } from './transport/transport.ts';
 
 export interface EtcdMember {
-  /** Id by which this program names the etcd member: its name in etcd if that is a valid node id; otherwise a generated one. */
   readonly id: NodeId;
-  /** The member's id in etcd, as a decimal number; empty until a member list has been read. */
+  /** The name in etcd; empty for a member that was added and has not started. */
+  readonly name: string;
+  /** Hexadecimal; empty until a member list has been read. */
   readonly memberId: string;
-  /** URL at which this program reaches the etcd member; empty if there is none. */
+  /** Empty if the member cannot be asked; `unusable` then says why. */
   readonly url: string;
+  readonly unusable?: string;
   readonly peerUrls: readonly string[];
   readonly isLearner: boolean;
-  /** False for an etcd member that was added but never started. etcd has no name for such a member. */
-  readonly hasStarted: boolean;
+}
+
+export interface Attachment {
+  /** The user's endpoints, each with the id of the member that answered there; null if none has. */
+  readonly endpoints: ReadonlyMap<string, string | null>;
+  readonly hasLogin: boolean;
+  /** Whether a host is this machine, wherever it is used. */
+  readonly isLoopback?: (host: string) => Promise<boolean>;
 }
 
 const MAX_ID_LENGTH = 32;
 
-/**
- * Converts the id of an etcd member from decimal, as in the gateway's replies, to hexadecimal, as on the pages `/debug/vars` and
- * `/metrics`.
- */
-export const etcdMemberIdToHex = (decimal: string): string =>
-  decimal === '' ? '' : BigInt.asUintN(64, BigInt(decimal)).toString(16);
-
-/**
- * Assigns a name and a URL to each etcd member. `known` has the URLs that the user gave, by member id; they take precedence over
- * advertised URLs. `origin` is any URL that the user gave.
- *
- * An advertised URL is used only if a password may be sent there too: not if that leads from TLS to plain text, or from this
- * machine to another.
- */
-export function assignEtcdMemberNamesAndUrls(
-  listed: readonly EtcdMemberListEntry[],
-  known: ReadonlyMap<string, string>,
-  origin: string,
-): readonly EtcdMember[] {
-  const taken = new Set<string>();
-  const members = listed.map(({ ID, clientURLs, isLearner, name, peerURLs }): EtcdMember => {
-    const plain = name.replace(/[^A-Za-z0-9_-]+/g, '-').replace(/^[-_]+/, '');
-    const short = (plain === '' ? etcdMemberIdToHex(ID) : plain).slice(0, MAX_ID_LENGTH);
-    const id = taken.has(short) ? `${short.slice(0, MAX_ID_LENGTH - 5)}-${etcdMemberIdToHex(ID).slice(0, 4)}` : short;
-    taken.add(id);
-    const advertised = clientURLs.find((url) => isSafeTokenDestination(secureWebSocketUrl(url), secureWebSocketUrl(origin)));
-    const url = known.get(ID) ?? advertised ?? '';
-    return { id: asNodeId(id), memberId: ID, url: trimSlash(url), peerUrls: peerURLs, isLearner, hasStarted: name !== '' };
-  });
+export async function describeMembers(listed: readonly Member[], attachment: Attachment): Promise<readonly EtcdMember[]> {
+  const ids = shortNames(listed);
+  const { endpoints, isLoopback = resolvesToLoopback } = attachment;
+  const urls = [...endpoints.keys(), ...listed.flatMap(({ clientURLs, peerURLs }) => [...clientURLs, ...peerURLs])];
+  const hosts = [...new Set(urls.map(hostOf))];
+  const verdicts = await Promise.all(hosts.map(isLoopback));
+  const isLocal = (url: string): boolean => verdicts[hosts.indexOf(hostOf(url))] === true;
+  const members = listed.map(
+    (member, at): EtcdMember => ({
+      id: asNodeId(ids[at] ?? ''),
+      name: member.name,
+      memberId: toHex(member.ID),
+      ...addressOf(member, listed, attachment, isLocal),
+      peerUrls: member.peerURLs,
+      isLearner: member.isLearner,
+    }),
+  );
   return members.sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 }
 
-const secureWebSocketUrl = (url: string): string => url.replace(/^http/, 'ws');
+/** The names that commands accept for a member: its name in etcd, its id, and the name that release 0.2.0 showed. */
+export function namesOf({ name, memberId }: EtcdMember): readonly string[] {
+  return [name, memberId, plainName(name).slice(0, MAX_ID_LENGTH)];
+}
 
-const trimSlash = (url: string): string => url.replace(/\/+$/, '');
+const plainName = (name: string): string => name.replace(/[^A-Za-z0-9_-]+/g, '-').replace(/^[-_]+/, '');
+
+/** Host names lose their domain if that leaves them distinct. A long name keeps its end, where such names differ. */
+function shortNames(listed: readonly Member[]): readonly string[] {
+  const hostPart = (name: string): string => (/^[\d.]+$/.test(name) ? name : (name.split('.')[0] ?? ''));
+  const names = listed.map(({ ID, name }) => {
+    const isDistinct = listed.every((other) => other.ID === ID || hostPart(other.name) !== hostPart(name));
+    const plain = plainName(isDistinct ? hostPart(name) : name) || toHex(ID);
+    return plain.length <= MAX_ID_LENGTH ? plain : `${plain.slice(0, 15)}-${plain.slice(-16)}`;
+  });
+  return names.map((name, at) =>
+    names.indexOf(name) === names.lastIndexOf(name)
+      ? name
+      : `${name.slice(0, MAX_ID_LENGTH - 9)}-${toHex(listed[at]?.ID ?? 0).slice(0, 8)}`,
+  );
+}
+
+function addressOf(
+  member: Member,
+  listed: readonly Member[],
+  { endpoints, hasLogin }: Attachment,
+  isLocal: (url: string) => boolean,
+): Pick<EtcdMember, 'url' | 'unusable'> {
+  const given = [...endpoints.keys()];
+  const isSame = (one: string, other: string): boolean =>
+    isLocal(one) && isLocal(other) ? portOf(one) === portOf(other) : originOf(one) === originOf(other);
+  const endpoint =
+    given.find((url) => endpoints.get(url) === toHex(member.ID)) ??
+    given.find((url) => endpoints.get(url) === null && member.clientURLs.some((own) => isSame(own, url)));
+  if (endpoint !== undefined) return { url: endpoint };
+
+  // A loopback address is ours only if the member shares a machine with one that we reach at its own loopback address.
+  const isOnThisMachine = listed.some(
+    ({ ID, clientURLs, peerURLs }) =>
+      given.some((url) => endpoints.get(url) === toHex(ID) && isLocal(url) && clientURLs.some((own) => isSame(own, url))) &&
+      peerURLs.some((one) => member.peerURLs.some((other) => hostOf(one) === hostOf(other) || (isLocal(one) && isLocal(other)))),
+  );
+  const problemOf = (url: string): string | null => {
+    if (!/^https?:\/\//.test(url) || !URL.canParse(url)) return `it advertises ${url}, which is not a TCP address`;
+    if (given.some((each) => isSame(each, url))) return `it advertises ${url}, where another member answers`;
+    if (isLocal(url) && !isOnThisMachine) return `it advertises ${url}, which may be another machine's loopback address`;
+    if (url.startsWith('https:')) return null;
+    const leavesTunnel = hasLogin && !isLocal(url) && given.every(isLocal);
+    return leavesTunnel || given.some((each) => each.startsWith('https:')) ? `it advertises ${url}, without TLS` : null;
+  };
+  const usable = member.clientURLs.find((url) => problemOf(url) === null);
+  if (usable !== undefined) return { url: originOf(usable) };
+  const [first] = member.clientURLs;
+  return {
+    url: '',
+    unusable: (first === undefined ? null : problemOf(first)) ?? 'it was added to the cluster and has not started',
+  };
+}
+
+const originOf = (url: string): string => URL.parse(url)?.origin ?? url;
+const hostOf = (url: string): string => (URL.canParse(url) ? parseUrlHostAndPort(url, 0).host : '');
+const portOf = (url: string): number => parseUrlHostAndPort(url, 0).port;
+
+const LOOPBACK = /^(?:localhost|::1?|0\.0\.0\.0|(?:::ffff:)?127(?:\.\d+){3})$/;
+const LOOKUP_MS = 1_000;
+
+async function resolvesToLoopback(host: string): Promise<boolean> {
+  if (host === '' || LOOPBACK.test(host)) return host !== '';
+  const found = await new ClientCallDeadline(LOOKUP_MS).within(lookup(host).catch(() => null));
+  return found !== DEADLINE_PASSED_RESULT && LOOPBACK.test(found?.address ?? '');
+}

@@ -68,9 +68,9 @@ function ofDefragmentation(
 const secondsOf = ({ database }: ObservedNode): number => (database?.allocatedBytes ?? 0) / DEFRAGMENT_BYTES_PER_SECOND;
 
 /** Predicts the effect of disarming etcd's alarms. A database that is still full raises its alarm again at the next write. */
-function ofDisarming({ nodes }: ClusterStatus): EtcdDatabaseActionConsequence {
+function ofDisarming({ databases, nodes }: ClusterStatus): EtcdDatabaseActionConsequence {
   const armed = nodes.filter(({ alarms = [] }) => alarms.length > 0);
-  if (armed.length === 0) return { level: 0, text: 'no alarm is known' };
+  if (armed.length + (databases?.formerAlarms?.length ?? 0) === 0) return { level: 0, text: 'no alarm is known' };
   const full = armed.filter(({ database }) => database?.quotaBytes != null && database.allocatedBytes >= database.quotaBytes);
   const again = full.length === 0 ? '' : `; ${full.map(({ id }) => id).join(', ')} is still full: compact and defragment first`;
   return { level: full.length === 0 ? 0 : 1, text: `writes are accepted again${again}` };

@@ -17,8 +17,53 @@ const FRAGMENTED = 0.5;
  */
 const MIN_FRAGMENTED_BYTES = 100 * 1_024 * 1_024;
 
-export function findEtcdDatabaseProblems({ nodes }: ClusterStatus): readonly Finding[] {
-  return [...findAlarms(nodes), ...findNearQuota(nodes), ...findFragmented(nodes)];
+export function findEtcdDatabaseProblems(status: ClusterStatus): readonly Finding[] {
+  const { nodes } = status;
+  return [
+    ...findAlarms(nodes),
+    ...findFormerAlarms(status),
+    ...findDifferentData(status),
+    ...findUncompared(status),
+    ...findNearQuota(nodes),
+    ...findFragmented(nodes),
+  ];
+}
+
+function findFormerAlarms({ databases }: ClusterStatus): readonly Finding[] {
+  return (databases?.formerAlarms ?? []).map(({ alarm, memberId }) => ({
+    kind: 'alarm',
+    severity: 'error',
+    nodes: [],
+    text: `${alarm === 'no-space' ? 'Writes are refused: alarm NOSPACE' : 'Reads and writes are refused: alarm CORRUPT'} of the former member ${memberId} is still active.`,
+    evidence: [],
+    remedy: [runCommand('disarm')],
+  }));
+}
+
+function findDifferentData({ databases, nodes }: ClusterStatus): readonly Finding[] {
+  const groups = (databases?.comparison?.groups ?? [])
+    .map((group) => ({ ...group, nodes: group.nodes.filter((id) => nodes.some((node) => node.id === id)) }))
+    .filter((group) => group.nodes.length > 0);
+  const [largest, ...others] = groups;
+  if (largest === undefined || others.length === 0) return [];
+  const differing = others.flatMap((group) => group.nodes);
+  const text = `The data of ${joinWithConjunction(differing)} differ from those of ${joinWithConjunction(largest.nodes)}.`;
+  const evidence = groups.map((group) => `${joinWithConjunction(group.nodes)}: ${group.data}.`);
+  // A majority can be wrong too, so the operator decides.
+  const remedy = [
+    byHand('save each member with snapshot save, and find out which data are right'),
+    byHand('remove each wrong member, and add it again with an empty data folder'),
+  ];
+  return [{ kind: 'diverged', severity: 'error', nodes: differing, text, evidence, remedy }];
+}
+
+function findUncompared({ databases }: ClusterStatus): readonly Finding[] {
+  const byReason = Map.groupBy(databases?.comparison?.skipped ?? [], ({ reason }) => reason);
+  return [...byReason].map(([reason, skipped]) => {
+    const nodes = skipped.map(({ node }) => node);
+    const text = `The data of ${joinWithConjunction(nodes)} were not compared: ${reason.replace(/\.$/, '')}.`;
+    return { kind: 'uncompared', severity: 'warn', nodes, text, evidence: [], remedy: [] };
+  });
 }
 
 function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {

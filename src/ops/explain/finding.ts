@@ -23,6 +23,7 @@ export const FINDING_KINDS = [
   'repairing',
   'reload',
   'quota-near',
+  'uncompared',
   'slow-disk',
   'busy-node',
   'leader-flaps',

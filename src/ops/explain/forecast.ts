@@ -17,7 +17,7 @@ import {
   maxVotersReachableByLeader,
   predictConnectivityAfterFault,
 } from './connectivity.ts';
-import { findLeaderNode } from './log-cells.ts';
+import { doesClusterReportLogEntries, findLeaderNode } from './log-cells.ts';
 
 /** How followers detect that the leader is lost: its connections close, its heartbeats stop, or its disk hangs. */
 export type LeaderLossDetectionCause = 'closed' | 'silence' | 'disk';
@@ -47,6 +47,9 @@ const WITHIN_MS: Readonly<Record<LeaderLossDetectionCause, number>> = {
   disk: 7 * LIMITS.electionMs,
 };
 
+/** By default etcd waits up to 2 s, however the leader is lost, and as long again after a split vote. Polling adds 1 s. */
+const ETCD_WITHIN_MS = 5_000;
+
 /**
  * Maximum lag in log entries at which a follower is assumed to have all committed entries. A small lag can result from statuses
  * of different times.
@@ -74,7 +77,7 @@ export function forecastConnectivityChangeImpact(
   const quorum = majority(listVoters(status).length);
   const works = (id: NodeId, links: ClusterConnectivity): boolean => countReachableVotes(id, links) >= quorum;
   const lost = after.all.filter((id) => works(id, before) && !works(id, after));
-  const said = { leader, lost, winners: [], withinMs: WITHIN_MS[notice] };
+  const said = { leader, lost, winners: [], withinMs: doesClusterReportLogEntries(status) ? WITHIN_MS[notice] : ETCD_WITHIN_MS };
   if (maxVotersReachableByLeader(after) < quorum)
     return { ...said, election: false, writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop' };
   const leads = leader !== null && works(leader, before);

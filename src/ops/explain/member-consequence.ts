@@ -1,8 +1,10 @@
 /** Predicts how a member change affects the quorum and the number of tolerated failures. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
+import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
 import { computeConnectivity, listVoters } from './connectivity.ts';
+import { doesClusterReportLogEntries } from './log-cells.ts';
 
 export interface MemberChangeConsequence {
   /** True if writes would stop after the membership change, since more than half of the new voters do not run. */
@@ -16,6 +18,8 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
   switch (action.type) {
     case 'add-member':
       if (action.staysLearner) return harmless(`${name} joins without a vote and stays so`);
+      if (!doesClusterReportLogEntries(status))
+        return harmless(`${name} joins without a vote, until member promote gives it one`);
       return harmless(
         `${name} joins without a vote until it has caught up; then ${countVoters(voters.length, voters.length + 1)}`,
       );
@@ -26,7 +30,8 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
       if (!status.nodes.some(({ id }) => id === name)) return harmless(`${name} is not a member`);
       if (voters.length === 1 && voters[0] === name) return harmless(`${name} is the only voter`);
       if (!voters.includes(action.node)) return harmless(`${name} has no vote: the quorum stays as it is`);
-      const first = status.leader === action.node ? `${name} leads and hands over first` : `${name} leaves`;
+      const handover = doesClusterReportLogEntries(status) ? 'hands over first' : 'leaves, so writes pause for an election';
+      const first = status.leader === action.node ? `${name} leads and ${handover}` : `${name} leaves`;
       return withQuorum(
         status,
         voters.filter((id) => id !== action.node),
@@ -49,6 +54,11 @@ function withQuorum(status: ClusterStatus, after: readonly NodeId[], what: strin
   const quorum = majority(after.length);
   const text = `${what}; then ${countVoters(listVoters(status).length, after.length)}`;
   if (up >= quorum) return harmless(text);
+  const unknown = status.nodes.filter((node) => node.unknown !== undefined && after.includes(node.id) && !running.has(node.id));
+  if (up + unknown.length >= quorum) {
+    const names = joinWithConjunction(unknown.map(({ id }) => id));
+    return { stopsWrites: true, text: `${text}; ${names} cannot be asked, so writes may stop` };
+  }
   return { stopsWrites: true, text: `${text}; only ${up} of them ${up === 1 ? 'runs' : 'run'}, so writes stop` };
 }
 

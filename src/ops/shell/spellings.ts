@@ -49,7 +49,7 @@ const NO_SUCH: readonly (readonly [RegExp, string])[] = [
   [/^flush(all|db)$/, 'del --all deletes all keys'],
   [/^(monitor|p?subscribe)$/, 'watch --prefix "" shows every change'],
   [/^endpoint$/, 'endpoint status, endpoint health and status tell of every node'],
-  [/^(defrag|bgsave|save|snapshot)$/, 'nodes take snapshots by themselves; raftkv-tui backup FILE saves all keys'],
+  [/^(defrag|bgsave|save)$/, 'nodes take snapshots by themselves; raftkv-tui backup FILE saves all keys'],
 ];
 
 /**

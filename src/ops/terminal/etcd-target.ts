@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { EtcdCredentials } from '../etcd/http-transport.ts';
+import type { EtcdCredentials } from '../etcd/transport/transport.ts';
 
 /** Login options that only etcd clusters take; null for each that was not given. */
 export interface EtcdLoginOptions {
@@ -21,20 +21,36 @@ type Environment = Readonly<Record<string, string | undefined>>;
  */
 export const isEtcdUrl = (url: string): boolean => /^https?:\/\//.test(url);
 
-export const isClusterUrl = (word: string): boolean => /^(?:wss?|https?):\/\//.test(word);
+const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\]):\d+(?:,|$)/i;
+
+export const isClusterUrl = (word: string): boolean => /^(?:wss?|https?):\/\//.test(word) || HOST_AND_PORT.test(word);
 
 /** Splits words into the URLs of nodes. One word may hold several, separated by commas, as in `$ETCDCTL_ENDPOINTS`. */
 export function parseUrlList(words: readonly string[]): readonly string[] {
   return words.flatMap((word) => word.split(',')).filter((url) => url !== '');
 }
 
-/**
- * Reads the URLs of an etcd cluster from the environment as etcdctl does: default address without the variable, plain HTTP
- * without a scheme.
- */
+/** The endpoints that etcdctl would use without flags. */
 export function readEtcdEndpoints(env: Environment): readonly string[] {
-  const listed = parseUrlList([env['ETCDCTL_ENDPOINTS'] || 'http://127.0.0.1:2379']);
-  return listed.map((url) => (isEtcdUrl(url) ? url : `http://${url}`));
+  return parseUrlList([env['ETCDCTL_ENDPOINTS'] || '127.0.0.1:2379']);
+}
+
+/** Completes `host:port` as etcdctl does: with TLS if there is a certificate file. Throws a UsageError for an unusable URL. */
+export function completeEtcdUrls(
+  urls: readonly string[],
+  { caFile, etcd }: { readonly caFile: string | null; readonly etcd?: EtcdLoginOptions },
+  env: Environment,
+): readonly string[] {
+  const hasTls = Boolean(caFile ?? etcd?.certFile ?? (env['ETCDCTL_CACERT'] || env['ETCDCTL_CERT']));
+  return urls.map((given) => {
+    if (/^wss?:/.test(given)) return given;
+    // The URL is not quoted, since it holds a password.
+    if (given.includes('@'))
+      throw new UsageError('a url of etcd takes no user and password', { next: 'give --user NAME --password-file FILE' });
+    const url = HOST_AND_PORT.test(given) ? `${hasTls ? 'https' : 'http'}://${given}` : given;
+    if (isEtcdUrl(url) && URL.canParse(url)) return url;
+    throw new UsageError(`${given} is not an endpoint`, { next: 'write HOST:PORT, http://HOST:PORT or https://HOST:PORT' });
+  });
 }
 
 export async function readEtcdCredentials(

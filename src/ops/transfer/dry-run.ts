@@ -49,7 +49,7 @@ export async function dryRun(
   const progress = new ProgressBar(io.err, globals.quiet);
   const comparison = new Comparison();
   try {
-    for await (const records of groups(reader, tally, flags.inFlight)) {
+    for await (const records of groups(reader.items(false, kv), tally, flags.inFlight)) {
       if (signal.aborted) break;
       await comparison.add(records, kv, { deadlineMs: flags.deadline, signal });
       progress.update({ done: 0, total: null, count: tally.read, noun: 'records' });
@@ -95,9 +95,13 @@ export async function dryRun(
 const show = (value: string): string => (isNonUtf8ByteText(value) ? describeStoredBinaryValue(value) : excerpt(value));
 
 /** The records that an import would write, at most `size` at a time. */
-async function* groups(reader: ImportReader, tally: Tally, size: number): AsyncGenerator<readonly ImportRecord[]> {
+async function* groups(
+  batches: ReturnType<ImportReader['items']>,
+  tally: Tally,
+  size: number,
+): AsyncGenerator<readonly ImportRecord[]> {
   const records: ImportRecord[] = [];
-  for await (const batch of reader.items(false)) {
+  for await (const batch of batches) {
     for (const item of batch) {
       tally.add(item);
       if (tally.stoppedBy !== null) return yield records;

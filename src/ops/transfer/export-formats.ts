@@ -57,6 +57,10 @@ function jsonRecordOf({ key, value }: KeyValue): string {
 
 /** Returns a value as text for an export format without binary values. Throws a UsageError if it is not UTF-8. */
 function textOf({ key, value }: KeyValue, format: string): string {
+  if (isNonUtf8ByteText(key))
+    throw new UsageError(`the key ${quoteConsoleShellWord(key)} is not text, and ${format} holds only text`, {
+      next: 'add --format ndjson, which holds any key',
+    });
   if (!isNonUtf8ByteText(value)) return value;
   throw new UsageError(
     `the value of ${quoteConsoleShellWord(key)} is not text (${describeStoredBinaryValue(value)}), and ${format} holds only text`,
@@ -92,7 +96,7 @@ export function needsAllKeysBeforeExport(format: ExportFormat): boolean {
 
 export function needsEscapingInExportFormat(format: ExportFormat, { key, value }: KeyValue): boolean {
   if (format === 'csv') return againstFormulas(key) !== 'none' || againstFormulas(value) !== 'none';
-  return format === 'json' && isNonUtf8ByteText(value);
+  return format === 'json' && (isNonUtf8ByteText(value) || isNonUtf8ByteText(key));
 }
 
 function csvRow(kv: KeyValue): string {

@@ -2,9 +2,10 @@
 import { detectEncoding, type TextEncoding } from '../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import type { KvClient } from '../../client/kv-client.ts';
 import { findKeyProblem } from '../../store/kv/key-order.ts';
 import type { ProgramFlags } from '../commands/program-commands.ts';
-import { identifyBinary } from './formats/binary.ts';
+import { identifyBinary, isBackup } from './formats/binary.ts';
 import { DecodeError, decode, findInvalidUtf8 } from './formats/decode.ts';
 import { detectFormat } from './formats/detect.ts';
 import { isSequence } from './formats/detect-json.ts';
@@ -38,7 +39,7 @@ export interface ImportReader {
   /** Whether 0.1.0, whose checkpoints have no settings, can have read the file in this way. */
   readonly isPlain: boolean;
   /** In doubt, the only item is a problem. A resumed import has already written the doubtful rows, and continues. */
-  items(isResumed: boolean): Batches;
+  items(isResumed: boolean, target: Pick<KvClient, 'isEtcd'>): Batches;
 }
 
 export function readOptions(flags: ProgramFlags['import']): ReadOptions {
@@ -72,13 +73,14 @@ export async function openReader(path: string, source: ImportByteSource, options
   const advise = (command: string): string => fillAdvice(command, source.file === null ? null : path, options.flagWords ?? []);
   const { markBytes, encoding: detected } = detectEncoding(head);
   const encoding = markBytes > 0 ? detected : (options.encoding ?? detected);
-  const binary = identifyBinary(head, encoding);
+  const given = options.format ?? (isBackup(head) ? 'backup' : null);
+  const binary = given === 'backup' ? null : identifyBinary(head, encoding);
   if (binary !== null) throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
   const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isWhole };
-  const format = options.format ?? detectFormat(name, sample, advise);
+  const format = given ?? detectFormat(name, sample, advise);
   refuseMisfits(format, options);
   const parser = await openParser(format, { source, sample, encoding, markBytes }, options);
-  const guessesUtf8 = encoding === 'utf-8' && options.encoding === null && !options.skipBad;
+  const guessesUtf8 = format !== 'backup' && encoding === 'utf-8' && options.encoding === null && !options.skipBad;
   const doubt = (guessesUtf8 ? findInvalidUtf8(head, isWhole) : null) ?? parser.doubt ?? null;
   const { raw, columns, separator, prefix, headerRows } = options;
   // Without these two flags, the settings equal those that 0.2.0 stores.
@@ -88,7 +90,7 @@ export async function openReader(path: string, source: ImportByteSource, options
     encoding,
     settings: JSON.stringify([format, encoding, raw, columns, separator, ...extra]),
     isPlain: ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
-    items: (isResumed) => (doubt === null || isResumed ? finish(parser.batches, prefix) : [[stopAt(doubt)]]),
+    items: (isResumed, { isEtcd }) => (doubt === null || isResumed ? finish(parser.batches, prefix, isEtcd) : [[stopAt(doubt)]]),
   };
 }
 
@@ -126,6 +128,8 @@ async function openParser(
   const lines = (parser: LineParser): Batches =>
     readLines(encoding === 'utf-8' ? bytes : toUtf8(text), parser, lineEnd, markBytes);
   switch (format) {
+    case 'backup':
+      return { batches: (await import('./formats/backup.ts')).readBackup(source.bytes(0)) };
     case 'ndjson':
       return { batches: lines({ parse: parseRecord }) };
     case 'env':
@@ -161,19 +165,26 @@ async function* withLineFeeds(pieces: AsyncIterable<string>): AsyncGenerator<str
   }
 }
 
-/** Adds the prefix, and turns a DecodeError into the last item. */
-async function* finish(batches: Batches, prefix: string): AsyncGenerator<readonly Item[]> {
+/** Adds the prefix, admits what only etcd can store, and turns a DecodeError into the last item. */
+async function* finish(batches: Batches, prefix: string, isEtcd: boolean): AsyncGenerator<readonly Item[]> {
   try {
-    for await (const batch of batches) yield prefix === '' ? batch : batch.map((item) => withPrefix(item, prefix));
+    for await (const read of batches) {
+      const batch = isEtcd ? read.map(forEtcd) : read;
+      yield prefix === '' ? batch : batch.map((item) => withPrefix(item, prefix, isEtcd));
+    }
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     yield [stopAt(error)];
   }
 }
 
-function withPrefix(item: Item, prefix: string): Item {
+function forEtcd(item: Item): Item {
+  return item.type === 'problem' && item.forEtcd !== undefined ? { ...item.forEtcd, line: item.line, end: item.end } : item;
+}
+
+function withPrefix(item: Item, prefix: string, isEtcd: boolean): Item {
   if (item.type !== 'record') return item;
   const { key, line, end } = item;
-  const refusal = findKeyProblem(prefix + key);
+  const refusal = isEtcd ? null : findKeyProblem(prefix + key);
   return refusal === null ? { ...item, key: prefix + key } : { ...problem(`with the prefix, ${refusal.detail}`, key), line, end };
 }

@@ -1,6 +1,7 @@
 /** `import FILE`: reads records from a file, writes them to the cluster, saves a checkpoint and prints a summary. */
 import { join } from 'node:path';
 import { escapeForTerminal } from '../../base/safe.ts';
+import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -40,7 +41,7 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     const { start, witness } = resume;
     const importer = new KeyValueImporter(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });
     const startedAt = performance.now();
-    await copy(invocation, { source, reader, tally, resume, checkpoint }, importer);
+    await copy(invocation, { kv: driver.kv, source, reader, tally, resume, checkpoint }, importer);
     const elapsedMs = performance.now() - startedAt;
     return await printImportSummary(invocation, { importer, tally, reader, start, canResume: checkpoint !== null, elapsedMs });
   } finally {
@@ -67,6 +68,7 @@ function checkpointOf(
 }
 
 interface Work {
+  readonly kv: KvClient;
   readonly source: ImportByteSource;
   readonly reader: ImportReader;
   readonly tally: Tally;
@@ -94,7 +96,7 @@ async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Work,
     if (isDone || item.type === 'note' || isStopped()) return;
     return item.type === 'record' ? importer.put(item) : importer.skip(item);
   };
-  for await (const batch of reader.items(start.records > 0)) {
+  for await (const batch of reader.items(start.records > 0, work.kv)) {
     for (const item of batch) if (!isStopped()) await take(item);
     if (isStopped()) break;
     const done = importer.position.offset;

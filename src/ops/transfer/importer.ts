@@ -1,5 +1,6 @@
 /** Writes imported records with many puts in flight, and tracks up to which position of the file all of them are acknowledged. */
-import type { KvClient } from '../../client/kv-client.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { GrantedLease, KvClient, Written } from '../../client/kv-client.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type ImportResumeVerificationKey } from './checkpoint.ts';
 import type { ImportRecord, Place } from './formats/items.ts';
 
@@ -29,6 +30,8 @@ export class KeyValueImporter {
   #head = 0;
   /** Pending writes of the import by key: two writes of one key must not overtake each other. */
   readonly #busyKeys = new Map<string, Promise<void>>();
+  /** The new leases, by the id in the source. */
+  readonly #leases = new Map<number, Promise<GrantedLease>>();
   #waiting: (() => void) | null = null;
   #inFlight = 0;
   #position: ImportPosition;
@@ -103,8 +106,7 @@ export class KeyValueImporter {
 
   async #write(item: ImportRecord & Place, slot: Slot): Promise<void> {
     try {
-      const { deadlineMs, signal } = this.#options;
-      const { revision } = await this.#kv.put(item.key, item.value, { deadlineMs, signal });
+      const { revision } = await this.#put(item);
       slot.written = { key: item.key, revision };
       slot.done = true;
       this.#imported += 1;
@@ -115,6 +117,23 @@ export class KeyValueImporter {
     } finally {
       this.#inFlight -= 1;
       this.#waiting?.();
+    }
+  }
+
+  async #put({ key, value, lease }: ImportRecord): Promise<Written> {
+    const { deadlineMs, signal } = this.#options;
+    if (lease === undefined) return this.#kv.put(key, value, { deadlineMs, signal });
+    for (;;) {
+      const known = this.#leases.get(lease.id);
+      const granted = known ?? this.#kv.grantLease(lease.ttlMs, { deadlineMs, signal });
+      this.#leases.set(lease.id, granted);
+      try {
+        return await this.#kv.put(key, value, { deadlineMs, signal, lease: await granted });
+      } catch (error) {
+        // The lease of an earlier key may have expired during the import.
+        if (known === undefined || !(error instanceof RpcError) || error.kind !== 'LEASE_NOT_FOUND') throw error;
+        if (this.#leases.get(lease.id) === known) this.#leases.delete(lease.id);
+      }
     }
   }
 

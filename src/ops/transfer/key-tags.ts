@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { textToBytes } from '../../base/byte-text.ts';
 
 const TAG_MASK = 3n;
 
@@ -12,7 +13,7 @@ export class KeyTags {
 
   /** Sets the key's tag and returns its previous one; 0 for a new key. */
   swap(key: string, tag: 1 | 2 | 3): number {
-    const previous = this.#store((BigInt(`0x${hash('sha256', key).slice(0, 16)}`) & ~TAG_MASK) | BigInt(tag));
+    const previous = this.#store((BigInt(`0x${hash('sha256', textToBytes(key)).slice(0, 16)}`) & ~TAG_MASK) | BigInt(tag));
     if (previous === 0) this.#size += 1;
     if (this.#size * 2 > this.#slots.length) {
       const old = this.#slots;

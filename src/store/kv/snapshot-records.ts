@@ -23,7 +23,7 @@
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
-import { bytesToJson, isUtf8 } from '../../base/byte-text.ts';
+import { bytesToJson, bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';
 import { type KvCommandReply, replaceValue } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
@@ -92,7 +92,9 @@ export class SnapshotChunkEncoder {
   }
 
   key({ key, bytes, createRevision, modRevision, version, lease, valueAt, valueBytes, isText }: PackedKeyValue): void {
-    const keyBytes = Buffer.byteLength(key);
+    // Only a backup of etcd has keys that are not UTF-8.
+    const rawKey = key.isWellFormed() ? null : textToBytes(key);
+    const keyBytes = rawKey?.length ?? Buffer.byteLength(key);
     const largest = Math.max(lease, createRevision, modRevision, version);
     if (lease === 0 && isText) {
       this.#begin(KEY, largest, keyBytes + valueBytes);
@@ -105,7 +107,7 @@ export class SnapshotChunkEncoder {
     this.#count(version);
     this.#end = this.#bytes.writeUInt16LE(keyBytes, this.#end);
     this.#end = this.#bytes.writeUInt32LE(valueBytes, this.#end);
-    this.#end += this.#bytes.write(key, this.#end, 'utf8');
+    this.#end += rawKey?.copy(this.#bytes, this.#end) ?? this.#bytes.write(key, this.#end, 'utf8');
     this.#end += bytes.copy(this.#bytes, this.#end, valueAt, valueAt + valueBytes);
   }
 
@@ -270,7 +272,7 @@ function readKey(
   const valueBytes = view.getUint32(at + 3 * width + 2, true);
   checkEnd(valueAt + valueBytes, bytes);
   const ascii = isAscii(view, keyAt, valueAt);
-  const key = ascii ? bytes.toString('latin1', keyAt, valueAt) : bytes.toString('utf8', keyAt, valueAt);
+  const key = ascii ? bytes.toString('latin1', keyAt, valueAt) : bytesToText(bytes.subarray(keyAt, valueAt));
   record.createRevision = countAt(view, width, at);
   record.modRevision = countAt(view, width, at + width);
   record.version = countAt(view, width, at + 2 * width);

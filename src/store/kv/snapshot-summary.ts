@@ -1,4 +1,5 @@
 /** Counts and hashes the content of snapshot chunks without building the state, using the memory of one chunk. */
+import { textToBytes } from '../../base/byte-text.ts';
 import { compareKeys } from './key-order.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
 import { StateHashSum } from './state-hash.ts';
@@ -30,6 +31,11 @@ export interface SnapshotContentSummary {
 /** Formats the sum of the hashes of all keys as 14 hexadecimal digits. */
 export const formatKeysHash = (keys: StateHashSum): string => keys.value().toString(16).padStart(14, '0');
 
+/** A backup of etcd may have keys that are not UTF-8. */
+function compareBytes(a: string, b: string): number {
+  return a.isWellFormed() && b.isWellFormed() ? compareKeys(a, b) : Buffer.compare(textToBytes(a), textToBytes(b));
+}
+
 export class SnapshotContentSummarizer {
   readonly #keySum = new StateHashSum();
   readonly #sum = new StateHashSum();
@@ -39,6 +45,8 @@ export class SnapshotContentSummarizer {
   #leases = 0;
   #session = 0;
   #lastKey: string | null = null;
+  /** Whether a key so far is not UTF-8, so that this store cannot hold it. */
+  hasBinaryKeys = false;
 
   /** Adds the next chunk of the snapshot to the summary. Throws if it is invalid or out of order. */
   add(chunk: Buffer): void {
@@ -54,8 +62,9 @@ export class SnapshotContentSummarizer {
       },
       reply: (sequence, reply) => this.#sum.add(hashSessionReply(this.#session, sequence, reply)),
       key: (key, record, { view }) => {
-        if (this.#lastKey !== null && compareKeys(this.#lastKey, key) >= 0) throw new RangeError('the keys are out of order');
+        if (this.#lastKey !== null && compareBytes(this.#lastKey, key) >= 0) throw new RangeError('the keys are out of order');
         this.#lastKey = key;
+        this.hasBinaryKeys ||= !key.isWellFormed();
         this.#keys += 1;
         const part = hashKeyWithPackedValue(key, view, record.valueAt, record);
         this.#sum.add(part);

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { bytesToText } from '../../../src/base/byte-text.ts';
 import { formatKubernetesObject, parseKubernetesObjectName } from '../../../src/base/text/kubernetes-object.ts';
-import { decodeBase64Text } from '../../../src/ops/etcd/byte-text.ts';
+import { formatStoredValue } from '../../../src/base/text/stored-value.ts';
 
 const field = (number: number, content: Buffer | string): Buffer => {
   const bytes = Buffer.from(content);
@@ -20,7 +21,7 @@ function stored(kind: string, apiVersion: string, name: string, namespace: strin
   ]);
   const object = Buffer.concat([field(1, metadata), field(2, Buffer.from([0xff, 0xfe, 0x80, ...new Uint8Array(200)]))]);
   const unknown = Buffer.concat([field(1, type), field(2, object), field(3, ''), field(4, '')]);
-  return decodeBase64Text(Buffer.concat([Buffer.from('k8s\0'), unknown]).toString('base64'));
+  return bytesToText(Buffer.concat([Buffer.from('k8s\0'), unknown]));
 }
 
 describe('a value of Kubernetes', () => {
@@ -36,11 +37,18 @@ describe('a value of Kubernetes', () => {
     expect(parseKubernetesObjectName('k8s\0')).toBeNull();
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-        const value = decodeBase64Text(Buffer.concat([Buffer.from('k8s\0'), bytes]).toString('base64'));
+        const value = bytesToText(Buffer.concat([Buffer.from('k8s\0'), bytes]));
         const found = parseKubernetesObjectName(value);
         expect(found === null || found.name.length > 0).toBe(true);
       }),
       { seed: 5, numRuns: 500 },
     );
   });
+});
+
+it('hides a Secret that is stored as JSON, and no other JSON', () => {
+  const stored = (kind: string): string =>
+    JSON.stringify({ kind, apiVersion: 'v1', metadata: { name: 'db', namespace: 'prod' }, data: { password: 'aHVudGVyMg==' } });
+  expect(formatStoredValue(stored('Secret'))).toMatch(/^\(Secret prod\/db \(v1\), \d+ B\)$/);
+  expect(formatStoredValue(stored('ConfigMap'))).toContain('aHVudGVyMg==');
 });

@@ -1,53 +1,129 @@
-import { createServer } from 'node:http';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createHash } from 'node:crypto';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterDriver } from '../../../src/ops/cluster/driver.ts';
+import { EtcdCaller } from '../../../src/ops/etcd/caller.ts';
 import { EtcdDriver, type LocalEtcdMemberController } from '../../../src/ops/etcd/etcd-driver.ts';
-import { EtcdGatewayCaller } from '../../../src/ops/etcd/gateway-caller.ts';
-import { EtcdTransport } from '../../../src/ops/etcd/http-transport.ts';
+import { openEtcdCluster } from '../../../src/ops/etcd/open-etcd.ts';
+import { EtcdTransport, NO_CREDENTIALS } from '../../../src/ops/etcd/transport/transport.ts';
+import { type FakeAnswer, fakeEtcd } from '../../support/fake-etcd.ts';
 
-const CREDENTIALS = { ca: null, cert: null, key: null, user: null, password: null };
-const MEMBERS = [
-  { ID: '1', name: 'n1', clientURLs: ['http://127.0.0.1:1'] },
-  { ID: '4', name: 'n4', clientURLs: [] as string[] },
-];
+const REFRESH_MS = 20_000;
+const STATUS = { version: '3.4.23', leader: '1', raftIndex: '8', raftTerm: '2', dbSize: '4096' };
 
-/** Answers as the member n4, which leads. */
-const server = createServer((request, response) => {
-  request.resume();
-  const header = { cluster_id: '7', member_id: '4', revision: '9', raft_term: '2' };
-  const answers: Readonly<Record<string, object>> = {
-    '/v3/cluster/member/list': { header, members: MEMBERS },
-    '/v3/maintenance/status': { header, version: '3.4.23', leader: '4', raftIndex: '8', raftTerm: '2', dbSize: '4096' },
-  };
-  const answer = answers[request.url ?? ''];
-  response.writeHead(answer === undefined ? 404 : 200).end(JSON.stringify(answer ?? { error: 'Not Found', code: 5 }));
-});
-beforeAll(async () => {
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  MEMBERS[1]?.clientURLs.push(`http://127.0.0.1:${typeof address === 'object' && address !== null ? address.port : 0}`);
-});
-afterAll(() => server.close());
+/** Opens n1 by its URL. It advertises n2 at `second`, on the same machine. */
+async function openWith(second: string, answer: FakeAnswer = () => undefined) {
+  const first = await fakeEtcd({ member: 1 }, (request): ReturnType<FakeAnswer> => {
+    const members = [first.url, second].map((url, at) => ({
+      ID: at + 1,
+      name: `n${at + 1}`,
+      clientURLs: [url],
+      peerURLs: [url],
+    }));
+    return answer(request) ?? { 'cluster/member/list': { members }, 'maintenance/status': STATUS }[request.path];
+  });
+  const driver = await openEtcdCluster([first.url], { watch: false, credentials: NO_CREDENTIALS });
+  onTestFinished(() => driver.close());
+  await driver.refresh(REFRESH_MS);
+  return { driver, first };
+}
+
+async function closedPort(): Promise<string> {
+  const { url, close } = await fakeEtcd({ member: 2 });
+  close();
+  return url;
+}
+
+const secondOf = (driver: ClusterDriver) => driver.status().nodes[1];
 
 it('takes the state of its own processes from the system, and of a member that was started elsewhere from its answers', async () => {
-  const transport = new EtcdTransport(CREDENTIALS);
-  const members = MEMBERS.map(({ ID, clientURLs, name }) => ({
-    ...{ id: asNodeId(name), memberId: ID, url: clientURLs[0] ?? '', peerUrls: [], isLearner: false, hasStarted: true },
-  }));
+  const stopped = await closedPort();
+  const running = await fakeEtcd({ member: 4 }, ({ path }) => {
+    if (path === 'cluster/member/list') return { members: listed };
+    return path === 'maintenance/status' ? { ...STATUS, leader: '4' } : undefined;
+  });
+  const listed: object[] = [
+    { ID: 1, name: 'n1', clientURLs: [stopped] },
+    { ID: 4, name: 'n4', clientURLs: [running.url] },
+  ];
   const local: LocalEtcdMemberController = {
     ...{ capabilities: [], ownsNodes: false, act: () => null, poll: async () => [], detach: () => {}, close: async () => {} },
   };
   const driver = new EtcdDriver({
-    ...{ name: 'lab', dir: '/lab', caller: new EtcdGatewayCaller(transport, members), known: new Map(), local, watch: false },
+    ...{ name: 'lab', dir: '/lab', local, watch: false },
+    caller: new EtcdCaller(new EtcdTransport([stopped, running.url], NO_CREDENTIALS), []),
     findProcess: async (id) => (id === 'n1' ? { state: 'paused', pid: 4_211 } : null),
   });
-  await driver.refresh(500);
-  await driver.poll();
+  onTestFinished(() => driver.close());
+  await driver.refresh(REFRESH_MS);
   expect(driver.status().nodes.map(({ id, pid, state }) => [id, state, pid])).toEqual([
     ['n1', 'paused', 4_211],
     ['n4', 'up', null],
   ]);
   // Without /debug/vars and /metrics, as behind a proxy, the status is enough to know the leader.
   expect(driver.status()).toMatchObject({ leader: 'n4', term: 2 });
-  await driver.close();
+});
+
+it('sends no write to a member that it discovered, even when the endpoint is gone', async () => {
+  const second = await fakeEtcd({ member: 2 }, ({ path }) => (path === 'maintenance/status' ? STATUS : undefined));
+  const { driver, first } = await openWith(second.url);
+  expect(secondOf(driver)).toMatchObject({ state: 'up', status: { role: 'follower' } });
+  first.close();
+  await expect(driver.kv.delete('k', { deadlineMs: 300 })).rejects.toThrow(first.url);
+  expect(second.requests.filter(({ path }) => path.startsWith('kv/'))).toEqual([]);
+});
+
+describe('a member that has never answered', () => {
+  it.each([
+    [1, { unknown: expect.stringMatching(/nothing listens/) }],
+    [null, { unknown: expect.stringMatching(/nothing listens/) }],
+    [0, { state: 'down', unknown: undefined, silence: 'it is not connected to n1' }],
+  ])('is down only if its peers say so (connected: %s)', async (active, expected) => {
+    const page = active === null ? undefined : `etcd_network_active_peers{Local="1",Remote="2"} ${active}\n`;
+    const { driver } = await openWith(await closedPort(), ({ path }) => (path === '/metrics' ? page : undefined));
+    expect(secondOf(driver)).toMatchObject(expected);
+  });
+
+  it('can be the leader', async () => {
+    const follower = { ...STATUS, leader: '2' };
+    const { driver } = await openWith(await closedPort(), ({ path }) => (path === 'maintenance/status' ? follower : undefined));
+    expect(driver.status().leader).toBe('n2');
+    await expect(driver.act({ type: 'transfer', to: asNodeId('n1') })).rejects.toThrow(/--endpoints/);
+  });
+});
+
+it.each([
+  ['the status', { 'maintenance/status': { ...STATUS, errors: ['memberID:2 alarm:NOSPACE ', 'memberID:255 alarm:CORRUPT '] } }],
+  [
+    'the list of alarms if the status is denied',
+    {
+      'maintenance/status': { code: 7, message: 'etcdserver: permission denied' },
+      'maintenance/alarm': {
+        alarms: [
+          { memberID: 2, alarm: 'NOSPACE' },
+          { memberID: 255, alarm: 'CORRUPT' },
+        ],
+      },
+    },
+  ],
+])('finds alarms of silent and of former members in %s', async (_, answers: Readonly<Record<string, object>>) => {
+  const { driver, first } = await openWith(await closedPort(), ({ path }) => answers[path]);
+  expect(secondOf(driver)?.alarms).toEqual(['no-space']);
+  expect(driver.status().databases?.formerAlarms).toEqual([{ memberId: 'ff', alarm: 'corrupt' }]);
+  expect(first.requests.filter(({ path }) => /hash/.test(path))).toEqual([]);
+});
+
+it('refuses a snapshot whose checksum is wrong or missing', async () => {
+  const database = Buffer.alloc(100, 'x');
+  const checksum = createHash('sha256').update(database).digest();
+  let parts = [database, checksum];
+  const lines = (): string => parts.map((blob) => `${JSON.stringify({ result: { blob: blob.toString('base64') } })}\n`).join('');
+  const { driver } = await openWith(await closedPort(), ({ path }) => (path === 'maintenance/snapshot' ? lines() : undefined));
+  const save = async (): Promise<readonly Buffer[]> => {
+    const saved: Buffer[] = [];
+    for await (const { bytes } of driver.snapshot?.(new AbortController().signal) ?? []) saved.push(bytes);
+    return saved;
+  };
+  expect(await save()).toEqual(parts);
+  for (parts of [[database], [database.subarray(1), checksum]]) await expect(save()).rejects.toThrow(/checksum/);
 });

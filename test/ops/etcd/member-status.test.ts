@@ -1,20 +1,25 @@
 import { expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
 import {
   convertEtcdMemberStatus,
   getEtcdMemberDatabaseSize,
   NO_ETCD_MEMBER_REPLIES,
-  parseEtcdMemberAlarms,
 } from '../../../src/ops/etcd/member-status.ts';
-import { assignEtcdMemberNamesAndUrls } from '../../../src/ops/etcd/members.ts';
 import { estimateHistogramQuantileMs, parseEtcdMetrics, subtractHistogram } from '../../../src/ops/etcd/metrics-page.ts';
-import { parseEtcdReply } from '../../../src/ops/etcd/replies.ts';
+import { parseRaftPage } from '../../../src/ops/etcd/raft-page.ts';
+import { messageFromJson } from '../../../src/store/etcd-proto/json.ts';
 
-/** As etcd 3.4.23 answers them. */
-const MEMBERS = [
-  { ID: '185828541645115251', name: 'n2', clientURLs: ['http://127.0.0.1:23792'] },
-  { ID: '3990370604368066554', name: 'n3', clientURLs: ['http://127.0.0.1:23793'] },
-  { ID: '13668033151171901709', name: 'n1', clientURLs: ['http://127.0.0.1:23791'] },
-];
+const member = (name: string, memberId: string) => ({
+  id: asNodeId(name),
+  name,
+  memberId,
+  url: '',
+  peerUrls: [],
+  isLearner: false,
+});
+const LEADER = member('n3', '3760a4ec3b84f7fa');
+const MEMBERS = [member('n1', 'bdae9bbc11dd390d'), member('n2', '2943212f5e2cf73'), LEADER];
+/** As etcd 3.4.23 answers. */
 const LEADER_VARIABLES = {
   'raft.status': {
     ...{ id: '3760a4ec3b84f7fa', term: 2, vote: '3760a4ec3b84f7fa', commit: 13, lead: '3760a4ec3b84f7fa' },
@@ -42,19 +47,12 @@ process_start_time_seconds 1.79802925454e+09
 `;
 
 it('reads the raft state of a leader with the progress of each follower', () => {
-  const members = assignEtcdMemberNamesAndUrls(
-    parseEtcdReply('members', { members: MEMBERS }).members,
-    new Map(),
-    'http://127.0.0.1:23793',
-  );
-  const leader = members[2];
-  if (leader === undefined) throw new Error('three members are needed');
   const report = {
     ...NO_ETCD_MEMBER_REPLIES,
-    raft: parseEtcdReply('variables', LEADER_VARIABLES)['raft.status'],
+    raft: parseRaftPage(JSON.stringify(LEADER_VARIABLES)),
     metrics: parseEtcdMetrics(METRICS),
   };
-  const status = convertEtcdMemberStatus(leader, members, report, { cluster: 'etcd', wall: 0 });
+  const status = convertEtcdMemberStatus(LEADER, MEMBERS, report, { cluster: 'etcd', wall: 0 });
   expect(status).toMatchObject({ id: 'n3', role: 'leader', term: 2, leader: 'n3', commitIndex: 13, lastIndex: 13, keys: 7 });
   expect(status?.peers.map(({ id, matchIndex, nextIndex, state }) => [id, matchIndex, nextIndex, state])).toEqual([
     ['n2', 8, 14, 'replicate'],
@@ -66,30 +64,16 @@ it('reads the raft state of a leader with the progress of each follower', () => 
   ]);
 });
 
-it('finds the alarms of all members in the errors of one, and the quota in its metrics', () => {
-  const reply = {
-    dbSize: '20480',
-    dbSizeInUse: '16384',
-    errors: ['memberID:185828541645115251 alarm:NOSPACE ', 'etcdserver: no leader'],
-  };
-  const status = parseEtcdReply('status', reply);
-  expect([...parseEtcdMemberAlarms(status)]).toEqual([['185828541645115251', ['no-space']]]);
-  const report = { ...NO_ETCD_MEMBER_REPLIES, status, metrics: parseEtcdMetrics(METRICS) };
-  expect(getEtcdMemberDatabaseSize(report)).toEqual({ usedBytes: 16_384, allocatedBytes: 20_480, quotaBytes: 2_147_483_648 });
+it('shows entries as applied only when the database has them', () => {
+  const status = messageFromJson('StatusResponse', { raftIndex: 13, raftAppliedIndex: 4 });
+  const report = { ...NO_ETCD_MEMBER_REPLIES, status, raft: parseRaftPage(JSON.stringify(LEADER_VARIABLES)) };
+  expect(convertEtcdMemberStatus(LEADER, MEMBERS, report, { cluster: 'etcd', wall: 0 })?.appliedIndex).toBe(4);
 });
 
-it('uses advertised addresses only where a password may be sent', () => {
-  const listed = parseEtcdReply('members', {
-    members: [
-      { ID: '1', name: 'a', clientURLs: ['http://10.0.0.1:2379', 'https://10.0.0.1:2379'] },
-      { ID: '2', name: 'b.example.org', clientURLs: ['http://10.0.0.2:2379'] },
-    ],
-  }).members;
-  const urls = (origin: string): readonly string[] =>
-    assignEtcdMemberNamesAndUrls(listed, new Map(), origin).map(({ id, url }) => `${id} ${url}`);
-  expect(urls('https://10.0.0.9:2379')).toEqual(['a https://10.0.0.1:2379', 'b-example-org ']);
-  // An attachment to this machine leads to no other.
-  expect(urls('http://127.0.0.1:2379')).toEqual(['a ', 'b-example-org ']);
+it('finds the quota in the metrics', () => {
+  const status = messageFromJson('StatusResponse', { dbSize: '20480', dbSizeInUse: '16384' });
+  const report = { ...NO_ETCD_MEMBER_REPLIES, status, metrics: parseEtcdMetrics(METRICS) };
+  expect(getEtcdMemberDatabaseSize(report)).toEqual({ usedBytes: 16_384, allocatedBytes: 20_480, quotaBytes: 2_147_483_648 });
 });
 
 it('estimates quantiles as Prometheus does, of the syncs between two pages', () => {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseUrlList, readEtcdCredentials, readEtcdEndpoints } from '../../../src/ops/terminal/etcd-target.ts';
+import { completeEtcdUrls, parseUrlList, readEtcdCredentials, readEtcdEndpoints } from '../../../src/ops/terminal/etcd-target.ts';
 
 const PEM = '-----BEGIN CERTIFICATE-----\n';
 let dir = '';
@@ -42,9 +42,18 @@ describe('the login for etcd', () => {
 
 it('reads several endpoints from one word, as etcdctl does', () => {
   expect(parseUrlList(['https://a:2379,https://b:2379', 'https://c:2379'])).toHaveLength(3);
-  expect(readEtcdEndpoints({})).toEqual(['http://127.0.0.1:2379']);
-  expect(readEtcdEndpoints({ ETCDCTL_ENDPOINTS: '10.0.0.1:2379,https://b:2379' })).toEqual([
-    'http://10.0.0.1:2379',
-    'https://b:2379',
-  ]);
+  expect(readEtcdEndpoints({})).toEqual(['127.0.0.1:2379']);
+  expect(readEtcdEndpoints({ ETCDCTL_ENDPOINTS: '10.0.0.1:2379,https://b:2379' })).toEqual(['10.0.0.1:2379', 'https://b:2379']);
+});
+
+it('completes host:port with TLS if there is a certificate file', () => {
+  const given = ['a:2379', '[::1]:2379', 'http://b:2379'];
+  const secure = ['https://a:2379', 'https://[::1]:2379', 'http://b:2379'];
+  expect(completeEtcdUrls(given, { caFile: null }, {})).toEqual(['http://a:2379', 'http://[::1]:2379', 'http://b:2379']);
+  expect(completeEtcdUrls(given, { caFile: 'ca.crt' }, {})).toEqual(secure);
+  expect(completeEtcdUrls(given, { caFile: null }, { ETCDCTL_CERT: 'client.crt' })).toEqual(secure);
+});
+
+it('refuses a password in a url without repeating it', () => {
+  expect(() => completeEtcdUrls(['https://root:hunter2@a:2379'], { caFile: null }, {})).toThrow(/^(?!.*hunter2).*password/);
 });

@@ -5,20 +5,16 @@ import type { EtcdDatabaseSize, ObservedNode, StatusPollingLoad } from '../../..
 import { createTextSpan, type StyledTextSpan, type TerminalRow, type TerminalTextStyle } from '../../drawing/rows.ts';
 import type { TerminalGlyphs } from '../../drawing/theme.ts';
 import type { ConsoleState } from '../../state/state.ts';
-import { createTableCell, renderPanelTitle, renderTable } from '../parts.ts';
+import { createTableCell, nodeLabel, renderPanelTitle, renderTable } from '../parts.ts';
 
 const BAR_CELLS = 20;
 /** Share of its quota from which an etcd database is drawn as a warning; from `FULL` on, it is drawn as an error. */
 const NEAR = 0.8;
 const FULL = 0.95;
 
-export function renderEtcdDatabasesPanel(
-  { status: cluster }: ConsoleState,
-  width: number,
-  glyphs: TerminalGlyphs,
-): readonly TerminalRow[] {
-  const { nodes } = cluster;
-  const title = renderPanelTitle('DATABASES', width, glyphs, requestsRemark(cluster.polling));
+export function renderEtcdDatabasesPanel(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const { nodes, polling } = state.status;
+  const title = renderPanelTitle('DATABASES', width, glyphs, requestsRemark(polling));
   const column = (cellOf: (node: ObservedNode) => TerminalRow): readonly TerminalRow[] => nodes.map(cellOf);
   const size = (read: (database: EtcdDatabaseSize) => number | null): readonly TerminalRow[] =>
     column(({ database, state }) => {
@@ -27,7 +23,12 @@ export function renderEtcdDatabasesPanel(
     });
   const { header, rows } = renderTable(
     [
-      { title: '  NODE', align: 'left', keep: 100, shrinkTo: 8, cells: column(({ id }) => [createTextSpan(`  ${id}`, 'bold')]) },
+      {
+        title: '  NODE',
+        align: 'left',
+        keep: 100,
+        cells: column(({ id }) => [createTextSpan(`  ${nodeLabel(state, id, glyphs)}`, 'bold')]),
+      },
       { title: 'OF QUOTA', align: 'left', keep: 90, cells: column((node) => quotaCell(node, glyphs)) },
       { title: 'IN USE', align: 'right', keep: 80, cells: size(({ usedBytes }) => usedBytes) },
       { title: 'FILE', align: 'right', keep: 85, cells: size(({ allocatedBytes }) => allocatedBytes) },

@@ -32,6 +32,7 @@ export interface ClusterRecordingFrame {
         readonly leader: NodeId | null;
         readonly term: ClusterStatus['term'];
         readonly order: readonly NodeId[];
+        readonly databases?: ClusterStatus['databases'];
       }
     | undefined;
   readonly nodes?: readonly RecordedNodeChange[] | undefined;
@@ -146,11 +147,13 @@ export class ClusterRecordingDeltaEncoder {
 const isSameValue = (one: object | undefined, other: object | undefined): boolean =>
   one === other || JSON.stringify(one) === JSON.stringify(other);
 
-function clusterOf({ name, dir, leader, term, nodes }: ClusterStatus): NonNullable<ClusterRecordingFrame['cluster']> {
-  return { name, dir, leader, term, order: nodes.map(({ id }) => id) };
+function clusterOf({ name, dir, leader, term, nodes, databases }: ClusterStatus): NonNullable<ClusterRecordingFrame['cluster']> {
+  return { name, dir, leader, term, order: nodes.map(({ id }) => id), ...(databases !== undefined && { databases }) };
 }
 
 function isSameCluster(a: ClusterStatus, b: ClusterStatus): boolean {
   const sameNodes = a.nodes.length === b.nodes.length && a.nodes.every(({ id }, i) => id === b.nodes[i]?.id);
-  return sameNodes && a.name === b.name && a.dir === b.dir && a.leader === b.leader && a.term === b.term;
+  return (
+    sameNodes && a.name === b.name && a.dir === b.dir && a.leader === b.leader && a.term === b.term && a.databases === b.databases
+  );
 }

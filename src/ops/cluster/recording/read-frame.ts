@@ -69,6 +69,18 @@ const nodeChange = lazyValue(
     }) satisfies z.ZodType<RecordedNodeChange>,
 );
 
+const databases = lazyValue(() =>
+  z.object({
+    formerAlarms: z.array(z.object({ memberId: shortTextSchema, alarm: z.enum(['no-space', 'corrupt']) })).optional(),
+    comparison: z
+      .object({
+        groups: z.array(z.object({ nodes: z.array(nodeIdSchema), data: words })),
+        skipped: z.array(z.object({ node: nodeIdSchema, reason: words })),
+      })
+      .optional(),
+  }),
+);
+
 const frame = lazyValue(
   () =>
     z.object({
@@ -81,6 +93,7 @@ const frame = lazyValue(
           leader: nodeIdSchema.nullable(),
           term: raftTermSchema,
           order: z.array(nodeIdSchema).max(64),
+          databases: databases().optional(),
         })
         .optional(),
       nodes: z.array(nodeChange()).max(64).optional(),
@@ -114,6 +127,7 @@ export function applyClusterRecordingFrame(
     term: cluster?.term ?? before?.term ?? NO_TERM,
     nodes: order.flatMap((id) => known.get(id) ?? []),
     faults: faults ?? before?.faults ?? [],
+    ...((cluster ?? before)?.databases !== undefined && { databases: (cluster ?? before)?.databases }),
   };
 }
 

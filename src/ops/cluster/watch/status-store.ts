@@ -1,6 +1,6 @@
 /** Stores the latest status of a cluster. Unchanged parts stay the same objects; listeners are called once per turn. */
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
-import type { ActiveFault, ClusterStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
+import type { ActiveFault, ClusterStatus, EtcdDatabasesStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
 
 export interface ClusterNameAndNodes {
   readonly name: string;
@@ -83,6 +83,13 @@ export class ClusterStatusStore {
     this.#announce();
   }
 
+  updateDatabases(change: EtcdDatabasesStatus): void {
+    const databases = { ...this.#status.databases, ...change };
+    if (JSON.stringify(databases) === JSON.stringify(this.#status.databases)) return;
+    this.#status = { ...this.#status, databases };
+    this.#announce();
+  }
+
   updateReplaced(isReplaced: boolean): void {
     if (isReplaced === (this.#status.isReplaced ?? false)) return;
     this.#status = { ...this.#status, isReplaced };
@@ -122,6 +129,8 @@ function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
   const told = nodes.filter(({ silence, state, status }) => state === 'up' && silence === undefined && status !== null);
   const newest = told.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0];
   const named = nodes.find(({ id }) => id === newest?.status?.leader);
+  // A member of etcd may never be asked, if its address does not work from here.
+  if (named?.unknown !== undefined && named.names !== undefined) return named.id;
   return named?.state === 'up' && named.unknown === undefined && (named.status === null || named.silence !== undefined)
     ? named.id
     : null;

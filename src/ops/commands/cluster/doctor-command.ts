@@ -16,6 +16,7 @@ export const DOCTOR_COMMAND = defineCommand({
   diagnoses: true,
   run: async (context) => {
     await context.driver.refresh(REFRESH_MS);
+    await context.driver.compareData?.(context.signal);
     const problems = readProblems(context.driver, context.wall);
     const target = remedyTargetOf(context);
     const lines = problems.flatMap((finding) => formatFinding(finding, target));

@@ -54,7 +54,7 @@ export const MEMBER_COMMAND = defineCommand({
 function memberActionOf(context: CommandContext, args: Args): MembershipChangeAction | null {
   const change = changeOf(args);
   if (change === 'ls') return null;
-  const [name, address] = parseNode(args.values.get('node') ?? null, change);
+  const [name, address] = parseNode(args.values.get('node') ?? null, change, context.driver.kv.isEtcd);
   const force = args.flags.force;
   const out = args.flags.out;
   if (change === 'add') {
@@ -80,12 +80,14 @@ function changeOf(args: Args): Change {
 
 const isChange = (text: string): text is Change => CHANGES.some((change) => change === text);
 
-function parseNode(text: string | null, change: Change): readonly [string | null, NewMemberAddress] {
+function parseNode(text: string | null, change: Change, isEtcd: boolean): readonly [string | null, NewMemberAddress] {
   if (text === null || !text.includes('=')) return [text, null];
   if (change !== 'add' && change !== 'update')
     throw new UsageError(`member ${change} needs no address`, { next: `member ${change} ${text.split('=')[0]}` });
-  const [machine] = parseMachineAddresses([text]);
-  return machine === undefined ? [null, null] : [machine.id, { host: machine.host, port: machine.port }];
+  // A member of etcd may have any name, such as that of its host.
+  const etcdName = isEtcd ? /^\w[\w.-]*(?==)/.exec(text)?.[0] : undefined;
+  const [machine] = parseMachineAddresses([etcdName === undefined ? text : `NAME${text.slice(etcdName.length)}`]);
+  return machine === undefined ? [null, null] : [etcdName ?? machine.id, { host: machine.host, port: machine.port }];
 }
 
 async function listMembers(driver: CommandContext['driver']): Promise<CommandResult> {
@@ -100,20 +102,23 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
     pid: node.pid,
     version: node.status?.version ?? null,
     url: node.url,
+    ...(node.names !== undefined && { name: node.names[0], memberId: node.names[1] }),
   }));
   const quorum = majority(voters.length);
   const spare = voters.length - quorum;
   const diverged = status.nodes.filter((node) => node.state === 'up' && !isServing(node)).map(({ id }) => id);
-  const rows = nodes.map(({ id, role, state, unknown, version, url }) => [
+  const hasNames = nodes.some(({ name }) => name !== undefined);
+  const rows = nodes.map(({ id, role, state, unknown, version, url, name = '', memberId = '' }) => [
     id,
     role,
     unknown !== null ? 'unknown' : diverged.includes(id) ? 'diverged' : state,
     version ?? '-',
     url,
+    ...(hasNames ? [memberId, name] : []),
   ]);
   return {
     lines: [
-      ...alignTextColumns([['MEMBER', 'ROLE', 'STATE', 'VERSION', 'URL'], ...rows]),
+      ...alignTextColumns([['MEMBER', 'ROLE', 'STATE', 'VERSION', 'URL', ...(hasNames ? ['ID', 'NAME'] : [])], ...rows]),
       `${formatCountWithNoun(voters.length, 'voter')}, quorum ${quorum}: ${spare === 0 ? 'none' : spare} may fail`,
     ],
     json: { nodes, quorum, mayFail: spare },

@@ -18,7 +18,7 @@ import { LEASE_COMMAND } from './lease-command.ts';
 import { ELECTION_CLAIM_COMMAND, LOCK_COMMAND, LOCKS_COMMAND } from './lock-commands.ts';
 import { buildKeyValueTable, KEYS_COMMAND, RANGE_COMMAND } from './range-commands.ts';
 import { TRANSACTION_COMMAND } from './transaction-command.ts';
-import { parseLeaseId, requireTransactionalStore, ttlFlag } from './transactional-store.ts';
+import { leaseFlag, parseLeaseId, requireTransactionalStore, ttlFlag } from './transactional-store.ts';
 import { PREFIX_USAGE_COMMAND } from './usage-command.ts';
 import { keyValueToJson } from './value-json.ts';
 
@@ -27,10 +27,7 @@ const VALUE: CommandParamSpec = { name: 'value', kind: 'value', summary: 'the ne
 
 const PUT_FLAGS = {
   ttl: ttlFlag('delete the key after this time: 30s, 5m, 2d; a number alone is in seconds'),
-  lease: flag.custom(
-    { kind: 'number', summary: 'delete the key when this lease expires; lease grant creates one' },
-    parseLeaseId,
-  ),
+  lease: leaseFlag('delete the key when this lease expires; lease grant creates one'),
   ...CALL_FLAGS,
   secret: { ...flag.switch('keep this line out of the history'), isPromptOnly: true },
 };
@@ -84,7 +81,8 @@ async function putWithLease(
   value: string,
 ): Promise<PutResult> {
   const options = callOptions(context, args);
-  const { ttl: ttlMs, lease: id } = args.flags;
+  const { ttl: ttlMs } = args.flags;
+  const id = args.flags.lease === null ? null : parseLeaseId(args.flags.lease, context.driver.kv);
   if (ttlMs === null) {
     if (id === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
     return { written: await requireTransactionalStore(context).put(key, value, { ...options, lease: id }), lease: { id, ttlMs } };

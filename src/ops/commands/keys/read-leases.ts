@@ -29,24 +29,14 @@ export interface LeaseList {
 
 /** Reads the cluster's leases, at most `limit`; null if the cluster does not support leases. */
 export async function fetchClusterLeases(
-  driver: Pick<ClusterDriver, 'kv' | 'leases'>,
+  driver: Pick<ClusterDriver, 'kv'>,
   limit: number,
   options: CallOptions = {},
 ): Promise<LeaseList | null> {
-  if (driver.kv.hasTransactions) return readOwnLeases(driver.kv, limit, options);
-  if (driver.leases === undefined) return null;
-  const { count, leases } = await driver.leases(Math.min(limit, LIMITS.leasesPerCall));
-  const listed = leases.map(({ id, keys, remainingSeconds, ttlSeconds }) => ({
-    id,
-    ttlMs: 1_000 * ttlSeconds,
-    remainingMs: 1_000 * remainingSeconds,
-    keyCount: keys.length,
-    keys,
-  }));
-  return { leases: listed, count };
+  return driver.kv.hasTransactions ? readLeases(driver.kv, limit, options) : null;
 }
 
-async function readOwnLeases(store: KvClient, limit: number, options: CallOptions): Promise<LeaseList> {
+async function readLeases(store: KvClient, limit: number, options: CallOptions): Promise<LeaseList> {
   const leases: LeaseTimeToLive[] = [];
   let count = 0;
   for (let more = true; more && leases.length < limit; ) {

@@ -42,7 +42,7 @@ export const TRANSACTION_COMMAND = defineCommand({
   },
   run: async (context, args) => {
     const started = performance.now();
-    const request = parseTransactionStatements(args.rest);
+    const request = parseTransactionStatements(args.rest, context.driver.kv);
     const store = requireTransactionalStore(context);
     const { results, revision, succeeded } = await store.transaction(request, callOptions(context, args));
     const steps = (succeeded ? request.success : request.failure) ?? [];
@@ -58,7 +58,8 @@ export const TRANSACTION_COMMAND = defineCommand({
 });
 
 function deletedRanges(statements: readonly string[]): readonly KeyRange[] {
-  const { success = [], failure = [] } = parseTransactionStatements(statements);
+  // Hexadecimal digits include decimal ones, so this reads the lease ids of every store.
+  const { success = [], failure = [] } = parseTransactionStatements(statements, { isEtcd: true });
   return [...success, ...failure].flatMap((step) => ('delete' in step && typeof step.delete !== 'string' ? step.delete : []));
 }
 

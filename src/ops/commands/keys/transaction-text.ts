@@ -7,8 +7,9 @@ import type { CommandArgs } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { type Flags, flag } from '../flag.ts';
 import { type CommandSyntax, parseCommandArguments } from '../parse-arguments.ts';
-import { parseLeaseId } from './transactional-store.ts';
+import { leaseFlag, parseLeaseId } from './transactional-store.ts';
 
+type Store = Parameters<typeof parseLeaseId>[1];
 type Comparison = NonNullable<TransactionRequest['compare']>[number];
 
 const COMPARED = {
@@ -33,21 +34,21 @@ const end = { name: 'end', kind: 'key', summary: 'the key before which to stop',
 
 interface Operation {
   readonly name: string;
-  readonly parse: (words: readonly CommandLineWord[]) => TransactionStep;
+  readonly parse: (words: readonly CommandLineWord[], store: Store) => TransactionStep;
 }
 
 function operation<F extends Flags>(
   syntax: CommandSyntax<F>,
-  toStep: (key: string, args: CommandArgs<F>) => TransactionStep,
+  toStep: (key: string, args: CommandArgs<F>, store: Store) => TransactionStep,
 ): Operation {
-  const parse: Operation['parse'] = (words) => {
+  const parse: Operation['parse'] = (words, store) => {
     const args = parseCommandArguments(syntax, words);
-    return toStep(getRequiredArgument(args, 'key'), args);
+    return toStep(getRequiredArgument(args, 'key'), args, store);
   };
   return { name: syntax.name, parse };
 }
 
-const PUT_FLAGS = { lease: flag.custom({ kind: 'number', summary: '' }, parseLeaseId) };
+const PUT_FLAGS = { lease: leaseFlag('') };
 const DEL_FLAGS = { prefix: SWITCH, fromKey: SWITCH };
 const GET_FLAGS = {
   ...DEL_FLAGS,
@@ -58,9 +59,9 @@ const GET_FLAGS = {
 };
 
 const OPERATIONS = [
-  operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args) => {
+  operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args, store) => {
     const { lease } = args.flags;
-    return { put, value: getRequiredArgument(args, 'value'), ...(lease !== null && { lease }) };
+    return { put, value: getRequiredArgument(args, 'value'), ...(lease !== null && { lease: parseLeaseId(lease, store) }) };
   }),
   operation({ name: 'get', params: [key, end], flags: GET_FLAGS }, (start, { values, flags: { prefix, fromKey, ...query } }) => {
     if (!prefix && !fromKey && !values.has('end')) return { get: start };
@@ -75,7 +76,7 @@ const OPERATIONS = [
  * Parses a transaction of the `txn` command, with one statement per element: comparisons, `then`, operations, `else`, operations.
  * `then` is optional. Throws UsageError.
  */
-export function parseTransactionStatements(statements: readonly string[]): TransactionRequest {
+export function parseTransactionStatements(statements: readonly string[], store: Store = { isEtcd: false }): TransactionRequest {
   const compare: Comparison[] = [];
   const success: TransactionStep[] = [];
   const failure: TransactionStep[] = [];
@@ -86,10 +87,10 @@ export function parseTransactionStatements(statements: readonly string[]): Trans
     if (keyword === 'then' && steps === null) steps = success;
     else if (keyword === 'else' && steps !== failure) steps = failure;
     else if (statement !== '') {
-      const comparison = parseComparison(statement);
+      const comparison = parseComparison(statement, store);
       if (comparison === null) {
         steps ??= success;
-        steps.push(parseOperation(statement));
+        steps.push(parseOperation(statement, store));
       } else if (steps === null) compare.push(comparison);
       else
         throw new UsageError(`the comparison ${statement} stands behind an operation`, { next: 'write all comparisons first' });
@@ -104,7 +105,7 @@ export function parseTransactionStatements(statements: readonly string[]): Trans
 }
 
 /** Parses a comparison of the `txn` command, such as `version(lock) = 0`; null for a text that is no comparison. */
-function parseComparison(statement: string): Comparison | null {
+function parseComparison(statement: string, store: Store): Comparison | null {
   const [, name = '', keyText = '', operator = '', operandText = ''] = COMPARISON.exec(statement) ?? [];
   if (name === '') return null;
   const target = Object.hasOwn(COMPARED, name.toLowerCase()) ? COMPARED[name.toLowerCase() as keyof typeof COMPARED] : null;
@@ -114,6 +115,8 @@ function parseComparison(statement: string): Comparison | null {
   const compared = singleWord(keyText, statement);
   const operand = singleWord(operandText, statement);
   if (target === 'value') return { key: compared, value: expect(operator, operand, statement) };
+  if (target === 'lease' && store.isEtcd && operand !== '0')
+    return { key: compared, lease: expect(operator, parseLeaseId(operand, store), statement) };
   if (!/^\d+$/.test(operand))
     throw new UsageError(`${name}(${compared}) is a number, and "${operand}" is none`, {
       next: `write ${name}(${compared}) = 0`,
@@ -141,12 +144,12 @@ function singleWord(text: string, statement: string): string {
   });
 }
 
-function parseOperation(statement: string): TransactionStep {
+function parseOperation(statement: string, store: Store): TransactionStep {
   const words = splitCommandLine(statement);
   const [name, ...rest] = words;
   const syntax = OPERATIONS.find((known) => known.name === operationName(name));
   if (syntax === undefined) throw new UsageError(`a transaction cannot do "${statement}"`, { next: EXAMPLE });
-  return syntax.parse(rest);
+  return syntax.parse(rest, store);
 }
 
 function operationName(word: CommandLineWord | undefined): string {

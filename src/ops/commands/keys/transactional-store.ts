@@ -3,6 +3,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
+import { hexLeaseId } from '../../../client/lease-id.ts';
 import type { CommandContext } from '../command.ts';
 import { flag, type OptionalFlag, parseIntegerInRange } from '../flag.ts';
 
@@ -11,8 +12,6 @@ export const ttlFlag = (summary: string): OptionalFlag<number> => flag.custom({ 
 /** Returns the key-value client if the cluster has transactions and leases. Otherwise throws a UsageError. */
 export function requireTransactionalStore({ driver, wall }: Pick<CommandContext, 'driver' | 'wall'>): KvClient {
   if (driver.kv.hasTransactions) return driver.kv;
-  if (driver.capabilities.has('leases'))
-    throw new UsageError('transactions and leases of this engine cannot be changed here', { next: 'leases lists its leases' });
   if (wall === undefined) throw new UsageError('this cluster has no transactions and leases');
   throw new UsageError('transactions, leases and locks of the past are not recorded', { next: 'Esc returns to the present' });
 }
@@ -29,7 +28,11 @@ export function parseTimeToLive(text: string): number {
   throw new UsageError(`a time to live cannot be "${text}"`, { next: `the shortest is ${least}` });
 }
 
-export function parseLeaseId(text: string): number {
-  if (!/^\d+$/.test(text)) throw new UsageError(`"${text}" is not the id of a lease`, { next: 'lease ls lists the leases' });
-  return parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);
+export const leaseFlag = (summary: string): OptionalFlag<string> => flag.text(summary, 'id');
+
+/** Decimal for this store, hexadecimal for etcd. */
+export function parseLeaseId(text: string, { isEtcd }: Pick<KvClient, 'isEtcd'>): number {
+  if (!(isEtcd ? /^(?!0+$)[\da-f]{1,16}$/i : /^\d+$/).test(text))
+    throw new UsageError(`"${text}" is not the id of a lease`, { next: 'lease ls lists the leases' });
+  return isEtcd ? hexLeaseId(text) : parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);
 }

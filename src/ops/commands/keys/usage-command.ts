@@ -16,10 +16,10 @@ export const PREFIX_USAGE_COMMAND = defineCommand({
   params: [{ name: 'prefix', kind: 'key', summary: 'the level below this prefix (default: the first level)', required: false }],
   examples: ['usage', 'usage user:'],
   effect: 'reads',
-  run: async ({ driver, wall }, args) => {
+  run: async ({ driver, signal, wall }, args) => {
     if (driver.usage === undefined) throw new UsageError('only a running cluster knows who writes', { next: 'attach to one' });
     const prefix = args.values.get('prefix') ?? '';
-    const report = await driver.usage(prefix);
+    const report = await driver.usage(prefix, { needsBytes: true, signal });
     return { lines: formatUsage(report, prefix, wall ?? Date.now()), json: { prefix, ...report }, exit: 0 };
   },
 });

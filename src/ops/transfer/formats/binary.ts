@@ -21,16 +21,20 @@ const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
     '\xed\xda\x0c\xed',
     [
       'a snapshot of etcd (a bbolt database)',
-      'restore it in etcd, then: etcdctl get --prefix "" -w json | raftkv-tui import - FLAGS',
+      'restore it with etcdutl snapshot restore, then: etcdctl get --prefix "" -w json | raftkv-tui import - FLAGS',
     ],
   ],
-  [0, '3RSN', ['a backup or snapshot of raftkv-tui', 'raftkv-tui restore FILE']],
   [0, 'SQLite format 3\0', ['an SQLite database', 'import <(sqlite3 -csv -header FILE "select key, value from TABLE") FLAGS']],
   [0, 'REDIS00', ['a Redis dump', 'write its keys as NDJSON or CSV']],
   [0, 'PAR1', ['a Parquet file', AS_CSV]],
   [257, 'ustar', ['a tar archive', 'unpack it: tar -xf FILE']],
 ];
 const PROBE_BYTES = 4_096;
+
+/** A text may begin with the same four letters, but not with the zero bytes of the version. */
+export function isBackup(head: Buffer): boolean {
+  return head.toString('latin1', 0, 4) === '3RSN' && head.subarray(8, 12).includes(0);
+}
 
 /** Null if the file may be text. A key may begin like a signature or hold zero bytes, so neither decides alone. */
 export function identifyBinary(head: Buffer, encoding: string): Refusal | null {

@@ -1,6 +1,6 @@
 /** What the readers of all formats yield: records, problems and notes, each with its place in the file. */
 import { isUtf8 } from 'node:buffer';
-import { bytesToText } from '../../../base/byte-text.ts';
+import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { findKeyProblem, findValueProblem } from '../../../store/kv/key-order.ts';
@@ -14,6 +14,8 @@ export interface ImportRecord {
   readonly key: string;
   readonly value: string;
   readonly remarks?: readonly Remark[];
+  /** The key's lease in the source. Keys that share one get one new lease. */
+  readonly lease?: { readonly id: number; readonly ttlMs: number };
 }
 
 export interface Problem {
@@ -22,6 +24,8 @@ export interface Problem {
   readonly key?: string;
   /** The rest of the file cannot be read. */
   readonly isFatal?: true;
+  /** The record, if it breaks only limits of this store that etcd does not have. */
+  readonly forEtcd?: ImportRecord;
 }
 
 /** Remarks that belong to no record. Checkpoints count records and problems, but not notes. */
@@ -71,13 +75,28 @@ export function fatal(message: string, key?: string): Problem {
 }
 
 /** A record, or the reason why the store would refuse it. */
-export function record(key: string, value: string | Buffer, remarks: readonly Remark[] = []): Parsed {
-  if (typeof value !== 'string' && isUtf8(value)) return record(key, value.toString('utf8'), remarks);
-  const refusal = findKeyProblem(key) ?? (typeof value === 'string' ? findValueProblem(value) : null);
-  if (refusal !== null) return problem(refusal.detail, key);
-  if (value.length > LIMITS.valueBytes) return problem(`a value has at most ${LIMITS.valueBytes} bytes`, key);
-  return { type: 'record', key, value: typeof value === 'string' ? value : bytesToText(value), remarks };
+export function record(
+  key: string,
+  value: string | Buffer,
+  remarks: readonly Remark[] = [],
+  lease?: ImportRecord['lease'],
+): Parsed {
+  const text = typeof value === 'string' ? value : bytesToText(value);
+  const parsed: ImportRecord = { type: 'record', key, value: text, remarks, ...(lease !== undefined && { lease }) };
+  const isBytes = typeof value !== 'string' && !isUtf8(value);
+  const tooLarge = isBytes && value.length > LIMITS.valueBytes ? `a value has at most ${LIMITS.valueBytes} bytes` : undefined;
+  const refusal = describeKeyProblem(key) ?? (isBytes ? tooLarge : findValueProblem(text)?.detail);
+  if (refusal === undefined) return parsed;
+  const fitsEtcd = key !== '' && standsForBytes(key) && (isBytes || text.isWellFormed());
+  return { ...problem(refusal, key), ...(fitsEtcd && { forEtcd: parsed }) };
 }
+
+function describeKeyProblem(key: string): string | undefined {
+  if (isNonUtf8ByteText(key) && standsForBytes(key)) return 'the key is not UTF-8, as all keys of this store are';
+  return findKeyProblem(key)?.detail;
+}
+
+const standsForBytes = (text: string): boolean => bytesToText(textToBytes(text)) === text;
 
 /** Null for anything but base64. */
 export function fromBase64(text: unknown): Buffer | null {

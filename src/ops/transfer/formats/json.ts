@@ -3,6 +3,7 @@
  * is not a string is kept as its JSON text.
  */
 import { isUtf8 } from 'node:buffer';
+import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
 import { fatal, fromBase64, type Item, type Note, type Parsed, problem, record } from './items.ts';
@@ -124,9 +125,8 @@ function parseEtcdRecord(text: string): Parsed {
   const key = fromBase64(parsed['key']);
   const value = fromBase64(parsed['value'] ?? '');
   if (key === null) return problem('the key is not in base64, as etcdctl writes it', parsed['key']);
-  if (!isUtf8(key)) return problem('the key is not UTF-8, as all keys of this store are', parsed['key']);
   if (value === null) return problem('the value is not in base64, as etcdctl writes it', key.toString());
-  return record(key.toString(), value, [
+  return record(bytesToText(key), value, [
     ...remarkIf(isSet(parsed['lease']), 'lease'),
     ...remarkIf(parsed['value'] === undefined, 'no-value'),
     ...others(parsed, ETCD_RECORD_MEMBERS),

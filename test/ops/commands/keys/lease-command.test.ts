@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { KvClient } from '../../../../src/client/kv-client.ts';
 import type { PartialCommandResult } from '../../../../src/ops/commands/command.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { contextOf, fakeCluster } from '../fake-cluster.ts';
@@ -30,16 +29,6 @@ describe('lease', () => {
     expect(await run('lease revoke 100')).toEqual([3, '(nil)']);
     expect((await run('lease ttl 100'))[0]).toBe(3);
     expect((await run('put k v --lease 100'))[0]).toBe(3);
-  });
-
-  it('lists the leases of an engine that shows them only', async () => {
-    const cluster = fakeCluster(undefined, ['leases']);
-    const { get, range } = cluster.kv;
-    const lease = { id: '694d', ttlSeconds: 60, remainingSeconds: 42, keys: ['a', 'b', 'c', 'd'] };
-    const driver = { ...cluster, kv: { get, range } as KvClient, leases: async () => ({ leases: [lease], count: 1 }) };
-    const { lines } = await runShellLine('leases', contextOf(driver));
-    expect(lines[1]).toBe(' 694d   42s   1m     4  "a" "b" "c" …');
-    expect((await runShellLine('lease revoke 694', contextOf(driver))).exit).toBe(2);
   });
 
   it('puts a key with a lease of its own, and leaves none behind when the key is refused', async () => {

@@ -1,8 +1,8 @@
 /**
  * Reads the versions of one key from etcd. etcd lists none, so each older version is read at the revision before the newer one.
  */
-import { asRevision, type Revision } from '../../base/brand.ts';
-import { RpcError } from '../../base/errors.ts';
+import { asRevision, type Revision } from '../../../base/brand.ts';
+import { RpcError } from '../../../base/errors.ts';
 import type {
   HistoryPage,
   KeyHistoryWithOptionalOrigins,
@@ -10,7 +10,7 @@ import type {
   KvClient,
   ReadOptions,
   WatchEvent,
-} from '../../client/kv-client.ts';
+} from '../../../client/kv-client.ts';
 
 /** Maximum number of key versions in one response. Each version costs a request to etcd. */
 const MAX_VERSIONS = 20;
@@ -79,8 +79,12 @@ export class EtcdKeyHistoryReader {
   }
 
   /** Finds the last deletion of an etcd key before revision `before`, at which the key did not exist. */
-  async #lastDeletion(key: string, before: Revision, options: ReadOptions): Promise<Predecessor> {
-    const from = Math.max(1, before - DELETION_SEARCH_REVISIONS);
+  async #lastDeletion(
+    key: string,
+    before: Revision,
+    options: ReadOptions,
+    from = Math.max(1, before - DELETION_SEARCH_REVISIONS),
+  ): Promise<Predecessor> {
     const ended = new AbortController();
     let deletion: Revision | null = null;
     try {
@@ -92,7 +96,9 @@ export class EtcdKeyHistoryReader {
       }
     } catch (error) {
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
-      return { version: null, compactedBelow: asRevision(error.data.compactedBelow ?? before) };
+      const { compactedBelow = before } = error.data;
+      if (compactedBelow > from && compactedBelow < before) return this.#lastDeletion(key, before, options, compactedBelow);
+      return { version: null, compactedBelow: asRevision(compactedBelow) };
     } finally {
       ended.abort();
     }

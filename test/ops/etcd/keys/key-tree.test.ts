@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { readEtcdKeyTreeLevel } from '../../../src/ops/etcd/key-tree.ts';
-import { prefixFinder } from '../../../src/store/kv/prefix-usage.ts';
-import { FakeKv } from '../../support/fake-kv.ts';
+import { measureEtcdKeyTreeLevel, readEtcdKeyTreeLevel } from '../../../../src/ops/etcd/keys/key-tree.ts';
+import { prefixFinder } from '../../../../src/store/kv/prefix-usage.ts';
+import { FakeKv } from '../../../support/fake-kv.ts';
 
 function storeOf(keys: readonly string[]): FakeKv {
   const kv = new FakeKv();
@@ -40,4 +40,24 @@ it('misses no key, whatever the keys are', async () => {
     }),
     { seed: 11, numRuns: 300 },
   );
+});
+
+it.each([readEtcdKeyTreeLevel, measureEtcdKeyTreeLevel])(
+  'gives the keys of further prefixes a row of their own',
+  async (read) => {
+    const kv = storeOf(Array.from({ length: 450 }, (_, i) => `p${String(i % 150).padStart(3, '0')}/${Math.floor(i / 150)}`));
+    const { rows } = await read(kv, '');
+    expect(rows.map(({ keys }) => keys)).toEqual([...Array(100).fill(3), 150]);
+    expect(rows.at(-1)?.prefix).toBe('');
+  },
+);
+
+it('measures keys and values in bytes, the largest prefix first', async () => {
+  const kv = storeOf(['a/1', 'a/2']);
+  kv.set('b/1', 'é'.repeat(10));
+  const { rows } = await measureEtcdKeyTreeLevel(kv, '');
+  expect(rows.map(({ prefix, keys, bytes }) => [prefix, keys, bytes])).toEqual([
+    ['b/', 1, 23],
+    ['a/', 2, 6],
+  ]);
 });

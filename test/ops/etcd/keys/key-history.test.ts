@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { asRevision } from '../../../src/base/brand.ts';
-import { RpcError } from '../../../src/base/errors.ts';
-import type { ReadOptions, WatchEvent, WatchQuery } from '../../../src/client/kv-client.ts';
-import { EtcdKeyHistoryReader } from '../../../src/ops/etcd/key-history.ts';
-import type { KeyValue } from '../../../src/store/kv/commands.ts';
+import { asRevision } from '../../../../src/base/brand.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
+import type { ReadOptions, WatchEvent, WatchQuery } from '../../../../src/client/kv-client.ts';
+import { EtcdKeyHistoryReader } from '../../../../src/ops/etcd/keys/key-history.ts';
+import type { KeyValue } from '../../../../src/store/kv/commands.ts';
 
 /** The changes of one key; null deletes it. Everything before `compacted` cannot be read. */
 function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, compacted = 0) {
@@ -54,4 +54,17 @@ it('goes on page by page, and ends where etcd has compacted', async () => {
   expect(next.versions[0]?.revision).toBe(45);
   const last = await reader.read('k', { before: 15 }, {});
   expect([last.versions.at(-1)?.revision, last.more, last.compactedBelow]).toEqual([10, false, 10]);
+});
+
+it('finds a deletion shortly after a compaction', async () => {
+  const { reader } = keyWith(
+    new Map([
+      [12, 'a'],
+      [15, null],
+    ] as const),
+    20,
+    10,
+  );
+  const { versions, compactedBelow } = await reader.read('k', {}, {});
+  expect([versions.map(({ revision }) => revision), compactedBelow]).toEqual([[15, 12], 10]);
 });

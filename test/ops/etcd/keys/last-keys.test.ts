@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type EtcdKeyCountWithFirstKey, findStartOfLastEtcdKeys } from '../../../src/ops/etcd/last-keys.ts';
+import { type EtcdKeyCountWithFirstKey, findStartOfLastEtcdKeys } from '../../../../src/ops/etcd/keys/last-keys.ts';
 
 /** A sorted set of keys that counts how often it is asked. */
 function countedKeys(names: readonly string[]): {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { classifyEtcdFailure, EtcdCallError } from '../../../src/ops/etcd/gateway-errors.ts';
+import { classifyEtcdFailure, EtcdCallError } from '../../../../src/ops/etcd/transport/call-error.ts';
 
 const sent = (grpcCode: number | undefined, message: string): EtcdCallError =>
   new EtcdCallError(message, { wasSent: true, ...(grpcCode === undefined ? {} : { grpcCode }) });
@@ -20,6 +20,9 @@ describe('a failed write', () => {
 
   it.each([
     [14, 'etcdserver: no leader', 'NO_QUORUM', true],
+    [14, 'etcdserver: unhealthy cluster', 'MEMBERSHIP_REFUSED', false],
+    [5, 'etcdserver: requested lease not found', 'LEASE_NOT_FOUND', false],
+    [2, 'auth: permission denied', 'FORBIDDEN', false],
     [8, 'etcdserver: too many requests', 'OVERLOADED', true],
     [8, 'etcdserver: mvcc: database space exceeded', 'STORAGE_FULL', false],
     [3, 'etcdserver: request is too large', 'TOO_LARGE', false],

@@ -1,0 +1,64 @@
+/** `snapshot save FILE`: writes etcd's own snapshot. The file appears only after its checksum is verified. */
+import { formatByteSize } from '../../base/text/byte-size.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { SnapshotPart } from '../cluster/driver.ts';
+import { installInterruptHandler } from '../terminal/interrupt.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { ProgressBar } from '../terminal/progress.ts';
+import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
+
+export async function runSnapshotCommand(invocation: CliCommandInvocation<'snapshot'>): Promise<number> {
+  const { io, globals, args } = invocation;
+  const [action, path = '-'] = args;
+  const file = quoteForPosixShell(path);
+  if (action !== 'save')
+    throw new UsageError(`snapshot cannot "${action}"`, { next: 'write snapshot save FILE; etcdutl has status and restore' });
+  const toOutput = isStandardOutputPath(path);
+  if (toOutput && (globals.json || io.out.isTTY === true))
+    throw new UsageError('a snapshot cannot share standard output with --json or a terminal', { next: 'name a file' });
+  const driver = await io.open(globals, { watch: false });
+  const interrupt = installInterruptHandler();
+  const progress = new ProgressBar(io.err, globals.quiet);
+  const startedAt = performance.now();
+  try {
+    if (driver.snapshot === undefined)
+      throw new UsageError('snapshot save is for etcd', { next: `raftkv-tui backup ${file} saves all keys of this store` });
+    const target = await openExportTarget(path, io.out, interrupt.signal);
+    const { node, bytes } = await write(driver.snapshot(interrupt.signal), target, progress);
+    const elapsedMs = performance.now() - startedAt;
+    const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatElapsedTime(elapsedMs)}`;
+    const lines = [`${summary} to ${path}`, `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`];
+    if (!toOutput) await printLinesOrJson(io, globals, lines, { file: path, node, bytes, seconds: elapsedMs / 1_000 });
+    else if (!globals.quiet) io.err.write(`${summary}\n`);
+    return 0;
+  } finally {
+    interrupt.done();
+    await driver.close();
+  }
+}
+
+async function write(
+  parts: AsyncIterable<SnapshotPart>,
+  target: ExportTarget,
+  progress: ProgressBar,
+): Promise<{ readonly node: string; readonly bytes: number }> {
+  const saved = { node: '', bytes: 0 };
+  try {
+    for await (const { node, bytes, remainingBytes } of parts) {
+      await target.write(bytes);
+      saved.node = node;
+      saved.bytes += bytes.length;
+      progress.update({ done: saved.bytes, total: saved.bytes + remainingBytes, count: saved.bytes, noun: 'bytes' });
+    }
+    await target.finish();
+    return saved;
+  } catch (error) {
+    await target.discard();
+    throw error;
+  } finally {
+    progress.end();
+  }
+}

@@ -1,0 +1,136 @@
+/** Implements the store's calls with etcd's API. */
+import { asLogIndex, asRevision, asTerm } from '../../../base/brand.ts';
+import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { type CallTable, dispatch, type RouteOptions } from '../../../client/call.ts';
+import { type CallOptions, KvClient } from '../../../client/kv-client.ts';
+import type { RangeResponse } from '../../../store/etcd-proto/generated/messages.ts';
+import type { RangeQuery } from '../../../store/kv/commands.ts';
+import { rangeQueryOf } from '../../../store/kv/range.ts';
+import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../../../store/wire/methods.ts';
+import type { EtcdCaller, EtcdCallOptions } from '../caller.ts';
+import type { Request } from '../transport/channel.ts';
+import { decodeKeyValue, encodeLease, encodeRange, encodeValue, revisionOf } from './key-codec.ts';
+import { EtcdKeyHistoryReader } from './key-history.ts';
+import { type EtcdKeyCountWithFirstKey, findStartOfLastEtcdKeys } from './last-keys.ts';
+import { leaseCalls } from './leases.ts';
+import { decodeTransaction, encodeTransaction } from './transaction.ts';
+import { watchEtcdKeys } from './watch-keys.ts';
+
+type Result<M extends RpcMethodName> = Promise<RpcMethodResult<M>>;
+type Read = Omit<RouteOptions, 'deadlineMs'> & Pick<RpcMethodParamsInput<'kv.get'>, 'deadlineMs' | 'consistency' | 'revision'>;
+
+export function etcdClient(caller: EtcdCaller): KvClient {
+  const kv: KvClient = new KvClient({
+    call: dispatch(
+      {
+        ...writeCalls(caller),
+        ...leaseCalls(caller),
+        'kv.get': (params, options) => get(caller, params.key, { ...options, ...params }),
+        'kv.range': (params, options) => range(caller, rangeQueryOf(params), { ...options, ...params }),
+        // The cast: etcd does not know the origin of a deletion, which `KvClient.history` allows for.
+        'kv.history': ({ key, limit = 0, before, consistency = 'linearizable' }, options) =>
+          histories.read(
+            key,
+            { limit, ...(before !== undefined && { before }) },
+            { ...options, consistency },
+          ) as Result<'kv.history'>,
+      },
+      (method) => Promise.reject(new RpcError('METHOD_NOT_FOUND', { detail: `${method} is not available for etcd.` })),
+    ),
+    watch: (query, options) => watchEtcdKeys(caller, query, options),
+    hasTransactions: true,
+    isEtcd: true,
+  });
+  const histories = new EtcdKeyHistoryReader({
+    get: (key, options) => kv.get(key, options),
+    watch: (query, options) => watchEtcdKeys(caller, query, { ...options, needsLeader: false }),
+  });
+  return kv;
+}
+
+function writeCalls(caller: EtcdCaller): CallTable {
+  const write = ({ deadlineMs, signal }: CallOptions): EtcdCallOptions => ({
+    deadlineMs,
+    signal,
+    changes: true,
+    needsLeader: true,
+  });
+  return {
+    'kv.put': async (params, options) => {
+      const request = { key: textToBytes(params.key), value: encodeValue(params), lease: encodeLease(params.lease) };
+      const response = await caller.call('Put', request, write(options));
+      return { revision: revisionOf(response), index: asLogIndex(0), term: asTerm(Number(response.header?.raft_term ?? 0)) };
+    },
+    'kv.delete': async ({ key }, options) => {
+      const response = await caller.call('DeleteRange', encodeRange({ key }), write(options));
+      return { deleted: response.deleted > 0, revision: revisionOf(response) };
+    },
+    'kv.cas': async ({ key, expect, value }, options) => {
+      const request = encodeTransaction({
+        compare: [expect === null ? { key, target: 'version', operand: 0 } : { key, target: 'value', value: expect }],
+        success: [{ type: 'put', key, value }],
+        failure: [{ type: 'range', key }],
+      });
+      const response = await caller.call('Txn', request, write(options));
+      const found = response.responses[0]?.response_range?.kvs[0];
+      const current = response.succeeded ? value : found === undefined ? null : bytesToText(found.value);
+      return { swapped: response.succeeded, current, revision: revisionOf(response) };
+    },
+    'kv.txn': async (params, options) => decodeTransaction(await caller.call('Txn', encodeTransaction(params), write(options))),
+    'kv.compact': async ({ revision }, options) => {
+      const response = await caller.call('Compact', { revision }, write(options));
+      return { compactedBelow: asRevision(revision), revision: revisionOf(response) };
+    },
+  };
+}
+
+async function get(caller: EtcdCaller, key: string, options: Read): Result<'kv.get'> {
+  const response = await read(caller, encodeRange({ key }), options);
+  const [found] = response.kvs;
+  return { kv: found === undefined ? null : decodeKeyValue(found), revision: options.revision ?? revisionOf(response) };
+}
+
+async function range(caller: EtcdCaller, query: RangeQuery, options: Read): Result<'kv.range'> {
+  const limit = query.limit || LIMITS.rangeRows;
+  try {
+    if (query.reverse && !query.countOnly) return await lastKeys(caller, { ...query, limit }, options);
+    const request = { ...encodeRange(query), limit, keys_only: query.keysOnly, count_only: query.countOnly };
+    const response = await read(caller, request, options);
+    const { count, kvs, more } = response;
+    return { kvs: kvs.map(decodeKeyValue), count: Number(count), more, revision: options.revision ?? revisionOf(response) };
+  } catch (error) {
+    // etcd limits a page by its keys only, not by its bytes.
+    if (limit === 1 || !(error instanceof RpcError) || error.kind !== 'TOO_LARGE') throw error;
+    return range(caller, { ...query, limit: Math.ceil(limit / 10) }, options);
+  }
+}
+
+/** To sort in descending order, etcd would read the whole range with its values. So the first key to read is found by counting. */
+async function lastKeys(caller: EtcdCaller, query: RangeQuery, options: Read): Result<'kv.range'> {
+  const bounds = encodeRange(query);
+  const first = await read(caller, { ...bounds, count_only: true }, options);
+  const pinned = { ...options, revision: options.revision ?? revisionOf(first) };
+  const keysFrom = async (key: Buffer): Promise<EtcdKeyCountWithFirstKey> => {
+    const isPastEnd = bounds.range_end?.equals(Buffer.of(0)) === false && key.compare(bounds.range_end) >= 0;
+    if (isPastEnd) return { count: 0, first: null };
+    const { count, kvs } = await read(caller, { ...bounds, key, limit: 1, keys_only: true }, pinned);
+    return { count: Number(count), first: kvs[0]?.key ?? null };
+  };
+  const key = await findStartOfLastEtcdKeys({ start: bounds.key, wanted: query.limit, keysFrom });
+  const { kvs } = await read(caller, { ...bounds, key, keys_only: query.keysOnly }, pinned);
+  const last = kvs.slice(-query.limit).toReversed();
+  return {
+    kvs: last.map(decodeKeyValue),
+    count: Number(first.count),
+    more: last.length < first.count,
+    revision: pinned.revision,
+  };
+}
+
+function read(caller: EtcdCaller, request: Request<'Range'>, options: Read): Promise<RangeResponse> {
+  const { consistency, deadlineMs, node, revision, signal } = options;
+  const serializable = consistency === 'stale';
+  return caller.call('Range', { ...request, revision, serializable }, { node, deadlineMs, signal, needsLeader: !serializable });
+}

@@ -1,0 +1,43 @@
+/** What gRPC and the JSON gateway have in common: etcd's methods on one address. */
+import type { Init } from '../../../store/etcd-proto/schema.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../../store/etcd-proto/services.ts';
+
+export type Request<M extends MethodName> = Init<RequestOf<M>>;
+
+/** PEM texts. */
+export interface TlsFiles {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+}
+
+export interface Timing {
+  /** For a stream: until its first message. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ChannelOptions extends Timing {
+  readonly token?: string | null;
+  /** A member without a leader refuses the call at once, and ends the stream. */
+  readonly needsLeader?: boolean | undefined;
+}
+
+/** Both methods throw EtcdCallError. */
+export interface Channel {
+  readonly protocol: 'gRPC' | 'the JSON gateway';
+  /** False once the connection is lost: another server may answer at the address by then. */
+  readonly isOpen: boolean;
+  /** When the server's certificate expires, in milliseconds since 1970. */
+  readonly certificateEndsAt: number | null;
+  call<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): Promise<ResponseOf<M>>;
+  /** Sends one request and yields the responses. Ends silently when `signal` aborts. */
+  stream<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): AsyncGenerator<ResponseOf<M>>;
+  close(): void;
+}
+
+/** A larger response is refused, since it could fill the memory. */
+export const MAX_RESPONSE_BYTES = 256 * 1_024 * 1_024;
+/** An idle stream is checked this often, since a dead connection reports no error. etcd allows a ping every 5 s. */
+export const PING_EVERY_MS = 10_000;
+export const PING_TIMEOUT_MS = 5_000;

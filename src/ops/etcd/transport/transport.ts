@@ -1,0 +1,244 @@
+/**
+ * Calls etcd at an address, over gRPC or the JSON gateway. The user's endpoints define the cluster, and only they get the
+ * password. Any other address gets a call only after it has shown the ids of this cluster and of the expected member.
+ */
+import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../../../client/deadline.ts';
+import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
+import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
+import { EtcdCallError, isRefusal, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
+import type { Channel, Request, Timing, TlsFiles } from './channel.ts';
+import { HttpClient } from './http-client.ts';
+import { openChannel } from './open-channel.ts';
+import { EtcdRequestRateMeter } from './request-meter.ts';
+
+/** `ca`, `cert` and `key` are PEM texts. */
+export interface EtcdCredentials {
+  readonly ca: string | null;
+  readonly cert: string | null;
+  readonly key: string | null;
+  readonly user: string | null;
+  readonly password: string | null;
+}
+
+export const NO_CREDENTIALS: EtcdCredentials = { ca: null, cert: null, key: null, user: null, password: null };
+
+export interface Address {
+  readonly url: string;
+  /** The member that must answer, if `url` is not one of the user's endpoints. */
+  readonly memberId?: string;
+}
+
+export interface TransportOptions extends Timing {
+  readonly needsLeader?: boolean | undefined;
+  /** Checks first that the member responds: a write to a paused process would have an unknown outcome. */
+  readonly changes?: boolean;
+}
+
+/** Ids of clusters, members and leases, as etcdctl and the pages of etcd print them. */
+export const toHex = (id: Int64): string => BigInt.asUintN(64, BigInt(id)).toString(16);
+export const fromHex = (hex: string): bigint => BigInt(`0x${hex}`);
+
+interface Connection {
+  readonly channel: Channel;
+  header: ResponseHeader | null;
+  answeredAt: number;
+}
+
+export const OTHER_CLUSTER = 'it belongs to another cluster';
+const CONNECT_MS = 5_000;
+/** For this long after a response, a write needs no check that the member responds. */
+const TRUSTED_MS = 3_000;
+
+export class EtcdTransport {
+  readonly meter: EtcdRequestRateMeter = new EtcdRequestRateMeter();
+  readonly endpoints: readonly string[];
+  readonly tls: TlsFiles;
+  readonly #login: Request<'Authenticate'> | null;
+  readonly #http: HttpClient;
+  readonly #closed = new AbortController();
+  readonly #connections = new Map<string, Connection>();
+  readonly #opening = new Map<string, Promise<Connection>>();
+  readonly #logins = new Map<string, Promise<string | null>>();
+  /** The first endpoint that told its cluster. */
+  #origin: { readonly url: string; readonly clusterId: Int64 } | null = null;
+  /** Null while authentication is off; undefined before a login. */
+  #token: string | null | undefined;
+
+  constructor(endpoints: readonly string[], { ca, cert, key, user, password }: EtcdCredentials) {
+    this.endpoints = endpoints;
+    this.tls = { ...(ca !== null && { ca }), ...(cert !== null && { cert }), ...(key !== null && { key }) };
+    this.#login = user === null ? null : { name: user, password: password ?? '' };
+    this.#http = new HttpClient(this.tls);
+  }
+
+  get hasLogin(): boolean {
+    return this.#login !== null;
+  }
+
+  /** What the newest connection to `url` has shown; null if there was none. */
+  describe(url: string): (Pick<Channel, 'protocol' | 'certificateEndsAt'> & { readonly memberId: string | null }) | null {
+    const connection = this.#connections.get(url);
+    if (connection === undefined) return null;
+    const { channel, header } = connection;
+    const memberId = header === null ? null : toHex(header.member_id);
+    return { protocol: channel.protocol, certificateEndsAt: channel.certificateEndsAt, memberId };
+  }
+
+  /** Throws EtcdCallError, as do all other methods. */
+  async connect(address: Address, timing: Timing): Promise<void> {
+    await this.#connect(address, timing);
+  }
+
+  async call<M extends MethodName>(
+    address: Address,
+    method: M,
+    request: Request<M>,
+    options: TransportOptions,
+  ): Promise<ResponseOf<M>> {
+    const deadline = new ClientCallDeadline(options.timeoutMs);
+    for (let isRetry = false; ; isRetry = true) {
+      const { connection, token } = await this.#prepare(address, { ...options, timeoutMs: deadline.remainingMs });
+      try {
+        const response = await connection.channel.call(method, request, { ...options, timeoutMs: deadline.remainingMs, token });
+        this.#noteResponse(address.url, connection, 'header' in response ? response.header : undefined);
+        return response;
+      } catch (error) {
+        if (!isRefusal(error)) connection.answeredAt = Number.NEGATIVE_INFINITY;
+        // A call that lacked a valid token was not carried out.
+        if (isRetry || !this.#dropToken(error, token)) throw error;
+      }
+    }
+  }
+
+  async *stream<M extends MethodName>(
+    address: Address,
+    method: M,
+    request: Request<M>,
+    options: TransportOptions,
+  ): AsyncGenerator<ResponseOf<M>> {
+    for (let isRetry = false; ; isRetry = true) {
+      const { connection, token } = await this.#prepare(address, options);
+      const signal = AbortSignal.any([this.#closed.signal, ...(options.signal === undefined ? [] : [options.signal])]);
+      try {
+        return yield* connection.channel.stream(method, request, { ...options, signal, token });
+      } catch (error) {
+        if (isRetry || !this.#dropToken(error, token)) throw error;
+      }
+    }
+  }
+
+  /** Reads a page such as `/metrics`. Null if the member answers calls but does not serve the page, as on a gRPC-only port. */
+  async read(address: Address, path: string, timing: Timing): Promise<string | null> {
+    const { channel } = await this.#connect(address, timing);
+    this.meter.count(address.url, performance.now());
+    return this.#http.read(address.url, path, timing).catch((error: unknown) => {
+      if (channel.protocol === 'gRPC' && error instanceof EtcdCallError && error.problem !== 'timeout') return null;
+      throw error;
+    });
+  }
+
+  close(): void {
+    this.#closed.abort();
+    for (const { channel } of this.#connections.values()) channel.close();
+    this.#http.close();
+  }
+
+  /** Does all that comes before a request. A failure here means that the request was not sent. */
+  async #prepare(address: Address, options: TransportOptions): Promise<{ connection: Connection; token: string | null }> {
+    const { timeoutMs, signal } = options;
+    const deadline = new ClientCallDeadline(timeoutMs);
+    try {
+      let connection = await this.#connect(address, options);
+      if (options.changes === true && performance.now() - connection.answeredAt > TRUSTED_MS) {
+        const status = await connection.channel.call('Status', {}, { timeoutMs: timeoutMs / 2, signal }).catch(nullIfRefused);
+        this.#noteResponse(address.url, connection, status?.header);
+      }
+      const token = await this.#tokenFor(address, { timeoutMs: deadline.remainingMs, signal });
+      connection = await this.#connect(address, { timeoutMs: deadline.remainingMs, signal });
+      this.meter.count(address.url, performance.now());
+      return { connection, token };
+    } catch (error) {
+      if (!(error instanceof EtcdCallError)) throw error;
+      throw new EtcdCallError(error.message, { ...error, wasSent: false });
+    }
+  }
+
+  async #connect({ url, memberId }: Address, timing: Timing): Promise<Connection> {
+    const known = this.#connections.get(url);
+    const connection = known?.channel.isOpen === true ? known : await shared(this.#opening, url, timing, () => this.#open(url));
+    const problem = this.#findStranger(url, memberId, connection.header);
+    if (problem !== null) throw new EtcdCallError(`${url}: ${problem}`, { wasSent: false });
+    return connection;
+  }
+
+  async #open(url: string): Promise<Connection> {
+    const { signal } = this.#closed;
+    this.#connections.get(url)?.channel.close();
+    if (!signal.aborted) {
+      this.meter.count(url, performance.now());
+      const { channel, header } = await openChannel(url, this.tls, this.#http, { timeoutMs: CONNECT_MS, signal });
+      const connection = { channel, header: null, answeredAt: 0 };
+      this.#noteResponse(url, connection, header ?? undefined);
+      this.#connections.set(url, connection);
+      if (!signal.aborted) return connection;
+      channel.close();
+    }
+    throw new EtcdCallError('the connection to etcd is closed', { wasSent: false, problem: 'final' });
+  }
+
+  #noteResponse(url: string, connection: Connection, header: ResponseHeader | undefined): void {
+    connection.answeredAt = performance.now();
+    // Some responses have an empty header.
+    if (header === undefined || header.member_id === 0) return;
+    connection.header = header;
+    if (this.endpoints.includes(url)) this.#origin ??= { url, clusterId: header.cluster_id };
+  }
+
+  #findStranger(url: string, memberId: string | undefined, header: ResponseHeader | null): string | null {
+    const isEndpoint = this.endpoints.includes(url);
+    if (header === null) return isEndpoint ? null : 'it tells its id only after a login';
+    if (header.cluster_id !== this.#origin?.clusterId) return `${OTHER_CLUSTER} than ${this.#origin?.url}`;
+    return isEndpoint || toHex(header.member_id) === memberId ? null : 'another member answers there';
+  }
+
+  async #tokenFor({ url }: Address, timing: Timing): Promise<string | null> {
+    if (this.#login === null) return null;
+    if (this.#token !== undefined) return this.#token;
+    // All members accept the token of one. Each endpoint has a login of its own, so that a silent one delays no other.
+    const logIn = (at: string): Promise<string | null> => shared(this.#logins, at, timing, () => this.#logIn(at));
+    const token = await (this.endpoints.includes(url) ? logIn(url) : firstSuccess(this.endpoints.map(logIn)));
+    this.#token = token;
+    return token;
+  }
+
+  async #logIn(url: string): Promise<string | null> {
+    const timing = { timeoutMs: CONNECT_MS, signal: this.#closed.signal };
+    const { channel } = await this.#connect({ url }, timing);
+    try {
+      return (await channel.call('Authenticate', this.#login ?? {}, timing)).token;
+    } catch (error) {
+      if (isRefusal(error) && /authentication is not enabled/.test(error.message)) return null;
+      throw error;
+    }
+  }
+
+  /** True if `error` asks for a new login, and there is a user. */
+  #dropToken(error: unknown, used: string | null): boolean {
+    if (this.#login === null || !isRefusal(error) || !error.wasSent || !needsLogin(error.message)) return false;
+    if (this.#token === used) this.#token = undefined;
+    return true;
+  }
+}
+
+/** Lets concurrent callers share the work for one URL. Each waits only as long as its own timing allows. */
+async function shared<T>(running: Map<string, Promise<T>>, url: string, timing: Timing, start: () => Promise<T>): Promise<T> {
+  const work = running.get(url) ?? start().finally(() => running.delete(url));
+  running.set(url, work);
+  const result = await new ClientCallDeadline(timing.timeoutMs, timing.signal).within(work);
+  if (result === DEADLINE_PASSED_RESULT) throw timeoutError(url, timing.timeoutMs, false);
+  return result;
+}
+
+function firstSuccess<T>(attempts: readonly Promise<T>[]): Promise<T> {
+  return Promise.any(attempts).catch((error: AggregateError) => Promise.reject(error.errors.find(isRefusal) ?? error.errors[0]));
+}

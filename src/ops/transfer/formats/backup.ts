@@ -1,0 +1,52 @@
+/** Reads the keys of a backup. The file is held in memory, so that it is verified before the first key is written. */
+import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { decodeSnapshotChunk, type SnapshotRecordVisitor } from '../../../store/kv/snapshot-records.ts';
+import { BackupVerifier } from '../../../store/storage/snapshots/backup-format.ts';
+import { fatal, type Item, record } from './items.ts';
+import { remarkIf } from './remarks.ts';
+
+const ignore = (): void => {};
+const IGNORE: SnapshotRecordVisitor = {
+  state: ignore,
+  key: ignore,
+  session: ignore,
+  reply: ignore,
+  transactions: ignore,
+  lease: ignore,
+  etcd: ignore,
+  alias: ignore,
+};
+
+/** The line of a record is its number. */
+export async function* readBackup(source: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Item[]> {
+  const chunks: Buffer[] = [];
+  const verifier = new BackupVerifier((chunk) => chunks.push(Buffer.from(chunk)));
+  try {
+    for await (const bytes of source) verifier.push(Buffer.from(bytes));
+    verifier.end();
+  } catch (error) {
+    return yield [{ ...fatal(`not a valid backup: ${errorMessageOf(error)}`), line: 1, end: 0 }];
+  }
+  const ttlsMs = new Map<number, number>();
+  for (const chunk of chunks) decodeSnapshotChunk(chunk, { ...IGNORE, lease: (id, ttlMs) => ttlsMs.set(id, ttlMs) });
+  let line = 0;
+  for (const chunk of chunks) {
+    const items: Item[] = [];
+    decodeSnapshotChunk(chunk, {
+      ...IGNORE,
+      key: (key, { lease: id, valueAt, valueBytes }) => {
+        const ttlMs = ttlsMs.get(id);
+        const value = chunk.subarray(valueAt, valueAt + valueBytes);
+        const parsed = record(
+          key,
+          value,
+          remarkIf(ttlMs !== undefined, 'new-lease'),
+          ttlMs === undefined ? undefined : { id, ttlMs },
+        );
+        line += 1;
+        items.push({ ...parsed, line, end: 0 });
+      },
+    });
+    yield items;
+  }
+}

@@ -1,0 +1,174 @@
+/** The commands on etcd as operators run it, checked against etcdctl. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
+import { type EtcdMembers, type EtcdMembersOptions, portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
+import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { freshHome, until } from './in-home.ts';
+import { runCommand } from './run-command.ts';
+
+const home = freshHome();
+
+async function etcdWith(options: EtcdMembersOptions = {}): Promise<EtcdMembers> {
+  const etcd = await startEtcdMembers(options);
+  onTestFinished(() => etcd.close());
+  return etcd;
+}
+
+const run = (...args: string[]) =>
+  runCommand([...args, '--home', home.path], { XDG_CONFIG_HOME: home.path, XDG_STATE_HOME: home.path });
+
+/** Runs commands as etcdctl would be called: with `host:port` and its flags. */
+function commandsOn({ urls, flags }: Pick<EtcdMembers, 'urls' | 'flags'>, ...more: string[]) {
+  const rk = (...args: string[]) => run(...args, '--endpoints', new URL(urls[0] ?? '').host, ...flags, ...more);
+  return { rk, json: async (...args: string[]) => JSON.parse((await rk(...args, '--json')).out) };
+}
+
+async function driverOf(urls: readonly string[], credentials: EtcdMembers['credentials']) {
+  const driver = await openEtcdCluster(urls, { watch: false, credentials });
+  onTestFinished(() => driver.close());
+  return driver;
+}
+
+async function dump(etcd: EtcdMembers): Promise<readonly unknown[]> {
+  const { kvs } = JSON.parse(await etcd.etcdctl('get', '', '--from-key', '-w', 'json'));
+  return kvs.map(({ key, value, lease }: Record<string, unknown>) => [key, value, lease !== undefined]);
+}
+
+async function enableAuthentication(etcd: EtcdMembers): Promise<void> {
+  for (const line of [
+    'user add root:root',
+    'user add ann:secret',
+    'role add app',
+    'role grant-permission app readwrite app/ --prefix',
+    'user grant-role ann app',
+    'auth enable',
+  ])
+    await etcd.etcdctl(...line.split(' '));
+}
+
+describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
+  it.each(['gRPC', 'HTTP'] as const)('serves the store commands on a port with %s only', async (protocol) => {
+    const etcd = await etcdWith();
+    const port = await portServingOnly(protocol, etcd.urls[0] ?? '');
+    onTestFinished(port.close);
+    const { rk, json } = commandsOn({ urls: [port.url], flags: [] });
+    expect((await rk('attach', '--diagnose')).out).toContain(protocol === 'gRPC' ? 'over gRPC' : 'over the JSON gateway');
+    expect(await json('status')).toMatchObject({ leader: 'm1' });
+
+    const [, foreign = ''] = (await etcd.etcdctl('lease', 'grant', '600')).split(' ');
+    await etcd.etcdctl('put', `job/${foreign.replace(/^0+/, '')}`, 'etcdctl', '--lease', foreign);
+    expect((await rk('lock', 'job', '--try')).exit).toBe(4);
+    expect(await json('locks')).toMatchObject({ locks: [{ name: 'job' }] });
+    await rk('put', 'a/1', 'x', '--lease', foreign);
+    expect(await json('txn', `lease(a/1) = ${foreign}`, 'put a/2 y')).toMatchObject({ succeeded: true });
+    expect(await json('lease', 'keep-alive', foreign, '--once')).toMatchObject({ ttlMs: 600_000 });
+    const { lease } = await json('put', 'a/3', 'z', '--ttl', '5m');
+    expect(await etcd.etcdctl('lease', 'timetolive', lease, '--keys')).toMatch(/TTL\(300s\).*\[a\/3\]/);
+    expect(await json('usage', 'a')).toMatchObject({ rows: [{ prefix: 'a/', keys: 3, bytes: 12 }] });
+    expect(await json('lease', 'revoke', foreign)).toEqual({ revoked: true, deleted: 2 });
+    expect(await json('claim', 'job', '--owner')).toMatchObject({ value: null });
+    expect(await json('del', '--prefix', 'a/')).toMatchObject({ deleted: 2 });
+    expect((await json('history', 'a/2')).versions).toMatchObject([{ type: 'delete' }, { kv: { value: 'y' } }]);
+    expect(await json('snapshot', 'save', join(etcd.dir, 'saved.db'))).toMatchObject({ node: 'm1' });
+  });
+
+  it.each([
+    ['a certificate', true, []],
+    ['a password', false, ['--user', 'ann:secret']],
+  ])('serves a user with %s who is limited to a prefix', async (_, isSecure, login) => {
+    const etcd = await etcdWith({ isSecure });
+    const { rk, json } = commandsOn(etcd, ...login);
+    expect((await rk('put', 'app/before', '1')).exit).toBe(0);
+    await enableAuthentication(etcd);
+    expect(await rk('attach', '--diagnose')).toMatchObject({ exit: 0, out: expect.stringContaining('may not read all keys') });
+    expect(await json('get', 'other')).toMatchObject({ error: { kind: 'FORBIDDEN', next: expect.stringContaining('prefix') } });
+    expect((await rk('status')).exit).toBe(0);
+    const { kv } = await driverOf(etcd.urls, { ...etcd.credentials, ...(!isSecure && { user: 'ann', password: 'secret' }) });
+    for await (const event of kv.watch({ prefix: 'app/' }, { onStart: () => void rk('put', 'app/k', 'v') })) {
+      expect(event.key).toBe('app/k');
+      break;
+    }
+    expect(await json('usage', 'app/')).toMatchObject({ keys: 2 });
+  });
+
+  it('takes back its snapshots, exports and backups, with keys and values that this store cannot hold', async () => {
+    const source = await etcdWith();
+    const { kv } = await driverOf(source.urls, source.credentials);
+    const keys = ['id/\udcff\udc80', 'id/\udc80', 'id/é', 'k'.repeat(2_000)];
+    for (const key of keys) await kv.put(key, Buffer.of(0, 0xff));
+    await source.etcdctl('put', 'leased', 'v', '--lease', (await source.etcdctl('lease', 'grant', '600')).split(' ')[1] ?? '');
+    const expected = await dump(source);
+    const [snapshot = '', backup = '', exported = ''] = ['saved.db', 'saved.backup', 'saved.ndjson'].map((name) =>
+      join(source.dir, name),
+    );
+    const { rk } = commandsOn(source);
+    for (const args of [
+      ['snapshot', 'save', snapshot],
+      ['backup', backup],
+      ['export', exported],
+    ])
+      expect((await rk(...args)).exit).toBe(0);
+    expect((await rk('export', '-', '--format', 'tsv')).err).toMatch(/not text/);
+    expect(await run('restore', backup, '1')).toMatchObject({ exit: 2, err: expect.stringContaining('not UTF-8') });
+
+    const target = await etcdWith({ snapshots: [snapshot] });
+    expect(await dump(target)).toEqual(expected);
+    const other = commandsOn(target);
+    await other.rk('del', '--all');
+    expect(await other.json('import', backup)).toMatchObject({ imported: 5, duplicates: 0, remarks: [{ kind: 'new-lease' }] });
+    expect(await dump(target)).toEqual(expected);
+    await other.rk('del', '--prefix', 'id/');
+    await other.rk('del', 'k'.repeat(2_000));
+    expect(await other.json('import', exported)).toMatchObject({ imported: 5 });
+    expect((await dump(target)).slice(0, 4)).toEqual(expected.slice(0, 4));
+
+    await other.rk('del', '--all');
+    await writeFile(backup, (await readFile(backup)).subarray(0, -1));
+    expect(await other.json('import', backup)).toMatchObject({ imported: 0, complete: false });
+  });
+
+  it('takes over the keys of this store, as docs/operate.md says', async () => {
+    const etcd = await etcdWith();
+    const backup = join(etcd.dir, 'store.backup');
+    await run('start', '1', '--detach');
+    await run('put', 'user:42', 'ann');
+    await run('put', 'session', 'x', '--ttl', '10m');
+    await run('backup', backup);
+    const { json } = commandsOn(etcd);
+    expect(await json('import', backup)).toMatchObject({ imported: 2, complete: true });
+    expect(await json('import', backup, '--dry-run')).toMatchObject({ new: 0, changed: 0, unchanged: 2 });
+    expect(await json('lease', 'ls')).toMatchObject({ leases: [{ ttlMs: 600_000, keys: ['session'] }] });
+    expect((await run('snapshot', 'save', backup)).err).toContain('raftkv-tui backup');
+  });
+
+  it('has members with different data found by doctor, and takes their names and ids', async () => {
+    const source = await etcdWith();
+    const snapshots: string[] = [];
+    for (const key of ['a', 'b']) {
+      await source.etcdctl('put', key, '1');
+      snapshots.unshift(join(source.dir, `${key}.db`));
+      await commandsOn(source).rk('snapshot', 'save', snapshots[0] ?? '');
+    }
+    const names = [1, 2, 3].map((at) => `master-${at}.example.org`);
+    const etcd = await etcdWith({ names, snapshots: [snapshots[0] ?? '', ...snapshots] });
+    const { rk, json } = commandsOn(etcd);
+    const diverged = async () => (await json('doctor')).troubles.find(({ id }: { id: string }) => id === 'diverged') ?? null;
+    expect(await diverged()).toMatchObject({ nodes: ['master-3'], text: expect.stringContaining('master-1 and master-2') });
+    // With a write, the member has the revision that it lacked, and other keys in it.
+    await etcd.etcdctl('put', 'c', '1');
+    expect(await diverged()).toMatchObject({ nodes: ['master-3'] });
+
+    const [id = ''] =
+      (await etcd.etcdctl('member', 'list'))
+        .split('\n')
+        .find((line) => line.includes('master-2'))
+        ?.split(',') ?? [];
+    for (const name of [id, 'master-2.example.org', 'master-2-example-org'])
+      await until(async () => (/^defragmented master-2 /.test((await rk('defragment', name)).out) ? true : null));
+    etcd.processes[2]?.kill('SIGSTOP');
+    expect(await json('member', 'remove', id)).toMatchObject({ error: { kind: 'MEMBERSHIP_REFUSED' } });
+    expect(await etcd.etcdctl('member', 'list')).toContain(id);
+  });
+});

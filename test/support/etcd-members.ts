@@ -1,0 +1,133 @@
+/** Members of etcd with the flags of a test, as operators start them. */
+import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer as createHttpServer, request } from 'node:http';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { poll } from '../../src/base/wait.ts';
+import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
+import { reservePorts } from '../../src/ops/cluster/files/ports.ts';
+import { type EtcdCredentials, NO_CREDENTIALS } from '../../src/ops/etcd/transport/transport.ts';
+
+const run = promisify(execFile);
+
+export interface EtcdMembersOptions {
+  readonly names?: readonly string[];
+  /** As kubeadm and k3s: TLS with client certificates, and no gateway. The client's certificate names the user `ann`. */
+  readonly isSecure?: boolean;
+  /** Whether the members advertise a loopback address at which they do not listen, so that only their own URLs work. */
+  readonly isHidden?: boolean;
+  /** For each member, the snapshot from which it starts. */
+  readonly snapshots?: readonly string[];
+}
+
+export interface EtcdMembers {
+  readonly dir: string;
+  readonly urls: readonly string[];
+  readonly processes: readonly ChildProcess[];
+  readonly credentials: EtcdCredentials;
+  /** The flags for TLS, which etcdctl and this program both take. */
+  readonly flags: readonly string[];
+  /** Runs etcdctl on the first member, unless `args` name others, and returns its output. */
+  etcdctl(...args: string[]): Promise<string>;
+  close(): Promise<void>;
+}
+
+export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promise<EtcdMembers> {
+  const { names = ['m1'], isSecure = false, isHidden = false, snapshots = [] } = options;
+  const dir = await mkdtemp(join(tmpdir(), 'raftkv-etcd-'));
+  const { basePort, release } = await reservePorts();
+  const scheme = isSecure ? 'https' : 'http';
+  const urls = names.map((_, at) => `${scheme}://127.0.0.1:${basePort + at}`);
+  const peers = names.map((_, at) => `http://127.0.0.1:${basePort + names.length + at}`);
+  const file = (name: string): string => join(dir, name);
+  const credentials = isSecure ? await writeCertificates(dir) : NO_CREDENTIALS;
+  const tls = [`--cert-file=${file('server.crt')}`, `--key-file=${file('server.key')}`, `--trusted-ca-file=${file('ca.crt')}`];
+  const flags = isSecure ? ['--cacert', file('ca.crt'), '--cert', file('ann.crt'), '--key', file('ann.key')] : [];
+  const processes: ChildProcess[] = [];
+  for (const [at, name] of names.entries()) {
+    const identity = [
+      ...[`--name=${name}`, `--data-dir=${file(name)}`, `--initial-advertise-peer-urls=${peers[at]}`],
+      `--initial-cluster=${names.map((each, place) => `${each}=${peers[place]}`).join(',')}`,
+    ];
+    const snapshot = snapshots[at];
+    const tool = snapshot !== undefined && spawnSync('etcdutl', ['version']).status === 0 ? 'etcdutl' : 'etcdctl';
+    if (snapshot !== undefined) await run(tool, ['snapshot', 'restore', snapshot, ...identity]);
+    const advertised = isHidden ? `${scheme}://localhost:${basePort + 2 * names.length + at}` : urls[at];
+    const addresses = [
+      `--listen-client-urls=${urls[at]}`,
+      `--advertise-client-urls=${advertised}`,
+      `--listen-peer-urls=${peers[at]}`,
+    ];
+    const security = isSecure
+      ? [...tls, '--client-cert-auth', '--enable-grpc-gateway=false', '--bcrypt-cost=4']
+      : ['--bcrypt-cost=4'];
+    processes.push(spawn('etcd', [...identity, ...addresses, ...security], { stdio: 'ignore' }));
+  }
+  const etcdctl = async (...args: string[]): Promise<string> => {
+    const endpoints = args.includes('--endpoints') ? [] : ['--endpoints', urls[0] ?? ''];
+    return (await run('etcdctl', [...endpoints, ...flags, ...args])).stdout;
+  };
+  const close = async (): Promise<void> => {
+    await Promise.all(processes.filter((each) => each.kill('SIGKILL')).map((each) => once(each, 'exit')));
+    await Promise.all([release(), rm(dir, { recursive: true, force: true })]);
+  };
+  const isHealthy = () => etcdctl('endpoint', 'health', '--endpoints', urls.join(), '--dial-timeout=300ms').catch(() => null);
+  if ((await poll(isHealthy, { timeoutMs: 40_000 })) !== null)
+    return { dir, urls, processes, credentials, flags, etcdctl, close };
+  await close();
+  throw new Error('etcd did not start');
+}
+
+async function writeCertificates(dir: string): Promise<EtcdCredentials> {
+  const authority = await createCertificateAuthority('etcd');
+  await writeFile(join(dir, 'ca.crt'), authority.certificate);
+  const issue = async (name: string) => {
+    const issued = await issueNodeCertificate(authority, name, 'localhost');
+    await writeFile(join(dir, `${name}.crt`), issued.certificate);
+    await writeFile(join(dir, `${name}.key`), issued.key);
+    return issued;
+  };
+  const [{ certificate, key }] = await Promise.all([issue('ann'), issue('server')]);
+  return { ...NO_CREDENTIALS, ca: authority.certificate, cert: certificate, key };
+}
+
+/** A port in front of a plain member that lets only one protocol through, as with --listen-client-http-urls. */
+export async function portServingOnly(
+  protocol: 'gRPC' | 'HTTP',
+  member: string,
+): Promise<{ readonly url: string; readonly close: () => void }> {
+  const server: Server =
+    protocol === 'HTTP'
+      ? createHttpServer((incoming, response) => {
+          const { method, headers, url = '' } = incoming;
+          const outgoing = request(member + url, { method, headers, agent: false }, (answer) =>
+            answer.on('error', () => response.destroy()).pipe(response.writeHead(answer.statusCode ?? 502)),
+          );
+          response.on('close', () => outgoing.destroy());
+          incoming.pipe(outgoing.on('error', () => response.destroy()));
+        })
+      : createServer((socket) =>
+          socket.once('data', (first) => {
+            if (!first.toString('latin1').startsWith('PRI * HTTP/2')) return void socket.destroy();
+            const upstream = connect(Number(new URL(member).port), '127.0.0.1');
+            upstream.write(first);
+            upstream.on('error', () => {}).on('close', () => socket.destroy());
+            socket
+              .on('close', () => upstream.destroy())
+              .pipe(upstream)
+              .pipe(socket);
+          }),
+        );
+  const sockets = new Set<Socket>();
+  server.on('connection', (socket) => sockets.add(socket.on('error', () => {})));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const close = (): void => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  };
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close };
+}
