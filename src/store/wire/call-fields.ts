@@ -20,7 +20,7 @@ const requestId = {
   sequence: positiveIntSchema.optional().describe('Counts the writes of a session from 1; a retry repeats it.'),
   acknowledged: nonNegativeIntSchema
     .optional()
-    .describe('All answers up to this sequence have arrived; the store may forget them.'),
+    .describe('All answers up to this sequence have arrived; the store may drop them.'),
 };
 
 interface WriteIdentity {
@@ -85,7 +85,7 @@ export function requireExactlyOneValueField(context: z.core.ParsePayload<ValueFi
 /** Schemas of the RPC parameters that select a range of keys for a read or delete. */
 export const keyRangeParamSchemas = {
   start: keyRangeBoundSchema.optional().describe('First key, included.'),
-  end: keyRangeBoundSchema.optional().describe('First key no longer included.'),
+  end: keyRangeBoundSchema.optional().describe('The end of the range, exclusive.'),
   prefix: keyRangeBoundSchema.optional().describe('Only keys that begin with this.'),
 };
 

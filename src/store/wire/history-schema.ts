@@ -48,7 +48,7 @@ export const keyVersionSchema = lazyValue(() =>
   ]),
 );
 
-const watchId = positiveIntSchema.describe('A number for the watch, of its own on this connection.');
+const watchId = positiveIntSchema.describe('The id of the watch on this connection.');
 
 export const watchParamsSchema = lazyValue(() =>
   z
@@ -60,8 +60,8 @@ export const watchParamsSchema = lazyValue(() =>
       ...keyRangeParamSchemas,
       fromRevision: positiveIntSchema
         .optional()
-        .describe('The first revision to be told of; absent: what comes after the answer.'),
-      prevKv: z.boolean().optional().describe('Tell also what each change replaced.'),
+        .describe('The first revision to report; absent: the changes after the response.'),
+      prevKv: z.boolean().optional().describe('Also report what each change replaced.'),
     })
     .check(rejectKeyCombinedWithRange),
 );
@@ -86,7 +86,9 @@ export const watchEventSchema = lazyValue(() =>
   z.object({
     watch: watchId,
     events: z.array(change()).max(LIMITS.watchEvents),
-    revision: revisionSchema.describe('All changes up to this revision have been told, those of this notification included.'),
+    revision: revisionSchema.describe(
+      'All changes up to this revision have been reported, including those of this notification.',
+    ),
     ended: z
       .object({
         kind: z.enum(['COMPACTED', 'NO_QUORUM']),
@@ -96,7 +98,7 @@ export const watchEventSchema = lazyValue(() =>
           .describe('With COMPACTED: the oldest revision that the node still knows.'),
       })
       .optional()
-      .describe('The watch is over: it fell behind what the node remembers, or the node has heard no leader for long.'),
+      .describe('The watch has ended: its next revision is compacted, or the node has had no leader for too long.'),
   }),
 );
 

@@ -11,8 +11,8 @@ const leaseId = positiveIntSchema.describe('The id of a lease.');
 const leaseRow = {
   lease: leaseId,
   ttlMs: millisecondsSchema.describe('The time to live that was granted.'),
-  remainingMs: millisecondsSchema.describe('Time until the lease ends, unless it is kept alive.'),
-  keyCount: nonNegativeIntSchema.describe('Keys that end with the lease.'),
+  remainingMs: millisecondsSchema.describe('Time until the lease expires, unless it is kept alive.'),
+  keyCount: nonNegativeIntSchema.describe('Keys that expire with the lease.'),
 };
 const keptAliveLease = lazyValue(() =>
   z.object({
@@ -30,11 +30,11 @@ export const LEASE_METHOD_SPECS = {
           .int()
           .min(LIMITS.leaseTtlLeastMs)
           .max(LIMITS.leaseTtlMostMs)
-          .describe('Time to live: the lease ends this long after the last keep-alive.'),
+          .describe('Time to live: the lease expires this long after the last keep-alive.'),
       }),
     result: () => z.object({ lease: leaseId, ttlMs: millisecondsSchema }),
     role: 'client',
-    summary: 'Grants a lease. Keys that are put with it are deleted when it ends.',
+    summary: 'Grants a lease. Keys that are put with it are deleted when it expires.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],
   }),
   'lease.revoke': defineRpcMethodWithLazySchemas({
@@ -42,26 +42,25 @@ export const LEASE_METHOD_SPECS = {
     result: () =>
       z.object({
         revoked: z.boolean().describe('False when there was no such lease.'),
-        deleted: nonNegativeIntSchema.describe('Keys that ended with it, all in one revision.'),
+        deleted: nonNegativeIntSchema.describe('Keys that were deleted with it, all in one revision.'),
         revision: revisionSchema,
       }),
     role: 'client',
-    summary: 'Ends a lease at once and deletes its keys.',
+    summary: 'Revokes a lease and deletes its keys.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],
   }),
   'lease.keepAlive': defineRpcMethodWithLazySchemas({
     params: () => z.strictObject({ leases: z.array(leaseId).min(1).max(LIMITS.leasesPerCall), ...commonRpcParamSchemas }),
     result: () => z.object({ leases: z.array(keptAliveLease()).describe('In the order of the request.') }),
     role: 'client',
-    summary:
-      'Gives leases their full time again. Answered once a majority has confirmed the leader, whose clock counts the time.',
+    summary: 'Renews leases. Answered once a majority has confirmed the leader, whose clock counts the time.',
     errors: LEASE_READ_ERRORS,
   }),
   'lease.timeToLive': defineRpcMethodWithLazySchemas({
     params: () =>
       z.strictObject({
         lease: leaseId,
-        keys: z.boolean().optional().describe('Answer with the keys too.'),
+        keys: z.boolean().optional().describe('Also return the keys.'),
         ...commonRpcParamSchemas,
       }),
     result: () =>
@@ -73,7 +72,7 @@ export const LEASE_METHOD_SPECS = {
           .describe('On request: the keys in their order, as many as one answer holds; `keyCount` is that of all.'),
       }),
     role: 'client',
-    summary: 'Tells how long a lease still lives.',
+    summary: 'Returns the remaining time of a lease.',
     errors: [...LEASE_READ_ERRORS, 'LEASE_NOT_FOUND'],
   }),
   'lease.list': defineRpcMethodWithLazySchemas({

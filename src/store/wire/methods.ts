@@ -69,7 +69,7 @@ const read = {
     .enum(['linearizable', 'lease', 'stale'])
     .default('linearizable')
     .describe(
-      '`stale` answers from the state of the node that was asked; `lease` lets a leader that holds a lease answer by itself, which is linearizable as long as clocks run about alike.',
+      '`stale` answers from the state of the node that was asked; `lease` lets a leader that holds a lease answer by itself, which is linearizable as long as clocks run at about the same rate.',
     ),
 };
 
@@ -104,7 +104,7 @@ export const RPC_METHODS = {
       writeParamsSchema({
         key: kvKeySchema,
         ...kvValueParamSchemas,
-        lease: positiveIntSchema.optional().describe('The key ends with this lease.'),
+        lease: positiveIntSchema.optional().describe('The key expires with this lease.'),
       }).check(requireExactlyOneValueField),
     result: () => z.object({ revision: revisionSchema, index: logIndexSchema, term: raftTermSchema }),
     role: 'client',
@@ -115,7 +115,7 @@ export const RPC_METHODS = {
     params: () => z.strictObject({ key: kvKeySchema, ...atRevision, ...read, ...commonRpcParamSchemas }),
     result: () => z.object({ kv: keyValueSchema().nullable(), revision: revisionSchema }),
     role: 'client',
-    summary: 'Reads a key, now or as it was; `kv` is null when there is none.',
+    summary: 'Reads a key, at the newest or an old revision; `kv` is null when there is none.',
     errors: [...READ_ERRORS, 'COMPACTED'],
   }),
   'kv.delete': defineRpcMethodWithLazySchemas({
@@ -132,7 +132,7 @@ export const RPC_METHODS = {
         limit: nonNegativeIntSchema.max(LIMITS.rangeRows).optional().describe('0 or absent: as many as one answer holds.'),
         reverse: z.boolean().optional(),
         keysOnly: z.boolean().optional().describe('Leaves the values empty.'),
-        countOnly: z.boolean().optional().describe('Answers the count alone.'),
+        countOnly: z.boolean().optional().describe('Returns only the count.'),
         diverged: z
           .boolean()
           .optional()
@@ -144,8 +144,7 @@ export const RPC_METHODS = {
     result: () =>
       z.object({ kvs: z.array(keyValueSchema()), count: nonNegativeIntSchema, more: z.boolean(), revision: revisionSchema }),
     role: 'client',
-    summary:
-      'Reads keys in order, now or as they were; `more` tells that the answer was cut, `count` is that of the whole range.',
+    summary: 'Reads keys in order; `more` says that the result was cut, and `count` covers the whole range.',
     errors: [...READ_ERRORS, 'COMPACTED'],
   }),
   'kv.history': defineRpcMethodWithLazySchemas({
@@ -166,7 +165,7 @@ export const RPC_METHODS = {
       }),
     role: 'client',
     summary:
-      'Lists the versions of a key and its deletions, the newest first; what was replaced before `compactedBelow` is forgotten.',
+      'Lists the versions of a key and its deletions, the newest first; versions replaced before `compactedBelow` are compacted.',
     errors: READ_ERRORS,
   }),
   'kv.cas': defineRpcMethodWithLazySchemas({
@@ -192,7 +191,7 @@ export const RPC_METHODS = {
     result: watchResultSchema,
     role: 'client',
     summary:
-      'Sends `kv.event` notifications of changes on this connection, in order, each once; any node does, of what it has applied.',
+      'Sends `kv.event` notifications of changes on this connection, in order, each once; any node serves a watch, from what it has applied.',
     errors: ['COMPACTED'],
   }),
   'kv.unwatch': defineRpcMethodWithLazySchemas({
@@ -217,7 +216,7 @@ export const RPC_METHODS = {
       }),
     role: 'client',
     summary:
-      "Tells which prefixes hold the bytes and get the writes, from the node's own state. Bytes are estimated from a sample.",
+      "Reports which prefixes hold the bytes and get the writes, from the node's own state. Bytes are estimated from a sample.",
     errors: ['NO_QUORUM'],
   }),
   ...TRANSACTION_METHOD_SPECS,
@@ -235,7 +234,7 @@ export const RPC_METHODS = {
     params: noParams,
     result: memberStatusSchema,
     role: 'client',
-    summary: 'Tells what the asked node knows of itself and its peers.',
+    summary: 'Returns what this node knows about itself and its peers.',
     errors: [],
   }),
   'node.log': defineRpcMethodWithLazySchemas({
@@ -256,7 +255,7 @@ export const RPC_METHODS = {
     params: noParams,
     result: () => z.looseObject({ openrpc: z.string() }),
     role: 'client',
-    summary: 'Answers with the OpenRPC document of all this.',
+    summary: 'Returns the OpenRPC document of this protocol.',
     errors: [],
   }),
   'fault.set': defineRpcMethodWithLazySchemas({
@@ -322,14 +321,14 @@ export const RPC_METHODS = {
     params: () => z.strictObject({ id: nodeIdSchema, ...memberChange }),
     result: memberChangeResult,
     role: 'admin',
-    summary: 'Removes a member for good; a leader that is removed hands over first.',
+    summary: 'Removes a member permanently; a leader that is removed hands over first.',
     errors: MEMBER_CHANGE_ERRORS,
   }),
   'cluster.updateMember': defineRpcMethodWithLazySchemas({
     params: () => z.strictObject({ id: nodeIdSchema, url: memberUrlSchema, ...memberChange }),
     result: memberChangeResult,
     role: 'admin',
-    summary: 'Tells all members the new url of one.',
+    summary: 'Changes the url of a member.',
     errors: MEMBER_CHANGE_ERRORS,
   }),
   'cluster.transferLeadership': defineRpcMethodWithLazySchemas({
@@ -343,21 +342,21 @@ export const RPC_METHODS = {
     params: noParams,
     result: empty,
     role: 'admin',
-    summary: 'Asks this node to stand for election now, through a pre-vote as always.',
+    summary: 'Asks this node to start an election now, with a pre-vote.',
     errors: [],
   }),
   'node.event': defineRpcMethodWithLazySchemas({
     params: nodeEventSchema,
     result: null,
     role: 'server',
-    summary: 'Something happened on the node: sent to those who subscribed.',
+    summary: 'Something happened on the node: sent to subscribers.',
     errors: [],
   }),
   'kv.event': defineRpcMethodWithLazySchemas({
     params: watchEventSchema,
     result: null,
     role: 'server',
-    summary: 'Changes of keys, in the order of their revisions: sent to those who watch.',
+    summary: 'Changes of keys, in the order of their revisions: sent to watchers.',
     errors: [],
   }),
   ...TRACE_METHOD_SPECS,

@@ -8,11 +8,11 @@ type Schema = Readonly<Record<string, unknown>>;
 const SECTIONS: readonly (readonly [role: RpcMethodCallerRole, title: string, intro: string])[] = [
   ['client', 'Methods for clients', 'With the client token or the admin token.'],
   ['admin', 'Methods for admins', 'With the admin token only; others are answered FORBIDDEN.'],
-  ['server', 'Notifications from a node', 'Sent without being asked for each time, after `node.subscribe` and `kv.watch`.'],
+  ['server', 'Notifications from a node', 'A node sends these after `node.subscribe` and `kv.watch`.'],
   [
     'peer',
     'Messages between nodes',
-    'Notifications with the peer token, each node dialling each other node. A message that does not fit closes the connection.',
+    'Notifications with the peer token, each node dialling each other node. An invalid message closes the connection.',
   ],
 ];
 

@@ -47,7 +47,7 @@ export const RAFT_METHOD_SPECS = {
     params: () =>
       z.looseObject({
         ...routed,
-        incarnation: nonNegativeIntSchema.describe('Drawn when the sender started.'),
+        incarnation: nonNegativeIntSchema.describe('Chosen at random when the sender started.'),
         round: nonNegativeIntSchema.describe('How often the sender has asked all members since.'),
         answers: nonNegativeIntSchema.nullable().describe('The incarnation of the receiver, if the sender has heard it.'),
         answeredRound: nonNegativeIntSchema.describe('The round of the receiver that this answers; 0 for none.'),
@@ -55,7 +55,7 @@ export const RAFT_METHOD_SPECS = {
         electionMs: nonNegativeIntSchema.describe('The shortest election timeout of the sender.'),
         disk: z
           .enum(RAFT_DISK_DATA_STATES)
-          .describe('Nothing was ever written to it; or its log lost entries that it has not got back; or neither.'),
+          .describe('Nothing was ever written to it; or its log lost entries that are not restored yet; or neither.'),
         lastIndex: logIndexSchema,
         lastTerm: raftTermSchema,
         leads: z.boolean().describe('The sender leads `term`.'),
@@ -70,7 +70,7 @@ export const RAFT_METHOD_SPECS = {
           .boolean()
           .describe('A majority has confirmed that the receiver is a learner: its empty disk never held a vote.'),
       }),
-    summary: 'Tells what a member is, once after each start. A release ignores fields that it does not know.',
+    summary: 'Describes a member, once after each start. A release ignores fields that it does not know.',
   }),
   'raft.requestVote': defineRpcMethodWithLazySchemas({
     ...peer,
@@ -118,7 +118,7 @@ export const RAFT_METHOD_SPECS = {
         hintTerm: raftTermSchema,
         readRound: nonNegativeIntSchema,
       }),
-    summary: 'Tells how far the logs are known to be equal; null when prevLogIndex did not match.',
+    summary: 'Reports how far the logs are known to be equal; null when prevLogIndex did not match.',
   }),
   'raft.stateHash': defineRpcMethodWithLazySchemas({
     ...peer,
@@ -129,7 +129,7 @@ export const RAFT_METHOD_SPECS = {
         hash: nonNegativeIntSchema.describe('Of the state after that entry.'),
         asks: z.boolean().describe('Answer with your own.'),
       }),
-    summary: 'Tells the hash of a state, which must be equal on all members (docs/decisions/0010-divergence.md).',
+    summary: 'Reports the hash of a state, which must be equal on all members (docs/decisions/0010-divergence.md).',
   }),
   'raft.leasePromise': defineRpcMethodWithLazySchemas({
     ...peer,
@@ -144,7 +144,7 @@ export const RAFT_METHOD_SPECS = {
   'raft.readIndex': defineRpcMethodWithLazySchemas({
     ...peer,
     params: () =>
-      z.strictObject({ ...routed, read: nonNegativeIntSchema.describe('Names the question; never used twice by a node.') }),
+      z.strictObject({ ...routed, read: nonNegativeIntSchema.describe('The id of the request; never used twice by a node.') }),
     summary: 'A follower asks for an index at which it may answer linearizable reads (dissertation §6.4).',
   }),
   'raft.readIndexReply': defineRpcMethodWithLazySchemas({
@@ -155,7 +155,7 @@ export const RAFT_METHOD_SPECS = {
   'raft.timeoutNow': defineRpcMethodWithLazySchemas({
     ...peer,
     params: () => z.strictObject(routed),
-    summary: 'Leadership transfer: stand for election at once (dissertation §3.10).',
+    summary: 'Leadership transfer: start an election at once (dissertation §3.10).',
   }),
   'raft.installSnapshot': defineRpcMethodWithLazySchemas({
     ...peer,
@@ -167,7 +167,7 @@ export const RAFT_METHOD_SPECS = {
         hash: z
           .string()
           .regex(/^[0-9a-f]{64}$/)
-          .describe('SHA-256 over the snapshot without its footer: two with the same are the same.'),
+          .describe('SHA-256 over the snapshot without its footer: equal hashes mean equal snapshots.'),
         offset: nonNegativeIntSchema.describe('Where this piece begins, in bytes.'),
         data: z.base64().min(1).max(MAX_PIECE_BASE64_LENGTH).describe(`Up to ${LIMITS.snapshotPieceBytes} bytes.`),
       }),
@@ -177,6 +177,6 @@ export const RAFT_METHOD_SPECS = {
     ...peer,
     params: () =>
       z.strictObject({ ...routed, ...included, nextOffset: nonNegativeIntSchema.describe('Where the next piece should begin.') }),
-    summary: 'Asks for the next piece. That all of it is installed is told by raft.appendEntriesReply.',
+    summary: 'Asks for the next piece. raft.appendEntriesReply reports that the snapshot is installed.',
   }),
 };

@@ -56,9 +56,9 @@ const roomFields = () => ({
   fullDisk: z
     .object({ dir: shortTextSchema })
     .optional()
-    .describe('Only while the disk has no room for new writes: the directory of the node that lies on it.'),
-  dataBytes: nonNegativeIntSchema.optional().describe('What the keys and values take in memory, about.'),
-  quotaBytes: nonNegativeIntSchema.optional().describe('What they may take, if there is a quota.'),
+    .describe('Only while the disk has no room for new writes: the directory of the node on that disk.'),
+  dataBytes: nonNegativeIntSchema.optional().describe('The approximate memory of keys and values.'),
+  quotaBytes: nonNegativeIntSchema.optional().describe('The quota, if there is one.'),
   shortage: z
     .object({ refusesWrites: z.boolean(), detail: shortTextSchema })
     .optional()
@@ -80,7 +80,7 @@ const problemFields = () => ({
 const clocks = {
   certificateEndsAt: finiteNumberSchema
     .optional()
-    .describe('End of the certificate that new connections get, in milliseconds since 1970.'),
+    .describe('Expiry of the certificate that new connections get, in milliseconds since 1970.'),
   wallTime: finiteNumberSchema.optional().describe("The node's clock, in milliseconds since 1970."),
   uptimeMs: millisecondsSchema,
 };
@@ -108,7 +108,7 @@ export const memberStatusSchema = lazyValue(() =>
     lastTerm: raftTermSchema,
     commitIndex: logIndexSchema,
     durableIndex: logIndexSchema,
-    repairing: z.boolean().describe('Its disk lost entries: it has no vote until others have given them back.'),
+    repairing: z.boolean().describe('Its disk lost entries: it has no vote until a leader has restored them.'),
     waitsFor: shortTextSchema.optional().describe('Why the node takes no part yet, in a sentence.'),
     appliedIndex: logIndexSchema,
     snapshotIndex: logIndexSchema,

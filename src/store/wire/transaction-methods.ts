@@ -38,7 +38,7 @@ const putOperation = lazyValue(() =>
       type: z.literal('put'),
       key: kvKeySchema,
       ...kvValueParamSchemas,
-      lease: positiveIntSchema.optional().describe('The key ends with this lease.'),
+      lease: positiveIntSchema.optional().describe('The key expires with this lease.'),
     })
     .check(requireExactlyOneValueField),
 );
@@ -99,9 +99,9 @@ export const TRANSACTION_METHOD_SPECS = {
               '`result` is `equal` (default), `not-equal`, `greater` or `less`. For a key that does not exist, numbers are 0 and no comparison of the value holds.',
           ),
         success: operationsSchema().describe(
-          'Carried out if all comparisons hold: `put` of `key`, `value` or `base64`, `lease`?; `delete` and `range` of a `key`, or of keys as in `kv.range`. No key may change twice.',
+          'Run if all comparisons hold: `put` of `key`, `value` or `base64`, `lease`?; `delete` and `range` of a `key`, or of keys as in `kv.range`. No key may change twice.',
         ),
-        failure: operationsSchema().describe('Carried out otherwise.'),
+        failure: operationsSchema().describe('Run otherwise.'),
       }),
     result: () =>
       z.object({
@@ -109,17 +109,17 @@ export const TRANSACTION_METHOD_SPECS = {
         revision: revisionSchema.describe('Of the store afterwards; all changes of the transaction have this one.'),
         results: z
           .array(operationResultSchema())
-          .describe('One for each operation carried out; `range` sees the changes of the operations before it.'),
+          .describe('One for each operation that ran; `range` sees the changes of the operations before it.'),
       }),
     role: 'client',
-    summary: 'Compares keys, then carries out one of two lists of operations, as one step.',
+    summary: 'Compares keys, then runs one of two lists of operations, atomically.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
   }),
   'kv.compact': defineRpcMethodWithLazySchemas({
     params: () => writeParamsSchema({ revision: positiveIntSchema.describe('The oldest revision that stays readable.') }),
     result: () => z.object({ compactedBelow: revisionSchema, revision: revisionSchema }),
     role: 'client',
-    summary: 'Forgets the history before a revision, on all nodes.',
+    summary: 'Compacts the history before a revision, on all nodes.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'COMPACTED', 'UPGRADE_NEEDED'],
   }),
 };
