@@ -24,7 +24,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['ops/backup'],
   ['lab/sim', 'lab/bench'],
   ['lab/torture', 'lab/scenario'],
-  ['lab/lesson'],
+  ['lab/lesson', 'lab/debug'],
   ['console', 'lab/commands'],
   ['console/launch'],
   ['cli'],

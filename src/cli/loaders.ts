@@ -31,6 +31,7 @@ export const LOADERS: Loaders = {
   bench: async () => (await import('../lab/commands/bench.ts')).runBenchmarkCommand,
   simulate: async () => (await import('../lab/commands/simulate.ts')).runSimulationCommand,
   scenario: async () => (await import('../console/launch/scenario.ts')).runScenarioCommand,
+  debug: async () => (await import('../console/launch/debug.ts')).runDebugCommand,
   learn: async () => (await import('../console/launch/learn.ts')).runLessonCommand,
   torture: async () => (await import('../console/launch/torture.ts')).runTortureTestCommand,
   check: async () => (await import('../lab/commands/check.ts')).runCheckHistoryCommand,

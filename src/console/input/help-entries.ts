@@ -47,11 +47,25 @@ export function listConsoleHelpEntries(state: ConsoleState, filter: string, pale
   if (palette) return ranked([...commands, ...keys], filter);
   const wanted = filter.trim().toLowerCase();
   const textOf = ({ left, right, group }: ConsoleHelpEntry): string => `${left} ${right} ${group}`.toLowerCase();
-  const all = [...lessonEntries(state), ...keys, ...commands, ...questionEntries(state)];
+  const all = [
+    ...lessonEntries(state),
+    ...debuggerEntries(state, true),
+    ...keys,
+    ...debuggerEntries(state, false),
+    ...commands,
+    ...questionEntries(state),
+  ];
   const found = all.filter((entry) => wanted.split(/\s+/).every((word) => textOf(entry).includes(word)));
   // Help entries that contain the search words side by side come before the other matches.
   const isPhrase = (entry: ConsoleHelpEntry): number => Number(textOf(entry).includes(wanted));
   return found.toSorted((a, b) => isPhrase(b) - isPhrase(a));
+}
+
+/** The way to the debugger. The Messages view lists it first, other views after their keys. */
+function debuggerEntries({ debug, view }: ConsoleState, isFirst: boolean): readonly ConsoleHelpEntry[] {
+  if (debug !== null || isFirst !== (view === 'messages')) return [];
+  const right = 'Step through the messages of a virtual cluster, drop or hold them, and step back.';
+  return [{ type: 'command', group: 'in another terminal', left: 'raftkv-tui debug', right, line: 'debug', runs: true }];
 }
 
 /** Help entries with learners' questions. Choosing one opens the lesson that answers it. */

@@ -15,7 +15,7 @@ const VIEW_BINDINGS: readonly KeyBinding[] = CONSOLE_VIEWS.map(({ id, key, title
   action: `view-${id}`,
   keys: [key],
   hint: null,
-  summary: `Open the view ${title}.`,
+  summary: `Open the view ${title}${id === 'messages' ? '; raftkv-tui debug steps through them' : ''}.`,
   views: null,
   ...(id === 'messages' && { yields: true }),
 }));

@@ -82,7 +82,7 @@ export async function showClusterUntilExit(
   }
 }
 
-type Special = Pick<ConsoleOptions, 'writable' | 'replay' | 'narration' | 'torture' | 'lessons'>;
+type Special = Pick<ConsoleOptions, 'writable' | 'replay' | 'narration' | 'torture' | 'lessons' | 'clockwork'>;
 
 const NARROW_COLUMNS = 80;
 

@@ -260,7 +260,7 @@ class Session {
 
   async #saveRecording(file: string | null): Promise<string> {
     if (this.#driver.debugger !== undefined)
-      throw new UsageError('virtual time is not recorded', { next: 'save writes a scenario' });
+      throw new UsageError('virtual time is not recorded', { next: 'save-run writes a scenario' });
     const { name } = this.#store.state.status;
     const wall = this.#clockwork.wall();
     const stamp = new Date(wall).toISOString().slice(0, 19).replaceAll(':', '-');

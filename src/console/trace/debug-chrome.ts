@@ -17,6 +17,14 @@ export function renderDebugLabel({ isRunning, speed, step, lastStep }: DebuggerS
   return createTextRow(`${place} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `, isRunning ? 'good' : 'warn');
 }
 
+/** The text for the status line; null leaves it to the cluster's health. */
+export function describeDebugStatus({ violation, narration, step, isRunning }: DebuggerStatus, keymap: Keymap): string | null {
+  if (violation !== null) return `INVARIANT VIOLATED: ${violation}`;
+  if (narration !== null || step > 0 || isRunning) return narration;
+  const key = (action: ConsoleAction): string => keyboardKeyLabelForAction(keymap, action);
+  return `Time stands still: ${key('freeze')} runs, ${key('event-on')} steps, ${key('election-on')} skips heartbeats. Try ${key('command')}kill n1`;
+}
+
 export function debugHints(keymap: Keymap): readonly (readonly [string, string])[] {
   const key = (action: ConsoleAction): string => keyboardKeyLabelForAction(keymap, action);
   return [

@@ -13,11 +13,11 @@ const virtual = (action: ConsoleAction, key: string, hint: string | null, summar
 });
 
 export const TRACE_BINDINGS: readonly KeyBinding[] = [
+  virtual('time-out', 't', 'timeout', 'Let the election timeout of the chosen node pass now.'),
   virtual('drop', 'x', 'drop', 'Drop the message in flight under the cursor.'),
   virtual('deliver', 'D', 'deliver', 'Deliver the message in flight under the cursor now.'),
   virtual('hold', 'o', 'hold', 'Hold the message in flight under the cursor until it is delivered or dropped.'),
   virtual('duplicate', 'c', 'copy', 'Duplicate the message in flight under the cursor.'),
-  virtual('time-out', 't', 'time out', 'Let the election timeout of the chosen node pass now.'),
   virtual('until', 'U', 'until', 'Run until a condition holds: opens the command line.'),
   virtual('slower', 's', null, 'Run more slowly.'),
   virtual('faster', 'S', null, 'Run faster.'),

@@ -52,7 +52,7 @@ function wordsOf(row: TraceRow): string {
   if (row.type === 'role') return `${row.node} role ${row.role} election`;
   const { from, to, kind } = row.message;
   const stage = row.end?.type === 'received' ? ' delivered' : '';
-  return `${from}>${to} ${kind} ${outcomeOf(row).word}${stage}${election((row.sent ?? row.end)?.isElection)}`;
+  return `${from}>${to} ${kind}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election((row.sent ?? row.end)?.isElection)}`;
 }
 
 /** The position of the chosen line. Without a choice it is the oldest message in flight, else the last line. */

@@ -139,10 +139,16 @@ function drawLine(lanes: Lanes, canvas: Canvas, line: TraceLine, width: number):
   const { row } = line;
   if (row.type === 'role') {
     const isLeader = row.role === 'leader';
-    const glyph = isLeader ? glyphs.leader : row.role.endsWith('candidate') ? glyphs.candidate : glyphs.follower;
+    const glyph = isLeader
+      ? glyphs.leader
+      : row.role.endsWith('candidate')
+        ? glyphs.candidate
+        : row.role === 'down'
+          ? glyphs.down
+          : glyphs.follower;
     const x = laneOf(lanes, row.node);
     if (x !== null) canvas.write(x, 0, glyph, isLeader ? 'leader' : 'warn');
-    const text = `${row.node} ${row.role} T${row.term}`;
+    const text = `${row.node} ${row.role}${row.role === 'down' ? '' : ` T${row.term}`}`;
     return createStyledRow([text, isLeader ? 'leader' : 'bold'], [`: ${formatElectionReason(row.reason)}`, 'dim']);
   }
   drawArrow(lanes, canvas, row.message, row.end?.type ?? 'open');

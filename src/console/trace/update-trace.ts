@@ -10,6 +10,7 @@ import { EMPTY_FAULT_EXPERIMENT_HISTORY } from '../state/trials.ts';
 import { showFlashMessage } from '../update/flash.ts';
 import { consoleReadOnlyReason } from '../update/update-moment.ts';
 import { openConsoleCommandLine } from '../update/update-prompt.ts';
+import { describeDebugStatus } from './debug-chrome.ts';
 import { chosenLine, cursorOf, listTraceLines } from './trace-lines.ts';
 import type { TraceUpdate, TraceViewState } from './trace-state.ts';
 import { describeLine } from './trace-text.ts';
@@ -26,7 +27,12 @@ export function applyTraceUpdate(state: ConsoleState, { trace, debug }: TraceUpd
   const next = withView(state, { trace });
   if (debug === undefined) return next;
   const { status, events } = debug;
-  const shown = { ...next, debug: status, events: { ...next.events, items: events } };
+  const shown = {
+    ...next,
+    debug: status,
+    narration: describeDebugStatus(status, state.keymap),
+    events: { ...next.events, items: events },
+  };
   if (status.rewinds === (state.debug?.rewinds ?? 0)) return shown;
   return {
     ...shown,

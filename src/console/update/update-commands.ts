@@ -173,11 +173,13 @@ function showResult(state: ConsoleState, message: ConsoleUpdateMessage & { type:
   // Whether the result of a command needs a panel instead of the status line. After a successful key action one line is enough: a
   // panel would block the next key press, and the shell shows the whole result.
   const isLong = told.length > 2 || soFar.length > 0 || !(fits || (where === 'key' && result.exit === 0));
-  if ((isLong || (prose && result.exit === 0)) && next.overlay === null) {
+  // In virtual time a request fails while the user steps, and a panel would take the next keys.
+  const isLate = state.debug !== null && result.exit !== 0 && result.exit !== 2;
+  if ((isLong || (prose && result.exit === 0)) && next.overlay === null && !isLate) {
     const remark = result.trailer === undefined ? [] : ['', `(${result.trailer})`];
     return { ...next, overlay: { type: 'output', title: line, lines: [...told, ...remark], prose, top: 0 } };
   }
-  return showFlashMessage(next, flash, severity);
+  return showFlashMessage(next, isLate ? `${line}: ${flash}` : flash, severity);
 }
 
 /** Adds a change that this console has made to the event list and the recording. */

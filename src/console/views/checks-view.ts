@@ -37,7 +37,7 @@ export function renderInvariantChecksView(state: ConsoleState, width: number, gl
 }
 
 function promisesAndTraffic(
-  { checks, moment, torture, keymap, filters }: ConsoleState,
+  { checks, moment, torture, keymap, filters, debug }: ConsoleState,
   width: number,
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
@@ -57,8 +57,9 @@ function promisesAndTraffic(
     ...rows,
     // Separates two panels by an empty row, except during a torture run, whose progress takes the space.
     ...(torture === null ? [EMPTY_TERMINAL_ROW] : []),
-    renderPanelTitle('OPERATIONS OF THIS CONSOLE', width, glyphs),
-    ...trafficRows(traffic, width, glyphs, keymap),
+    ...(debug === null
+      ? [renderPanelTitle('OPERATIONS OF THIS CONSOLE', width, glyphs), ...trafficRows(traffic, width, glyphs, keymap)]
+      : []),
   ];
   return lines.map((line) => truncateRowToWidth(line, width, glyphs.ellipsis));
 }

@@ -30,6 +30,8 @@ export interface Lesson {
   readonly summary: BilingualText;
   /** The lesson's main sentence, which the learner should remember. It is shown on the last page. */
   readonly remember: BilingualText;
+  /** What `raftkv-tui debug` takes to show the lesson's messages. The last page names it. */
+  readonly debug?: string;
   readonly nodes: number;
   /** Present if the lesson works on a cluster of any size; otherwise it needs exactly `nodes` nodes. */
   readonly anySize?: true;

@@ -331,7 +331,9 @@ export class LessonRun {
           ? LESSON_INTERFACE_TEXTS.allRight(right)
           : LESSON_INTERFACE_TEXTS.score(right, verdicts.length);
     const remember = this.#say(this.#start.lesson.remember);
-    this.#turn({ kind: 'end', words: score, part: this.#say(LESSON_INTERFACE_TEXTS.end), remember });
+    const { debug } = this.#start.lesson;
+    const words = debug === undefined ? score : LESSON_INTERFACE_TEXTS.withDebugger(score, debug);
+    this.#turn({ kind: 'end', words, part: this.#say(LESSON_INTERFACE_TEXTS.end), remember });
     await this.#enter();
   }
 

@@ -43,6 +43,8 @@ export const LESSON_INTERFACE_TEXTS = {
     asked === 1
       ? bilingual('Your prediction came true.', '你的预测成真了。')
       : bilingual(`All ${asked} predictions came true.`, `${asked} 个预测全部成真。`),
+  withDebugger: ({ en, zh }: BilingualText, what: string) =>
+    bilingual(`${en} To step through the messages: raftkv-tui debug ${what}`, `${zh}逐条查看消息：raftkv-tui debug ${what}`),
   noneAsked: bilingual('You made no predictions this time.', '这一次你没有作预测。'),
 } as const;
 

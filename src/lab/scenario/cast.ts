@@ -62,6 +62,8 @@ export class Cast {
             call(method, params, options.node === undefined ? options : { ...options, node: this.toNodes(options.node) }),
         ),
       }),
+      // Virtual nodes have the names of their parts.
+      ...(world.virtual === undefined ? {} : { virtual: world.virtual }),
       at: (node) => world.at(this.toNodes(node)),
       run: (work) => world.run(work),
       pass: (ms) => world.pass(ms),

@@ -1,5 +1,5 @@
 /** Executes one statement of a scenario. */
-import { assertUnreachable } from '../../base/assert.ts';
+
 import type { NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { routeOf } from '../../client/call.ts';
@@ -13,6 +13,7 @@ import { faultIdFromCommandResult, findScenarioCommandExecutionError, formatScen
 import { describeScenarioNodeRoles, describeStoredKeysOfScenarioNodes, formatScenarioRaftLogs } from './show.ts';
 import type { ScenarioContext } from './stage.ts';
 import type { ScenarioCommand, ScenarioScriptStatement } from './statement.ts';
+import { flightsLike, type VirtualStatement } from './virtual-statement.ts';
 import type { ScenarioEnvironment } from './world.ts';
 
 /** Output of a scenario statement. `problem` tells why it failed; null if it did not. */
@@ -21,6 +22,8 @@ export interface ScenarioStatementResult {
   /** What release 0.2.0 prints instead of `lines`. A file may expect either. */
   readonly legacyLines: readonly string[];
   readonly problem: string | null;
+  /** Of a statement that is a command. */
+  readonly result?: CommandResult;
 }
 
 interface LineResult extends CommandResult {
@@ -34,11 +37,14 @@ interface Begun {
   /** Sequence numbers of the command's writes, for `retry`. Null if the client chose the node and its own numbers. */
   readonly sequences: number[] | null;
   readonly result: Promise<LineResult>;
+  readonly emitted: readonly string[];
+  /** The result, once it is there. */
+  outcome: LineResult | null;
 }
 
 /** The commands whose failure release 0.2.0 prints as `no answer`. */
 const LEGACY_READS = /^(?:get|range|scan|keys)\b/;
-const PATIENCE_MS = 20_000;
+export const SCENARIO_PATIENCE_MS = 20_000;
 /**
  * Milliseconds for which a scenario waits for a leadership transfer, before it requests it again. After an election timeout it
  * has either succeeded or failed.
@@ -94,7 +100,7 @@ export class ScenarioInterpreter {
       case 'lead':
         return (await this.#lead(stage.node(statement.node))) ? done() : failed('it does not come to lead');
       case 'wait':
-        return (await this.#until(statement.condition)) ? done() : failed(`not so after ${PATIENCE_MS / 1_000} s`);
+        return (await this.#until(statement.condition)) ? done() : failed(`not so after ${SCENARIO_PATIENCE_MS / 1_000} s`);
       case 'pass':
         await this.#world.pass(statement.ms);
         return done();
@@ -112,9 +118,11 @@ export class ScenarioInterpreter {
         return this.#command(statement);
       case 'begin':
         this.#begun.set(statement.name, this.#start(statement.command));
+        // The request leaves before the next statement.
+        await this.#world.run(Promise.resolve());
         return done();
       case 'finish':
-        return this.#finish(this.#find(statement.name), statement.name);
+        return this.#finish(this.begun(statement.name), statement.name);
       case 'retry':
         return this.#retry(statement.name, statement.at);
       case 'end':
@@ -122,8 +130,23 @@ export class ScenarioInterpreter {
       case 'repeat':
         return this.#repeat(statement.times, statement.command);
       default:
-        return assertUnreachable(statement);
+        return this.#control(statement);
     }
+  }
+
+  async #control(statement: VirtualStatement): Promise<ScenarioStatementResult> {
+    const { virtual } = this.#world;
+    if (virtual === undefined) throw new UsageError('this works in virtual time only', { next: 'leave out --live' });
+    if (statement.type === 'hash') return done([virtual.hash()]);
+    if (statement.type === 'step') await virtual.steps(statement.count);
+    else if (statement.type === 'timeout') await virtual.timeOut(this.#stage.node(statement.node));
+    else {
+      const [from, to] = [this.#stage.names.fill(statement.from), this.#stage.names.fill(statement.to)];
+      const flight = flightsLike(virtual.flights.list(), { kind: statement.kind, from, to })[statement.place - 1];
+      if (flight === undefined) return failed('no such message is in flight');
+      await virtual.control(statement.verb, flight.id);
+    }
+    return done();
   }
 
   get #stage(): ScenarioContext {
@@ -132,7 +155,7 @@ export class ScenarioInterpreter {
   }
 
   #until(condition: ScenarioCondition): Promise<boolean> {
-    return this.#world.until(() => isScenarioConditionMet(condition, this.#stage), PATIENCE_MS);
+    return this.#world.until(() => isScenarioConditionMet(condition, this.#stage), SCENARIO_PATIENCE_MS);
   }
 
   /** Formats the result of a scenario's command. A failed command prints only whether it may still take effect. */
@@ -151,7 +174,7 @@ export class ScenarioInterpreter {
     const came = await this.#world.run(result);
     const fault = faultIdFromCommandResult(came);
     if (fault !== null) this.#faults.push({ line, id: fault });
-    return this.#report(came, line);
+    return { ...this.#report(came, line), result: came };
   }
 
   async #end(words: string): Promise<ScenarioStatementResult> {
@@ -165,23 +188,28 @@ export class ScenarioInterpreter {
   #start({ line, at }: ScenarioCommand, sequences: number[] = []): Begun {
     const stage = this.#stage;
     const filled = stage.names.fill(line);
-    if (at === null) return { line: filled, sequences: null, result: this.#runLine(filled, this.#world.driver) };
+    if (at === null) return this.#begin(filled, null, this.#world.driver);
     let writes = 0;
     const kv = stage.kvAt(stage.node(at)).wrap((call) => (method, params, options) => {
       if (routeOf(method) !== 'write') return call(method, params, options);
       sequences[writes] ??= ++this.#sequence;
       return call(method, Object.assign({ session: this.#session, sequence: sequences[writes++] }, params), options);
     });
-    return {
-      line: filled,
-      sequences,
-      result: this.#runLine(filled, createDriverWithReplacedMethods(this.#world.driver, { kv })),
-    };
+    return this.#begin(filled, sequences, createDriverWithReplacedMethods(this.#world.driver, { kv }));
   }
 
-  async #runLine(line: string, driver: ClusterDriver): Promise<LineResult> {
-    const context: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
+  #begin(line: string, sequences: number[] | null, driver: ClusterDriver): Begun {
     const emitted: string[] = [];
+    const result = this.#runLine(line, driver, emitted).then((outcome) => {
+      begun.outcome = outcome;
+      return outcome;
+    });
+    const begun: Begun = { line, sequences, result, emitted, outcome: null };
+    return begun;
+  }
+
+  async #runLine(line: string, driver: ClusterDriver, emitted: string[]): Promise<LineResult> {
+    const context: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
     // Parts without JSON are notices, which depend on timing.
     const emit: CommandContext['emit'] = ({ json, lines }) => void emitted.push(...(json === null ? [] : lines));
     // A simulated cluster has no folder. On a real one, commands read the clock themselves.
@@ -191,7 +219,7 @@ export class ScenarioInterpreter {
     return { ...(await parsed.line.run()), emitted, isRead: parsed.line.effect === 'reads' };
   }
 
-  #find(name: string): Begun {
+  begun(name: string): Begun {
     const begun = this.#begun.get(name);
     if (begun !== undefined) return begun;
     throw new UsageError(`nothing called ${name} was begun`, { next: `write begin ${name}: at n1 put x 1` });
@@ -202,7 +230,7 @@ export class ScenarioInterpreter {
   }
 
   async #retry(name: string, at: string): Promise<ScenarioStatementResult> {
-    const { line, sequences } = this.#find(name);
+    const { line, sequences } = this.begun(name);
     if (sequences === null) throw new UsageError(`${name} was not sent to a node`, { next: `write begin ${name}: at n1 …` });
     return this.#finish(this.#start({ type: 'command', line, at }, sequences), name);
   }
@@ -227,12 +255,12 @@ export class ScenarioInterpreter {
   async #lead(node: NodeId): Promise<boolean> {
     const { driver } = this.#world;
     const leads = (): Promise<boolean> => Promise.resolve(driver.status().leader === node);
-    const end = PATIENCE_MS / TRANSFER_MS;
+    const end = SCENARIO_PATIENCE_MS / TRANSFER_MS;
     for (let i = 0; i < end && driver.status().leader !== node; i += 1) {
       await this.#world.run(driver.act({ type: 'transfer', to: node }).catch(() => null));
       if (await this.#world.until(leads, TRANSFER_MS)) break;
     }
-    return (await leads()) && (await this.#settle(PATIENCE_MS, false));
+    return (await leads()) && (await this.#settle(SCENARIO_PATIENCE_MS, false));
   }
 
   /** Waits until one node leads and the running nodes have applied its whole log. With `everybody`, all nodes must run. */

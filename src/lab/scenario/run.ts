@@ -2,7 +2,6 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { InvariantViolation } from '../../base/assert.ts';
-import type { NodeId } from '../../base/brand.ts';
 import { Cast } from './cast.ts';
 import { ScenarioFailure } from './failure.ts';
 import { ScenarioNodeNames } from './names.ts';
@@ -83,6 +82,23 @@ function withNodeNames(audience: ScenarioCallbacks, cast: Cast, world: ScenarioE
 
 const START_PATIENCE_MS = 15_000;
 
+/** Carries out the `cluster` statement. `literal`: the node ids that the output may use. */
+export async function beginScenario(
+  world: ScenarioEnvironment,
+  leader: string | null,
+  literal: ReadonlySet<string>,
+): Promise<{ readonly player: ScenarioInterpreter; readonly stage: ScenarioContext }> {
+  await world.poll();
+  const ids = () => world.driver.status().nodes.map(({ id }) => id);
+  const first = leader === null ? null : ids().find((id) => id === leader);
+  if (first === undefined) throw new Error(`there is no node ${leader}`);
+  const player = new ScenarioInterpreter(world);
+  await player.prepare(first, START_PATIENCE_MS);
+  const stage = new ScenarioContext(world, new ScenarioNodeNames(ids, literal));
+  player.enter(stage);
+  return { player, stage };
+}
+
 class ScenarioRun {
   readonly #script: ScenarioScript;
   readonly #world: ScenarioEnvironment;
@@ -138,25 +154,11 @@ class ScenarioRun {
   }
 
   async #begin(leader: string | null): Promise<readonly string[]> {
-    const world = this.#world;
-    await world.poll();
-    const player = new ScenarioInterpreter(world);
-    await player.prepare(leader === null ? null : this.#nodeOf(leader), START_PATIENCE_MS);
-    const stage = new ScenarioContext(
-      world,
-      new ScenarioNodeNames(() => world.driver.status().nodes.map(({ id }) => id), literalNames(this.#script)),
-    );
-    player.enter(stage);
+    const { player, stage } = await beginScenario(this.#world, leader, literalNames(this.#script));
     this.#player = player;
     this.#stage = stage;
-    this.#audience.onWorld?.(world);
+    this.#audience.onWorld?.(this.#world);
     return [];
-  }
-
-  #nodeOf(name: string): NodeId {
-    const found = this.#world.driver.status().nodes.find(({ id }) => id === name);
-    if (found === undefined) throw new Error(`there is no node ${name}`);
-    return found.id;
   }
 
   async #sight(lines: readonly string[]): Promise<readonly string[]> {

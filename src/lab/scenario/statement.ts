@@ -1,14 +1,17 @@
 /** Parses the statements of a scenario: a verb of the scenario language, or a command of the registry. */
+
 import { LIMITS } from '../../base/limits.ts';
 import { splitCommandLine } from '../../base/text/command-line-words.ts';
 import { parseDuration } from '../../base/text/duration.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import type { CommandSpec } from '../../ops/commands/command.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { splitArguments } from '../../ops/commands/parse-arguments.ts';
 import { assertNotElsewhere, commandNamesAndAliases, findCommand, listAvailableCommands } from '../../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../../ops/shell/spellings.ts';
 import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
+import { VIRTUAL_VERBS, type VirtualStatement } from './virtual-statement.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
 export type ScenarioScriptStatement =
@@ -25,6 +28,7 @@ export type ScenarioScriptStatement =
   | { readonly type: 'expect'; readonly condition: ScenarioCondition }
   | { readonly type: 'show'; readonly what: 'log' | 'roles' | 'keys'; readonly nodes: string }
   | ScenarioCommand
+  | VirtualStatement
   /** Statement of a scenario: starts a command without waiting for its result; a later `finish` statement waits for it. */
   | { readonly type: 'begin'; readonly name: string; readonly command: ScenarioCommand }
   | { readonly type: 'finish'; readonly name: string }
@@ -171,7 +175,12 @@ export const SCENARIO_VERBS: readonly Verb[] = [
       return { type: 'repeat', times, command: parseCommand(match[2] ?? '') };
     },
   },
+  ...VIRTUAL_VERBS,
 ];
+
+export function specOfCommand({ line }: ScenarioCommand): CommandSpec | null {
+  return findCommand(splitCommandLine(line.replace(/^fault\s+/, ''))[0]?.text ?? '');
+}
 
 /** Parses one statement of a scenario. Throws a UsageError with the correct syntax if it is invalid. */
 export function parseScenarioStatement(text: string): ScenarioScriptStatement {

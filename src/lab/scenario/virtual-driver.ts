@@ -136,8 +136,12 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return Promise.resolve(replica.entries(from, limit).map(formatRaftLogRow));
   }
 
-  async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
-    const { since, ...usage } = await this.kv.call('kv.usage', { prefix });
+  usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
+    return this.usageThrough(this.kv, prefix);
+  }
+
+  async usageThrough(kv: KvClient, prefix: string): Promise<KeyStorageUsageByPrefix> {
+    const { since, ...usage } = await kv.call('kv.usage', { prefix });
     // Callers compare `since` with the scenario's clock.
     const now = this.#cluster.leader()?.clock.wallTime();
     return { ...usage, since: since === null || now === undefined ? null : this.#host.now() - (now - since) };

@@ -2,25 +2,34 @@
  * Runs the real node code on simulated machines in virtual time. Time advances only while a scenario waits, so a
  * simulated minute takes milliseconds.
  */
+
 import { setImmediate as otherWork } from 'node:timers/promises';
+import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { type Backend, type Call, isReadOnly, isStale, type RouteOptions, routeOf } from '../../client/call.ts';
 import { isFinal } from '../../client/caller.ts';
 import { describeRetry, isRetryableWriteMethod } from '../../client/exactly-once-writer.ts';
 import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
 import { toWatchEvent } from '../../client/watch/event-buffer.ts';
+import type { FlightVerb } from '../../ops/cluster/trace/debugger.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
+import type { TraceRecord } from '../../store/replica/trace.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
+import type { SimInvariantMonitor } from '../sim/invariant-monitor.ts';
 import { SimCluster } from '../sim/machine/cluster.ts';
-import type { SimNode } from '../sim/machine/node.ts';
+import type { SimFlights } from '../sim/machine/flights.ts';
+import { type SimNode, TURN_MS } from '../sim/machine/node.ts';
+import { SimTrace } from '../sim/trace.ts';
 import { SimulatedClusterDriver } from './virtual-driver.ts';
+import { hashOfCluster } from './virtual-hash.ts';
 import { VirtualConnection, VirtualServer } from './virtual-server.ts';
-import type { ScenarioClusterSpec, ScenarioEnvironment } from './world.ts';
+import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from './world.ts';
 import { directParams } from './world.ts';
 
 const LATENCY_MS = [0.2, 1.5] as const;
@@ -39,7 +48,14 @@ const START_PATIENCE_MS = 15_000;
  */
 const STANDSTILL_MS = 600_000;
 
-export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
+/** A step in which nothing happens ends after this time. */
+export const LONGEST_STEP_MS = 1_000;
+
+export class SimulatedScenarioEnvironment implements ScenarioEnvironment, VirtualControls {
+  readonly virtual = this;
+  onRecord: (record: TraceRecord) => void = () => {};
+  readonly #history = new SimTrace(() => this.now, null);
+  #answers = 0;
   readonly driver: SimulatedClusterDriver;
   readonly #cluster: SimCluster;
   /**
@@ -58,8 +74,8 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   #retry: Backend['retryUnknown'];
   readonly #watches = new Set<VirtualConnection>();
   readonly #servers = new WeakMap<KvReplica, VirtualServer>();
-  /** Open calls that a handler is working on. Handlers await promises, which must settle before time advances. */
-  readonly #serving = new Set<object>();
+  /** The nodes of the calls that a handler is working on. Handlers await promises, which must settle before time advances. */
+  readonly #serving = new Map<object, NodeId>();
 
   constructor({ nodes, snapshotEntries }: ScenarioClusterSpec, seed = SEED) {
     this.#cluster = new SimCluster({
@@ -70,10 +86,12 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
       segmentBytes: SEGMENT_BYTES,
       snapshotPolicy: snapshotEntries === null ? {} : frequentSnapshotPolicy(snapshotEntries),
       valuesRepeat: true,
-      note: () => {},
+      note: (who, what) => this.#history.note(who, what),
+      onRecord: (record) => this.onRecord(record),
       onEvent: (id, event) => this.driver.tell(id, event, this.now),
       onDown: ({ id }) => {
         for (const closed of this.#open.get(id) ?? []) closed();
+        for (const [call, node] of this.#serving) if (node === id) this.#serving.delete(call);
       },
     });
     const kv = new KvClient({
@@ -90,10 +108,89 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
   /** Starts a simulated cluster. Resolves when it has a leader and its client has a session. */
   static async open(shape: ScenarioClusterSpec, seed = SEED): Promise<SimulatedScenarioEnvironment> {
     const world = new SimulatedScenarioEnvironment(shape, seed);
-    world.#cluster.start();
-    await world.until(() => Promise.resolve(world.driver.status().leader !== null), START_PATIENCE_MS);
-    world.#session = (await world.run(world.#call('session.open', {}, { deadlineMs: START_PATIENCE_MS }))).session;
+    await world.start();
     return world;
+  }
+
+  async start(): Promise<void> {
+    this.#cluster.start();
+    await this.until(() => Promise.resolve(this.driver.status().leader !== null), START_PATIENCE_MS);
+    this.#session = (await this.run(this.#call('session.open', {}, { deadlineMs: START_PATIENCE_MS }))).session;
+  }
+
+  get flights(): SimFlights {
+    const { flights } = this.#cluster.network;
+    assert(flights !== null, 'a virtual cluster traces its messages');
+    return flights;
+  }
+
+  get referee(): SimInvariantMonitor {
+    return this.#cluster.referee;
+  }
+
+  /** Runs until something is traced or a client gets an answer. If that is not by the time `end`, stops there and returns false. */
+  async step(end: number): Promise<boolean> {
+    const { flights } = this;
+    for (const before = flights.records + this.#answers; flights.records + this.#answers === before; ) {
+      const news = this.#news;
+      if (!this.#cluster.step(end)) {
+        this.#cluster.queue.idleUntil(end);
+        return false;
+      }
+      if (this.#news !== news || this.#serving.size > 0) await otherWork();
+    }
+    return true;
+  }
+
+  async steps(count: number): Promise<void> {
+    for (let i = 0; i < count; i += 1) await this.step(this.now + LONGEST_STEP_MS);
+  }
+
+  async control(verb: FlightVerb, id: number): Promise<void> {
+    this.flights.control(verb, id);
+    if (verb === 'deliver') await this.pass(TURN_MS);
+  }
+
+  /** A leader has no election timer: for it, a whole timeout passes without an answer of its followers. */
+  async timeOut(id: NodeId): Promise<void> {
+    const node = this.#cluster.nodes.get(id);
+    if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} does not run, so it has no timer`);
+    const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica.coreStatus().election ?? {};
+    node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
+    await this.pass(TURN_MS);
+  }
+
+  hash(): string {
+    return hashOfCluster(this.#cluster, this.#history.hash());
+  }
+
+  /** Reads a node's own state at once, without a message or a draw of chance. Null: the leader, or for a stale read any node. */
+  peek(id: NodeId | null): Call {
+    return async (method, params) => {
+      const route = routeOf(method);
+      if (!isReadOnly(method) || route === 'leader')
+        throw new RpcError('FORBIDDEN', { detail: 'This needs messages. In virtual time, only a typed command sends some.' });
+      const target = id ?? this.#target(route === 'node' || isStale(params));
+      const node = target === null ? undefined : this.#cluster.nodes.get(target);
+      if (node?.replica == null) throw new RpcError('NO_QUORUM');
+      const direct = route === 'read' ? { ...params, consistency: 'stale' } : params;
+      return parseRpcResult(method, await this.#serverOf(node, node.replica).serve(method, direct, new VirtualConnection()));
+    };
+  }
+
+  /** This world for a reader: no time passes in it, and its calls are peeks. */
+  untouched(): ScenarioEnvironment {
+    const nothing = (): Promise<void> => Promise.resolve();
+    return {
+      driver: this.driver,
+      at: (node) => this.peek(node),
+      run: (work) => work,
+      until: (isSo) => isSo(),
+      wall: () => this.now,
+      pass: nothing,
+      poll: nothing,
+      close: nothing,
+    };
   }
 
   /** Virtual milliseconds since the simulated cluster was created. */
@@ -249,9 +346,9 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
         if (!isOpen) return;
         isOpen = false;
         cancel();
-        this.#serving.delete(closed);
         this.#open.get(id)?.delete(closed);
         this.#news += 1;
+        this.#answers += 1;
         settle();
       };
       const fail = (kind: ErrorKind): void => end(() => reject(new RpcError(kind)));
@@ -270,11 +367,14 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment {
       };
       queue.after(RIVAL_MS, askRivals);
       const { life } = node;
-      const answer = (settle: () => void): void => void queue.after(network.latency(), () => end(settle));
+      const answer = (settle: () => void): void => {
+        this.#serving.delete(closed);
+        queue.after(network.latency(), () => end(settle));
+      };
       queue.after(network.latency(), () =>
         node.enter(life, () => {
           if (node.replica === null) return;
-          if (isOpen) this.#serving.add(closed);
+          this.#serving.set(closed, id);
           this.#serverOf(node, node.replica)
             .serve(method, directParams(method, params, deadlineMs), new VirtualConnection())
             .then(

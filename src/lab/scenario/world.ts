@@ -1,11 +1,23 @@
 /** The environment of a scenario: real processes in real time, or simulated machines in virtual time. */
+
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { type Call, routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { Flight, FlightVerb } from '../../ops/cluster/trace/debugger.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 
+export interface VirtualControls {
+  readonly flights: { list(): readonly Flight[] };
+  steps(count: number): Promise<void>;
+  control(verb: FlightVerb, id: number): Promise<void>;
+  timeOut(node: NodeId): Promise<void>;
+  hash(): string;
+}
+
 export interface ScenarioEnvironment {
+  /** Absent on real processes. */
+  readonly virtual?: VirtualControls;
   readonly driver: ClusterDriver;
   /** Calls one node, once. The node does not forward to the leader. */
   at(node: NodeId): Call;

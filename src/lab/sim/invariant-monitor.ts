@@ -1,10 +1,12 @@
 /** Monitors a whole simulation run, and throws InvariantViolation as soon as the simulated cluster violates an invariant. */
+
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KeyValue, KvCommandReply, RangeResult } from '../../store/kv/commands.ts';
 import { createEmptyStateMachineParts, KvStateMachine } from '../../store/kv/machine.ts';
 import type { ClientSessionLimits } from '../../store/kv/sessions.ts';
+import type { ClusterInvariantId } from '../../store/raft/invariants/invariant-list.ts';
 import { ClusterInvariantChecker } from '../../store/raft/invariants/invariants.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
@@ -59,6 +61,10 @@ export class SimInvariantMonitor {
 
   get commitIndex(): LogIndex {
     return this.#checker.commitIndex;
+  }
+
+  checked(invariant: ClusterInvariantId): number {
+    return this.#checker.checked(invariant);
   }
 
   isCommitted(id: LogEntryId): boolean {

@@ -12,7 +12,7 @@ import {
 } from './command.ts';
 import { getRequiredArgument, nodeScope } from './common-args.ts';
 import { commandResultFromError } from './failure.ts';
-import { parseIntegerInRange } from './flag.ts';
+import { flag, parseIntegerInRange } from './flag.ts';
 import type { PreparedCommand } from './gate.ts';
 import { parseSingleNodeId } from './node-set.ts';
 
@@ -42,6 +42,21 @@ function defineRequest(
 }
 
 const countOf = ({ values }: CommandArgs): number => parseIntegerInRange(values.get('count') ?? '1', 'the count', 1, MAX_STEPS);
+
+/** `runTypedLine` sends it as it was typed. */
+const AT_COMMAND = defineCommand({
+  ...VIRTUAL,
+  name: 'at',
+  summary: 'Send a command on keys to this node, once. The node passes nothing on.',
+  params: [
+    { name: 'node', kind: 'node', summary: 'the node', required: true },
+    { name: 'command', kind: 'text', summary: 'put, get, del and the like', required: true, rest: true },
+  ],
+  flags: { consistency: flag.choice('of a read', ['linearizable', 'lease', 'stale']) },
+  examples: ['at n1 put x 1', 'at n3 get x --consistency stale'],
+  effect: 'changes',
+  run: () => Promise.reject(new UsageError('at must be typed')),
+});
 
 export const DEBUG_COMMANDS: readonly CommandSpec[] = [
   defineRequest(
@@ -91,22 +106,24 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
   ),
   defineRequest(
     {
-      name: 'save',
+      name: 'save-run',
       summary: 'Save what was done up to this step as a new scenario file.',
       params: [
         { name: 'file', kind: 'file', summary: 'a new file (default: a name with the hash, in this folder)', required: false },
       ],
-      examples: ['save', 'save split-vote.txt'],
+      examples: ['save-run', 'save-run split-vote.txt'],
     },
     ({ values }) => ({ type: 'save', file: values.get('file') ?? null }),
   ),
+  AT_COMMAND,
 ];
 
 /** Runs a typed command. In virtual time, one on keys becomes a part of the run, and ends only when time passes. */
 export async function runTypedLine(prepared: PreparedCommand, line: string, context: CommandContext): Promise<CommandResult> {
   const { driver, emit, readOnly, signal } = context;
   const isRefused = readOnly !== undefined && prepared.effect !== 'reads';
-  if (driver.debugger === undefined || prepared.spec?.group !== 'keys and values' || isRefused) return prepared.run();
+  const isOnKeys = prepared.spec?.group === 'keys and values' || prepared.spec === AT_COMMAND;
+  if (driver.debugger === undefined || !isOnKeys || isRefused) return prepared.run();
   try {
     return await driver.debugger.send(line.trim(), signal, (lines) => void emit?.({ lines, json: null, raw: '' }));
   } catch (error) {

@@ -397,6 +397,14 @@ export const PROGRAM_COMMANDS = [
     examples: ['simulate', 'simulate --seed 7 --trace seed-7.ndjson', 'simulate --seeds 1000 --json'],
     effect: 'reads',
   }),
+  program('debug', {
+    params: [param('[what]', 'how many nodes, 1 to 9 (default 5), or a scenario: a file or a built-in name')],
+    group: 'lessons',
+    summary: 'Open the console on a virtual cluster: step through its messages, drop or hold them, and step back.',
+    flags: SCREEN_FLAGS,
+    examples: ['debug', 'debug 3', 'debug figure-8', 'debug ./saved.txt'],
+    effect: 'reads',
+  }),
   program('scenario', {
     params: [param('<file...>', 'scenario files, or names of built-in scenarios; ls lists these')],
     group: 'proofs',

@@ -82,7 +82,7 @@ export function assertNotElsewhere(name: string, line: string, onCommandLine = `
   const [place, next] = {
     argv: ['on the command line', spec.cluster === 'none' ? `raftkv-tui ${line}` : onCommandLine],
     shell: ['in the shell and in the console', `open raftkv-tui sh, then type: ${line}`],
-    console: ['in the console', `open raftkv-tui attach, then type :${line}`],
+    console: ['in the console', `open raftkv-tui ${spec.needs === 'virtual-time' ? 'debug' : 'attach'}, then type :${line}`],
   }[spec.surfaces[0] ?? 'argv'];
   throw new UsageError(`${spec.name} works ${place}, not here`, { next: next ?? null });
 }

@@ -118,6 +118,8 @@ function missing(
   const spec = findCommand(text, listAvailableCommands(surface, null));
   // The driver of a past moment has no capabilities, whatever its cluster can do.
   if (spec !== null && wall !== undefined && readOnly !== undefined) return new UsageError(readOnly);
+  if (spec?.needs === 'virtual-time')
+    return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
   if (spec !== null)
     return new UsageError(`${spec.name} does not work on this cluster: it lacks ${spec.needs}`, { column: start });
   const line = words

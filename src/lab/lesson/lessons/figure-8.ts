@@ -309,6 +309,7 @@ export const RAFT_FIGURE_8_LESSON: Lesson = {
     '领导者只能随自己任期的条目一起提交旧任期的条目。',
   ),
   nodes: 5,
+  debug: 'figure-8',
   minutes: 8,
   parts: [LOST, SAFE],
 };

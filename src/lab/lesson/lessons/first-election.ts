@@ -294,6 +294,7 @@ export const FIRST_ELECTION_LESSON: Lesson = {
     '选举超时最先到期的节点请求投票，得到多数票就成为领导者。',
   ),
   nodes: 5,
+  debug: 'first-election',
   minutes: 6,
   parts: [WAKING, DEATH, SILENT_LEADER_LESSON_PART],
 };

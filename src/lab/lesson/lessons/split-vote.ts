@@ -298,6 +298,7 @@ export const SPLIT_VOTE_LESSON: Lesson = {
     '选票瓜分只会多一次选举，不会损害安全：一个任期最多只有一个领导者。',
   ),
   nodes: 4,
+  debug: 'split-vote',
   minutes: 6,
   parts: [SPLIT, ODD],
 };

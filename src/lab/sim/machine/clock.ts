@@ -77,10 +77,21 @@ export class SimClock {
   /** Ends the faults of the simulated monotonic clock: it runs at the correct rate, and timers that are set fire on time. */
   heal(): void {
     if (this.#rate !== 1) this.setRate(1);
+    this.#resetTimers();
+  }
+
+  /** Moves the monotonic clock ahead together with its timers, as if this time had passed here alone. */
+  skip(ms: number): void {
+    this.leap(ms);
+    this.jump(-ms);
+    this.#resetTimers();
+  }
+
+  #resetTimers(): void {
     for (const timer of this.#timers) {
       if (timer.clockChanges === this.#earlier.length) continue;
       timer.cancel();
-      timer.cancel = this.#queue.after(timer.dueAt - this.now(), timer.fire);
+      timer.cancel = this.#queue.after(this.virtual(timer.dueAt - this.now()), timer.fire);
     }
   }
 

@@ -1,4 +1,5 @@
 /** A simulated cluster: its machines, their network and their virtual time. */
+
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
@@ -6,12 +7,14 @@ import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../stor
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { RaftTransport } from '../../../store/replica/ports.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
+import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource } from '../faults/differences.ts';
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
 import type { MillisecondRange } from './disk.ts';
 import { VirtualTimeQueue } from './event-queue.ts';
+import { SimFlights } from './flights.ts';
 import { SimNetwork } from './network.ts';
 import { SimNode, type SimReplicaSettings } from './node.ts';
 import { createSimNodeIds, type SimNodeRaftSettings } from './node-settings.ts';
@@ -37,6 +40,8 @@ export interface SimClusterOptions {
   /** Receives a line for the simulation's trace for every delivered message, every new role and every end of a process. */
   readonly note: (who: string, what: string | RaftMessage) => void;
   readonly onEvent?: (id: NodeId, event: RaftEvent) => void;
+  /** Turns the message trace on, and with it `network.flights`. */
+  readonly onRecord?: (record: TraceRecord) => void;
   readonly onRole?: (id: NodeId, role: RaftRole) => void;
   /** Called after each turn of a simulated node's event loop, once the node has passed all checks. */
   readonly onTurn?: (node: SimNode, status: RaftStatus) => void;
@@ -298,22 +303,28 @@ export class SimCluster {
   }
 
   #createNetwork(): SimNetwork {
-    const { random, latencyMs } = this.#parts;
-    return new SimNetwork({
+    const { random, latencyMs, onRecord } = this.#parts;
+    const network = new SimNetwork({
       queue: this.queue,
       random: random.fork('network'),
       latencyMs,
       lifeOf: (id) => this.nodes.get(id)?.life ?? 0,
       connect: (from, to) => this.#connect(from, to),
     });
+    if (onRecord === undefined) return network;
+    const release = (message: RaftMessage): void => this.nodes.get(message.from)?.release(message);
+    network.flights = new SimFlights({ queue: this.queue, latency: () => network.latency(), release, onRecord });
+    return network;
   }
 
   #connect(from: NodeId, to: NodeId): (message: RaftMessage) => void {
     const link = this.nodes.get(from)?.peers?.dial(to, this.nodes.get(to)?.peers ?? null) ?? null;
     return (message) => {
       const node = this.nodes.get(to);
+      const lose = (): void => this.network.flights?.lost(message, 'no-connection');
+      if (node === undefined) lose();
       node?.enter(node.life, () => {
-        if (link === null || node.peers?.admits(link) !== true) return;
+        if (link === null || node.peers?.admits(link) !== true) return lose();
         this.#parts.note(to, message);
         this.referee.features.delivered(message);
         node.replica?.receive(message);
@@ -339,6 +350,7 @@ export class SimCluster {
       segmentBytes,
       snapshotPolicy,
       network: watched,
+      flights: this.network.flights,
       knobs: knobs ?? {},
       quotaBytes: this.#parts.quotaBytes ?? null,
       onRecovered: (_, recovered) => {
@@ -385,6 +397,7 @@ export class SimCluster {
   #onDown(node: SimNode, why: string, byItself: boolean): void {
     const { id } = node;
     this.#parts.note(id, `down: ${why}`);
+    this.network.flights?.ended(id, why);
     this.#ends += 1;
     this.referee.ended(id);
     this.#parts.onDown?.(node, byItself);

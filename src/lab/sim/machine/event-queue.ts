@@ -26,6 +26,11 @@ export class VirtualTimeQueue {
     };
   }
 
+  /** Lets time pass in which no event is due. */
+  idleUntil(time: number): void {
+    this.#now = Math.max(this.#now, time);
+  }
+
   /** Runs the next simulated event and sets the virtual time to its time; returns false if there is none up to the time `end`. */
   step(end: number): boolean {
     for (;;) {

@@ -1,6 +1,7 @@
 /**
  * The network between simulated nodes. Like TCP, a connection delivers complete messages in order, unless a fault is injected.
  */
+
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -12,6 +13,7 @@ import { decodeRaftMessage, encodeRaftMessage } from '../../../store/wire/raft-c
 import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../../store/wire/raft-frames.ts';
 import type { MillisecondRange } from './disk.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
+import type { SimFlights } from './flights.ts';
 
 export interface SimNetworkDependencies {
   readonly queue: VirtualTimeQueue;
@@ -41,6 +43,8 @@ export class SimNetwork {
   /** Probability and delay with which the simulated network delivers second copies of messages; null: none. */
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
+  /** Takes over the arrivals if messages are traced. */
+  flights: SimFlights | null = null;
   sent = 0;
 
   constructor(parts: SimNetworkDependencies) {
@@ -60,12 +64,13 @@ export class SimNetwork {
       const life = this.#parts.lifeOf(to);
       const connection = this.#connection(from, to);
       this.sent += 1;
+      const isOpen = (): boolean =>
+        this.#parts.lifeOf(to) === life && this.#connection(from, to) === connection && !this.#severed.has(`${from}>${to}`);
       const arrive = (): void => {
-        if (this.#parts.lifeOf(to) !== life || this.#connection(from, to) !== connection) return;
-        if (this.#severed.has(`${from}>${to}`)) return;
-        deliver(receive());
+        if (isOpen()) deliver(receive());
       };
-      this.#parts.queue.after(this.#travelMs(from, to), arrive);
+      if (this.flights === null) this.#parts.queue.after(this.#travelMs(from, to), arrive);
+      else this.flights.carry(message, { isOpen, decode: receive, deliver }, this.#travelMs(from, to));
       if (this.echo !== null && this.#parts.random.next() < this.echo.probability)
         this.#parts.queue.after(this.#drawn(this.echo.delayMs), arrive);
     },

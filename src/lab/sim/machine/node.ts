@@ -1,4 +1,5 @@
 /** A simulated node: the real replica and the real log on a simulated disk, clock and network. */
+
 import { assert } from '../../../base/assert.ts';
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -9,7 +10,7 @@ import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fau
 import { initialMembershipConfiguration } from '../../../store/node/config.ts';
 import { chooseInitialMembers, type MembersFileContents } from '../../../store/node/members-file.ts';
 import type { KnownFeatures } from '../../../store/raft/members/features.ts';
-import type { RaftEvent } from '../../../store/raft/messages.ts';
+import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
 import { StorageGrowthGuard } from '../../../store/replica/growth-guard.ts';
 import type { ReplicaOptions } from '../../../store/replica/options.ts';
 import type { CancelFunction, RaftTransport, RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
@@ -22,6 +23,7 @@ import type { SimReplicaResourceLimits } from '../faults/small-limits.ts';
 import { SimClock } from './clock.ts';
 import { type MillisecondRange, SimDisk } from './disk.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
+import type { SimFlights } from './flights.ts';
 import { SimDiskDurabilityChecker } from './ledger.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
 import { SimPeers } from './peers.ts';
@@ -39,6 +41,7 @@ export interface SimNodeOptions {
   readonly segmentBytes: number;
   readonly snapshotPolicy: Partial<SnapshotPolicy>;
   readonly network: RaftTransport;
+  readonly flights: SimFlights | null;
   readonly quotaBytes: number | null;
   readonly knobs: SimReplicaSettings;
   readonly onRecovered: (id: NodeId, recovered: RecoveredNodeState) => void;
@@ -66,7 +69,7 @@ const ROOM_PAUSE_MS = 50;
 const MARK_PAUSE_MS = 20;
 
 /** Duration of one turn of a simulated node's event loop, in virtual milliseconds. */
-const TURN_MS = 0.05;
+export const TURN_MS = 0.05;
 
 const DAMAGED_SNAPSHOT = /^\/data\/quarantine\/.*\.snap$/;
 
@@ -85,6 +88,7 @@ export class SimNode {
   #growth: StorageGrowthGuard | null = null;
   #replica: KvReplica | null = null;
   #filter: LinkFaultApplier | null = null;
+  #transport: FaultyRaftTransport | null = null;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
   #state: Exclude<SimNodeState, 'paused'> = 'down';
   /** Callbacks that wait until the paused simulated node continues; null if the node is not paused. */
@@ -261,6 +265,11 @@ export class SimNode {
     for (const run of held ?? []) run();
   }
 
+  /** Sends a message on that a link fault delays. */
+  release(message: RaftMessage): void {
+    this.#transport?.release(message);
+  }
+
   setPlan(plan: ActiveFaultRules): void {
     this.#plan = plan;
     this.#filter?.setPlan(plan);
@@ -268,12 +277,14 @@ export class SimNode {
 
   #serve(life: number, { store, snapshots, recovered }: OpenedRaftLogStore, settings: SimNodeRaftSettings): void {
     const { electionMs, heartbeatMs } = settings;
-    const { id, random, network, knobs, snapshotPolicy, onEvent, onTrouble } = this.#parts;
+    const { id, random, network, flights, knobs, snapshotPolicy, onEvent, onTrouble } = this.#parts;
     const { leaseMs, ...rest } = knobs;
     const clock = this.#clockOf(life);
     const lifeRandom = random.fork(`life ${life}`);
     this.#filter = new LinkFaultApplier(id, clock, lifeRandom.fork('network'));
     this.#filter.setPlan(this.#plan);
+    this.#transport = new FaultyRaftTransport(network, this.#filter, clock);
+    this.#transport.onDrop = (message) => flights?.lost(message, 'link-fault');
     this.#state = 'up';
     this.#replica = new KvReplica({
       ...rest,
@@ -286,7 +297,8 @@ export class SimNode {
       logStore: this.#ledger.watch(store),
       snapshots,
       snapshotPolicy,
-      transport: new FaultyRaftTransport(network, this.#filter, clock),
+      transport: this.#transport,
+      tracer: flights?.createTracer(id),
       refusesGrowth: (dataBytes) => this.#growth?.refuses(dataBytes) === true,
       incarnation: life,
       isNewCluster: this.#isNewCluster,
@@ -372,6 +384,7 @@ export class SimNode {
     this.#state = 'down';
     this.#replica = null;
     this.#filter = null;
+    this.#transport = null;
     this.#peers = null;
     this.#held = null;
     this.#parts.onDown(this, why, byItself);

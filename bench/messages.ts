@@ -1,0 +1,114 @@
+/**
+ * The cost of the message trace, and of a step back in the debugger.
+ * Run with: node bench/messages.ts [back|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N] [--clients N] [--before FOLDER]
+ * `cost` alternates the cases on fresh clusters. `--before` is a built checkout without the trace, as the base of the comparison.
+ */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { asNodeId } from '../src/base/brand.ts';
+import { ClusterClient } from '../src/client/client.ts';
+import { BenchmarkResult } from '../src/lab/bench/result.ts';
+import { DebugSession } from '../src/lab/debug/session.ts';
+import { Timeline } from '../src/lab/debug/timeline.ts';
+import { readAccessToken, readClusterConfig } from '../src/ops/cluster/files/directory.ts';
+import { argumentsOf } from './arguments.ts';
+import { Cleanup } from './cleanup.ts';
+
+const { positionals, values } = argumentsOf(import.meta.filename, {
+  nodes: { type: 'string', default: '5' },
+  steps: { type: 'string', default: '10000' },
+  rounds: { type: 'string', default: '7' },
+  seconds: { type: 'string', default: '5' },
+  clients: { type: 'string', default: '64' },
+  before: { type: 'string' },
+});
+const ROOT = join(import.meta.dirname, '..');
+const rounds = Number(values.rounds);
+const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? 0;
+
+interface Time {
+  readonly ms: number;
+  readonly cpuMs: number;
+}
+
+async function timed(work: () => Promise<unknown>): Promise<Time> {
+  const [from, cpu] = [performance.now(), process.threadCpuUsage()];
+  await work();
+  const { user, system } = process.threadCpuUsage(cpu);
+  return { ms: performance.now() - from, cpuMs: (user + system) / 1_000 };
+}
+
+async function back(): Promise<void> {
+  const session = new DebugSession(await Timeline.open(`cluster ${values.nodes} led by n1`));
+  const go = (count: number): Promise<string> => session.request({ type: 'go', unit: 'step', count });
+  const report = (name: string, times: readonly Time[]): void => {
+    const [ms, cpuMs] = [times.map((time) => time.ms), times.map((time) => time.cpuMs)];
+    console.log(
+      `${name}: median ${median(ms).toFixed(0)} ms, worst ${Math.max(...ms).toFixed(0)}; CPU ${median(cpuMs).toFixed(0)} ms`,
+    );
+  };
+  for (let done = 0; done < Number(values.steps); done += 1_000) {
+    await session.timeline.act(`begin put-${done}: put k${done} v`);
+    await go(Math.min(1_000, Number(values.steps) - done));
+    await session.idle();
+  }
+  const prepared: Time[] = [];
+  const whole: Time[] = [];
+  for (let round = 0; round < rounds; round += 1) {
+    await session.idle();
+    prepared.push(await timed(() => go(-1)));
+  }
+  await session.close();
+  const { timeline } = session;
+  // The first three use up the spare runs.
+  for (let round = -3; round < rounds; round += 1) {
+    const time = await timed(() => timeline.back(() => true));
+    if (round >= 0) whole.push(time);
+  }
+  report(`a step back after ${values.steps} steps`, prepared);
+  report('the same without a spare run', whole);
+}
+
+async function measure(home: string, root: string, detail: 'elections' | 'all' | null): Promise<readonly [number, number]> {
+  const run = (...words: string[]) =>
+    promisify(execFile)(process.execPath, [join(root, 'bin/raftkv-tui.js'), '--home', home, ...words]);
+  await run('start', values.nodes, '--detach');
+  const dir = join(home, 'default');
+  const nodes = (await readClusterConfig(dir))?.nodes ?? [];
+  const admin = new ClusterClient({ endpoints: nodes, token: await readAccessToken(dir, 'admin') });
+  try {
+    const listener = { onRecords: () => {}, onEnd: () => {} };
+    for (const { id } of detail === null ? [] : nodes)
+      await admin.trace(asNodeId(id), { isDetailed: detail === 'all', after: 0 }, listener);
+    const { stdout } = await run('bench', '--seconds', values.seconds, '--clients', values.clients, '--json');
+    const { usage, throughput } = BenchmarkResult.parse(JSON.parse(stdout));
+    return [usage.reduce((sum, row) => sum + (row.node === null ? 0 : (row.microsPerOperation ?? 0)), 0), throughput];
+  } finally {
+    admin.close();
+    await run('stop');
+    await run('rm', '--yes');
+  }
+}
+
+async function cost(): Promise<void> {
+  const cleanup = new Cleanup();
+  const home = cleanup.home('raftkv-messages-');
+  const cases = [
+    ...(values.before === undefined ? [] : [{ name: 'before', root: values.before, detail: null }]),
+    { name: 'view closed', root: ROOT, detail: 'elections' as const },
+    { name: 'view open', root: ROOT, detail: 'all' as const },
+  ].map((each) => ({ ...each, runs: [] as (readonly [number, number])[] }));
+  for (let round = 0; round < rounds; round += 1)
+    for (const each of round % 2 === 0 ? cases : cases.toReversed()) each.runs.push(await measure(home, each.root, each.detail));
+  for (const { name, runs } of cases) {
+    const micros = runs.map(([cpu]) => cpu);
+    const range = `${Math.min(...micros).toFixed(1)} to ${Math.max(...micros).toFixed(1)}`;
+    const rate = median(runs.map(([, perSecond]) => perSecond)).toFixed(0);
+    console.log(`${name}: ${median(micros).toFixed(1)} µs of the nodes' CPU per put (${range}), ${rate} puts/s`);
+  }
+  await cleanup.run();
+}
+
+if (positionals[0] !== 'cost') await back();
+if (positionals[0] !== 'back') await cost();

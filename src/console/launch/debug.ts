@@ -1,0 +1,39 @@
+/** `debug [COUNT | SCENARIO]`: the console on a virtual cluster whose time the user owns. */
+import { LIMITS } from '../../base/limits.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { readScenarioScript, resolveScenarioPath } from '../../lab/commands/scenario-files.ts';
+import { DebugDriver } from '../../lab/debug/debug-driver.ts';
+import { loadScenario } from '../../lab/debug/load-scenario.ts';
+import { DebugSession } from '../../lab/debug/session.ts';
+import { Timeline } from '../../lab/debug/timeline.ts';
+import { parseIntegerInRange } from '../../ops/commands/flag.ts';
+import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
+import { SYSTEM_CLOCK_AND_TIMERS } from '../state/feed.ts';
+import { hasInteractiveTerminal, preloadConsole, runFullScreenConsole } from './open-console.ts';
+
+export async function runDebugCommand(invocation: CliCommandInvocation<'debug'>): Promise<number> {
+  const [what = '5'] = invocation.args;
+  const open = openerOf(what);
+  if (!hasInteractiveTerminal(invocation) || invocation.globals.json)
+    throw new UsageError('debug needs a terminal, and has no JSON output', {
+      next: 'raftkv-tui scenario FILE plays a saved run',
+    });
+  preloadConsole(invocation);
+  const session = new DebugSession(await open());
+  const driver = new DebugDriver(session);
+  const clockwork = { ...SYSTEM_CLOCK_AND_TIMERS, wall: () => session.timeline.run.world.now };
+  try {
+    return await runFullScreenConsole(invocation, driver, { clockwork });
+  } finally {
+    await driver.close();
+  }
+}
+
+function openerOf(what: string): () => Promise<Timeline> {
+  if (/^\d+$/.test(what)) {
+    const count = parseIntegerInRange(what, 'the number of nodes', 1, LIMITS.maxNodes);
+    return () => Timeline.open(`cluster ${count} led by n1`);
+  }
+  const { script } = readScenarioScript(resolveScenarioPath(what), null);
+  return () => loadScenario(script);
+}

@@ -1,0 +1,109 @@
+/** A debugging session as a cluster. Actions become moves; reads go straight to a node's state and leave the run untouched. */
+import type { LogIndex, NodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { KvClient } from '../../client/kv-client.ts';
+import {
+  type ClusterAction,
+  type ClusterActionResult,
+  type ClusterDriver,
+  type ClusterDriverCapability,
+  type ClusterEvent,
+  type ClusterSafetyCheckResults,
+  type ClusterStatus,
+  isMembershipChangeAction,
+  type KeyStorageUsageByPrefix,
+  type MessageFeed,
+} from '../../ops/cluster/driver.ts';
+import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../store/raft/invariants/invariant-list.ts';
+import type { LogRow } from '../../store/replica/status.ts';
+import type { SimulatedScenarioEnvironment } from '../scenario/virtual-world.ts';
+import { formatAction } from './moves.ts';
+import type { DebugSession } from './session.ts';
+
+const NO_TRAFFIC = { checked: 0, waiting: 0, leftOut: 0, unknown: 0, lastAt: null, detail: null, culprit: null } as const;
+
+export class DebugDriver implements ClusterDriver {
+  readonly debugger: DebugSession;
+  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly ownsNodes = false;
+  readonly kv = new KvClient({
+    call: (method, params, options) => this.#world.peek(options.node ?? null)(method, params, options),
+    watch: () => {
+      throw new ClusterError('In virtual time, only the command watch can watch.');
+    },
+    hasTransactions: true,
+  });
+
+  constructor(session: DebugSession) {
+    this.debugger = session;
+    this.capabilities = new Set([...this.#world.driver.capabilities, 'virtual-time']);
+  }
+
+  get #world(): SimulatedScenarioEnvironment {
+    return this.debugger.timeline.run.world;
+  }
+
+  status(): ClusterStatus {
+    return this.#world.driver.status();
+  }
+
+  followMessages(onChange: () => void): MessageFeed {
+    return { read: () => this.debugger.timeline.run.log.trace, setDetailed: () => {}, stop: this.debugger.onChange(onChange) };
+  }
+
+  /** Only past events: `followMessages` reports every change, and a step back takes events away. */
+  onEvent(listener: (event: ClusterEvent) => void): () => void {
+    for (const event of this.debugger.timeline.run.events) listener(event);
+    return () => {};
+  }
+
+  onStatus(): () => void {
+    return () => {};
+  }
+
+  onChecks(): () => void {
+    return () => {};
+  }
+
+  /** The simulator's monitor checks after every turn of every node. */
+  checks(): ClusterSafetyCheckResults {
+    const { violation, world } = this.debugger.timeline.run;
+    const promises = CLUSTER_INVARIANTS.map((invariant) => {
+      const checked = world.referee.checked(invariant.id);
+      const detail =
+        violation instanceof ClusterInvariantViolation && violation.promise === invariant.id ? violation.message : null;
+      const state = detail !== null ? 'broken' : checked > 0 ? 'holds' : 'not-yet';
+      return { ...invariant, state, checked, lastAt: checked > 0 ? world.now : null, detail } as const;
+    });
+    const coverage = { from: 1, to: world.referee.commitIndex, behind: 0, skipped: 0 };
+    return { promises, coverage, traffic: { verdict: 'none', ...NO_TRAFFIC } };
+  }
+
+  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
+    return this.#world.driver.logRows(node, from, limit);
+  }
+
+  async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
+    return this.#world.driver.usageThrough(this.kv, prefix);
+  }
+
+  async act(action: ClusterAction): Promise<ClusterActionResult> {
+    const line = formatAction(action);
+    const result = await (isMembershipChangeAction(action)
+      ? this.debugger.send(line, new AbortController().signal, () => {})
+      : this.debugger.act(line));
+    const json = result?.json;
+    if (typeof json !== 'object' || json === null || !('done' in json)) throw new ClusterError(result?.lines.join(' ') ?? line);
+    return { text: String(json.done), fault: 'fault' in json && typeof json.fault === 'number' ? json.fault : null };
+  }
+
+  async refresh(): Promise<void> {}
+
+  noteAcknowledged(): void {}
+
+  detach(): void {}
+
+  close(): Promise<void> {
+    return this.debugger.close();
+  }
+}

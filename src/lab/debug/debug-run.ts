@@ -1,0 +1,134 @@
+/** One virtual cluster on which moves are played, with its trace and its events. It only goes forward. */
+import { InvariantViolation } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import { MessageLog } from '../../ops/cluster/trace/message-log.ts';
+import { RaftEventFormatter } from '../../ops/cluster/watch/event-formatter.ts';
+import type { CommandResult } from '../../ops/commands/command.ts';
+import type { ScenarioCondition } from '../scenario/condition.ts';
+import { isScenarioConditionMet } from '../scenario/judge.ts';
+import { faultIdFromCommandResult } from '../scenario/outcome.ts';
+import type { ScenarioInterpreter } from '../scenario/player.ts';
+import { beginScenario } from '../scenario/run.ts';
+import { ScenarioContext } from '../scenario/stage.ts';
+import { parseScenarioStatement } from '../scenario/statement.ts';
+import { LONGEST_STEP_MS, SimulatedScenarioEnvironment } from '../scenario/virtual-world.ts';
+import { type Move, STEP } from './moves.ts';
+
+export class DebugRun {
+  readonly world: SimulatedScenarioEnvironment;
+  readonly log = new MessageLog();
+  readonly #words = new RaftEventFormatter();
+  #begun: { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } | null = null;
+  readonly events: ClusterEvent[] = [];
+  #seq = 0;
+  /** What statements printed, by the position of their move. */
+  readonly outputs = new Map<number, readonly string[]>();
+  /** Number of moves played. */
+  step = 0;
+  /** When the last move ended, and the whole milliseconds since. */
+  movedAt = 0;
+  waitedMs = 0;
+  /** Whether the last move was more than heartbeats. */
+  hasNews = true;
+  narration: string | null = null;
+  violation: InvariantViolation | null = null;
+  /** The result of the last move, if it was a command. */
+  result: CommandResult | null = null;
+
+  private constructor(shape: ConstructorParameters<typeof SimulatedScenarioEnvironment>[0]) {
+    this.world = new SimulatedScenarioEnvironment(shape);
+    this.world.onRecord = (record) => {
+      const row = this.log.add(record);
+      this.hasNews ||= row.type === 'role' || !row.isRoutine;
+    };
+    this.world.driver.onEvent(({ node, time, raft }) => {
+      const words = node === null || raft === undefined ? null : this.#words.describe(node, time, raft, null);
+      if (words !== null && raft !== undefined) this.#tell({ ...words, node, fault: null, raft });
+    });
+  }
+
+  /** `cluster` is the first statement of a scenario. */
+  static async open(cluster: string): Promise<DebugRun> {
+    const statement = parseScenarioStatement(cluster);
+    if (statement.type !== 'cluster') throw new UsageError('a scenario begins with its cluster');
+    const run = new DebugRun(statement.shape);
+    await run.world.start();
+    const { player, stage } = await beginScenario(run.world, statement.leader, new Set());
+    run.#begun = { player, stage: new ScenarioContext(run.world.untouched(), stage.names) };
+    run.movedAt = run.world.now;
+    return run;
+  }
+
+  get player(): ScenarioInterpreter {
+    return this.#scenario.player;
+  }
+
+  /** Leaves the cluster untouched. */
+  holds(condition: ScenarioCondition): Promise<boolean> {
+    return isScenarioConditionMet(condition, this.#scenario.stage);
+  }
+
+  /**
+   * Plays a move, unless it lies more than `budgetMs` after the previous one: then only that time passes, and the result is
+   * false. Throws a UsageError for a statement that cannot be carried out.
+   */
+  async play(move: Move, budgetMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const dueMs = move === STEP ? LONGEST_STEP_MS : move.waitMs;
+    const waitMs = Math.max(this.waitedMs, Math.min(dueMs, budgetMs));
+    this.hasNews = false;
+    try {
+      const hasStepped = waitMs > this.waitedMs && (await this.world.step(this.movedAt + waitMs));
+      this.waitedMs = waitMs;
+      if (!hasStepped && waitMs < dueMs) return false;
+      if (move !== STEP) await this.#carryOut(move.line);
+    } catch (error) {
+      if (!(error instanceof InvariantViolation)) throw error;
+      this.violation = error;
+      this.#tell({ kind: 'note', severity: 'error', text: `invariant violated: ${error.message}`, node: null, fault: null });
+    }
+    this.step += 1;
+    this.movedAt = this.world.now;
+    this.waitedMs = 0;
+    return true;
+  }
+
+  get #scenario(): { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } {
+    if (this.#begun === null) throw new Error('the run has not begun');
+    return this.#begun;
+  }
+
+  async #carryOut(line: string): Promise<void> {
+    const statement = parseScenarioStatement(line);
+    this.hasNews = true;
+    if (statement.type === 'cluster') throw new UsageError('a scenario has one cluster');
+    if (statement.type === 'say') {
+      this.narration = statement.text;
+      this.#tell({ kind: 'note', severity: 'info', text: statement.text, node: null, fault: null });
+      return;
+    }
+    const [at, time] = [this.events.length, this.world.now];
+    const { lines, problem, result = null } = await this.player.play(statement);
+    if (problem !== null) throw new UsageError(problem);
+    this.result = result;
+    if (lines.length > 0) this.outputs.set(this.step, lines);
+    const fault = result === null ? null : faultIdFromCommandResult(result);
+    const text = line.replace(/^begin \S+: /, '');
+    // The command comes before the events that it caused.
+    this.events.splice(at, 0, {
+      seq: ++this.#seq,
+      time,
+      kind: fault === null ? 'command' : 'fault',
+      severity: 'info',
+      text,
+      node: null,
+      fault,
+    });
+  }
+
+  #tell(event: Omit<ClusterEvent, 'seq' | 'time'> & { readonly node: NodeId | null }): void {
+    if (this.events.push({ ...event, seq: ++this.#seq, time: this.world.now }) > LIMITS.eventRing) this.events.shift();
+  }
+}

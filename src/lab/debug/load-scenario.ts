@@ -1,0 +1,57 @@
+/** Turns a scenario into moves, so that its waits can be taken step by step. What it shows and expects is left out. */
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { SCENARIO_PATIENCE_MS } from '../scenario/player.ts';
+import type { ScenarioLine, ScenarioScript } from '../scenario/script.ts';
+import { specOfCommand } from '../scenario/statement.ts';
+import { Timeline } from './timeline.ts';
+
+/** Longer than any request may take. */
+const ANSWER_MS = 600_000;
+
+/** Returns a timeline at its beginning. Throws a UsageError that names the line which cannot be played. */
+export async function loadScenario({ blocks, file }: ScenarioScript): Promise<Timeline> {
+  const sentences = blocks.flatMap((block) => block.sentences);
+  const timeline = await Timeline.open(sentences.find(({ statement }) => statement.type === 'cluster')?.text ?? '');
+  for (const sentence of sentences) {
+    await load(timeline, sentence).catch((error: unknown) => {
+      if (timeline.run.violation === null) throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
+    });
+    if (timeline.run.violation !== null) break;
+  }
+  await timeline.back(() => false);
+  return timeline;
+}
+
+async function load(timeline: Timeline, { statement, text }: ScenarioLine): Promise<unknown> {
+  const finish = (name: string): Promise<boolean> =>
+    timeline.until(() => timeline.run.player.begun(name).outcome !== null, ANSWER_MS);
+  switch (statement.type) {
+    case 'cluster':
+    case 'show':
+    case 'expect':
+    case 'hash':
+      return null;
+    case 'step':
+      for (let i = 0; i < statement.count; i += 1) await timeline.forward();
+      return null;
+    case 'pass':
+      return timeline.until(() => false, statement.ms);
+    case 'wait':
+      if (await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_PATIENCE_MS)) return null;
+      throw new UsageError(`${text}: not so after ${SCENARIO_PATIENCE_MS / 1_000} s`);
+    case 'finish':
+      return finish(statement.name);
+    case 'command': {
+      if (specOfCommand(statement)?.group === 'faults') return timeline.act(text);
+      const name = requestName(timeline);
+      await timeline.act(`begin ${name}: ${text}`);
+      return finish(name);
+    }
+    default:
+      return timeline.act(text);
+  }
+}
+
+/** A name for a request that begins at the timeline's position. */
+export const requestName = ({ run }: Timeline): string => `request-${run.step + 1}`;

@@ -1,0 +1,256 @@
+/** Carries out the user's requests on a timeline, one after the other, and lets its time run. */
+import { writeFile } from 'node:fs/promises';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { formatElapsedTime } from '../../base/text/duration.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { ClusterDebugger, DebuggerRequest, DebuggerStatus, SentCommandResult } from '../../ops/cluster/trace/debugger.ts';
+import type { CommandResult } from '../../ops/commands/command.ts';
+import { parseScenarioCondition } from '../scenario/condition.ts';
+import { SCENARIO_PATIENCE_MS } from '../scenario/player.ts';
+import { parseScenarioStatement, specOfCommand } from '../scenario/statement.ts';
+import { formatFlightStatement } from '../scenario/virtual-statement.ts';
+import { requestName } from './load-scenario.ts';
+import type { StatementMove } from './moves.ts';
+import type { Timeline } from './timeline.ts';
+
+const DEFAULT_SPEED = 0.1;
+const TICK_MS = 100;
+/** Below real time, a running cluster stops at each message that is not a heartbeat: for this long, divided by the speed. */
+const DWELL_MS = 40;
+const LONGEST_DWELL_MS = 2_000;
+const READING_MS_PER_CHARACTER = 50;
+/** How far a step that skips heartbeats looks: two of the longest election timeouts. */
+const NEWS_MS = 2_000;
+/** These commands renew by the real clock, so they could not be replayed. */
+const REAL_TIME_COMMANDS = /^(?:lock|claim)\b|^lease\s+keep-alive\b/;
+
+type GoRequest = Extract<DebuggerRequest, { type: 'go' }>;
+
+interface Pending {
+  readonly name: string;
+  readonly line: string;
+  readonly move: StatementMove;
+  readonly at: number;
+  readonly emit: (lines: readonly string[]) => void;
+  readonly resolve: (result: SentCommandResult) => void;
+  emitted: number;
+}
+
+export class DebugSession implements ClusterDebugger {
+  readonly timeline: Timeline;
+  readonly #listeners = new Set<() => void>();
+  readonly #pending = new Set<Pending>();
+  #queue: Promise<unknown> = Promise.resolve();
+  #waiting = 0;
+  /** Moves back that wait for their turn become one: a held key must not cause a replay for each repeat. */
+  #nextBack: { request: GoRequest; readonly done: Promise<string> } | null = null;
+  #speed = DEFAULT_SPEED;
+  #isRunning = false;
+  #timer: NodeJS.Timeout | undefined;
+  #closed = false;
+
+  constructor(timeline: Timeline) {
+    this.timeline = timeline;
+  }
+
+  status(): DebuggerStatus {
+    const { run, moves, rewinds } = this.timeline;
+    const waiting = [...this.#pending].findLast(({ at }) => at === run.step - 1);
+    return {
+      timeMs: run.world.now,
+      step: run.step,
+      lastStep: moves.length,
+      rewinds,
+      isRunning: this.#isRunning,
+      speed: this.#speed,
+      flights: run.world.flights.list(),
+      narration: waiting === undefined ? run.narration : `Sent ${waiting.line}. Its answer comes when time passes.`,
+      violation: run.violation?.message ?? null,
+    };
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  request(request: DebuggerRequest): Promise<string> {
+    if (request.type !== 'go' || request.unit !== 'step' || request.count > 0) return this.#inTurn(() => this.#carryOut(request));
+    const waiting = this.#nextBack;
+    if (waiting !== null) {
+      waiting.request = { ...request, count: waiting.request.count + request.count };
+      return waiting.done;
+    }
+    const back = {
+      request,
+      done: this.#inTurn((): Promise<string> => {
+        if (this.#nextBack === back) this.#nextBack = null;
+        return this.#carryOut(back.request);
+      }),
+    };
+    this.#nextBack = back;
+    return back.done;
+  }
+
+  /** Runs a command that takes no time. */
+  act(line: string): Promise<CommandResult | null> {
+    return this.#inTurn(async () => {
+      await this.timeline.act(line);
+      return this.timeline.run.result;
+    });
+  }
+
+  async send(line: string, signal: AbortSignal, emit: Pending['emit']): Promise<SentCommandResult> {
+    const statement = parseScenarioStatement(line);
+    if (statement.type !== 'command' || specOfCommand(statement) === null) throw new UsageError(`${line} cannot be sent here`);
+    if (REAL_TIME_COMMANDS.test(statement.line))
+      throw new UsageError('this command renews a lease by the real clock', { next: 'use lease grant and put --lease' });
+    const { promise, resolve } = Promise.withResolvers<SentCommandResult>();
+    const pending = await this.#inTurn(async () => {
+      const [name, at] = [requestName(this.timeline), this.timeline.run.step];
+      const begun = { name, at, line, emit, resolve, emitted: 0, move: await this.timeline.act(`begin ${name}: ${line}`) };
+      this.#pending.add(begun);
+      return begun;
+    });
+    const abort = (): void => this.#end(pending, noAnswer('Not waiting for the answer. The request continues.'));
+    signal.addEventListener('abort', abort);
+    return promise.finally(() => signal.removeEventListener('abort', abort));
+  }
+
+  /** Resolves when all requests are done, and the work that prepares a step back. */
+  async idle(): Promise<void> {
+    for (let queue = null; queue !== this.#queue; await queue) queue = this.#queue;
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.#pause();
+    await this.idle();
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    this.#nextBack = null;
+    this.#waiting += 1;
+    const done = this.#queue.then(work).finally(() => {
+      this.#waiting -= 1;
+      this.#publish();
+    });
+    const prepare = (): Promise<void> => this.timeline.prepareSpares(() => this.#waiting === 0 && !this.#closed);
+    this.#queue = done.then(prepare, prepare);
+    return done;
+  }
+
+  async #carryOut(request: DebuggerRequest): Promise<string> {
+    const { timeline } = this;
+    switch (request.type) {
+      case 'go':
+        this.#pause();
+        return request.count < 0 ? this.#goBack(request) : this.#goForward(request);
+      case 'run-or-pause':
+        if (this.#isRunning) this.#pause();
+        else this.#runAfter(0);
+        return '';
+      case 'speed':
+        this.#speed = request.speed;
+        return `Speed ${request.speed}x: a virtual second takes at least ${formatElapsedTime(1_000 / request.speed)}.`;
+      case 'flight': {
+        const flights = timeline.run.world.flights.list();
+        const flight = flights.find(({ id }) => id === request.id);
+        if (flight === undefined) throw new UsageError('That message is no longer in flight.');
+        await timeline.act(formatFlightStatement(request.verb, flight, flights));
+        return '';
+      }
+      case 'timeout':
+        await timeline.act(`timeout ${request.node}`);
+        return '';
+      case 'until':
+        return this.#until(request.condition);
+      case 'save':
+        return this.#save(request.file);
+    }
+  }
+
+  async #goForward({ unit, count }: GoRequest): Promise<string> {
+    const { timeline } = this;
+    const { run } = timeline;
+    const goal = run.step + count;
+    if (unit === 'second') await timeline.until(() => this.#closed, 1_000 * count);
+    else if (unit === 'step') await timeline.until(() => run.step >= goal || this.#closed, Number.POSITIVE_INFINITY);
+    else if (!(await timeline.until(() => run.step >= goal && run.hasNews, NEWS_MS)))
+      return `Nothing but heartbeats for ${NEWS_MS / 1_000} s.`;
+    return '';
+  }
+
+  async #goBack({ unit, count }: GoRequest): Promise<string> {
+    const { step, waitedMs, world } = this.timeline.run;
+    if (step === 0 && waitedMs === 0) return 'This is the beginning.';
+    await this.timeline.back(({ hasNews, timeMs }, at) => {
+      if (unit === 'second') return timeMs <= world.now + 1_000 * count;
+      return unit === 'news' ? hasNews : at <= step + count;
+    });
+    return '';
+  }
+
+  async #until(text: string): Promise<string> {
+    const condition = parseScenarioCondition(text);
+    const { run } = this.timeline;
+    const { step, world } = run;
+    const from = world.now;
+    this.#pause();
+    if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_PATIENCE_MS)))
+      return `Not so after ${SCENARIO_PATIENCE_MS / 1_000} s: ${text}. back ${run.step - step} returns.`;
+    return run.step === step ? `Already so: ${text}.` : `After ${formatElapsedTime(world.now - from)}: ${text}.`;
+  }
+
+  async #save(file: string | null): Promise<string> {
+    const hash = this.timeline.run.world.hash();
+    const path = file ?? `raftkv-debug-${hash.slice(-6)}.txt`;
+    await writeFile(path, this.timeline.toScenario(), { flag: 'wx' }).catch((error: unknown) => {
+      throw new UsageError(`Not saved: ${errorMessageOf(error)}`);
+    });
+    return `Saved ${path}, hash ${hash}.`;
+  }
+
+  #pause(): void {
+    this.#isRunning = false;
+    clearTimeout(this.#timer);
+  }
+
+  #runAfter(delayMs: number): void {
+    clearTimeout(this.#timer);
+    this.#isRunning = !this.#closed && this.timeline.run.violation === null;
+    if (this.#isRunning) this.#timer = setTimeout(() => void this.#inTurn(() => this.#tick()), delayMs);
+  }
+
+  async #tick(): Promise<void> {
+    const { run } = this.timeline;
+    if (!this.#isRunning || run.violation !== null) return this.#pause();
+    const { narration, step } = run;
+    const dwells = (): boolean => run.step > step && run.hasNews && (this.#speed < 1 || run.narration !== narration);
+    const hasStopped = await this.timeline.until(() => dwells() || run.violation !== null, TICK_MS * this.#speed);
+    const readingMs = run.narration === narration ? 0 : (run.narration ?? '').length * READING_MS_PER_CHARACTER;
+    this.#runAfter(hasStopped ? Math.max(readingMs, Math.min(LONGEST_DWELL_MS, DWELL_MS / this.#speed)) : TICK_MS);
+  }
+
+  #publish(): void {
+    const { moves, run } = this.timeline;
+    for (const pending of this.#pending) {
+      if (moves[pending.at] !== pending.move) this.#end(pending, noAnswer(`Taken back: ${pending.line}`));
+      else if (run.step > pending.at) {
+        const { emitted, outcome } = run.player.begun(pending.name);
+        if (emitted.length > pending.emitted) pending.emit(emitted.slice(pending.emitted));
+        pending.emitted = Math.max(pending.emitted, emitted.length);
+        if (outcome !== null) this.#end(pending, outcome);
+      }
+    }
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Leaves out the trailer of a result, whose duration is real time. */
+  #end(pending: Pending, { lines, json, exit }: SentCommandResult): void {
+    this.#pending.delete(pending);
+    pending.resolve({ lines, json, exit });
+  }
+}
+
+const noAnswer = (text: string): SentCommandResult => ({ lines: [text], json: null, exit: 3 });

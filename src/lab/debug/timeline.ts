@@ -1,0 +1,116 @@
+/** The moves of a session, and the position in them. Moves that were taken back stay until the user takes another way. */
+import { setImmediate as otherWork } from 'node:timers/promises';
+import { UsageError } from '../../base/usage-error.ts';
+import { DebugRun } from './debug-run.ts';
+import { formatMoves, formatWait, type Move, STEP, type StatementMove } from './moves.ts';
+import { SpareRuns } from './spare-runs.ts';
+
+/** A long way lets the console draw and read keys after this many steps. */
+const SLICE_STEPS = 500;
+/** Covers the rounding of a sum of times. */
+const EPSILON_MS = 1e-6;
+
+/** What is known of a position without going there. */
+export interface Mark {
+  readonly timeMs: number;
+  readonly hasNews: boolean;
+}
+
+export class Timeline {
+  readonly #cluster: string;
+  readonly #spares: SpareRuns;
+  readonly #moves: Move[] = [];
+  readonly #marks: Mark[];
+  #run: DebugRun;
+  rewinds = 0;
+
+  private constructor(cluster: string, run: DebugRun) {
+    this.#cluster = cluster;
+    this.#spares = new SpareRuns(cluster);
+    this.#run = run;
+    this.#marks = [{ timeMs: run.movedAt, hasNews: true }];
+  }
+
+  /** `cluster` is the first statement of a scenario. */
+  static async open(cluster: string): Promise<Timeline> {
+    return new Timeline(cluster, await DebugRun.open(cluster));
+  }
+
+  /** A move back replaces it. */
+  get run(): DebugRun {
+    return this.#run;
+  }
+
+  get moves(): readonly Move[] {
+    return this.#moves;
+  }
+
+  /** Takes the next move. If that lies after the time `end`, only waits until then and returns false. */
+  async forward(end = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const run = this.#unbroken();
+    const move = this.#moves[run.step] ?? STEP;
+    if (!(await run.play(move, Math.floor(end - run.movedAt + EPSILON_MS)))) return false;
+    this.#note(move);
+    if (run.step % SLICE_STEPS === 0) await otherWork();
+    return true;
+  }
+
+  /** Goes forward until `isSo`, for at most `ms`. */
+  async until(isSo: () => Promise<boolean> | boolean, ms: number): Promise<boolean> {
+    const end = this.#run.world.now + ms;
+    while (!(await isSo())) if (!(await this.forward(end))) return isSo();
+    return true;
+  }
+
+  /** Carries out a statement here, which ends the moves that were taken back. */
+  async act(line: string): Promise<StatementMove> {
+    const run = this.#unbroken();
+    const move = { waitMs: run.waitedMs, line };
+    await run.play(move);
+    this.#moves.length = run.step - 1;
+    this.#note(move);
+    return move;
+  }
+
+  /** Goes back to the newest earlier position that `isGoal` accepts, else to the beginning. */
+  async back(isGoal: (mark: Mark, step: number) => boolean): Promise<void> {
+    const found = this.#marks.findLastIndex((mark, step) => step < this.#run.step && isGoal(mark, step));
+    const step = Math.max(0, found);
+    const run = await this.#spares.take(step);
+    for (const move of this.#moves.slice(run.step, step)) await run.play(move);
+    this.#run = run;
+    this.rewinds += 1;
+  }
+
+  /** Must end before any other call. */
+  prepareSpares(isWanted: () => boolean): Promise<void> {
+    return this.#spares.follow(this.#moves, this.#run.step, isWanted);
+  }
+
+  /** A scenario that ends at this position, and checks that by its hash. */
+  toScenario(): string {
+    const { outputs, step, waitedMs, world } = this.#run;
+    const moves = formatMoves(this.#moves.slice(0, step), outputs);
+    const lines = [
+      '# Saved by raftkv-tui debug.',
+      this.#cluster,
+      ...moves,
+      ...formatWait(waitedMs),
+      'hash',
+      '----',
+      world.hash(),
+    ];
+    return `${lines.join('\n')}\n`;
+  }
+
+  #note(move: Move): void {
+    const { step, movedAt, hasNews } = this.#run;
+    this.#moves[step - 1] = move;
+    this.#marks[step] = { timeMs: movedAt, hasNews };
+  }
+
+  #unbroken(): DebugRun {
+    if (this.#run.violation === null) return this.#run;
+    throw new UsageError('An invariant is violated. Save the run for a bug report, or step back.');
+  }
+}

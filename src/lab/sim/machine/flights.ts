@@ -1,0 +1,153 @@
+/** The messages on their way between simulated nodes. It traces them, and lets a user deliver, drop, duplicate or hold each. */
+import { assert } from '../../../base/assert.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import type { Flight, FlightVerb } from '../../../ops/cluster/trace/debugger.ts';
+import { MessageTracer } from '../../../store/node/trace/tracer.ts';
+import type { RaftMessage } from '../../../store/raft/messages.ts';
+import type { DropReason, MessageObserver, SentRecord, TraceRecord } from '../../../store/replica/trace.ts';
+import type { VirtualTimeQueue } from './event-queue.ts';
+
+/** The way of one message through the network. */
+export interface Route {
+  /** Whether its connection still exists. */
+  readonly isOpen: () => boolean;
+  readonly decode: () => RaftMessage;
+  readonly deliver: (message: RaftMessage) => void;
+}
+
+interface Tracked {
+  readonly id: number;
+  readonly message: RaftMessage;
+  readonly sent: SentRecord;
+  /** Null while a link fault delays the message in its sender. */
+  route: Route | null;
+  arrivesAt: number | null;
+  /** `arrived`: it waits for the receiver's next turn. */
+  state: 'flying' | 'held' | 'arrived' | 'over';
+}
+
+export interface SimFlightsOptions {
+  readonly queue: VirtualTimeQueue;
+  readonly latency: () => number;
+  /** Ends the delay of a message by a link fault. */
+  readonly release: (message: RaftMessage) => void;
+  readonly onRecord: (record: TraceRecord) => void;
+}
+
+export class SimFlights {
+  readonly #options: SimFlightsOptions;
+  readonly #open = new Map<number, Tracked>();
+  /** By the sender's object, and after the arrival by the receiver's. */
+  readonly #byMessage = new WeakMap<RaftMessage, Tracked>();
+  #nextId = 1;
+  /** Number of trace records so far. */
+  records = 0;
+
+  constructor(options: SimFlightsOptions) {
+    this.#options = options;
+  }
+
+  list(): readonly Flight[] {
+    return [...this.#open.values()].flatMap(({ id, sent, state, arrivesAt }) => {
+      const isHeld = state === 'held';
+      return state === 'arrived'
+        ? []
+        : { id, message: sent.message, sentAt: sent.time, arrivesAt: isHeld ? null : arrivesAt, isHeld };
+    });
+  }
+
+  /** For one process of a node. */
+  createTracer(node: NodeId): MessageObserver {
+    let sending: RaftMessage | null = null;
+    return new MessageTracer(node, {
+      now: () => this.#options.queue.now,
+      wants: () => true,
+      idOf: (message) => {
+        sending = message.from === node ? message : null;
+        return sending === null ? this.#byMessage.get(message)?.id : this.#nextId;
+      },
+      add: (record) => {
+        if (record.type === 'sent' && sending !== null) this.#byMessage.set(sending, this.#track(sending, record));
+        if (record.type === 'received') this.#open.delete(record.message.id ?? 0);
+        this.#record(record);
+      },
+    });
+  }
+
+  /** Takes a message that enters the network. */
+  carry(message: RaftMessage, route: Route, travelMs: number): void {
+    const known = this.#byMessage.get(message);
+    assert(known !== undefined, 'a message is traced before it is carried');
+    // A link fault may send a message twice.
+    this.#schedule(known.route === null ? known : this.#copy(known), route, travelMs);
+  }
+
+  lost(message: RaftMessage, reason: DropReason): void {
+    const tracked = this.#byMessage.get(message);
+    if (tracked !== undefined) this.#drop(tracked, reason);
+  }
+
+  /** Called when the process of a node has ended, with the messages that it had not sent on or handled. */
+  ended(node: NodeId, reason: string): void {
+    this.#record({ type: 'role', time: this.#options.queue.now, isElection: true, node, role: 'down', term: 0, reason });
+    for (const tracked of this.#open.values()) {
+      const { message, route, state } = tracked;
+      if (message.from === node && route === null) this.#drop(tracked, 'sender-down');
+      else if (message.to === node && state === 'arrived') this.#drop(tracked, 'no-connection');
+    }
+  }
+
+  control(verb: FlightVerb, id: number): void {
+    const tracked = this.#open.get(id);
+    assert(tracked !== undefined, 'only a message in flight is controlled');
+    if (verb === 'drop') this.#drop(tracked, 'by-user');
+    if (verb === 'hold') tracked.state = 'held';
+    if (verb === 'drop' || verb === 'hold') return;
+    if (tracked.route === null) this.#options.release(tracked.message);
+    if (verb === 'deliver') this.#arrive(tracked);
+    else if (tracked.route !== null) this.#schedule(this.#copy(tracked), tracked.route, this.#options.latency());
+  }
+
+  #track(message: RaftMessage, sent: SentRecord): Tracked {
+    const tracked: Tracked = { id: this.#nextId++, message, sent, route: null, arrivesAt: null, state: 'flying' };
+    this.#open.set(tracked.id, tracked);
+    return tracked;
+  }
+
+  #copy({ message, sent }: Tracked): Tracked {
+    const copy = this.#track(message, { ...sent, time: this.#options.queue.now, message: { ...sent.message, id: this.#nextId } });
+    this.#record(copy.sent);
+    return copy;
+  }
+
+  #schedule(tracked: Tracked, route: Route, travelMs: number): void {
+    tracked.route = route;
+    tracked.arrivesAt = this.#options.queue.now + travelMs;
+    this.#options.queue.after(travelMs, () => {
+      if (tracked.state === 'flying') this.#arrive(tracked);
+    });
+  }
+
+  #arrive(tracked: Tracked): void {
+    if (tracked.route?.isOpen() !== true) {
+      this.#drop(tracked, 'no-connection');
+      return;
+    }
+    tracked.state = 'arrived';
+    // Copies of a message may share one decoded object.
+    const received = { ...tracked.route.decode() };
+    this.#byMessage.set(received, tracked);
+    tracked.route.deliver(received);
+  }
+
+  #drop(tracked: Tracked, reason: DropReason): void {
+    if (!this.#open.delete(tracked.id)) return;
+    tracked.state = 'over';
+    this.#record({ ...tracked.sent, type: 'dropped', time: this.#options.queue.now, reason });
+  }
+
+  #record(record: TraceRecord): void {
+    this.records += 1;
+    this.#options.onRecord(record);
+  }
+}

@@ -1,0 +1,170 @@
+/** The debugger by keys alone, at 80x24. Each run is saved, and its file replays to the same hash. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { ConsoleOptions } from '../../../src/console/terminal/options.ts';
+import { DebugDriver } from '../../../src/lab/debug/debug-driver.ts';
+import { DebugSession } from '../../../src/lab/debug/session.ts';
+import { Timeline } from '../../../src/lab/debug/timeline.ts';
+import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
+import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
+import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { ConsoleBench, has, StandingClock } from '../../support/console-bench.ts';
+import { expectGolden } from '../../support/golden.ts';
+
+const stepOf = (text: string): string => /step [\d,/]+/.exec(text)?.[0] ?? '';
+const golden = (text: string, name: string): void =>
+  expectGolden(text, join(import.meta.dirname, `../goldens/${name}.golden.txt`));
+
+async function open(nodes: number, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
+  const session = new DebugSession(await Timeline.open(`cluster ${nodes} led by n1`));
+  const clockwork = Object.assign(new StandingClock(), { wall: () => session.timeline.run.world.now });
+  const bench = new ConsoleBench(new DebugDriver(session), columns, rows, { clockwork, ...options });
+  const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
+  onTestFinished(async ({ task }) => {
+    if (task.result?.state === 'fail') console.error(bench.output.text);
+    bench.input.write('\x03q');
+    await bench.ended;
+    await session.close();
+    rmSync(folder, { recursive: true });
+  });
+  await bench.output.until(has('step 0 PAUSED'));
+  const type = (keys: string, ...parts: readonly string[]): Promise<string> => bench.type(keys, has(...parts));
+  /** Keys that make a move. */
+  const move = (keys: string): Promise<string> => {
+    const before = stepOf(bench.output.text);
+    return bench.type(keys, (text) => stepOf(text) !== before);
+  };
+  const filter = (words: string): Promise<string> =>
+    bench.type(
+      `/\x15${words}\r`,
+      (text) =>
+        !text.includes('filter messages:') && (words === '' ? !/─ filter /.test(text) : text.includes(`filter ${words} `)),
+    );
+  return {
+    bench,
+    type,
+    move,
+    filter,
+    until: (condition: string) =>
+      bench.type(`U${condition}\r`, (text) => new RegExp(`(After .*|Already so): ${condition}\\.`).test(text)),
+    on: (node: number, keys: string) => move(`hhhh${'l'.repeat(node - 1)}${keys}`),
+    /** Steps to the first such message in flight, and presses a key on it. */
+    flight: async (words: string, key: string) => {
+      await filter(words);
+      while (!bench.output.text.includes('IN FLIGHT')) await move('.');
+      await move(key);
+    },
+    replay: async () => {
+      const file = join(folder, 'run.txt');
+      await bench.type(`:save-run ${file}\r`, (text) => /hash\s+\w{14}\./.test(text));
+      const script = parseScenarioScript(file, readFileSync(file, 'utf8'));
+      const { failure, outputs } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape));
+      expect(failure).toBeNull();
+      expect(outputs.at(-1)).toEqual([/hash\s+(\w{14})\./.exec(bench.output.text)?.[1]]);
+    },
+  };
+}
+
+describe('the debugger', () => {
+  it('splits a vote', async () => {
+    const { on, flight, filter, move, until, type, replay } = await open(3);
+    await on(1, 'fk');
+    await on(2, 't');
+    await on(3, 't');
+    for (const words of ['n2>n3 pre-vote', 'n3>n2 pre-vote', 'n3>n2 pre-vote-reply', 'n2>n3 pre-vote-reply'])
+      await flight(words, 'D');
+    for (const words of ['n2>n3 vote', 'n3>n2 vote']) await flight(`${words} !reply`, 'D');
+    golden(await filter('!n1 election !append !heartbeat'), 'debug-split-vote-80x24');
+    await filter('vote taken');
+    await type('\r', 'RequestVote from n2 to n3', 'in term 3 it has voted for n3', 'candidateId', 'lastLogIndex');
+    await type('\x1b', 'MESSAGES', ', . step');
+    await move('>');
+    expect(await until('a leader')).toMatch(/T4 ● n[23] leads/);
+    await replay();
+  });
+
+  it("repairs a follower's conflicting log", async () => {
+    const { on, move, until, filter, type, replay } = await open(3);
+    await on(1, 'fi');
+    await move(':at n1 put x lost\r');
+    await until('a leader in n2,n3');
+    await move(':put x kept\r');
+    await until('x = kept on n2,n3');
+    await move('H');
+    await until('x = kept on all');
+    golden(await filter('n1 election !heartbeat !pre'), 'debug-repair-80x24');
+    expect(await filter('replaced')).toContain('n1 deletes its conflicting entries');
+    await type('4', 'kept');
+    await replay();
+  });
+
+  it('plays figure 8: an entry on a majority is not committed, and is lost', async () => {
+    const { on, move, flight, until, filter, replay } = await open(5);
+    // (a) n1 brings its entry to n2 alone.
+    await move(':at n1 put x a\r');
+    for (const to of ['n3', 'n4', 'n5']) await flight(`n1>${to} append`, 'x');
+    await until('n2 has 1 entry');
+    // (b) n5 is elected, and its own entry reaches no other node.
+    await move(':cut n1 n2\r');
+    await on(1, 'fk');
+    await until('n3,n4,n5 are leaderless');
+    await on(5, 't');
+    await until('n5 is leader');
+    for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} append`, 'x');
+    for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} heartbeat`, 'x');
+    await on(5, 'fk');
+    // (c) n1 returns, learns the term, is elected, and brings its old entry to a majority.
+    await move(':heal 1\r');
+    await on(1, 'R');
+    await until('n1 is leaderless');
+    await on(1, 't');
+    for (let i = 0; i < 3; i += 1) await flight('>n1 pre-vote-reply', 'D');
+    await on(1, 't');
+    await until('n1 is leader');
+    for (const to of ['n2', 'n4']) await flight(`n1>${to} append`, 'x');
+    await move(':cut n1 n4\r');
+    await until('n3 has 2 entries');
+    await flight('n2>n1 append-reply', 'D');
+    await flight('n1>n2 append', 'x');
+    expect(await filter('no commit !commits')).toContain('n1 commits nothing');
+    // (d) n5 returns, is elected, and replaces that entry.
+    await on(1, 'fk');
+    await on(5, 'R');
+    await until('n5 is leaderless');
+    await on(5, 't');
+    for (let i = 0; i < 3; i += 1) await flight('>n5 pre-vote-reply', 'D');
+    await on(5, 't');
+    await until('n2,n3,n4,n5 agree');
+    await until('x is absent on n2,n3,n4,n5');
+    golden(await filter('replaced'), 'debug-figure-8-80x24');
+    await replay();
+  });
+
+  it('steps back, and takes another way', async () => {
+    const { on, move, type, until, flight, filter } = await open(3);
+    await move(':put x 1\r');
+    await until('x = 1 on all');
+    await type('4', 'KEYS 1 of 1');
+    await type(':back 1000\r', 'step 0/');
+    await type('', 'KEYS 0');
+    await type('m', 'MESSAGES');
+    expect(stepOf(await on(1, 't'))).toBe('step 1');
+    await until('a leader');
+    await flight('heartbeat', 'o');
+    await type('', 'held');
+    await filter('held');
+    await move('c');
+    await move('D');
+  });
+
+  it('draws the ring from 120x40, in plain characters', async () => {
+    const { on, move, bench } = await open(5, 120, 40, { ascii: true, noColor: true });
+    await move(':cut n2 n5 --both\r');
+    const text = await on(3, 't');
+    golden(text, 'debug-ring-ascii-120x40');
+    expect(text).toMatch(/^[\n -~]*$/);
+    expect(bench.output.styled).not.toMatch(/⟦[^:]*\d/);
+  });
+});
