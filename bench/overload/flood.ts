@@ -26,6 +26,7 @@ export interface FloodCounts {
 export class Flood {
   readonly #senders: Sender[] = [];
   readonly #valueBytes: number;
+  readonly #window: number;
   /** By id. */
   readonly #sentAt = new Float64Array(REMEMBERED);
   readonly latency = new LatencyHistogram();
@@ -34,7 +35,9 @@ export class Flood {
   #nextSender = 0;
   #unanswered = 0;
 
-  constructor(valueBytes: number) {
+  /** `window`: the most calls without a response on one connection. */
+  constructor(valueBytes: number, window = Number.POSITIVE_INFINITY) {
+    this.#window = window;
     this.#valueBytes = valueBytes;
   }
 
@@ -105,7 +108,7 @@ export class Flood {
   }
 
   #send(sender: Sender, puts: number): void {
-    const taken = Math.min(puts, sender.room(UNSENT_BYTES));
+    const taken = Math.min(puts, sender.room(UNSENT_BYTES, this.#window));
     this.#counts.offered += puts;
     this.#counts.heldBack += puts - taken;
     if (taken === 0) return;

@@ -1,8 +1,10 @@
 /**
  * What becomes of a cluster that is asked for ten times what it can do, of a leader whose follower stands still, and of a node whose
- * watchers never read. Run with: npm run bench:overload -- [--seconds 8] [--connections 16] [--times 10] [--only overload,follower,deaf]
+ * watchers never read. Run with: npm run bench:overload -- [--seconds 8] [--connections 16] [--times 10] [--only window,overload,follower,deaf]
+ * `window`: the senders keep the protocol's window of calls, as the client library does. `overload`: only TCP holds them back.
  * A fresh local cluster of three nodes in a folder of its own for temporary files. Linux. Exit code 3 when a bound does not hold.
  */
+import { LIMITS } from '../../src/base/limits.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
@@ -19,7 +21,7 @@ const { values } = argumentsOf(import.meta.filename, {
   connections: { type: 'string', default: '16' },
   times: { type: 'string', default: '10' },
   'value-size': { type: 'string', default: '256' },
-  only: { type: 'string', default: 'overload,follower,deaf' },
+  only: { type: 'string', default: 'window,overload,follower,deaf' },
 });
 const seconds = Number(values.seconds);
 const connections = Number(values.connections);
@@ -73,9 +75,9 @@ function usage(): () => string {
 }
 
 /** Puts to the leader far beyond what it can do. */
-async function overload(): Promise<void> {
+async function overload(senders: string, window?: number): Promise<void> {
   const watch = new Watch(client, pids);
-  const flood = new Flood(valueBytes);
+  const flood = new Flood(valueBytes, window);
   await flood.open(urlOf(await watch.leader()), token, connections);
   await flood.saturate(16, 2);
   const from = flood.counts;
@@ -109,14 +111,14 @@ async function overload(): Promise<void> {
   console.log(
     `accepted: p50 ${flood.latency.percentile(0.5).toFixed(0)} ms, p99 ${flood.latency.percentile(0.99).toFixed(0)} ms\n`,
   );
-  record('peak', peak, 'puts/s');
-  record(`goodput at ${times} times the peak`, (goodput / peak) * 100, '% of the peak');
-  record('elections', elections, '');
-  record('largest node', Math.max(...Object.values(maxBytes)) / MIB, 'MiB');
-  record('unanswered at the end', left, 'calls');
-  record('until these are answered', answered, 'ms');
-  record('until latency is normal', recovered, 'ms');
-  console.log('| under ten times the load | figure | |\n|---|---|---|');
+  record(`${senders}: peak`, peak, 'puts/s');
+  record(`${senders}: goodput at ${times} times the peak`, (goodput / peak) * 100, '% of the peak');
+  record(`${senders}: elections`, elections, '');
+  record(`${senders}: largest node`, Math.max(...Object.values(maxBytes)) / MIB, 'MiB');
+  record(`${senders}: unanswered at the end`, left, 'calls');
+  record(`${senders}: until these are answered`, answered, 'ms');
+  record(`${senders}: until latency is normal`, recovered, 'ms');
+  console.log(`| under ${times} times the load, ${senders} | figure | |\n|---|---|---|`);
   bound('goodput, of the peak', `${((goodput / peak) * 100).toFixed(0)} %`, goodput >= 0.8 * peak);
   bound(
     'refused with a hint when to come back',
@@ -216,7 +218,8 @@ async function deafWatchers(): Promise<void> {
 
 try {
   const wanted = values.only.split(',');
-  if (wanted.includes('overload')) await overload();
+  if (wanted.includes('window')) await overload('with the window', LIMITS.inflightPerConnection);
+  if (wanted.includes('overload')) await overload('without the window');
   if (wanted.includes('follower')) await stoppedFollower();
   if (wanted.includes('deaf')) await deafWatchers();
 } finally {

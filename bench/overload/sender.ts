@@ -5,8 +5,7 @@
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { createConnection, type Socket } from 'node:net';
-import { OVERLOADED_RETRY_AFTER_MS } from '../../src/store/net/rpc/rpc-socket.ts';
-import { buildRpcErrorResponse } from '../../src/store/net/rpc/wire-errors.ts';
+import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS } from '../../src/store/net/rpc/wire-errors.ts';
 
 export type Answer = 'accepted' | 'refused with a hint' | 'refused' | 'failed';
 
@@ -37,6 +36,7 @@ export class Sender {
   readonly #onAnswer: OnAnswer;
   #rest: Buffer | null = null;
   #random = 1;
+  #unanswered = 0;
 
   private constructor(socket: Socket, valueBytes: number, onAnswer: OnAnswer) {
     this.#socket = socket;
@@ -72,9 +72,10 @@ export class Sender {
     });
   }
 
-  /** Frames that may be sent until `bytes` of them wait here, since the node has stopped reading. */
-  room(bytes: number): number {
-    return this.#socket.writable ? Math.max(0, Math.floor((bytes - this.#socket.writableLength) / this.#frame.length)) : 0;
+  /** Frames that may be sent until `bytes` of them wait here, or `window` of them have no response. */
+  room(bytes: number, window: number): number {
+    const frames = Math.floor((bytes - this.#socket.writableLength) / this.#frame.length);
+    return this.#socket.writable ? Math.max(0, Math.min(frames, window - this.#unanswered)) : 0;
   }
 
   /** Puts with the ids `first`, `first + 1` and so on, in one call of the system. */
@@ -88,6 +89,7 @@ export class Sender {
       putDigits(bytes, at + this.#keyAt, KEY_DIGITS, (this.#random >>> 8) % KEYS);
       putDigits(bytes, at + this.#idAt, ID_DIGITS, 10 ** (ID_DIGITS - 1) + first + i);
     }
+    this.#unanswered += count;
     this.#socket.write(bytes);
   }
 
@@ -117,6 +119,7 @@ export class Sender {
       id = id * 10 + digit - ZERO;
       at += 1;
     }
+    this.#unanswered -= 1;
     this.#onAnswer(id - 10 ** (ID_DIGITS - 1), kindOf(chunk, at, end));
   }
 }

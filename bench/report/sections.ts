@@ -23,7 +23,9 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   const etcd = (only: string): string => `bench:etcd --nodes 3 ${timing} --only ${only}`;
   return {
     throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 12 + 14 * load }],
-    overload: [{ command: `bench:overload --only overload --seconds ${seconds}`, times: rounds, seconds: 6 + 2 * seconds }],
+    overload: [
+      { command: `bench:overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds },
+    ],
     limit: [{ command: etcd('limit'), seconds: 12 + 7 * load }],
     loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 20 + 14 * load }],
     watches: [{ command: etcd('fan-out,idle-watches'), seconds: 12 + 6 * load + 8 * rounds }],

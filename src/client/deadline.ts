@@ -38,7 +38,16 @@ export class ClientCallDeadline {
       };
       const cancelTimer = setLongTimeout(pass, Math.ceil(Math.min(atMostMs, this.remainingMs)));
       others?.add(pass);
-      promise.then(resolve, reject).finally(end);
+      promise.then(
+        (value) => {
+          end();
+          resolve(value);
+        },
+        (error: unknown) => {
+          end();
+          reject(error);
+        },
+      );
     });
   }
 

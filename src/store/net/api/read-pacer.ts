@@ -30,8 +30,8 @@ export class ReadPacer {
   #retry: NodeJS.Timeout | undefined;
 
   readonly run: PaceRead = (connection, answer) => {
-    this.#schedule();
     if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection)) return this.#measure(answer);
+    this.#schedule();
     const queue = this.#queues.get(connection) ?? { reads: [], servedAt: performance.now() };
     this.#queues.set(connection, queue);
     return new Promise((resolve, reject) => {

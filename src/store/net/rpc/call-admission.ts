@@ -32,10 +32,7 @@ export interface CallAdmissionLimits {
    * Maximum time in milliseconds for which a client's frame waits for admission; afterwards its calls are refused as OVERLOADED.
    */
   readonly maxWaitMs: number;
-  /**
-   * Maximum share of an overloaded node's time that is spent on refusing calls. Refusing a call takes about a third as long as a
-   * put.
-   */
+  /** Maximum share of an overloaded node's time that is spent on refusing calls. */
   readonly refusalShare: number;
 }
 

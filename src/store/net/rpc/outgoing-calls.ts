@@ -1,11 +1,16 @@
 /**
  * Makes calls over one connection, with the client part of the library json-rpc-2.0. Each call ends with a response or
  * at its deadline.
+ *
+ * Only a window of calls is sent without a response; the others wait here, in order. TCP alone would push back only after
+ * megabytes, and a node must read and answer all that its sockets hold, even calls whose callers have given up.
  */
 import { JSONRPCClient, type JSONRPCErrorResponse, type JSONRPCRequest, type JSONRPCResponse } from 'json-rpc-2.0';
 import type { ErrorData, ErrorKind } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { setLongTimeout } from '../../../base/wait.ts';
 import type { JsonRpcResponse } from '../../wire/guard.ts';
-import { buildRpcErrorResponse, rpcErrorFromResponse } from './wire-errors.ts';
+import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, rpcErrorFromResponse } from './wire-errors.ts';
 
 /** Why a call could not be sent to the other end. */
 export interface UnsentCallReason {
@@ -13,55 +18,108 @@ export interface UnsentCallReason {
   readonly data: ErrorData;
 }
 
+export const OVERLOADED: UnsentCallReason = { kind: 'OVERLOADED', data: { retryAfterMs: OVERLOADED_RETRY_AFTER_MS } };
+export const CLOSED: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'The connection is closed; nothing was sent.' } };
+const UNREAD: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'Earlier calls got no response; nothing was sent.' } };
+const TIMED_OUT: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: {} };
+const CUT_OFF: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: { detail: 'The connection closed before the answer.' } };
+
 export class OutgoingRpcCalls {
-  readonly #client: JSONRPCClient;
-  readonly #pending = new Set<number>();
+  readonly #client = new JSONRPCClient((call: JSONRPCRequest) => this.#sendOrQueue(Number(call.id), JSON.stringify(call)));
+  readonly #send: (call: string) => UnsentCallReason | null;
+  /** Of all calls whose callers wait, by id. */
+  readonly #deadlines = new Map<number, number>();
+  /** The window. A call that has timed out stays in it until its response arrives. */
+  readonly #sent = new Set<number>();
+  readonly #queued = new Map<number, { readonly call: string; readonly since: number }>();
   #nextId = 1;
+  /** One timer serves all calls. It is never later than the first deadline. */
+  #timerAt = Number.POSITIVE_INFINITY;
+  #cancelTimer = (): void => {};
 
   /** `send` sends the text of a call. It returns null on success, else the reason why the call was not sent. */
   constructor(send: (call: string) => UnsentCallReason | null) {
-    this.#client = new JSONRPCClient((call: JSONRPCRequest) => {
-      const unsent = send(JSON.stringify(call));
-      if (unsent !== null) this.#fail(Number(call.id), unsent);
-    });
+    this.#send = send;
   }
 
-  /** Number of calls that this end has made and that have no response yet. */
+  /** Number of calls whose callers wait for a response. */
   get size(): number {
-    return this.#pending.size;
+    return this.#deadlines.size;
   }
 
   /**
-   * Calls a method of the other end and resolves with the unvalidated result. Rejects with an RpcError: UNKNOWN_OUTCOME if no
-   * response arrives within `deadlineMs`.
+   * Calls a method of the other end and resolves with the unvalidated result. Rejects with an RpcError: UNKNOWN_OUTCOME if the
+   * call was sent and no response arrives within `deadlineMs`.
    */
-  async request(method: string, params: object, deadlineMs: number): Promise<unknown> {
+  request(method: string, params: object, deadlineMs: number): Promise<unknown> {
     const id = this.#nextId;
     this.#nextId += 1;
-    this.#pending.add(id);
-    const inTime = this.#client.timeout(deadlineMs, () => errorResponse(id, { kind: 'UNKNOWN_OUTCOME', data: {} }));
-    const { error, result } = await inTime.requestAdvanced({ jsonrpc: '2.0', id, method, params });
-    this.#pending.delete(id);
-    if (error !== undefined) throw rpcErrorFromResponse(error);
-    return result;
+    const deadline = performance.now() + deadlineMs;
+    this.#deadlines.set(id, deadline);
+    this.#arm(deadline);
+    return this.#client.requestAdvanced({ jsonrpc: '2.0', id, method, params }).then(({ error, result }) => {
+      this.#deadlines.delete(id);
+      if (error !== undefined) throw rpcErrorFromResponse(error);
+      return result;
+    }) as Promise<unknown>;
   }
 
   /** Completes the call to which the received response belongs. A response to an unknown call is ignored. */
   settle(reply: JsonRpcResponse): void {
     this.#client.receive(reply as JSONRPCResponse);
+    if (this.#sent.delete(reply.id as number) && this.#queued.size > 0) this.#sendQueued();
   }
 
-  /** Rejects all calls that have no response yet with UNKNOWN_OUTCOME, because the connection has closed. */
+  /** Rejects all calls that have no response yet, because the connection has closed. */
   close(): void {
-    const detail = 'The connection closed before the answer.';
-    for (const id of this.#pending) this.#fail(id, { kind: 'UNKNOWN_OUTCOME', data: { detail } });
+    this.#cancelTimer();
+    for (const id of this.#deadlines.keys()) this.#fail(id, this.#queued.delete(id) ? CLOSED : CUT_OFF);
   }
 
-  #fail(id: number, error: UnsentCallReason): void {
-    this.#client.receive(errorResponse(id, error));
+  #sendOrQueue(id: number, call: string): void {
+    if (this.#sent.size < LIMITS.inflightPerConnection) this.#sendNow(id, call);
+    else this.#queued.set(id, { call, since: performance.now() });
   }
-}
 
-function errorResponse(id: number, { kind, data }: UnsentCallReason): JSONRPCErrorResponse {
-  return buildRpcErrorResponse(id, kind, data) as JSONRPCErrorResponse;
+  #sendNow(id: number, call: string): void {
+    const unsent = this.#send(call);
+    if (unsent === null) this.#sent.add(id);
+    else this.#fail(id, unsent);
+  }
+
+  /**
+   * Refuses calls that have waited too long, as a node does. Not before a response has arrived: OVERLOADED would keep a client
+   * with a silent node.
+   */
+  #sendQueued(): void {
+    const oldest = performance.now() - LIMITS.maxCallWaitMs;
+    for (const [id, { call, since }] of this.#queued) {
+      if (this.#sent.size >= LIMITS.inflightPerConnection) return;
+      this.#queued.delete(id);
+      if (since < oldest) this.#fail(id, OVERLOADED);
+      else this.#sendNow(id, call);
+    }
+  }
+
+  #arm(deadline: number): void {
+    if (deadline >= this.#timerAt) return;
+    this.#cancelTimer();
+    this.#timerAt = deadline;
+    this.#cancelTimer = setLongTimeout(() => this.#expire(), Math.ceil(deadline - performance.now()));
+  }
+
+  #expire(): void {
+    const now = performance.now();
+    let next = Number.POSITIVE_INFINITY;
+    for (const [id, deadline] of this.#deadlines) {
+      if (deadline <= now) this.#fail(id, this.#queued.delete(id) ? UNREAD : TIMED_OUT);
+      else next = Math.min(next, deadline);
+    }
+    this.#timerAt = Number.POSITIVE_INFINITY;
+    this.#arm(next);
+  }
+
+  #fail(id: number, { kind, data }: UnsentCallReason): void {
+    this.#client.receive(buildRpcErrorResponse(id, kind, data) as JSONRPCErrorResponse);
+  }
 }

@@ -11,13 +11,11 @@ import { connectionFeatures, findFrameSizeProblem } from './connection-features.
 import { ConnectionFrameAdmission } from './frame-admission.ts';
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from './frame-writer.ts';
 import { ConnectionLivenessMonitor } from './liveness.ts';
-import { OutgoingRpcCalls, type UnsentCallReason } from './outgoing-calls.ts';
+import { CLOSED, OutgoingRpcCalls, OVERLOADED, type UnsentCallReason } from './outgoing-calls.ts';
 import type { RpcSocketOptions } from './rpc-handler.ts';
 import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
-import { buildRpcErrorResponse } from './wire-errors.ts';
+import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, refuseUnparsedCall } from './wire-errors.ts';
 
-/** Milliseconds after which an overloaded node suggests to retry a call, in its OVERLOADED errors. */
-export const OVERLOADED_RETRY_AFTER_MS = 50;
 const TRY_AGAIN_LATER = 1013;
 const POLICY_VIOLATION = 1008;
 const UNSUPPORTED_DATA = 1003;
@@ -61,8 +59,7 @@ export class RpcSocket {
     const bounds = { calls: this.#limits.inflightCalls, bytes: this.#limits.inflightBytes };
     this.#admission = new ConnectionFrameAdmission(socket, bounds, admission, {
       serve: (frame) => this.#read(frame, (calls) => this.#serve(calls, frame.length)),
-      refuse: (frame) =>
-        this.#read(frame, (calls) => this.#dispatcher.refuse(calls, 'OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS })),
+      refuse: (frame) => this.#shed(frame),
     });
     this.#liveness = new ConnectionLivenessMonitor(socket, {
       everyMs: this.#limits.pingMs,
@@ -106,7 +103,7 @@ export class RpcSocket {
    * after sending; a definite kind if nothing was sent.
    */
   request(method: string, params: object, deadlineMs: number = LIMITS.requestDeadlineMs): Promise<unknown> {
-    if (!this.isOpen) return Promise.reject(new RpcError('NO_QUORUM', { detail: 'The connection is closed; nothing was sent.' }));
+    if (!this.isOpen) return Promise.reject(new RpcError(CLOSED.kind, CLOSED.data));
     // The buffer is checked before the call is serialized, so that retries of large calls cost nothing while it is full.
     if (this.#calls.size >= this.#limits.pendingRequests || this.bufferedBytes > this.#limits.sendBufferBytes)
       return Promise.reject(new RpcError('OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS }));
@@ -173,6 +170,12 @@ export class RpcSocket {
     if (frame.refused !== undefined) this.#countBadFrame(false);
   }
 
+  #shed(frame: Buffer): void {
+    const response = refuseUnparsedCall(frame);
+    if (response !== null) this.#reply(response, true);
+    else this.#read(frame, (calls) => this.#dispatcher.refuse(calls, OVERLOADED.kind, OVERLOADED.data));
+  }
+
   #refuse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData, fatal: boolean): void {
     this.#options.log('debug', 'frame refused', { role: this.role, peer: this.peer, kind, ...data });
     if (this.role === 'client' || this.role === 'admin') this.#reply(JSON.stringify(buildRpcErrorResponse(id, kind, data)), true);
@@ -199,7 +202,7 @@ export class RpcSocket {
     const isSmall = call.length * 3 <= LIMITS.untoldFrameBytes || this.role !== 'server';
     const detail = isSmall ? null : findFrameSizeProblem(this.#socket, Buffer.byteLength(call));
     if (detail !== null) return { kind: 'TOO_LARGE', data: { detail } };
-    return this.#send(call, true) ? null : { kind: 'OVERLOADED', data: { retryAfterMs: OVERLOADED_RETRY_AFTER_MS } };
+    return this.#send(call, true) ? null : OVERLOADED;
   }
 
   #send(text: string, joins: boolean): boolean {

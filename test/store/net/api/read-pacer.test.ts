@@ -28,6 +28,12 @@ describe('the read pacer', () => {
     expect(order.trim().split(/ +/)).toEqual(['a', 'a', 'b', 'a']);
   });
 
+  it('schedules nothing for a small read', () => {
+    vi.useFakeTimers();
+    expect(new ReadPacer().run(connection(), () => 1)).toBe(1);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
   it('delays only the reads of a full connection, until it has room, closes or has read nothing for long', async () => {
     vi.useFakeTimers();
     const { run } = new ReadPacer();

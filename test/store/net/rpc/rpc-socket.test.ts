@@ -3,6 +3,7 @@ import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
+import { buildRpcErrorResponse } from '../../../../src/store/net/rpc/wire-errors.ts';
 import { systemClock } from '../../../../src/store/node/real-clock.ts';
 import { FakeNode, type FakeNodeOptions } from '../../../support/fake-node.ts';
 import { frame, OPCODE, RawClient } from '../../../support/raw-client.ts';
@@ -277,6 +278,19 @@ describe('overload', () => {
     expect(await Promise.all(taken)).toEqual([{}, {}, {}, {}]);
     expect(await flood.request('echo', { again: true })).toEqual({ again: true });
     expect([admission.calls, admission.waitingFrames]).toEqual([0, 0]);
+  });
+
+  it('refuses a call in the same words, however it is spelled, and no notification', async () => {
+    const limits = { ...DEFAULT_CALL_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
+    const node = await serve({}, {}, { admission: new CallAdmissionController(limits, systemClock) });
+    const raw = await RawClient.upgraded(node.server.port);
+    const ids = [0, 999_999_999_999_999, Number.MAX_SAFE_INTEGER, -1];
+    const others = ['{"jsonrpc":"2.0","method":"slow"}', '{"method":"slow","id":7,"jsonrpc":"2.0"}'];
+    raw.write(Buffer.concat([...ids.map(call), ...others].map((payload) => frame({ payload }))));
+    const refusal = (id: number): string => JSON.stringify(buildRpcErrorResponse(id, 'OVERLOADED', { retryAfterMs: 50 }));
+    await raw.until(refusal(7));
+    expect(raw.text.match(/\{"jsonrpc".*?\}\}\}/g)).toEqual([...ids, 7].map(refusal));
+    raw.destroy();
   });
 
   it('closes a connection when a frame that had to wait turns out not to be text', async () => {
