@@ -15,8 +15,8 @@ import {
   type MessageFeed,
 } from '../../ops/cluster/driver.ts';
 import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../store/raft/invariants/invariant-list.ts';
-import type { LogRow } from '../../store/replica/status.ts';
-import type { SimulatedScenarioEnvironment } from '../scenario/virtual-world.ts';
+import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import { MEAN_ROUND_TRIP_MS, type SimulatedScenarioEnvironment } from '../scenario/virtual-world.ts';
 import { formatAction } from './moves.ts';
 import type { DebugSession } from './session.ts';
 
@@ -44,7 +44,14 @@ export class DebugDriver implements ClusterDriver {
   }
 
   status(): ClusterStatus {
-    return this.#world.driver.status();
+    const status = this.#world.driver.status();
+    const linksOf = (id: NodeId): MemberStatus['links'] =>
+      status.nodes
+        .filter((peer) => peer.id !== id)
+        .map(({ id: peer, state }) => ({ peer, connected: state !== 'down', rttMs: MEAN_ROUND_TRIP_MS, queuedBytes: 0 }));
+    // Simulated nodes do not ping each other, so their links are filled in from the network's settings.
+    const nodes = status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, links: linksOf(node.id) } }));
+    return { ...status, nodes };
   }
 
   followMessages(onChange: () => void): MessageFeed {

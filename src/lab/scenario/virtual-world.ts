@@ -33,6 +33,7 @@ import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from '
 import { directParams } from './world.ts';
 
 const LATENCY_MS = [0.2, 1.5] as const;
+export const MEAN_ROUND_TRIP_MS = LATENCY_MS[0] + LATENCY_MS[1];
 const SYNC_MS = [0.5, 3] as const;
 /** Size of a simulated node's log segment in bytes. It is small, so that scenarios can fill a disk with few writes. */
 const SEGMENT_BYTES = 8_192;
@@ -378,7 +379,11 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
           this.#serverOf(node, node.replica)
             .serve(method, directParams(method, params, deadlineMs), new VirtualConnection())
             .then(
-              (result) => answer(() => resolve(parseRpcResult(method, result))),
+              (result) =>
+                answer(() => {
+                  if (method === 'kv.put') this.referee.acknowledgedEntry(parseRpcResult('kv.put', result));
+                  resolve(parseRpcResult(method, result));
+                }),
               (error: unknown) => answer(() => reject(error)),
             );
         }),

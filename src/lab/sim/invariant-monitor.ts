@@ -67,6 +67,11 @@ export class SimInvariantMonitor {
     return this.#checker.checked(invariant);
   }
 
+  acknowledgedEntry(at: LogEntryId): void {
+    assert(this.#checker.isCommitted(at), 'what is acknowledged is committed', () => at);
+    this.#checker.acknowledged(at);
+  }
+
   isCommitted(id: LogEntryId): boolean {
     return this.#checker.isCommitted(id);
   }
@@ -185,8 +190,7 @@ export class SimInvariantMonitor {
    * is not older than `floor`, the newest revision known when the write began.
    */
   acknowledged(at: LogEntryId, reply: KvCommandReply, floor: number): void {
-    assert(this.#checker.isCommitted(at), 'what is acknowledged is committed', () => at);
-    this.#checker.acknowledged(at);
+    this.acknowledgedEntry(at);
     const expected = this.model.replyAt(at.index);
     assert(expected !== null && isSame(expected, reply), 'the answer is what the log says', () => ({ at, reply, expected }));
     assert(reply.type !== 'session-expired' || this.#mayForget, 'a session in use is not forgotten', () => at);
