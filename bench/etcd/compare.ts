@@ -1,7 +1,8 @@
 /**
  * This store and etcd on the same machine, in the same run, with the same generator, in alternating rounds. Linux.
  * Run with: npm run bench:etcd -- [--nodes 3,5] [--rounds 5] [--seconds 3] [--only put,get] [--clients 1,64,256,256/16]
- *   [--value-size 256] [--json FILE]
+ *   [--value-size 256] [--etcd-api] [--json FILE]
+ * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches.
  * `--clients`: CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
  * Loads: the mixes of `raftkv-tui bench`, and
  * - put-2k: puts of 2 KiB of random bytes
@@ -29,6 +30,7 @@ const { values } = argumentsOf(import.meta.filename, {
   'value-size': { type: 'string', default: '256' },
   only: { type: 'string', default: 'put,get' },
   clients: { type: 'string', default: '1,64,256,256/16' },
+  'etcd-api': { type: 'boolean', default: false },
   json: { type: 'string' },
 });
 const valueBytes = Number(values['value-size']);
@@ -71,7 +73,7 @@ try {
 }
 
 async function compareAt(nodes: number): Promise<void> {
-  const stores = await Promise.all([startOurs(home, nodes), startEtcd(home, nodes, cleanup)]);
+  const stores = await Promise.all([startOurs(home, nodes, values['etcd-api']), startEtcd(home, nodes, cleanup)]);
   try {
     await Promise.all(stores.map(prefill));
     for (const { name, clients } of wanted) {

@@ -22,14 +22,19 @@ export interface Contender extends Measurable {
   stop(): Promise<void>;
 }
 
-export async function startOurs(home: string, nodes: number): Promise<Contender> {
+/** With `etcdApi`, `open` returns the client that etcd gets. */
+export async function startOurs(home: string, nodes: number, etcdApi = false): Promise<Contender> {
   const name = `ours-${nodes}`;
-  const { dir, file } = await startCluster({ home, name, count: nodes });
+  const { dir, file } = await startCluster({ home, name, count: nodes, ...(etcdApi && { etcdApi: { noLogin: true } }) });
   const token = await readAccessToken(dir, 'client');
   const open = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   const watcher = open();
   return {
-    open: () => Promise.resolve(open()),
+    open: async () => {
+      if (!etcdApi) return open();
+      const statuses = await Promise.all(file.nodes.map(({ id }) => watcher.status(id as NodeId)));
+      return new EtcdClient(statuses.find(({ role }) => role === 'leader')?.etcdApi?.url ?? '');
+    },
     watch: async (keys, onEvent) => {
       const client = open();
       const { revision } = await client.get('any');

@@ -1,9 +1,13 @@
 /** What is built runs without the packages that it was made of, and loads nothing that it does not use. */
 import { execFile } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
+import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
+import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const run = promisify(execFile);
@@ -23,7 +27,7 @@ async function loadedFor(statement: string, argv: readonly string[] = ['ls', '--
     ${statement}
   `;
   const { stderr } = await run(process.execPath, ['--input-type=module', '-e', script, ...argv], { cwd: ROOT });
-  return JSON.parse(stderr) as Loaded;
+  return JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as Loaded;
 }
 
 const PROGRAM = "process.argv.splice(1, 0, 'raftkv-tui'); await import('./bin/raftkv-tui.js')";
@@ -38,4 +42,23 @@ it('runs a command without a file of a package, and without Ink', async () => {
   const { files, builtins } = await loadedFor(PROGRAM);
   expect(files.filter((url) => url.includes('/node_modules/') || withInk.includes(basename(url)))).toEqual([]);
   expect(builtins.filter((name) => name.includes('undici'))).toEqual([]);
+});
+
+it("loads the code of etcd's API only in a node that serves it", async () => {
+  const home = await mkdtemp(join(tmpdir(), 'raftkv-bundles-'));
+  onTestFinished(() => rm(home, { recursive: true, force: true }));
+  const hasGrpc = async (name: string, options: object): Promise<boolean> => {
+    const { dir, file } = await createClusterFolder({ home, name, count: 1, ...options });
+    await writeNodeConfigs(dir, await completeEtcdApi(dir, file, true), ['n1']);
+    const exitWhenServing = `const ask = () => fetch('http://127.0.0.1:${file.nodes[0]?.port}/readyz').then(({ ok }) => ok ? process.exit() : ask(), () => setTimeout(ask, 50)); ask();`;
+    const { files } = await loadedFor(exitWhenServing + PROGRAM, [
+      'node',
+      '--config',
+      join(dir, 'n1/node.json'),
+      '--new-cluster',
+    ]);
+    const texts = await Promise.all(files.map((url) => readFile(new URL(url), 'utf8')));
+    return texts.some((text) => /etcdserverpb|createConnectionInjector/.test(text));
+  };
+  expect([await hasGrpc('off', {}), await hasGrpc('on', { etcdApi: { noLogin: true } })]).toEqual([false, true]);
 });

@@ -29,6 +29,7 @@ interface Wanted extends TortureOptions {
   readonly nodes: number;
   readonly clients: number;
   readonly keep: boolean;
+  readonly etcdApi: boolean;
   readonly out: string | null;
 }
 
@@ -38,6 +39,7 @@ const PLAIN_EVERY_MS = 2_000;
 
 export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {
   const { io, globals, flags } = invocation;
+  if (flags.operator && flags.etcdApi) throw new UsageError('the operator mode does not use --etcd-api');
   if (flags.operator) return runOperatorCommand(invocation);
   if (flags.steps !== null || flags.procedures !== null)
     throw new UsageError('--steps and --procedures belong to the operator mode', { next: 'add --operator' });
@@ -52,7 +54,7 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
   try {
     const folder = wanted.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));
     line.show(`seed ${wanted.seed}: starting ${wanted.nodes} nodes`);
-    const cluster = await startTortureCluster(folder, wanted.nodes, wanted.clients);
+    const cluster = await startTortureCluster(folder, wanted.nodes, wanted.clients, wanted.etcdApi);
     let done: CompletedTortureRun | null = null;
     let exit: number;
     try {
@@ -104,6 +106,7 @@ function wantedOf(flags: ProgramFlags['torture']): Wanted {
     minPerSecond,
     kinds: kindsOf(flags.faults),
     keep: flags.keep,
+    etcdApi: flags.etcdApi,
     out: flags.out !== null ? resolve(flags.out) : null,
   };
 }
@@ -153,7 +156,7 @@ function reportLines(report: TortureReport, result: TortureResult, wanted: Wante
     ...(picture.length === 0 ? [] : ['', ...picture]),
     '',
     `report, history and events: ${folder}`,
-    `the same faults again: ${replayOf(wanted)} (not the same timing)`,
+    `the same faults again: ${replayOf(wanted)}${wanted.etcdApi ? ' --etcd-api' : ''} (not the same timing)`,
   ];
 }
 

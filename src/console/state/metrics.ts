@@ -23,13 +23,24 @@ export interface ClusterMetricsSample {
   /** Null for etcd, which has no event loop. */
   readonly loopMs: number | null;
   readonly memoryBytes: number;
+  /** Calls of etcd's API at all nodes; absent if none serves it. */
+  readonly etcdCallsPerSecond?: number;
 }
+
+/** Calls since the start of each node. */
+type CallCounts = ReadonlyMap<string, number>;
 
 export interface ClusterMetricsHistory {
   /** Metrics samples, oldest first, at most one a second. Seconds without data have no sample. */
   readonly samples: readonly ClusterMetricsSample[];
   /** Values collected in the current second. They become a metrics sample when the second is over. */
-  readonly open: { readonly second: number; readonly commit: number; readonly waiting: number; readonly looks: number } | null;
+  readonly open: {
+    readonly second: number;
+    readonly commit: number;
+    readonly waiting: number;
+    readonly looks: number;
+    readonly etcdCalls?: CallCounts;
+  } | null;
 }
 
 export const EMPTY_METRICS_HISTORY: ClusterMetricsHistory = { samples: [], open: null };
@@ -41,10 +52,23 @@ export function addMetricsSample(metrics: ClusterMetricsHistory, cluster: Cluste
   const leader = findLeaderNode(cluster)?.status;
   const waiting = leader == null ? 0 : leader.lastIndex - leader.commitIndex;
   const { open } = metrics;
-  if (open === null || second < open.second) return { samples: metrics.samples, open: { second, commit, waiting, looks: 1 } };
+  const etcdCalls = countEtcdCalls(cluster);
+  const next = { second, commit, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
+  if (open === null || second < open.second) return { samples: metrics.samples, open: next };
   if (second === open.second) return { ...metrics, open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 } };
-  const sample = sampleOf(cluster, open, commit, second - open.second);
-  return { samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), open: { second, commit, waiting, looks: 1 } };
+  const seconds = second - open.second;
+  // A node that has restarted counts from 0 again.
+  const calls = [...etcdCalls].reduce((sum, [id, count]) => sum + Math.max(0, count - (open.etcdCalls?.get(id) ?? count)), 0);
+  const sample = {
+    ...sampleOf(cluster, open, commit, seconds),
+    ...(etcdCalls.size > 0 && { etcdCallsPerSecond: calls / seconds }),
+  };
+  return { samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), open: next };
+}
+
+function countEtcdCalls({ nodes }: ClusterStatus): CallCounts {
+  const total = (calls: Readonly<Record<string, number>>): number => Object.values(calls).reduce((sum, count) => sum + count, 0);
+  return new Map(nodes.flatMap(({ id, status }) => (status?.etcdApi === undefined ? [] : [[id, total(status.etcdApi.calls)]])));
 }
 
 function sampleOf(

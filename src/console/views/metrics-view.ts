@@ -44,6 +44,19 @@ const PLOTS: readonly Plot[] = [
   { title: 'MEMORY', pick: ({ memoryBytes }) => memoryBytes, text: formatByteSize, least: 1_048_576, style: 'plain' },
 ];
 
+const ETCD_CALLS: Plot = {
+  title: 'ETCD API CALLS/S',
+  pick: ({ etcdCallsPerSecond = null }) => etcdCallsPerSecond,
+  text: (value) => formatWithCommas(value),
+  least: 10,
+  style: 'term3',
+};
+
+/** Only as many plots are drawn as fit, so the order counts. */
+function plotsOf({ metrics }: ConsoleState): readonly Plot[] {
+  return metrics.samples.some((sample) => ETCD_CALLS.pick(sample) !== null) ? PLOTS.toSpliced(1, 0, ETCD_CALLS) : PLOTS;
+}
+
 const MIN_ROWS = 7;
 const MAX_IN_COLUMN = 2;
 
@@ -58,7 +71,7 @@ export function renderMetricsView(
   const each = Math.floor((width - (columns - 1) * 3) / columns);
   const tall = Math.floor(height / rows);
   return Array.from({ length: rows }, (_, y) => {
-    const plots = PLOTS.slice(y * columns, (y + 1) * columns);
+    const plots = plotsOf(state).slice(y * columns, (y + 1) * columns);
     const panels = plots.map((plot) => ({ rows: fitRowsToHeight(panel(state, plot, each, tall, glyphs), tall), width: each }));
     return joinPanelsSideBySide(panels, glyphs);
   }).flat();
@@ -72,7 +85,9 @@ export function renderMetricsPlotColumn(
 ): readonly TerminalRow[] {
   const count = Math.min(MAX_IN_COLUMN, Math.floor(height / MIN_ROWS));
   const tall = Math.floor(height / Math.max(1, count));
-  return PLOTS.slice(0, count).flatMap((plot) => fitRowsToHeight(panel(state, plot, width, tall, glyphs), tall));
+  return plotsOf(state)
+    .slice(0, count)
+    .flatMap((plot) => fitRowsToHeight(panel(state, plot, width, tall, glyphs), tall));
 }
 
 /** Draws the plot of one metric: its title, the area under the curve, and the time axis. */

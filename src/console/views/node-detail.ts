@@ -1,5 +1,6 @@
 /** The console's page with all details of one node. */
 
+import { escapeForTerminal } from '../../base/safe.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
@@ -70,9 +71,19 @@ export function renderNodeDetails(
       ['queued', `${status.queues.proposals} writes, ${status.queues.reads} reads`],
     ]),
     renderLabelValuePairs([[' members', joinWithConjunction(status.configuration.voters.map(String))]]),
+    ...etcdApiRows(status, width),
     ...voteRows(status),
     ...peerRows(node, width, glyphs),
   ];
+}
+
+function etcdApiRows({ etcdApi }: MemberStatus, width: number): readonly TerminalRow[] {
+  if (etcdApi === undefined) return [];
+  return wrapLabelValuePairs(width, [
+    ['etcd API', escapeForTerminal(etcdApi.url)],
+    ['connections', formatWithCommas(etcdApi.connections)],
+    ['watches', formatWithCommas(etcdApi.watches)],
+  ]);
 }
 
 function voteRows({ votes }: MemberStatus): readonly TerminalRow[] {

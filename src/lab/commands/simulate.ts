@@ -94,6 +94,7 @@ function wantedOf(flags: ProgramFlags['simulate']): Wanted {
       ...(seconds === null ? {} : { seconds }),
       ...(flags.changeMembers ? { changeMembers: true } : {}),
       ...(flags.transactions ? { transactions: true } : {}),
+      ...(flags.etcdApi ? { etcdApi: true } : {}),
     },
     trace: flags.trace,
   };
@@ -137,12 +138,13 @@ async function reportFailure(
   return BROKEN;
 }
 
-function replayOf(seed: number, { nodes, seconds, changeMembers, transactions }: SimOptionOverrides): string {
+function replayOf(seed: number, { nodes, seconds, changeMembers, transactions, etcdApi }: SimOptionOverrides): string {
   const more = [
     nodes === undefined ? '' : ` --nodes ${nodes}`,
     seconds === undefined ? '' : ` --seconds ${seconds}`,
     changeMembers === true ? ' --change-members' : '',
     transactions === true ? ' --transactions' : '',
+    etcdApi === true ? ' --etcd-api' : '',
   ];
   return `raftkv-tui simulate --seed ${seed}${more.join('')}`;
 }

@@ -2,7 +2,12 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';
-import { SUPPORTED_RAFT_FEATURES, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
+import {
+  ETCD_RAFT_FEATURE,
+  SUPPORTED_RAFT_FEATURES,
+  TRANSACTIONS_RAFT_FEATURE,
+  WIDE_RAFT_FEATURE,
+} from '../../store/raft/members/features.ts';
 import type { MemberHello, RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import { listMemberIds } from '../../store/raft/quorum.ts';
 
@@ -49,6 +54,7 @@ export class FeatureMonitor {
     const needs = [
       ...(['put', 'delete', 'cas'].includes(command.type) ? [] : [TRANSACTIONS_RAFT_FEATURE]),
       ...((command.request?.sequence ?? 0) < 2 ** 48 ? [] : [WIDE_RAFT_FEATURE]),
+      ...(command.type === 'etcd-transaction' || 'alias' in command ? [ETCD_RAFT_FEATURE] : []),
     ];
     for (const feature of needs) {
       const older = configuration.voters.find((id) => this.#features.get(id)?.includes(feature) === false);

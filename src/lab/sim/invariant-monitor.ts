@@ -163,6 +163,8 @@ export class SimInvariantMonitor {
     if (newest === compactedBelow) return;
     const at = newest - ((appliedIndex * 7) % (newest - compactedBelow));
     const changes = history.changesOf(at);
+    // etcd's API begins with an empty revision.
+    if (at === 1 && changes.length + this.model.changesAt(at) === 0) return;
     const change = changes[appliedIndex % changes.length];
     const key = change?.type === 'put' ? change.kv.key : (change?.key ?? '');
     const isTrue =

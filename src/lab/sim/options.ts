@@ -4,7 +4,7 @@ import { asNodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import type { RaftCoreLimits } from '../../store/raft/core.ts';
-import { TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
+import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { generateSimTransactionalLoadOptions, type SimTransactionalLoadOptions } from './clients/store-use.ts';
 import {
@@ -113,6 +113,8 @@ export interface SimOptionOverrides {
    * (absent).
    */
   readonly transactions?: boolean;
+  /** True: they do in every seed, mostly with the commands of etcd's API. */
+  readonly etcdApi?: boolean;
 }
 
 const SECONDS = 12;
@@ -191,7 +193,7 @@ function vary(usual: SimOptions): SimOptions {
   const drawsEdges = random.next() < 0.025;
   const older = {
     node: asNodeId(`n${random.integer(1, nodes + 1)}`),
-    lacks: drawsEdges ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE,
+    lacks: transactions?.etcdApi === true ? ETCD_RAFT_FEATURE : drawsEdges ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE,
   };
   const hasOlder = (drawsEdges || transactions !== null) && random.next() < 0.1;
   const options = hasOlder ? { ...usual, differences: { ...differences, older } } : usual;
@@ -266,8 +268,12 @@ function drawAilment(random: RandomSource, seed: number): UnhealedSimNodeFault |
 }
 
 /** Draws for simulated clients the share of reads at any node, and the use of transactions and leases. */
-function drawUse(seed: number, { transactions }: SimOptionOverrides): Pick<SimOptions, 'readsAnywhere' | 'transactions'> {
-  return { readsAnywhere: drawReadsAnywhere(seed), transactions: generateSimTransactionalLoadOptions(seed, transactions) };
+function drawUse(
+  seed: number,
+  { transactions, etcdApi }: SimOptionOverrides,
+): Pick<SimOptions, 'readsAnywhere' | 'transactions'> {
+  const use = generateSimTransactionalLoadOptions(seed, etcdApi || transactions);
+  return { readsAnywhere: drawReadsAnywhere(seed), transactions: use !== null && etcdApi === true ? { ...use, etcdApi } : use };
 }
 
 /**
@@ -357,7 +363,7 @@ function transactionWords({ transactions }: SimOptions): string {
   if (transactions === null) return 'none';
   const { byteValues, leaseTtlMs, share } = transactions;
   const [least, most] = leaseTtlMs;
-  return `${share * 100} % of the operations, leases of ${least} to ${most} ms, ${byteValues * 100} % of the values are bytes`;
+  return `${share * 100} % of the operations, leases of ${least} to ${most} ms, ${byteValues * 100} % of the values are bytes${transactions.etcdApi === true ? ", through etcd's API" : ''}`;
 }
 
 /** Formats the options of a simulated run, one name and value per line. */

@@ -34,23 +34,34 @@ const SNAPSHOT_ENTRIES = 200;
  * Starts a cluster for a torture test below `folder`. Rejects with a ClusterError if it does not start, or if an earlier run left
  * its cluster there.
  */
-export async function startTortureCluster(folder: string, nodes: number, clients: number): Promise<TortureCluster> {
+export async function startTortureCluster(
+  folder: string,
+  nodes: number,
+  clients: number,
+  etcdApi = false,
+): Promise<TortureCluster> {
   const home = join(folder, 'cluster');
   // The cluster of an earlier run is refused: the torture test would take its keys and values for violations.
   if (existsSync(home))
     throw new ClusterError(`${home} holds the cluster of an earlier run. Choose another folder, or delete it.`);
-  const options = { operationLog: true, snapshotEntries: SNAPSHOT_ENTRIES, detach: false };
+  const options = { operationLog: true, snapshotEntries: SNAPSHOT_ENTRIES, detach: false, ...(etcdApi && { etcdApi: {} }) };
   const { dir, file, hold } = await startCluster({ home, name: NAME, count: nodes, ...options });
   const driver = await openLocalCluster(NAME, { home, ...(hold ?? {}) });
   const token = await readAccessToken(dir, 'client');
   const connect = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   // Each client of the torture test has its own connection, like a separate program, so that a waiting client does not block the
   // others.
-  const own = Array.from({ length: clients }, connect);
+  const ports = Object.values(file.options.etcdApi?.ports ?? {});
+  const etcd = etcdApi ? await import('./etcd-clients.ts') : null;
+  const own = Array.from({ length: clients }, (_, place) => {
+    if (etcd !== null) return etcd.createEtcdClient(ports, place, token);
+    const kv = connect();
+    return { kv, close: () => kv.close() };
+  });
   await driver.refresh(1_000);
   return {
     driver,
-    clients: own,
+    clients: own.map(({ kv }) => kv),
     connect,
     home,
     end: async (keep) => {

@@ -146,7 +146,8 @@ export class TortureRunner {
       random,
       perSecond: options.perSecond,
       epoch: planned.number,
-      onWritten: (written) => this.#parts.driver.noteAcknowledged(written),
+      // etcd's API does not tell the log entry of a write.
+      onWritten: (written) => written.index > 0 && this.#parts.driver.noteAcknowledged(written),
     });
     const stopWork = this.#longLived.work();
     try {

@@ -391,6 +391,7 @@ export const PROGRAM_COMMANDS = [
       seconds: flag.integer('virtual time with faults (default 12)', 1, 3_600),
       changeMembers: flag.switch('add, remove and move nodes in every seed (default: in a third of them)'),
       transactions: flag.switch('use transactions and leases in every seed (default: in a third of them)'),
+      etcdApi: flag.switch("write most of them as the commands of etcd's API, in every seed"),
       givenUp: flag.integer('histories that may stay undecided before the run fails', 0, 1e6).default(0),
       trace: flag.file('write all events of the last seed to a file, one JSON line each'),
     },
@@ -434,6 +435,7 @@ export const PROGRAM_COMMANDS = [
       clients: flag.integer('concurrent clients', 1, 256).default(32),
       rate: flag.integer('operations per second of all clients together (default 400)', 1, 100_000),
       least: flag.integer('acknowledged operations per second required before and after each fault', 0, 100_000).default(200),
+      etcdApi: flag.switch("send the load through etcd's API"),
       console: flag.switch('show the run in the console, in the view Checks; q ends the run'),
       operator: flag.switch(
         "play the manual's procedures on three machines instead; --seconds, --nodes, --clients and --least do not apply",

@@ -25,6 +25,16 @@ export class LazyMetrics {
     return new Map([...handlers].map(([method, handler]) => [method, this.#measured(method, handler)]));
   }
 
+  /** The same for one call that has just begun. */
+  readonly measureCall = (method: string, call: Promise<unknown>): void => {
+    const startedAt = performance.now();
+    const ended = (): void => this.loaded?.observeRequest(method, performance.now() - startedAt);
+    call.then(ended, (error: Error) => {
+      ended();
+      this.loaded?.countRequestError(method, error.cause ?? error);
+    });
+  };
+
   #measured(method: string, handler: RpcHandler): RpcHandler {
     return (params, context) => {
       const startedAt = performance.now();

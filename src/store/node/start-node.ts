@@ -257,6 +257,7 @@ class NodeParts implements RunningNode {
       ...{ host: config.listen.host, port, tls, needsLogin: !noLogin, authenticator, admission },
       url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
       term: () => this.#replica.term,
+      measure: this.#metrics.measureCall,
       log: this.#wireLog,
       onBug: this.#onBug,
     });

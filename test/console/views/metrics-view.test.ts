@@ -7,6 +7,7 @@ import { ASCII_GLYPHS, renderRowAsAnsi, selectTerminalTheme, UTF8_GLYPHS } from 
 import { addMetricsSample, type ClusterMetricsHistory, EMPTY_METRICS_HISTORY } from '../../../src/console/state/metrics.ts';
 import type { ConsoleState } from '../../../src/console/state/state.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
+import { renderMetricsView } from '../../../src/console/views/metrics-view.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../../support/fake-picture.ts';
@@ -86,4 +87,19 @@ it('metrics in ASCII', () => {
   const text = renderConsoleFrame(state(80, 24), ASCII_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
   expect(text).toMatch(/^[\x20-\x7e\n]*$/);
   expect(text).toContain('#');
+});
+
+it("plots the calls of etcd's API at all nodes, also over a restart", () => {
+  const serving = (status: ClusterStatus, id: string, Put: number): ClusterStatus =>
+    withNode(status, id, {}, { etcdApi: { url: '', connections: 1, watches: 0, calls: { Put, Range: 5 } } });
+  let metrics = EMPTY_METRICS_HISTORY;
+  for (const [at, [n1 = 0, n2 = 0]] of [
+    [100, 500],
+    [130, 510],
+    [147, 0],
+  ].entries())
+    metrics = addMetricsSample(metrics, serving(serving(fakeClusterStatus(3), 'n1', n1), 'n2', n2), FAKE_NOW + (at - 2) * 1_000);
+  expect(metrics.samples.map(({ etcdCallsPerSecond }) => etcdCallsPerSecond)).toEqual([40, 17]);
+  const rows = renderMetricsView({ ...state(80, 24), metrics }, { width: 80, height: 20 }, UTF8_GLYPHS);
+  expect(rows.map(terminalRowToPlainText).join('')).toContain('ETCD API CALLS/S 17');
 });

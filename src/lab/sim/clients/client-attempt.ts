@@ -84,6 +84,8 @@ export function simOperationCommand(
       return { type: 'delete', key: action.key, request };
     case 'cas':
       return { type: 'cas', key: action.key, expect: action.expect, value: action.value, request };
+    case 'transaction':
+      return action.etcd === undefined ? { ...action, request } : { type: 'etcd-transaction', ...action.etcd, request };
     case 'get':
     case 'range':
     case 'keep-alive':

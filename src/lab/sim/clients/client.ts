@@ -74,6 +74,7 @@ export class SimClient {
   readonly #parts: SimClientDependencies;
   readonly #known = new Map<string, string | null>();
   #lease: number | null = null;
+  #alias: string | undefined;
   #target: NodeId | null = null;
   #count = 0;
   #process = 0;
@@ -168,7 +169,12 @@ export class SimClient {
 
   #knowledge(): SimClientObservations {
     const newestRevision = this.#parts.referee.newestRevision;
-    return { valueOf: (key) => this.#known.get(key)?.slice(0, MAX_COMPARED_UNITS) ?? null, lease: this.#lease, newestRevision };
+    return {
+      valueOf: (key) => this.#known.get(key)?.slice(0, MAX_COMPARED_UNITS) ?? null,
+      lease: this.#lease,
+      alias: this.#alias,
+      newestRevision,
+    };
   }
 
   #attempt(current: SimClientOperationInProgress): void {
@@ -330,6 +336,7 @@ export class SimClient {
         return true;
       case 'lease':
         this.#lease = reply.lease;
+        this.#alias = action?.type === 'grant-lease' ? action.alias : undefined;
         // An earlier attempt of the simulated client may have granted the lease, so its time counts from the first call.
         leases.renewed(reply.lease, reply.ttlMs, callMs);
         break;

@@ -3,6 +3,7 @@
 import type { Revision } from '../../../base/brand.ts';
 import type { RecordedOperation as CheckedOperation, RecordedOperationArgsAndResult } from '../../../check/history.ts';
 import type {
+  EtcdTransaction,
   KeyValue,
   RangeQuery,
   SessionRequestId,
@@ -35,8 +36,10 @@ export type SimClientRequest =
       readonly compares: readonly TransactionKeyComparison[];
       readonly success: readonly TransactionOperation[];
       readonly failure: readonly TransactionOperation[];
+      /** What is proposed instead, with the same meaning (etcd-use.ts). */
+      readonly etcd?: EtcdTransaction;
     }
-  | { readonly type: 'grant-lease'; readonly ttlMs: number }
+  | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly alias?: string }
   | { readonly type: 'keep-alive'; readonly lease: number }
   | { readonly type: 'revoke-lease'; readonly lease: number }
   | { readonly type: 'compact'; readonly revision: Revision };

@@ -62,13 +62,14 @@ export class SimReferenceTransactionDraft {
 
   transact(command: TransactionCommand): SimModelTransactionOutcome | KvCommandRefusalReason {
     if (changesTwice(command.success) || changesTwice(command.failure)) return 'duplicate-key';
-    return this.transactAsEtcd(command, new Map());
+    return this.transactAsEtcd(command, new Map(), jsonBytes);
   }
 
   /** `publicIds` has the id of each lease in etcd's API. */
   transactAsEtcd(
     command: EtcdTransaction,
     publicIds: ReadonlyMap<number, string>,
+    bytesOf = (value: string): number => textToBytes(value).length,
   ): SimModelTransactionOutcome | KvCommandRefusalReason {
     const outcomes: boolean[] = [];
     const choose = ({ compares, success, failure }: EtcdTransaction): readonly EtcdOperation[] => {
@@ -86,7 +87,7 @@ export class SimReferenceTransactionDraft {
       } else if (operation.type === 'delete') {
         results.push({ type: 'delete', deleted: this.delete(({ key }) => isWithin(key, operation)) });
       } else results.push(this.#range(operation.query, operation.selection));
-      if (readBytes(results) > LIMITS.transactionReadBytes) return 'reads-too-large';
+      if (readBytes(results, bytesOf) > LIMITS.transactionReadBytes) return 'reads-too-large';
     }
     return { succeeded: outcomes[0] === true, results, ...(outcomes.length > 1 && { nested: outcomes.slice(1) }) };
   }
@@ -141,10 +142,15 @@ function numbersOf(kv: KeyValue | null) {
   };
 }
 
-/** Size of the values as JSON, with two bytes for each that is not UTF-8. Simulated reads stay well below or above the limit. */
-function readBytes(results: readonly TransactionOperationResult[]): number {
+/** Simulated reads stay well below or above the limit. */
+function readBytes(results: readonly TransactionOperationResult[], bytesOf: (value: string) => number): number {
   const values = results.flatMap((result) => (result.type === 'range' ? result.kvs.map(({ value }) => value) : []));
-  return values.reduce((sum, value) => sum + (value.isWellFormed() ? JSON.stringify(value).length : 2 * value.length), 0);
+  return values.reduce((sum, value) => sum + bytesOf(value), 0);
+}
+
+/** Size of a value as JSON, with two bytes for each that is not UTF-8. */
+function jsonBytes(value: string): number {
+  return value.isWellFormed() ? JSON.stringify(value).length : 2 * value.length;
 }
 
 function isWithin(key: string, { start, end }: { readonly start: string; readonly end: string | null }): boolean {

@@ -15,6 +15,8 @@ export interface SimTransactionalLoadOptions {
   readonly keepAlives: number;
   /** Probability that a value written by a simulated client contains bytes that are not valid UTF-8. */
   readonly byteValues: number;
+  /** Whether most of these operations are commands of etcd's API. No seed draws this by itself. */
+  readonly etcdApi?: boolean;
 }
 
 /** What a simulated client has observed so far; its next operation depends on it. */
@@ -23,6 +25,8 @@ export interface SimClientObservations {
   readonly valueOf: (key: string) => string | null;
   /** Id of the simulated client's lease; null if it has none, or knows that it has ended. */
   readonly lease: number | null;
+  /** The id that the client has chosen for that lease, if any. */
+  readonly alias?: string | undefined;
   readonly newestRevision: number;
 }
 

@@ -4,6 +4,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { SimOptions } from '../options.ts';
 import { SimClient, type SimClientDependencies } from './client.ts';
 import { drawEdge, drawLargeValue, type EdgeRequest } from './edges.ts';
+import { inEtcdForm } from './etcd-use.ts';
 import type { SimClientRequest, SimHistoryOperation } from './history.ts';
 import { SharedSession } from './shared-sessions.ts';
 import {
@@ -64,7 +65,8 @@ export class SimClientWorkload {
         // leader.
         if (i === 0 && useRandom.next() < use.keepAlives) return generateSimLeaseKeepAlive(use, known, useRandom);
         if (useRandom.next() >= use.share) return withBytes(action);
-        return generateSimTransactionalOperation({ keys, use, name: `${name}.${place}`, known }, useRandom);
+        const drawn = generateSimTransactionalOperation({ keys, use, name: `${name}.${place}`, known }, useRandom);
+        return use.etcdApi === true ? inEtcdForm(drawn, known, place * options.clients + i, useRandom) : drawn;
       };
       return new SimClient(name, {
         ...parts,

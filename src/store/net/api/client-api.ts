@@ -21,7 +21,7 @@ import type { LeaderForwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, ReplicatedCallRunner } from './replicated-calls.ts';
+import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCallRunner } from './replicated-calls.ts';
 import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
@@ -59,6 +59,7 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
       : new LeaderCallRouter(options.self, options.service, options.forwarder);
   const { pace = (_, answer) => answer() } = options;
   const calls = new ReplicatedCallRunner(options.service, router, pace);
+  let etcdCalls: Promise<typeof import('../etcd-api/leader-calls.ts')> | undefined;
   const methods: Methods = {
     ...readMethods(options.service, router, pace),
     ...writeMethods(options.service, calls),
@@ -66,7 +67,11 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
     ...createLeaseRpcHandlers(options.service, calls, pace),
     ...watchMethods(options.watches ?? new KeyWatchRegistry(options.service)),
     // Any member may lead, also one that does not serve that API itself.
-    'etcd.call': async (params) => (await import('../etcd-api/leader-calls.ts')).answerForwardedCall(options.service, params),
+    'etcd.call': async (params, connection) => {
+      etcdCalls ??= import('../etcd-api/leader-calls.ts');
+      const result = await (await etcdCalls).answerForwardedCall(options.service, params);
+      return result.response.length > MAX_UNPACED_UNITS ? pace(connection, () => result) : result;
+    },
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
     ...adminMethods(options.admin),

@@ -23,7 +23,7 @@ type ForwardedMethodName = {
 
 const SEQUENCE_REUSED = 'sequence-reused';
 /** A reply of this size for each call in flight fits into a connection's send buffer, however much JSON escapes. */
-const MAX_UNPACED_UNITS = LIMITS.sendBufferBytes / LIMITS.inflightPerConnection / MAX_JSON_BYTES_PER_UNIT;
+export const MAX_UNPACED_UNITS = LIMITS.sendBufferBytes / LIMITS.inflightPerConnection / MAX_JSON_BYTES_PER_UNIT;
 /** The leader's responses that a follower holds for slow clients. Unlike its own replies, they share no memory with the store. */
 const MAX_HELD_UNITS = 32 * LIMITS.valueBytes;
 

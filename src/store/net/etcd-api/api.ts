@@ -24,6 +24,8 @@ export interface EtcdApiParts extends ClusterParts {
   readonly watches: Pick<KeyWatchRegistry, 'follow'>;
   readonly pace: PaceRead;
   readonly term: () => number;
+  /** Times a call and counts its error, for the node's metrics. */
+  readonly measure: (method: string, call: Promise<unknown>) => void;
   readonly log: NetworkLogger;
   readonly onBug: (error: unknown) => void;
 }
@@ -119,7 +121,9 @@ export class EtcdApi {
 
   async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
     this.#count(method, call);
-    const response = await this.#answer(method, request as never, call);
+    const answered = this.#answer(method, request as never, call);
+    this.#parts.measure(`etcd.${method}`, answered);
+    const response = await answered;
     return { ...response, header: this.header(response.header?.revision) } as Init<ResponseOf<M>>;
   }
 
@@ -154,7 +158,7 @@ export class EtcdApi {
         return this.#cluster.members(call.connection.isPlain);
       case 'Status':
         // Also without a leader, and among members of an older release.
-        if (this.#service.leader() !== null) await this.#begin(1_000)?.catch(() => {});
+        if (this.#service.leader() !== null) await this.#begin()?.catch(() => {});
         return this.#cluster.status();
       case 'Alarm':
         return this.#cluster.alarms(request);
@@ -184,7 +188,7 @@ export class EtcdApi {
 
   async #reading(isSerializable: boolean, { connection, deadlineMs }: Call): Promise<Reading> {
     if (this.#service.unfitness() !== null) throw etcdError('corrupt');
-    await this.#begin(deadlineMs);
+    await this.#begin();
     if (!isSerializable) await this.#catchUp(deadlineMs);
     return new Reading(
       () => this.#service.store(),
@@ -193,9 +197,15 @@ export class EtcdApi {
   }
 
   /** etcd's first revision is 1, and Kubernetes refuses a 0. An empty transaction creates that revision. */
-  #begin(deadlineMs: number): Promise<unknown> | null {
+  #begin(): Promise<unknown> | null {
     if (this.#service.changes().newest > 0) return null;
-    this.#firstRevision ??= this.#route('Txn', NO_WRITE, 'write', deadlineMs, prepareLeaderCall('Txn', NO_WRITE)).finally(() => {
+    this.#firstRevision ??= this.#route(
+      'Txn',
+      NO_WRITE,
+      'write',
+      LIMITS.requestDeadlineMs,
+      prepareLeaderCall('Txn', NO_WRITE),
+    ).finally(() => {
       this.#firstRevision = null;
     });
     return this.#firstRevision;
@@ -221,7 +231,7 @@ export class EtcdApi {
     call: Call,
   ): Promise<Response> {
     const work = prepareLeaderCall(method, request);
-    await this.#begin(call.deadlineMs);
+    await this.#begin();
     return this.#route(method, request, effect, call.deadlineMs, work);
   }
 
@@ -277,7 +287,7 @@ export class EtcdApi {
     const running = new Set<Promise<unknown>>();
     for await (const request of stream.requests) {
       const done: Promise<unknown> = call.connection
-        .admit(0, () => this.unary('LeaseKeepAlive', request, call))
+        .admitMessage(() => this.unary('LeaseKeepAlive', request, call))
         .then((response) => stream.send(response), reject)
         .finally(() => running.delete(done));
       running.add(done);
@@ -302,9 +312,9 @@ export class EtcdApi {
     every(TICK_MS, () => watches.answerProgress());
     every(PROGRESS_MS, () => watches.notifyProgress());
     for await (const request of stream.requests) {
-      await call.connection.admit(0, async () => {
+      await call.connection.admitMessage(async () => {
         this.#count('Watch', call);
-        await this.#begin(LIMITS.requestDeadlineMs);
+        await this.#begin();
         if (this.#streams.has(watches)) watches.receive(request);
       });
       await hasRoom(stream);

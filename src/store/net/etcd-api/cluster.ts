@@ -47,7 +47,8 @@ export class EtcdCluster {
   async members(isPlain: boolean): Promise<Init<etcd.MemberListResponse>> {
     const members = this.#parts.service.members();
     // A member that is known already is not waited for.
-    await Promise.all(members.map((member) => [this.#ask(member)].find(() => !this.#reports.has(member.id))));
+    const asked = members.map((member) => ({ isKnown: this.#reports.has(member.id), done: this.#ask(member) }));
+    await Promise.all(asked.map(({ isKnown, done }) => isKnown || done));
     return {
       members: members.map(({ id, url, role }) => {
         const told = this.#reports.get(id)?.etcdApi?.url;

@@ -5,7 +5,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
 import type { ConnectionAdmissionQueue } from '../rpc/connection-queue.ts';
-import { etcdError, ownError } from './errors.ts';
+import { CODES, EtcdError, etcdError, ownError } from './errors.ts';
 
 export interface Caller {
   readonly role: 'client' | 'admin';
@@ -68,7 +68,8 @@ export class EtcdConnection {
     const caller = this.loginOrNull(token);
     if (caller !== null) return caller;
     const how = 'send a client certificate, or a token as the password; on this machine: eval "$(raftkv-tui env)"';
-    throw ownError('unauthenticated', `a login is needed: ${how}`);
+    // Clients that have a password log in when they find etcd's words.
+    throw new EtcdError(CODES.unauthenticated, `etcdserver: user name is empty; a login is needed: ${how}`);
   }
 
   loginOrNull(token: string | undefined): Caller | null {
@@ -114,6 +115,20 @@ export class EtcdConnection {
       this.#waiting.push((isAdmitted) => (isAdmitted ? resolve(this.#run(bytes, run)) : reject(etcdError('tooManyRequests'))));
       this.#queue.hold(NO_FRAME);
     });
+  }
+
+  /** Like `admit` for a message of a stream, which waits instead: a refusal would end all its watches or leases. */
+  async admitMessage<Result>(run: () => Promise<Result>): Promise<Result> {
+    for (let hasRun = false; ; ) {
+      try {
+        return await this.admit(0, () => {
+          hasRun = true;
+          return run();
+        });
+      } catch (error) {
+        if (hasRun || !this.isOpen) throw error;
+      }
+    }
   }
 
   async #run<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {

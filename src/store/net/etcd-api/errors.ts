@@ -17,12 +17,21 @@ export const CODES = {
   unauthenticated: 16,
 } as const;
 
+const KINDS: Readonly<Record<number, ErrorKind>> = {
+  [CODES.notFound]: 'LEASE_NOT_FOUND',
+  [CODES.denied]: 'FORBIDDEN',
+  [CODES.exhausted]: 'TOO_LARGE',
+  [CODES.unimplemented]: 'METHOD_NOT_FOUND',
+  [CODES.unavailable]: 'NO_QUORUM',
+};
+
 export class EtcdError extends Error {
   override readonly name = 'EtcdError';
   readonly code: number;
 
+  /** Its cause is the nearest error of the store's own protocol, by which the metrics count it. */
   constructor(code: number, message: string) {
-    super(message);
+    super(message, { cause: new RpcError(KINDS[code] ?? 'INVALID_PARAMS') });
     this.code = code;
   }
 }

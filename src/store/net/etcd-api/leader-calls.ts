@@ -22,7 +22,16 @@ type Work<M extends LeaderMethod> = (service: Service, deadlineMs: number) => Pr
 
 const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => Work<M> } = {
   Txn: transact,
-  Put: (request) => single({ request_put: request }, (op) => op.response_put),
+  Put: (request) => {
+    const work = single({ request_put: request }, (op) => op.response_put);
+    if (!request.ignore_value || request.lease === 0) return work;
+    // Outside of a transaction, etcd reports a missing lease before a missing key.
+    return (service, deadlineMs) =>
+      work(service, deadlineMs).catch((error) => {
+        const hasNoLease = error instanceof EtcdError && service.store().leaseIds.find(String(request.lease)) === null;
+        throw hasNoLease ? etcdError('lease-not-found') : error;
+      });
+  },
   DeleteRange: (request) => single({ request_delete_range: request }, (op) => op.response_delete_range),
   Compact: (request) => async (service, deadlineMs) => {
     const command = { type: 'compact', revision: asRevision(clamp(request.revision)), request: null } as const;

@@ -1,4 +1,5 @@
 /** Turns the store's results into etcd's responses. */
+import { assert } from '../../../base/assert.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
 import type { KeyValue, RangeResult, TransactionOperationResult } from '../../kv/commands.ts';
@@ -49,24 +50,22 @@ export function txnResponseOf(
   const results = outcome.results.values();
   // The operations before the first change report the revision before it.
   let revision = outcome.revision - (outcome.results.some(isChange) ? 1 : 0);
-  const next = () => {
+  const next = (): TransactionOperationResult => {
     const result = results.next().value;
-    if (result !== undefined && isChange(result)) revision = outcome.revision;
-    const {
-      kvs = [],
-      more = false,
-      count = 0,
-      deleted = 0,
-    } = { deleted: undefined, ...result } as Partial<RangeResult & { deleted: number }>;
-    return { header: { revision }, kvs: kvs.map((kv) => keyValueOf(kv, leases)), more, count, deleted };
+    assert(result !== undefined, 'each operation has a result');
+    if (isChange(result)) revision = outcome.revision;
+    return result;
   };
+  const rowsOf = (result: TransactionOperationResult) =>
+    result.type === 'range' ? result.kvs.map((kv) => keyValueOf(kv, leases)) : [];
   const respond = ({ request_txn, request_put, request_delete_range }: etcd.RequestOp): Init<etcd.ResponseOp> => {
     if (request_txn !== undefined) return { response_txn: { header: {}, ...walk(request_txn) } };
-    const before = (request_put ?? request_delete_range)?.prev_kv === true ? next().kvs : [];
-    const { header, kvs, more, count, deleted } = next();
-    if (request_put !== undefined) return { response_put: { header, prev_kv: before[0] } };
-    if (request_delete_range !== undefined) return { response_delete_range: { header, deleted, prev_kvs: before } };
-    return { response_range: { header, kvs, more, count } };
+    const before = (request_put ?? request_delete_range)?.prev_kv === true ? rowsOf(next()) : [];
+    const result = next();
+    const header = { revision };
+    if (result.type === 'put') return { response_put: { header, prev_kv: before[0] } };
+    if (result.type === 'delete') return { response_delete_range: { header, deleted: result.deleted, prev_kvs: before } };
+    return { response_range: { header, kvs: rowsOf(result), more: result.more, count: result.count } };
   };
   const walk = ({ success, failure }: etcd.TxnRequest): Init<etcd.TxnResponse> => {
     const succeeded = outcomes.shift() === true;

@@ -1,0 +1,12 @@
+/** Clients for a torture run that reach the nodes through etcd's API. */
+import type { KvClient } from '../../client/kv-client.ts';
+import { EtcdCaller } from '../../ops/etcd/caller.ts';
+import { etcdClient } from '../../ops/etcd/keys/etcd-kv.ts';
+import { EtcdTransport, NO_CREDENTIALS } from '../../ops/etcd/transport/transport.ts';
+
+/** Each client begins at another node, so that most writes are forwarded. */
+export function createEtcdClient(ports: readonly number[], place: number, token: string): { kv: KvClient; close(): void } {
+  const urls = ports.map((_, at) => `http://127.0.0.1:${ports[(place + at) % ports.length]}`);
+  const transport = new EtcdTransport(urls, { ...NO_CREDENTIALS, user: 'torture', password: token });
+  return { kv: etcdClient(new EtcdCaller(transport, [])), close: () => transport.close() };
+}

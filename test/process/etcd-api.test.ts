@@ -1,0 +1,131 @@
+/** Unchanged clients of etcd on the built program. */
+import { execFile, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Etcd3, EtcdLockFailedError } from 'etcd3';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
+import { LIMITS } from '../../src/base/limits.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
+import type { EtcdApiStatus } from '../../src/store/replica/status.ts';
+import { sharedCluster } from './in-home.ts';
+
+const run = promisify(execFile);
+const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
+const hasEtcdctl = spawnSync('etcdctl', ['version']).status === 0;
+const shared = sharedCluster({ etcdApi: true });
+
+/** Runs a script after `eval "$(raftkv-tui env)"`. */
+async function shell({ home }: TestCluster, script: string): Promise<string> {
+  const env = {
+    ...process.env,
+    RAFTKV_HOME: home,
+    XDG_CONFIG_HOME: join(home, '.config'),
+    no_proxy: '*',
+    ETCDCTL_USER: 'stale:login',
+  };
+  const begin = `set -eo pipefail; raftkv-tui() { '${process.execPath}' '${PROGRAM}' "$@"; }; eval "$(raftkv-tui env)"`;
+  return (await run('bash', ['-c', `${begin}\n${script}`], { env, cwd: home })).stdout.trim().replace(/\s+/g, ' ');
+}
+
+async function portsOf(cluster: TestCluster): Promise<readonly (EtcdApiStatus | undefined)[]> {
+  const client = await cluster.client();
+  return Promise.all(cluster.endpoints.map(async (_, at) => (await client.status(asNodeId(`n${at + 1}`))).etcdApi));
+}
+
+describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not on the PATH)'}`, () => {
+  it('shares keys and leases with the own commands, and continues after the leader is killed', async () => {
+    const cluster = await shared();
+    const written = `
+      etcdctl put a 1 --lease "$(etcdctl lease grant 600 | cut -d' ' -f2)"
+      printf 'value("a") = "1"\\n\\nput b 2\\nget a\\n\\n\\n' | etcdctl txn
+      raftkv-tui get b`;
+    expect(await shell(cluster, written)).toBe('OK SUCCESS OK a 1 2');
+    await cluster.fault('kill leader');
+    await cluster.leader();
+    expect(await shell(cluster, 'etcdctl --command-timeout 30s get a c --order DESCEND --print-value-only')).toBe('2 1');
+  });
+
+  it('logs in with an issued certificate or a token, and not without', async () => {
+    const cluster = await shared();
+    const logins = `
+      raftkv-tui certificate app >/dev/null
+      unset ETCDCTL_CERT ETCDCTL_KEY
+      etcdctl --cert app/app.crt --key app/app.key put login 1
+      etcdctl --user me:${cluster.token} put login 2
+      etcdctl put login 3 2>&1 | grep -o '^Error.*a login is needed' || true`;
+    expect(await shell(cluster, logins)).toMatch(/^OK OK Error.*a login is needed$/);
+  });
+
+  it('waits for a lock of the own client, which then waits for it', async () => {
+    const cluster = await shared();
+    const client = await cluster.client();
+    const ours = await client.lock('job');
+    const theirs = spawn('etcdctl', ['lock', 'job'], { env: { ...process.env, no_proxy: '*', ...(await cluster.etcdEnv()) } });
+    onTestFinished(() => void theirs.kill('SIGKILL'));
+    let hasLock = false;
+    const locked = once(theirs.stdout, 'data').then(() => {
+      hasLock = true;
+    });
+    // It watches the claim before its own only when it has to wait.
+    const watches = async (): Promise<number> => (await portsOf(cluster)).reduce((sum, port) => sum + (port?.watches ?? 0), 0);
+    await expect.poll(watches, { timeout: 30_000 }).toBe(1);
+    expect(hasLock).toBe(false);
+    await ours.release();
+    await locked;
+    expect(await client.tryLock('job')).toBeNull();
+    theirs.kill('SIGINT');
+    await (await client.lock('job')).release();
+  });
+});
+
+describe("npm's etcd3", () => {
+  async function connect(cluster: TestCluster): Promise<Etcd3> {
+    const env = await cluster.etcdEnv();
+    const file = (name: string): Buffer => readFileSync(env[`ETCDCTL_${name}`] ?? '');
+    const client = new Etcd3({
+      hosts: (env['ETCDCTL_ENDPOINTS'] ?? '').split(',').map((it) => `https://${it.replace('127.0.0.1', 'localhost')}`),
+      credentials: { rootCertificate: file('CACERT'), certChain: file('CERT'), privateKey: file('KEY') },
+      grpcOptions: { 'grpc.enable_http_proxy': 0 },
+    });
+    onTestFinished(() => client.close());
+    return client;
+  }
+
+  it('watches, locks and counts in software transactions', async () => {
+    const etcd = await connect(await shared());
+    const watcher = await etcd.watch().key('n').create();
+    const seen: string[] = [];
+    watcher.on('put', ({ value }) => seen.push(value.toString()));
+    const add = () =>
+      etcd.stm({ retries: 100 }).transact(async (tx) => tx.put('n').value(((await tx.get('n').number()) ?? 0) + 1));
+    await Promise.all([add(), add(), add(), add()]);
+    await expect.poll(() => seen, { timeout: 30_000 }).toEqual(['1', '2', '3', '4']);
+    await watcher.cancel();
+    await etcd.lock('npm').do(() => expect(etcd.lock('npm').acquire()).rejects.toThrow(EtcdLockFailedError));
+  });
+
+  it('writes a value of over 1 MiB, which get, export and backup read', async () => {
+    const cluster = await shared();
+    await (await connect(cluster)).put('large').value(Buffer.alloc(LIMITS.etcdValueBytes, 1));
+    const read = `
+      raftkv-tui get large | tr -cd '\\001' | wc -c
+      raftkv-tui export - --prefix large | grep -o u0001 | wc -l
+      raftkv-tui backup all.backup >/dev/null; raftkv-tui backup --verify all.backup >/dev/null`;
+    expect(await shell(cluster, read)).toBe(`${LIMITS.etcdValueBytes} ${LIMITS.etcdValueBytes}`);
+  });
+});
+
+it('gives a new member a port, and keeps all ports over a restart', async () => {
+  const cluster = await shared();
+  await cluster.run('member add');
+  const before = await cluster.etcdEnv();
+  await cluster.stop();
+  await cluster.start();
+  expect(await cluster.etcdEnv()).toEqual(before);
+  const urls = (await portsOf(cluster)).map((port) => port?.url);
+  expect(urls).toEqual(before['ETCDCTL_ENDPOINTS']?.split(',').map((endpoint) => `https://${endpoint}`));
+  expect(urls).toHaveLength(4);
+});
