@@ -37,3 +37,19 @@ describe.each([
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
   });
 });
+
+it('tells members with long names apart, and records no value that is written', async () => {
+  const text = JSON.stringify(statusOfFullDatabase()).replaceAll(/\bn(\d)\b/g, 'control-plane-frankfurt-$1');
+  const driver = new FakeDriver(JSON.parse(text));
+  driver.ownsNodes = false;
+  Object.defineProperty(driver.kv, 'isEtcd', { value: true });
+  const bench = new ConsoleBench(driver, 80, 24, { writable: true });
+  for (const { id } of driver.status().nodes) driver.emit({ node: id, text: 'answers again' });
+  const overview = await bench.output.until(has('EVENTS 3'));
+  for (const at of [1, 2, 3]) expect(overview).toMatch(new RegExp(`…\\S+-${at} +\\S (leader|follower|no answer)`));
+  await bench.type(':put db/password hunter2\r', has('OK'));
+  const events = await bench.type('5', has('> put db/password ...', '…kfurt-1', '…kfurt-3'));
+  expect(events).not.toMatch(/> .*hunter2/);
+  bench.input.write('q');
+  await bench.ended;
+});

@@ -32,15 +32,15 @@ async function loadedFor(statement: string, argv: readonly string[] = ['ls', '--
 
 const PROGRAM = "process.argv.splice(1, 0, 'raftkv-tui'); await import('./bin/raftkv-tui.js')";
 
-it('runs a command without a file of a package, and without Ink', async () => {
+it('runs a command without a file of a package, and without Ink or gRPC', async () => {
   const chunks = join(ROOT, 'dist/chunks');
-  const withInk: string[] = [];
+  const lazy: string[] = [];
   for (const name of await readdir(chunks)) {
-    if ((await readFile(join(chunks, name), 'utf8')).includes('"ink-text"')) withInk.push(name);
+    if (/"ink-text"|grpc\.keepalive_time_ms/.test(await readFile(join(chunks, name), 'utf8'))) lazy.push(name);
   }
-  expect(withInk).not.toEqual([]);
+  expect(lazy).not.toEqual([]);
   const { files, builtins } = await loadedFor(PROGRAM);
-  expect(files.filter((url) => url.includes('/node_modules/') || withInk.includes(basename(url)))).toEqual([]);
+  expect(files.filter((url) => url.includes('/node_modules/') || lazy.includes(basename(url)))).toEqual([]);
   expect(builtins.filter((name) => name.includes('undici'))).toEqual([]);
 });
 

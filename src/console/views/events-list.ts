@@ -1,6 +1,7 @@
 /** Draws cluster events as rows with time, node, kind and text. */
 
-import { padEndToWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { padEndToWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { shortenName } from '../../base/text/short-names.ts';
 import { formatClockTime, formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import {
@@ -32,14 +33,22 @@ function drawPanel(state: PanelState, width: number, height: number, glyphs: Ter
     createTextSpan(' for all', 'dim'),
   ]);
   if (events.length === 0) return [title, [createTextSpan(NO_EVENTS, 'dim')]];
-  return [title, ...events.map((event) => eventRow(event, width, glyphs, false))];
+  return [title, ...events.map((event) => eventRow(event, events, width, glyphs, false))];
 }
 
 const NO_EVENTS = ' No events since this console opened.';
 
-function eventRow(event: ClusterEvent, width: number, glyphs: TerminalGlyphs, withKind = true): TerminalRow {
+function eventRow(
+  event: ClusterEvent,
+  shown: readonly ClusterEvent[],
+  width: number,
+  glyphs: TerminalGlyphs,
+  withKind = true,
+): TerminalRow {
   const wide = width >= 60;
-  const node = padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(event.node ?? '--', 8), 8, glyphs.ellipsis), wide ? 4 : 3);
+  const names = [...new Set(shown.flatMap((each) => each.node ?? []))];
+  const name = shortenName(event.node ?? '--', names, 8, glyphs.ellipsis);
+  const node = padEndToWidth(sanitizeUntrustedText(name, 8), wide ? 4 : 3);
   return [
     createTextSpan(` ${formatClockTime(event.time, wide)} `, 'dim'),
     createTextSpan(`${node} `, event.node === null ? 'dim' : 'bold'),
@@ -85,7 +94,7 @@ export function renderEventsView(
     return [title, [createTextSpan(text, 'dim')]];
   }
   const rows = shown.map((event, i) => {
-    const line = eventRow(event, width, glyphs);
+    const line = eventRow(event, shown, width, glyphs);
     return first + i === at
       ? highlightSelectedRow([createTextSpan(glyphs.cursor, 'key'), ...trimmed(line)], width, glyphs.ellipsis)
       : line;

@@ -41,11 +41,16 @@ export function renderKeysView(
   return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, 0, glyphs)];
 }
 
+function adviceOn(problem: string, { keymap }: ConsoleState): string {
+  if (!problem.includes('permission denied')) return 'Trying again every second.';
+  return `Press ${keyboardKeyLabelForAction(keymap, 'filter')} and type a prefix that this user may read.`;
+}
+
 function keyList(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const { keys } = state;
   const title = renderPanelTitle(titleOf(state), width, glyphs, remarkOf(state));
   if (keys.problem !== null)
-    return [title, createTableCell(` ${keys.problem}`, 'bad'), createTableCell(' Trying again every second.', 'dim')];
+    return [title, createTableCell(` ${keys.problem}`, 'bad'), createTableCell(` ${adviceOn(keys.problem, state)}`, 'dim')];
   if (keys.rows.length === 0) return [title, ...emptyRows(state)];
   const room = Math.max(1, height - 2);
   const top = scrollOffsetForCursor(keys.rows.length, keys.cursor - keys.first, room);

@@ -34,7 +34,8 @@ const CELL = 7;
 function linkMatrix(state: ConsoleState, width: number, glyphs: TerminalGlyphs, cursor: boolean): readonly TerminalRow[] {
   const { nodes } = state.status;
   const links = summarizeNodeLinks(state);
-  const ids = Math.min(8, Math.max(2, ...nodes.map(({ id }) => id.length)));
+  const room = Math.max(4, Math.floor((width - 6 - nodes.length) / (nodes.length + 1)));
+  const ids = Math.min(8, room, Math.max(2, ...nodes.map(({ id }) => id.length)));
   const cellWidth = Math.max(ids + 1, Math.min(CELL, Math.floor((width - ids - 6) / Math.max(1, nodes.length))));
   const label = (id: string): string => nodeLabel(state, id, glyphs, ids);
   const header: TerminalRow = [

@@ -6,7 +6,7 @@ import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
 import { formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
-import { clampLogPositionsToLeader, findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { clampLogPositionsToLeader, findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
@@ -38,7 +38,12 @@ export function renderNodeDetails(
     ...lastAnswer(state, node),
   ];
   const { status } = node;
-  const title = renderPanelTitle(`NODE ${node.id}`, width, glyphs);
+  const title = renderPanelTitle(
+    `NODE ${node.names?.[0] ? sanitizeUntrustedText(node.names[0], width) : node.id}`,
+    width,
+    glyphs,
+  );
+  const measured = (text: string): string => (lacksMetrics(node) ? '-' : text);
   const positions = clampLogPositionsToLeader(node, state.status);
   if (status === null || positions === null) return [title, head, process, createTableCell(' It has not answered yet.', 'dim')];
   return [
@@ -57,17 +62,17 @@ export function renderNodeDetails(
       ['applied', String(positions.appliedIndex)],
     ]),
     ...wrapLabelValuePairs(width, [
-      ['keys', formatWithCommas(status.keys)],
+      ['keys', measured(formatWithCommas(status.keys))],
       ['revision', formatWithCommas(positions.revision)],
       ['sessions', formatWithCommas(status.sessions)],
     ]),
     renderLabelValuePairs([
-      [' fsync p50', formatDurationMs(status.sync.p50Ms)],
-      ['p99', formatDurationMs(status.sync.p99Ms)],
-      ['worst', formatDurationMs(status.sync.maxMs)],
+      [' fsync p50', measured(formatDurationMs(status.sync.p50Ms))],
+      ['p99', measured(formatDurationMs(status.sync.p99Ms))],
+      ['worst', measured(formatDurationMs(status.sync.maxMs))],
     ]),
     renderLabelValuePairs([
-      [' memory', formatByteSize(roundedTo(status.memoryBytes, 4_194_304))],
+      [' memory', measured(formatByteSize(roundedTo(status.memoryBytes, 4_194_304)))],
       ['queued', `${status.queues.proposals} writes, ${status.queues.reads} reads`],
     ]),
     renderLabelValuePairs([[' members', joinWithConjunction(status.configuration.voters.map(String))]]),

@@ -9,6 +9,7 @@ import {
   doesClusterReportLogEntries,
   findLeaderNode,
   knownDurableIndex,
+  lacksMetrics,
   lacksSnapshot,
 } from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
@@ -129,9 +130,9 @@ function progressColumns(
     right('MATCH', 75, (node) => number(node, node === leader ? node.status?.durableIndex : peer(node)?.matchIndex)),
     right('NEXT', 70, (node) => number(node, peer(node)?.nextIndex)),
     right('LAG', 85, (node) => lagOf(node, state.status)),
-    right('FSYNC', 50, (node) => number(node, node.status?.sync.p99Ms, formatDurationMs)),
+    right('FSYNC', 50, (node) => number(node, lacksMetrics(node) ? undefined : node.status?.sync.p99Ms, formatDurationMs)),
     left('LINKS', hasLinkPanel ? 5 : 30, (node) => linkCell(node, state, links, glyphs)),
-    right('KEYS', 15, (node) => number(node, node.status?.keys, formatWithCommas)),
+    right('KEYS', 15, (node) => number(node, lacksMetrics(node) ? undefined : node.status?.keys, formatWithCommas)),
     { ...left('FAULTS', 45, (node) => faultCell(node, state)), shrinkTo: 10 },
   ];
 }

@@ -4,7 +4,7 @@
 
 import { formatDurationMs } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
-import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { doesClusterReportLogEntries, findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
 import {
   allocatePanelHeights,
   type ConsoleViewArea,
@@ -146,14 +146,15 @@ function sideColumn(state: ConsoleState, width: number, height: number, glyphs: 
 function vitalsPanel(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const leader = findLeaderNode(state.status);
   const title = renderPanelTitle(leader === null ? 'LEADER' : `LEADER ${leader.id}`, width, glyphs);
-  if (leader?.status == null) return [title, createTableCell(' There is no leader.', 'warn')];
+  if (leader?.status == null)
+    return [title, createTableCell(leader === null ? ' There is no leader.' : ' It cannot be asked.', 'warn')];
   const { status } = leader;
   const waiting = status.lastIndex - status.commitIndex;
   return [
     title,
     ...wrapLabelValuePairs(width, [
       ['commits/s', state.moment === null ? formatWithCommas(state.rate.perSecond) : '-'],
-      ['keys', formatWithCommas(status.keys)],
+      ['keys', lacksMetrics(leader) ? '-' : formatWithCommas(status.keys)],
       ['revision', formatWithCommas(status.revision)],
     ]),
     renderLabelValuePairs([

@@ -37,7 +37,8 @@ const NEXT_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or give the nodes more: quotaBytes in node.json, or memory',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
   'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
-  'etcd-permission': 'the roles of this user do not cover it: name a key or a prefix that they cover, or use another --user',
+  'etcd-permission':
+    'name a key or a prefix that the roles of this user cover, or use another --user; maintenance needs the role root',
   'etcd-corrupt': 'doctor says which member has different data',
   'read-only': null,
   'other-cluster': null,

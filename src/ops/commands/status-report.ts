@@ -7,7 +7,7 @@ import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
 import { isAdvice } from '../explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
 import { listFindings } from '../explain/findings.ts';
-import { clampLogPositionsToLeader } from '../explain/log-cells.ts';
+import { clampLogPositionsToLeader, lacksMetrics } from '../explain/log-cells.ts';
 
 /** Creates the output of `status --json`. Its fields are a stable interface for programs. */
 export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string, unknown>> {
@@ -114,7 +114,13 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
   const problems = isStopped(cluster) ? [] : listProblems(cluster);
   const rows = cluster.nodes.map((node) => {
     const at = clampLogPositionsToLeader(node, cluster);
-    const numbers = [node.status?.term, at?.commitIndex, at?.appliedIndex, at?.lastIndex, node.status?.keys];
+    const numbers = [
+      node.status?.term,
+      at?.commitIndex,
+      at?.appliedIndex,
+      at?.lastIndex,
+      lacksMetrics(node) ? undefined : node.status?.keys,
+    ];
     return [
       node.id,
       roleWord(node, cluster.dir !== null),

@@ -34,6 +34,9 @@ const MEMBERS_EVERY_MS = 10_000;
 const FIRST_MEMBERS_MS = 2_000;
 const RATE_EVERY_MS = 2_000;
 const TCP_CHECK_MS = 300;
+/** A first connection takes several round trips, with TLS and the check of the member's id. */
+const FIRST_CONNECTION_MS = 2_000;
+const NOT_ASKED = 'it has not been asked yet';
 
 /** Finds the local process of an etcd member; null if the member was not started on this machine by this program. */
 export type EtcdMemberProcessFinder = (
@@ -83,6 +86,7 @@ export class EtcdClusterObserver {
     const { caller, dir, name } = options;
     this.store = new ClusterStatusStore({ name, dir, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
+    if (options.findProcess === null) for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_ASKED });
     this.#showMembers();
     this.#compared = this.store.status;
     this.store.onChange(() => this.#compare());
@@ -127,7 +131,9 @@ export class EtcdClusterObserver {
     const { caller } = this.#options;
     const { members } = await caller.call('MemberList', {}, { deadlineMs });
     caller.members = await describeListedMembers(caller.transport, members);
+    const added = caller.members.filter(({ id }) => this.store.node(id) === null);
     this.store.replaceNodes(caller.members);
+    for (const { id } of added) this.store.updateNode(id, { unknown: NOT_ASKED });
     this.#showMembers();
     if (this.#watches) this.#followMembers();
   }
@@ -178,6 +184,8 @@ export class EtcdClusterObserver {
     if (member === null) return;
     if (member.url === '') throw new EtcdCallError(member.unusable ?? '', { wasSent: false });
     const { caller } = this.#options;
+    if (caller.transport.describe(member.url) === null)
+      await caller.transport.connect(member, { timeoutMs: Math.max(timeoutMs, FIRST_CONNECTION_MS) });
     const answer = await this.#answerOf(member, question, timeoutMs);
     const certificateEndsAt = caller.transport.describe(member.url)?.certificateEndsAt ?? null;
     this.#reports.set(id, { ...NO_ETCD_MEMBER_REPLIES, ...this.#reports.get(id), ...answer, certificateEndsAt });
@@ -193,7 +201,8 @@ export class EtcdClusterObserver {
     const { transport } = this.#options.caller;
     const old = this.#reports.get(member.id);
     if (question === 'metrics') {
-      const page = await transport.read(member, '/metrics', { timeoutMs });
+      // A busy member may be slow with this large page. Its status then shows whether it answers.
+      const page = await transport.read(member, '/metrics', { timeoutMs }).catch(() => null);
       if (page !== null) return { metrics: parseEtcdMetrics(page), earlierMetrics: old?.metrics ?? null };
     }
     // Where the page is missing, the status replaces it until the member has been away.
@@ -249,7 +258,7 @@ export class EtcdClusterObserver {
     const silence = found === null ? await explainSilence(member.url, error) : { ...found, reason: '' };
     if (this.store.node(id)?.seenAt !== seenAt) return;
     this.#silences.set(id, silence);
-    if (found !== null) this.store.updateNode(id, found);
+    if (found !== null) this.store.updateNode(id, { ...found, unknown: undefined });
     else this.store.updateNode(id, this.#judge(member, silence));
   }
 
@@ -260,8 +269,10 @@ export class EtcdClusterObserver {
     const links = [...this.#reports].flatMap(([other, { metrics }]) =>
       metrics?.activePeers == null || this.#silences.has(other) ? [] : [{ other, isActive: metrics.activePeers.has(memberId) }],
     );
-    if (links.length === 0 || links.some(({ isActive }) => isActive))
-      return { state: 'down', silence: undefined, unknown: url === '' ? reason : `it cannot be asked at ${url}: ${reason}` };
+    if (links.length === 0 || links.some(({ isActive }) => isActive)) {
+      const what = state === 'paused' ? 'connections are accepted, but nothing answers' : reason;
+      return { state: 'down', silence: undefined, unknown: url === '' ? what : `at ${url}, ${what}` };
+    }
     const witnesses = joinWithConjunction(links.map(({ other }) => other));
     return { state: 'down', silence: `it is not connected to ${witnesses}`, unknown: undefined };
   }
@@ -307,6 +318,6 @@ async function explainSilence(url: string, error: unknown): Promise<Silence> {
   if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') return { state: 'down', reason };
   return describeTcpReachability(parseUrlHostAndPort(url, TCP_CHECK_MS)).then(
     () => ({ state: 'paused', reason: 'it accepts connections, so its process is paused, or its disk hangs' }),
-    () => ({ state: 'down', reason }),
+    () => ({ state: 'down', reason: 'connections time out' }),
   );
 }

@@ -85,7 +85,9 @@ async function moveLeader(context: EtcdMaintenanceDependencies, to: NodeId): Pro
   if (target.isLearner) throw new ClusterError(`${to} is a learner: it cannot become leader.`);
   const { unknown } = observer.store.node(leader) ?? {};
   if (unknown !== undefined && observer.store.node(leader)?.state !== 'up')
-    throw new ClusterError(`Only the leader ${leader} can transfer its leadership, and ${unknown}. Add it to --endpoints.`);
+    throw new ClusterError(
+      `Only the leader ${leader} can transfer its leadership, and it cannot be asked (${unknown}). Add it to --endpoints.`,
+    );
   observer.events.noteTransfer(to);
   await change(context, 'MoveLeader', { targetID: fromHex(target.memberId) }, { node: leader });
   return `asked ${leader} to transfer leadership to ${to}`;

@@ -37,7 +37,12 @@ export const deriveEtcdClusterName = (clusterId: Int64): string => `etcd-${toHex
 async function listMembers(transport: EtcdTransport): Promise<MemberListResponse> {
   const { endpoints } = transport;
   const failures = new Map<string, unknown>();
-  const asked = endpoints.map((url) => transport.call({ url }, 'MemberList', {}, { timeoutMs: CONNECT_MS }));
+  const asked = endpoints.map(async (url) => {
+    const response = await transport.call({ url }, 'MemberList', {}, { timeoutMs: CONNECT_MS });
+    // Some releases tell their cluster only now, after the login.
+    await transport.connect({ url }, { timeoutMs: CONNECT_MS });
+    return response;
+  });
   const all = Promise.all(asked.map((call, at) => call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error))));
   const first = await Promise.any(asked).catch(() => null);
   await new ClientCallDeadline(LATE_MS).within(all);

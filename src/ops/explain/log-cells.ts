@@ -19,6 +19,9 @@ export function doesClusterReportLogEntries({ nodes }: ClusterStatus): boolean {
   return !nodes.some(({ status }) => status !== null && status.lastIndex > 0 && status.tail.first === 0);
 }
 
+/** Whether a member of etcd serves no metrics, as on a gRPC-only port. Its keys, memory and sync times are then unknown. */
+export const lacksMetrics = ({ database }: ObservedNode): boolean => database?.quotaBytes === null;
+
 export interface NodeLogIndexesAndRevision {
   readonly commitIndex: number;
   readonly appliedIndex: number;

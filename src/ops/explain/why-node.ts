@@ -119,7 +119,9 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
   const since = findNewestRaftEvent(context, 'role', (event) => event.node === node.id && event.raft.role === 'follower');
   const from = since === null ? '' : `, since ${formatClockTime(since.time)}`;
   const follows = `${node.id} follows ${leader.id} in term ${status.term}${from}.`;
-  const lag = (leader.status?.commitIndex ?? 0) - knownDurableIndex(node, cluster);
+  // The leader tells no progress if it cannot be asked, or is a member of etcd without pages.
+  if (!leader.status?.peers.length) return [follows];
+  const lag = leader.status.commitIndex - knownDurableIndex(node, cluster);
   if (lag <= 0)
     return [
       follows,

@@ -1,6 +1,7 @@
 /** `import --dry-run`: compares the whole file with the store. It changes neither keys nor checkpoints. */
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { parseKubernetesObjectName } from '../../base/text/kubernetes-object.ts';
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
@@ -92,7 +93,8 @@ export async function dryRun(
   return 1;
 }
 
-const show = (value: string): string => (isNonUtf8ByteText(value) ? describeStoredBinaryValue(value) : excerpt(value));
+const show = (value: string): string =>
+  isNonUtf8ByteText(value) || parseKubernetesObjectName(value) !== null ? describeStoredBinaryValue(value) : excerpt(value);
 
 /** The records that an import would write, at most `size` at a time. */
 async function* groups(

@@ -73,6 +73,21 @@ it('sends no write to a member that it discovered, even when the endpoint is gon
   expect(second.requests.filter(({ path }) => path.startsWith('kv/'))).toEqual([]);
 });
 
+it('refuses endpoints of different clusters, also if they tell their ids only after a login', async () => {
+  const answer: FakeAnswer = ({ path, token }) => {
+    if (path === 'auth/authenticate') return { token: 't' };
+    return token === undefined ? { code: 3, message: 'etcdserver: user name is empty' } : undefined;
+  };
+  const members = await Promise.all([7, 8].map((cluster) => fakeEtcd({ cluster, member: 1 }, answer)));
+  const credentials = { ...NO_CREDENTIALS, user: 'root', password: 'secret' };
+  await expect(
+    openEtcdCluster(
+      members.map(({ url }) => url),
+      { watch: false, credentials },
+    ),
+  ).rejects.toThrow(/different clusters/);
+});
+
 describe('a member that has never answered', () => {
   it.each([
     [1, { unknown: expect.stringMatching(/nothing listens/) }],

@@ -10,7 +10,7 @@ import type { ConsoleViewArea } from '../../drawing/layout.ts';
 import { createTextSpan, highlightSelectedRow, type TerminalRow } from '../../drawing/rows.ts';
 import type { TerminalGlyphs } from '../../drawing/theme.ts';
 import type { ConsoleState } from '../../state/state.ts';
-import { createTableCell, renderPanelTitle, renderTable } from '../parts.ts';
+import { createTableCell, nodeLabel, renderPanelTitle, renderTable } from '../parts.ts';
 
 export function renderReplicationView(
   state: ConsoleState,
@@ -22,7 +22,10 @@ export function renderReplicationView(
   if (leader?.status == null)
     return [
       renderPanelTitle('REPLICATION', width, glyphs),
-      createTableCell(' There is no leader, so nothing is replicated.', 'warn'),
+      createTableCell(
+        leader === null ? ' There is no leader, so nothing is replicated.' : ` The leader ${leader.id} cannot be asked.`,
+        'warn',
+      ),
     ];
   const { commitIndex, lastIndex, peers, term } = leader.status;
   const cells = (cellOf: (peer: (typeof peers)[number]) => TerminalRow): readonly TerminalRow[] => peers.map(cellOf);
@@ -32,8 +35,9 @@ export function renderReplicationView(
         title: '  FOLLOWER',
         align: 'left',
         keep: 100,
-        shrinkTo: 12,
-        cells: cells(({ id }) => [createTextSpan(`${id === state.nodeCursor ? glyphs.cursor : ' '} ${id}`, 'bold')]),
+        cells: cells(({ id }) => [
+          createTextSpan(`${id === state.nodeCursor ? glyphs.cursor : ' '} ${nodeLabel(state, id, glyphs)}`, 'bold'),
+        ]),
       },
       {
         title: 'STATE',
@@ -61,7 +65,11 @@ export function renderReplicationView(
   const title = renderPanelTitle(`REPLICATION from ${leader.id}, term ${term}`, width, glyphs, [
     createTextSpan(`commit ${commitIndex}  last ${lastIndex}`, 'dim'),
   ]);
-  return [title, header, ...lines, [], ...explanation(state, width, glyphs)].slice(0, height);
+  const isHidden = peers.length === 0 && status.nodes.length > 1;
+  const table = isHidden
+    ? [createTableCell(` ${leader.id} does not tell the progress of its followers on this port.`, 'dim')]
+    : [header, ...lines];
+  return [title, ...table, [], ...explanation(state, width, glyphs)].slice(0, height);
 }
 
 const lagCell = (lag: number): TerminalRow => createTableCell(formatWithCommas(Math.max(0, lag)), lag > 0 ? 'warn' : 'plain');

@@ -14,6 +14,8 @@ import { type HttpClient, readBody } from './http-client.ts';
 const NAMED_CERTIFICATE =
   'the gateway of etcd refuses client certificates with a CommonName while authentication is on: use its gRPC port';
 
+const SERVER_CERTIFICATE = 'the gateway of etcd needs a server certificate that also allows clientAuth: use its gRPC port';
+
 /** etcd 3.4 and 3.5 send the reason in `error`, later releases in `message`. Within a stream, the code may be `grpc_code`. */
 const failureSchema = z.object({
   error: z.string().optional(),
@@ -102,6 +104,8 @@ export class GatewayChannel implements Channel {
     try {
       const json: unknown = JSON.parse(text);
       const failure = streamLineSchema.safeParse(json).data?.error ?? failureSchema.parse(json);
+      if (/^connection error: .*tls:/.test(failure.message ?? ''))
+        return new EtcdCallError(`${this.#url}: ${SERVER_CERTIFICATE}`, { wasSent: false, problem: 'final' });
       if (failure.message !== 'Not Found') return toError(failure);
     } catch {
       // The text is not from the gateway.

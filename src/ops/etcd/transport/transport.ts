@@ -116,13 +116,17 @@ export class EtcdTransport {
     request: Request<M>,
     options: TransportOptions,
   ): AsyncGenerator<ResponseOf<M>> {
-    for (let isRetry = false; ; isRetry = true) {
+    for (let mayRetry = true; ; mayRetry = false) {
       const { connection, token } = await this.#prepare(address, options);
       const signal = AbortSignal.any([this.#closed.signal, ...(options.signal === undefined ? [] : [options.signal])]);
       try {
-        return yield* connection.channel.stream(method, request, { ...options, signal, token });
+        for await (const response of connection.channel.stream(method, request, { ...options, signal, token })) {
+          mayRetry = false;
+          yield response;
+        }
+        return;
       } catch (error) {
-        if (isRetry || !this.#dropToken(error, token)) throw error;
+        if (!this.#dropToken(error, token) || !mayRetry) throw error;
       }
     }
   }

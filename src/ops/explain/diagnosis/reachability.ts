@@ -7,7 +7,7 @@ import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { type Blamed, blameNodes } from './blame.ts';
-import { addressOf, isLocal, onMachines, startNodes } from './remedies.ts';
+import { addressOf, isEtcd, isLocal, onMachines, startNodes } from './remedies.ts';
 import { isReporting, observeConnectivity, reportOn } from './reports.ts';
 
 const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map(({ id }) => id);
@@ -55,6 +55,10 @@ function repairsBeforeStart(id: string, exitReason: string): readonly RemedyStep
 function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
   const text = `The state of ${id} is unknown: ${unknown}.`;
   if (isLocal(cluster) && state === 'up') return { text, remedy: [runCommand('restart', id)] };
+  if (isEtcd(cluster)) {
+    const step = state === 'up' ? 'use a --user with the role root' : `add an address that reaches ${id} to --endpoints`;
+    return { text, remedy: [byHand(step)] };
+  }
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
   if (links.some((link) => link.connected && !isPeerSilent(link)))
     return { text, remedy: [byHand(`open the way from this machine to ${addressOf(cluster, id)}`)] };
