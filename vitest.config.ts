@@ -9,7 +9,7 @@ const LONG_TESTS = [
   'test/process/{etcd-cluster,etcd-operate,first-programs,install,lessons,one-url,operate,package,pipes,scenario,slow-start}.test.ts',
 ];
 /** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
-const TIMED_TESTS = 'test/process/{blind-diagnosis,linearizable,recovery,torture,year}.test.ts';
+const TIMED_TESTS = 'test/process/{blind-diagnosis,linearizable,outages,recovery,torture,year}.test.ts';
 /** They run a second time in full searches on Linux, with the branches for macOS. */
 const PORTABLE_TESTS = [
   'test/{store/storage/lock,store/storage/node-disk,ops/cluster/processes/processes}.test.ts',

@@ -14,6 +14,7 @@ import {
   highestNodeCommitIndex,
   readKeysWithPrefixFromNode,
 } from './convergence.ts';
+import { DiagnosisCheck } from './diagnosis-check.ts';
 import { resolvePlannedTortureFault } from './fault-actions.ts';
 import {
   type AllowedTortureKeyValues,
@@ -52,6 +53,7 @@ export class TortureRunner {
   readonly #checker = new CheckWorker();
   readonly #meter = new TortureOperationRateMeter();
   readonly #watcher: TortureClusterObserver;
+  readonly #diagnosis: DiagnosisCheck;
   readonly #recorder: OperationRecorder;
   readonly #longLived: LongLivedClients;
   readonly #firstMembers: readonly NodeId[];
@@ -76,8 +78,10 @@ export class TortureRunner {
     this.#longLived = new LongLivedClients(parts.connect);
     this.#firstMembers = this.#members;
     this.#watcher = new TortureClusterObserver(parts.driver);
+    this.#diagnosis = new DiagnosisCheck(parts.driver);
     this.#recorder = new OperationRecorder((operation) => {
       this.#operations.push(operation);
+      if (operation.op === 'put' && operation.outcome === 'ok') this.#diagnosis.putSucceeded();
       parts.onOperation(operation);
     });
   }
@@ -150,6 +154,7 @@ export class TortureRunner {
       onWritten: (written) => written.index > 0 && this.#parts.driver.noteAcknowledged(written),
     });
     const stopWork = this.#longLived.work();
+    this.#diagnosis.start();
     try {
       const rateBefore = await this.#steady();
       this.#enter('fault');
@@ -161,6 +166,7 @@ export class TortureRunner {
       const { recoveryMs, convergenceMs } = await this.#heal(planned.number, injected);
       const faults = await Promise.all(injected);
       this.#watcher.endExcuses();
+      await this.#checkDiagnosis(planned.number);
       this.#enter('reading');
       await Promise.all([load.stop(), stopWork()]);
       this.#leasesEndBy = performance.now() + MAX_TORTURE_LEASE_EXPIRY_MS;
@@ -173,9 +179,20 @@ export class TortureRunner {
       const report = { epoch: planned.number, atMs, faults, holdMs: planned.holdMs, rateBefore: rateBefore ?? 0, rateDuring };
       this.#handToJudge(operations, { ...report, recoveryMs, convergenceMs, operations: operations.length, unknown });
     } finally {
+      this.#diagnosis.stop();
       await Promise.all([load.stop(), stopWork()]);
     }
     this.#takeBroken();
+  }
+
+  async #checkDiagnosis(epoch: number): Promise<void> {
+    const diagnosis = this.#diagnosis;
+    diagnosis.stop();
+    if (this.#isOver || this.#isViolated) return;
+    if (diagnosis.missed > 0) this.#failed.push(`epoch ${epoch}: puts failed for 3 s, and no finding was an error`);
+    await poll(() => diagnosis.problems().length === 0, { timeoutMs: RECOVERY_MS, signal: this.#parts.signal });
+    const [left] = this.#aborted ? [] : diagnosis.problems();
+    if (left !== undefined) this.#failed.push(`epoch ${epoch}: the healed cluster has a finding: ${left.text}`);
   }
 
   /** Clients cannot be judged in a cluster that has not recovered. */

@@ -20,38 +20,32 @@ export class LazyMetrics {
     return this.#loading;
   }
 
-  /** Wraps handlers so that their calls are counted and timed. Results and errors pass through without delay. */
+  /** Wraps handlers so that their calls are counted and timed. */
   measure(handlers: ReadonlyMap<string, RpcHandler>): ReadonlyMap<string, RpcHandler> {
-    return new Map([...handlers].map(([method, handler]) => [method, this.#measured(method, handler)]));
+    return new Map(
+      [...handlers].map(([method, handler]) => [method, (params, context) => this.time(method, () => handler(params, context))]),
+    );
   }
 
   /** The same for one call that has just begun. */
-  readonly measureCall = (method: string, call: Promise<unknown>): void => {
+  readonly measureCall = (method: string, call: Promise<unknown>): void => void this.time(method, () => call);
+
+  /** Counts and times a call. Its result or error passes through without delay. */
+  readonly time = <Result>(method: string, call: () => Result): Result => {
     const startedAt = performance.now();
     const ended = (): void => this.loaded?.observeRequest(method, performance.now() - startedAt);
-    call.then(ended, (error: Error) => {
+    const failed = (error: unknown): void => {
       ended();
-      this.loaded?.countRequestError(method, error.cause ?? error);
-    });
-  };
-
-  #measured(method: string, handler: RpcHandler): RpcHandler {
-    return (params, context) => {
-      const startedAt = performance.now();
-      const ended = (): void => this.loaded?.observeRequest(method, performance.now() - startedAt);
-      const failed = (error: unknown): void => {
-        ended();
-        this.loaded?.countRequestError(method, error);
-      };
-      try {
-        const result = handler(params, context);
-        if (result instanceof Promise) result.then(ended, failed);
-        else ended();
-        return result;
-      } catch (error) {
-        failed(error);
-        throw error;
-      }
+      this.loaded?.countRequestError(method, error instanceof Error ? (error.cause ?? error) : error);
     };
-  }
+    try {
+      const result = call();
+      if (result instanceof Promise) result.then(ended, failed);
+      else ended();
+      return result;
+    } catch (error) {
+      failed(error);
+      throw error;
+    }
+  };
 }

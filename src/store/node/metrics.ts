@@ -183,7 +183,9 @@ export class NodePrometheusMetrics {
   }
 
   countRequestError(method: string, error: unknown): void {
-    this.#requestErrors.inc({ method, kind: error instanceof RpcError ? error.kind : 'INTERNAL' });
+    // Refusals in etcd's own terms have no kind.
+    const other = method.startsWith('etcd.') ? 'OTHER' : 'INTERNAL';
+    this.#requestErrors.inc({ method, kind: error instanceof RpcError ? error.kind : other });
   }
 
   observeRoundTrip(peer: string, milliseconds: number): void {

@@ -1,6 +1,8 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import parsePrometheusText from 'parse-prometheus-text-format';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
@@ -174,15 +176,37 @@ describe('the pages on the port of a node', () => {
   it('are answered without a token, apart from metrics', async () => {
     const node = await start(await configFile(false));
     const socket = await dial(node);
+    // Calls are counted once the metrics are loaded.
+    await page(node, '/metrics', { authorization: `Bearer ${tokenOf('client')}` }).then((first) => first.text());
     await socket.request('kv.put', { key: 'a', value: '1' });
     expect(await (await page(node, '/readyz')).text()).toBe('ok\n');
     expect((await page(node, '/metrics')).status).toBe(401);
     const metrics = await page(node, '/metrics', { authorization: `Bearer ${tokenOf('client')}` });
-    const families = parsePrometheusText(await metrics.text());
+    const body = await metrics.text();
+    expect(body).toContain('raftkv_request_duration_seconds_count{method="kv.put"} 1');
+    const families = parsePrometheusText(body);
     const metric = (name: string) => families.find((family: { name: string }) => family.name === name)?.metrics[0];
     expect(metric('etcd_server_has_leader')).toMatchObject({ value: '1' });
     expect(metric('etcd_debugging_mvcc_keys_total')).toMatchObject({ value: '1' });
     expect(Number(metric('etcd_disk_wal_fsync_duration_seconds')?.['count'])).toBeGreaterThan(0);
+  });
+
+  it('answer only health probes without a Host', async () => {
+    const node = await start(await configFile(false));
+    await (await dial(node)).request('kv.put', { key: 'a', value: '1' });
+    const statusOf = async (request: string): Promise<string | undefined> => {
+      const socket = connect(node.port, '127.0.0.1');
+      socket.write(`GET ${request}\r\n\r\n`);
+      return (await text(socket)).split(' ')[1];
+    };
+    for (const probe of ['/livez HTTP/1.0', '/readyz?x HTTP/1.1', '/health HTTP/1.0']) expect(await statusOf(probe)).toBe('200');
+    const others = [
+      '/metrics HTTP/1.0',
+      '/version HTTP/1.1',
+      '/livez HTTP/1.1\r\nHost: other.example',
+      '/livez HTTP/1.0\r\nOrigin: http://a.example',
+    ];
+    for (const request of others) expect(await statusOf(request), request).toBe('403');
   });
 
   it('give nothing to a page of another origin', async () => {

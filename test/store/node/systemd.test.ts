@@ -10,13 +10,16 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-it('tells the supervisor that it is ready, for this very process', async () => {
+it.each([
+  ['ready', '--ready'],
+  ['stopping', 'STOPPING=1'],
+] as const)('tells the supervisor that this very process is %s, as systemd 252 takes it', async (state, word) => {
   const program = join(folder, 'systemd-notify');
   writeFileSync(program, `#!/bin/sh\necho "$@ to $NOTIFY_SOCKET" > "${folder}/said"\n`);
   chmodSync(program, 0o755);
-  notifySystemd('ready', () => {}, { PATH: `${folder}:${process.env['PATH']}`, NOTIFY_SOCKET: '/run/notify' });
+  notifySystemd(state, () => {}, { PATH: `${folder}:${process.env['PATH']}`, NOTIFY_SOCKET: '/run/notify' });
   await vi.waitFor(() =>
-    expect(readFileSync(join(folder, 'said'), 'utf8')).toBe(`--ready --pid=${process.pid} to /run/notify\n`),
+    expect(readFileSync(join(folder, 'said'), 'utf8')).toBe(`${word} --pid=${process.pid} to /run/notify\n`),
   );
 });
 

@@ -2,7 +2,7 @@
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
-import { excludeUnreadyFromConnectivity, maxVotersReachableByLeader } from '../connectivity.ts';
+import { type ClusterConnectivity, excludeUnreadyFromConnectivity, maxVotersReachableByLeader } from '../connectivity.ts';
 import { describeFinding, type Finding, type FindingKind, type FindingSeverity, type RemedyStep } from '../finding.ts';
 import { findNamedLeader, observeConnectivity } from './reports.ts';
 
@@ -57,9 +57,22 @@ export function summarizeHealth(
 
 /** How many more nodes may fail; negative without a quorum. Null if that depends on nodes whose state is unknown. */
 export function countSpareNodes(cluster: ClusterStatus): number | null {
-  const links = excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
+  const links = readyLinks(cluster);
   const spare = maxVotersReachableByLeader(links) - majority(links.voters.length);
+  // With cut links, the only node that reaches a majority may be the one that fails.
+  if (spare > 0 && links.cuts.size > 0 && listCriticalNodes(links).length > 0) return 0;
   return spare < 0 && cluster.nodes.some(({ unknown }) => unknown !== undefined) ? null : spare;
+}
+
+const readyLinks = (cluster: ClusterStatus): ClusterConnectivity =>
+  excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
+
+/** The nodes whose failure alone would stop writes. */
+function listCriticalNodes(links: ClusterConnectivity): readonly string[] {
+  return [...links.running].filter((id) => {
+    const running = new Set([...links.running].filter((other) => other !== id));
+    return maxVotersReachableByLeader({ ...links, running }) < majority(links.voters.length);
+  });
 }
 
 function describeMargin(cluster: ClusterStatus, hasProblem: boolean): { readonly text: string; readonly short: string } {
@@ -74,11 +87,7 @@ function describeMargin(cluster: ClusterStatus, hasProblem: boolean): { readonly
     return { text: `Writes survive ${least}${formatCountWithNoun(spare, 'more failure')}.`, short: `${spare} more may fail.` };
   }
   if (hasUnknown) return both('One more failure may stop writes.');
-  const links = excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
-  const critical = [...links.running].filter((id) => {
-    const running = new Set([...links.running].filter((other) => other !== id));
-    return maxVotersReachableByLeader({ ...links, running }) < majority(links.voters.length);
-  });
+  const critical = listCriticalNodes(readyLinks(cluster));
   if (critical.length === 0) return { text: 'Writes survive 1 more failure.', short: '1 more may fail.' };
   const text = `If ${critical.length === cluster.nodes.length ? 'any node' : list(critical, 'or')} fails, writes stop.`;
   return { text, short: hasProblem ? 'No node to spare.' : text };

@@ -1,0 +1,19 @@
+import { it } from 'vitest';
+import { ConsoleBench, has } from '../../support/console-bench.ts';
+import { FakeDriver } from '../../support/fake-driver.ts';
+import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
+
+it('keeps an alarm in sight, and puts the remedy of the chosen finding on the prompt', async () => {
+  const full = withNode(fakeClusterStatus(5), 'n1', {}, { fullDisk: { dir: '/data' } });
+  const driver = new FakeDriver(withNode(full, 'n4', { state: 'down' }));
+  driver.ownsNodes = false;
+  const bench = new ConsoleBench(driver, 80, 24);
+  await bench.output.until(has('PROBLEMS 2', 'Writes are refused: the disk of n1 is full'));
+  await bench.type('!', has('Reads and deletes continue.', 'remedy to the prompt'));
+  await bench.type('\r', has('Do this outside the console: free space', 'DISK FULL'));
+  await bench.type('j', has('▸ ! n4 is down'));
+  await bench.type('\r', has('> restart n4', 'DISK FULL'));
+  await bench.type('\x03', has('q quit'));
+  bench.input.write('q');
+  await bench.ended;
+});

@@ -1,0 +1,152 @@
+import { describe, expect, it } from 'vitest';
+import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { judgeSilentNode } from '../../../src/ops/cluster/watch/silent-nodes.ts';
+import { COMMAND_REGISTRY } from '../../../src/ops/commands/registry.ts';
+import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
+import { clusterStatusExitCode, formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
+import { countSpareNodes } from '../../../src/ops/explain/diagnosis/summary.ts';
+import type { PeerConnectionStatus } from '../../../src/store/replica/ports.ts';
+import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
+import { examine } from '../../support/findings.ts';
+
+/** `change` says what node `at` reports of `peer`. */
+function withLinks(
+  status: ClusterStatus,
+  change: (at: string, peer: string) => Partial<PeerConnectionStatus> | false,
+): ClusterStatus {
+  return status.nodes.reduce(
+    (cluster, { id, status: own }) =>
+      withNode(
+        cluster,
+        id,
+        {},
+        { links: own?.links.map((link) => ({ ...link, silentMs: 900, ...change(id, link.peer) })) ?? [] },
+      ),
+    status,
+  );
+}
+
+function onMachines(count: number): ClusterStatus {
+  const status = fakeClusterStatus(count);
+  return {
+    ...status,
+    dir: null,
+    operatorDir: './prod',
+    nodes: status.nodes.map((node) => ({ ...node, url: `wss://host-${node.id}:7000/` })),
+  };
+}
+
+const SILENT = { silentMs: 9_000 };
+const UNKNOWN = { state: 'down', unknown: 'it does not answer' } as const;
+const across = (side: readonly string[]) => (at: string, peer: string) => side.includes(at) !== side.includes(peer);
+
+describe('links', () => {
+  it('blames the smaller side of a partition, and names its machines', () => {
+    const status = withLinks(onMachines(5), (at, peer) => across(['n4', 'n5'])(at, peer) && SILENT);
+    expect(examine(status)).toMatchObject([
+      {
+        kind: 'cut-off',
+        text: 'n4 and n5 are cut off from n1, n2 and n3.',
+        fix: expect.stringMatching(/^on host-n4 and host-n5: /),
+      },
+    ]);
+  });
+
+  it('spares no node if only one reaches a majority', () => {
+    const status = withLinks(fakeClusterStatus(3), (at, peer) => at !== 'n1' && peer !== 'n1' && SILENT);
+    expect(countSpareNodes(status)).toBe(0);
+  });
+
+  it('believes the nodes, and takes only the cause from a fault', () => {
+    const faulty = { ...fakeClusterStatus(3), faults: [fakeFault(3, 'isolate n2,n3')] };
+    expect(examine(withLinks(faulty, () => false)).map(({ kind }) => kind)).toEqual(['faults']);
+    const [first] = examine(withLinks(faulty, (at, peer) => across(['n3'])(at, peer) && SILENT));
+    expect(first).toMatchObject({ kind: 'cut-off', nodes: ['n3'], fix: 'heal 3' });
+  });
+
+  it.each([
+    ['refused the connection (HTTP 401)', 'refused', /peer token of n3 differs/],
+    [
+      'its certificate is from an authority that is not trusted here (UNABLE_TO_VERIFY_LEAF_SIGNATURE)',
+      'certificate',
+      /n3 is from another authority/,
+    ],
+  ])('makes one finding of all connections that fail with "%s"', (failure, kind, text) => {
+    const status = withLinks(onMachines(3), (at, peer) => across(['n3'])(at, peer) && { connected: false, failure, ...SILENT });
+    expect(examine(status)).toMatchObject([{ kind, severity: 'error', nodes: ['n3'], text: expect.stringMatching(text) }]);
+  });
+});
+
+describe('a node that cannot be asked', () => {
+  const judge = (silence: string, link: Partial<PeerConnectionStatus>) => {
+    const { nodes } = withNode(
+      withLinks(onMachines(3), (_, peer) => peer === 'n3' && link),
+      'n3',
+      { silence },
+    );
+    return nodes.map((node) => judgeSilentNode(node, nodes, false)).at(-1);
+  };
+
+  it('is up if a peer hears it, down if its port refuses, and otherwise unknown', () => {
+    expect(judge('it does not answer', {})).toMatchObject({ state: 'up', unknown: undefined });
+    expect(judge('it does not answer', { connected: false, failure: 'ECONNREFUSED' })).toMatchObject({
+      state: 'down',
+      unknown: undefined,
+    });
+    expect(judge('it does not answer', SILENT)).toMatchObject({ unknown: 'it does not answer' });
+  });
+
+  it('counts as neither up nor down', () => {
+    const status = withNode(withNode(onMachines(3), 'n2', UNKNOWN, null), 'n3', UNKNOWN, null);
+    expect(examine(status).map(({ kind }) => kind)).toEqual(['unknown', 'unknown']);
+    expect(formatClusterStatus(status)[0]).toContain('1/3 up, 2 unknown');
+    expect(clusterStatusExitCode(status)).toBe(0);
+    const [leaderless] = examine({ ...withNode(status, 'n1', {}, { role: 'pre-candidate', leader: null }), leader: null });
+    expect(leaderless).toMatchObject({ kind: 'no-leader', severity: 'error', fix: expect.not.stringContaining('recover') });
+  });
+});
+
+describe('symptoms', () => {
+  it('count without a cause', () => {
+    expect(examine(withNode(fakeClusterStatus(3), 'n1', {}, { commitWaitMs: 2_500 }))).toMatchObject([
+      { kind: 'no-commit', severity: 'error' },
+    ]);
+  });
+
+  it('name the machine with data when most disks are empty', () => {
+    const empty = { repairing: true, waitsFor: 'most disks are empty', lastIndex: asLogIndex(0), leader: null };
+    const halted = withNode(
+      withNode(withNode(onMachines(3), 'n1', {}, { ...empty, role: 'follower' }), 'n2', {}, empty),
+      'n3',
+      {},
+      { leader: null },
+    );
+    expect(examine({ ...halted, leader: null })[0]?.fix).toMatch(
+      /on host-n3: run raftkv-tui recover .*; raftkv-tui sync n3 --cluster \.\/prod$/,
+    );
+  });
+});
+
+it('finds unequal quotas', () => {
+  const status = ['n1', 'n2', 'n3'].reduce(
+    (cluster, id) => withNode(cluster, id, {}, { dataBytes: 0, quotaBytes: id === 'n2' ? 1_024 : 2_048 }),
+    onMachines(3),
+  );
+  expect(examine(status)).toMatchObject([{ kind: 'settings', nodes: [asNodeId('n2')] }]);
+});
+
+describe('a remedy', () => {
+  const fixOf = (status: ClusterStatus, clusterFlags?: readonly string[]): string =>
+    formatRemedy(examine(withNode(status, 'n3', { state: 'down' }, null))[0]?.remedy ?? [], {
+      commands: COMMAND_REGISTRY,
+      status,
+      clusterFlags,
+    });
+
+  it('is spelled for its surface and its cluster', () => {
+    expect(fixOf(fakeClusterStatus(3))).toBe('restart n3');
+    expect(fixOf(fakeClusterStatus(3), ['--home', '/my home'])).toBe("raftkv-tui fault restart n3 --home '/my home'");
+    expect(fixOf(onMachines(3), ['--cluster', './prod'])).toMatch(/^on host-n3: start n3/);
+  });
+});
