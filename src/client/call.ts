@@ -14,7 +14,10 @@ import type {
   WatchQuery,
 } from './kv-types.ts';
 
-export type RouteOptions = NodeCallOptions & Pick<ReadOptions, 'node' | 'readFrom'>;
+export interface RouteOptions extends NodeCallOptions, Pick<ReadOptions, 'node' | 'readFrom'> {
+  /** A write that `retryUnknown` ignores, so that it does not take the place of one of the user. */
+  readonly isBackground?: boolean;
+}
 
 export type Call = <M extends RpcMethodName>(
   method: M,

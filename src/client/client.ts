@@ -259,11 +259,11 @@ export class ClusterClient extends KvClient {
     return this.#ask(method, params as object, route, options);
   }
 
-  async #write<M extends RpcMethodName>(method: M, params: object, options: CallOptions): Promise<RpcMethodResult<M>> {
+  async #write<M extends RpcMethodName>(method: M, params: object, options: RouteOptions): Promise<RpcMethodResult<M>> {
     const deadline = this.#deadline(options);
     const { starting } = this.#watches;
     if (starting !== null) await deadline.within(starting);
-    return this.#writer.write(method, params, deadline);
+    return this.#writer.write(method, params, deadline, options.isBackground);
   }
 
   async #ask<M extends RpcMethodName>(

@@ -37,6 +37,7 @@ export class ExactlyOnceWriter {
     method: M,
     params: { readonly key?: string },
     deadline: ClientCallDeadline,
+    isBackground = false,
   ): Promise<RpcMethodResult<M>> {
     // Validates the parameters of a write first, so that an invalid write opens no session.
     parseRpcParams(method, params);
@@ -52,7 +53,7 @@ export class ExactlyOnceWriter {
         ticket.settle();
         return written;
       } catch (error) {
-        if (isRetryable(error) && isRetryableWriteMethod(method) && params.key !== undefined) {
+        if (!isBackground && isRetryable(error) && isRetryableWriteMethod(method) && params.key !== undefined) {
           this.#unknown.hold({ method, params: { ...whole, key: params.key }, ticket });
           throw error;
         }

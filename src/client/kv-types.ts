@@ -67,6 +67,8 @@ export interface WatchEvent {
 export interface WatchOptions extends CallOptions {
   /** A watch that has started throws when no node has served it for this long. Default: no limit, but a process warning. */
   readonly maxOutageMs?: number;
+  /** The node that is asked first. Default: any. */
+  readonly firstNode?: string;
   /** Called when a node has accepted the watch. `revision` is the newest store revision of that node. */
   readonly onStart?: (node: string, revision: number) => void;
   /**

@@ -30,6 +30,7 @@ class Bench {
       quit: () => {},
       suspend: () => {},
       redraw: () => {},
+      take: () => {},
       openEditor: () => Promise.resolve({ text: '' }),
       clock: { now: () => this.state.now, wall: () => FAKE_NOW },
       copy: () => {},

@@ -33,6 +33,7 @@ export class ConsoleSession {
       driver: this.driver,
       history: new ShellCommandHistory(null),
       dispatch: (message) => this.#console.dispatch(message),
+      take: (message) => this.#console.take(message),
       state: () => this.state,
       clock: { now: () => this.state.now, wall: () => this.state.wall },
       openEditor: async (text) => this.editor(text),

@@ -94,7 +94,8 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     const { signal } = this.#end;
     this.#buffer.next = this.#params.fromRevision ?? (await startRevision({ deadlineMs: this.#options.deadlineMs, signal })) + 1;
     // A random first node spreads the watches over the cluster.
-    let turn = Math.floor(Math.random() * endpoints().length);
+    const first = endpoints().findIndex(({ id }) => id === this.#options.firstNode);
+    let turn = first < 0 ? Math.floor(Math.random() * endpoints().length) : first;
     while (!signal.aborted) {
       const node = endpoints()[turn % endpoints().length];
       if (node === undefined) throw new RpcError('NO_QUORUM', { detail: 'the client knows no node' });

@@ -1,7 +1,7 @@
 /** Computes the size of each panel of the console for every terminal size. Pure; draws nothing. */
 
 import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
-import { type LogIndexWindow, logWindowAroundIndex } from '../state/log-window.ts';
+import type { LogIndexWindow } from '../state/log-window.ts';
 import type { TerminalSize } from '../state/screen.ts';
 import type { ConsoleState } from '../state/state.ts';
 
@@ -49,16 +49,11 @@ export function computeLogMatrixLayout({ status: cluster }: Pick<ConsoleState, '
   return { label, cell, count, remark };
 }
 
-/** Returns the range of log entries that the console's log view shows. */
-export function visibleRaftLogWindow(state: ConsoleState): LogIndexWindow {
-  const { count } = computeLogMatrixLayout(state, state.size.columns);
-  return logWindowAroundIndex(state.status, state.log.index, count);
-}
-
-/** Returns the range of log entries that the console's overview shows: always the newest. */
-export function overviewRaftLogWindow(state: ConsoleState, width: number): LogIndexWindow {
-  const { count } = computeLogMatrixLayout(state, width);
-  return { first: Math.max(1, newestVisibleLogIndex(state.status) - count + 1), count };
+/** Returns the log entries around the cursor, which the log view can list. */
+export function visibleRaftLogWindow({ status, log, size }: ConsoleState): LogIndexWindow {
+  const count = Math.max(10, consoleViewBodyRows(size));
+  const newest = newestVisibleLogIndex(status);
+  return { first: Math.max(1, Math.min(newest - count + 1, (log.index ?? newest) - Math.floor(count / 2))), count };
 }
 
 /** Returns how many rows the list in the current view has, without its title row. */

@@ -1,6 +1,8 @@
 /** Terminal rows as data: spans of text with semantic styles instead of colours, and functions that combine and truncate them. */
+import type { NodeId } from '../../base/brand.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { isSingleWidthText, measureTextWidth, textPrefixOfWidth } from '../../base/text/cell-width.ts';
+import type { ConsoleViewId } from '../state/screen.ts';
 
 export type TerminalTextStyle =
   | 'plain'
@@ -34,7 +36,17 @@ export interface StyledTextSpan {
   readonly selected: boolean;
   /** True draws the text in inverse video: the single cell under the cursor. */
   readonly inverse: boolean;
+  readonly target?: ClickTarget;
 }
+
+/** What a click on a span selects. `row`: a position in the view's list; `item`: one in an open menu or page. */
+export type ClickTarget =
+  | { readonly type: 'view'; readonly view: ConsoleViewId }
+  | { readonly type: 'node'; readonly node: NodeId; readonly to?: NodeId }
+  | { readonly type: 'key'; readonly key: string }
+  | { readonly type: 'event'; readonly seq: number }
+  | { readonly type: 'row' | 'item'; readonly index: number };
+
 export type TerminalRow = readonly StyledTextSpan[];
 
 export const EMPTY_TERMINAL_ROW: TerminalRow = [];
@@ -61,6 +73,20 @@ export function createStyledRow(
     if (typeof piece === 'string') return createTextSpan(piece);
     return 'text' in piece ? piece : createTextSpan(piece[0], piece[1]);
   });
+}
+
+/** Makes the spans of a row clickable, except those that have a target of their own. */
+export function withClickTarget(line: TerminalRow, target: ClickTarget): TerminalRow {
+  return line.map((span) => (span.target === undefined ? { ...span, target } : span));
+}
+
+export function findClickTarget(line: TerminalRow, x: number): ClickTarget | null {
+  let end = 0;
+  for (const { cells, target } of line) {
+    end += cells;
+    if (x < end) return target ?? null;
+  }
+  return line.at(-1)?.target ?? null;
 }
 
 export function measureRowWidth(line: TerminalRow): number {
@@ -99,7 +125,9 @@ function cutText(text: string, width: number, ellipsis: string): string {
 export function fitRowToWidth(line: TerminalRow, width: number, ellipsis: string): TerminalRow {
   const cut = truncateRowToWidth(line, width, ellipsis);
   const missing = width - measureRowWidth(cut);
-  return missing > 0 ? [...cut, createTextSpan(' '.repeat(missing))] : cut;
+  if (missing <= 0) return cut;
+  const [blanks, target] = [createTextSpan(' '.repeat(missing)), cut.at(-1)?.target];
+  return [...cut, target === undefined ? blanks : { ...blanks, target }];
 }
 
 /** Places `left` and `right` at the two ends of a row of `width` cells. If both do not fit, only `left` is shown. */
@@ -120,11 +148,19 @@ export function joinPanelsSideBySide(
   line: PanelDividerGlyphs,
 ): readonly TerminalRow[] {
   const height = Math.max(0, ...panels.map((panel) => panel.rows.length));
+  const isRule = (span: StyledTextSpan | undefined, text: string | undefined): boolean =>
+    span?.style === 'dim' && text === line.horizontal;
   return Array.from({ length: height }, (_, y) =>
-    panels.flatMap((panel, x) => {
+    panels.reduce((before: TerminalRow, panel, x) => {
       const cells = fitRowToWidth(panel.rows[y] ?? EMPTY_TERMINAL_ROW, panel.width, line.ellipsis);
-      return x === 0 ? cells : [createTextSpan(` ${line.vertical} `, 'dim'), ...cells];
-    }),
+      if (x === 0) return cells;
+      // The divider joins the rules of the titles on both sides.
+      const [left, right] = [isRule(before.at(-1), before.at(-1)?.text.at(-1)), isRule(cells[0], cells[0]?.text[0])];
+      const { top, cross, toLeft, toRight } = line.junctions;
+      const middle = left && right ? (y === 0 ? top : cross) : left ? toLeft : right ? toRight : line.vertical;
+      const divider = `${left ? line.horizontal : ' '}${middle}${right ? line.horizontal : ' '}`;
+      return before.concat(createTextSpan(divider, 'dim'), cells);
+    }, EMPTY_TERMINAL_ROW),
   );
 }
 
@@ -132,6 +168,8 @@ export function joinPanelsSideBySide(
 export interface PanelDividerGlyphs {
   readonly ellipsis: string;
   readonly vertical: string;
+  readonly horizontal: string;
+  readonly junctions: Readonly<Record<'top' | 'cross' | 'toLeft' | 'toRight', string>>;
 }
 
 /** Returns exactly `height` terminal rows: further rows are cut off, and missing ones are added empty. */

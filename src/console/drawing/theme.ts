@@ -2,7 +2,7 @@
 import stringWidth from 'string-width';
 import { isSingleWidthText, measureTextWidth, splitByWidthCertainty } from '../../base/text/cell-width.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
-import type { StyledTextSpan, TerminalRow, TerminalTextStyle } from './rows.ts';
+import type { PanelDividerGlyphs, StyledTextSpan, TerminalRow, TerminalTextStyle } from './rows.ts';
 
 /** SGR parameters (ECMA-48 §8.3.117), which set colours and bold text, for each semantic style. */
 export interface TerminalTheme {
@@ -214,7 +214,7 @@ function sgrText({ style, strong, selected, inverse }: StyledTextSpan, theme: Te
 }
 
 /** Symbols that the console draws for node roles, states and marks. Each is one cell wide in every terminal. */
-export interface TerminalGlyphs {
+export interface TerminalGlyphs extends PanelDividerGlyphs {
   readonly leader: string;
   readonly follower: string;
   readonly candidate: string;
@@ -224,9 +224,8 @@ export interface TerminalGlyphs {
   readonly unknown: string;
   readonly cursor: string;
   readonly mark: string;
-  readonly ellipsis: string;
-  readonly horizontal: string;
-  readonly vertical: string;
+  /** Fills a folded stretch of a log. */
+  readonly fold: string;
   readonly full: string;
   readonly empty: string;
   readonly linkOk: string;
@@ -262,6 +261,8 @@ export const UTF8_GLYPHS: TerminalGlyphs = {
   ellipsis: '…',
   horizontal: '─',
   vertical: '│',
+  junctions: { top: '┬', cross: '┼', toLeft: '┤', toRight: '├' },
+  fold: '━',
   full: '█',
   empty: '░',
   linkOk: '•',
@@ -295,6 +296,8 @@ export const ASCII_GLYPHS: TerminalGlyphs = {
   ellipsis: '~',
   horizontal: '-',
   vertical: '|',
+  junctions: { top: '+', cross: '+', toLeft: '+', toRight: '+' },
+  fold: '=',
   full: '#',
   empty: '.',
   linkOk: '+',

@@ -2,7 +2,7 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { padEndToWidth } from '../../base/text/cell-width.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
-import { createTextSpan, fitRowToWidth, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
+import { createTextSpan, fitRowToWidth, highlightSelectedRow, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { createTableCell, renderPanelTitle } from '../views/parts.ts';
@@ -29,7 +29,8 @@ export function renderFaultMenu(
       createTextSpan(`  ${padEndToWidth(item.label, labels)}  `, item.level > 0 ? 'warn' : 'bold'),
       ...rest,
     ];
-    return (item.key === selected ? highlightSelectedRow : fitRowToWidth)(row, cells, glyphs.ellipsis);
+    const fitted = (item.key === selected ? highlightSelectedRow : fitRowToWidth)(row, cells, glyphs.ellipsis);
+    return withClickTarget(fitted, { type: 'item', index: items.indexOf(item) });
   };
   const groups = [...Map.groupBy(items, ({ group }) => group)];
   const hint = 'press a letter, or j/k and Enter';

@@ -22,6 +22,16 @@ const VIEW_BINDINGS: readonly KeyBinding[] = CONSOLE_VIEWS.map(({ id, key, title
 
 const WORKING: readonly KeyBinding[] = [
   {
+    action: 'traffic',
+    keys: ['t'],
+    hint: 'traffic',
+    summary: 'Start or stop background traffic.',
+    views: TIMELINE.filter((id) => id !== 'keys'),
+    yields: true,
+  },
+  { action: 'traffic-faster', keys: [')'], hint: null, summary: 'Raise the rate of the traffic.', views: TIMELINE, yields: true },
+  { action: 'traffic-slower', keys: ['('], hint: null, summary: 'Lower the rate of the traffic.', views: TIMELINE, yields: true },
+  {
     action: 'fault-menu',
     keys: ['f'],
     hint: 'fault',
@@ -98,6 +108,14 @@ const WORKING: readonly KeyBinding[] = [
     summary: 'Filter the list: keys by prefix, all others by words. !word excludes.',
     views: ['overview', 'log', 'links', 'keys', 'events', 'faults', 'checks', 'messages'],
   },
+  {
+    action: 'search-keys',
+    keys: ['s'],
+    hint: 'search',
+    summary: 'Search within the names of the keys below the prefix, by words. !word excludes.',
+    views: ['keys'],
+    yields: true,
+  },
   { action: 'new-key', keys: ['n'], hint: 'new', summary: 'Add a key: opens the command line with put.', views: ['keys'] },
   {
     action: 'edit-key',
@@ -126,7 +144,7 @@ const WORKING: readonly KeyBinding[] = [
     action: 'delete-key',
     keys: ['x'],
     hint: 'delete',
-    summary: 'Delete the key under the cursor: opens the command line with its del.',
+    summary: 'Delete the key under the cursor: opens the command line with its del. In the lease list: revoke the lease.',
     views: ['keys'],
   },
   {

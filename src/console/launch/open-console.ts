@@ -9,6 +9,7 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { importConsoleModule } from '../terminal/load-console.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
+import { TrafficGenerator } from '../traffic/traffic-generator.ts';
 import { printClusterEventsUntilSignal } from './event-stream.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
@@ -69,20 +70,24 @@ export async function showClusterUntilExit(
   more: Special = {},
 ): Promise<number> {
   const { io, globals, flags } = invocation;
+  const hasScreen = hasInteractiveTerminal(invocation) && !globals.json;
+  // The full-screen console runs its own traffic.
+  const traffic = more.startsTraffic && (!hasScreen || isSpoken(invocation)) ? new TrafficGenerator(driver.kv) : null;
   try {
-    if (!hasInteractiveTerminal(invocation) || globals.json)
-      return await printClusterEventsUntilSignal(io, driver, flags.plain === true);
+    traffic?.start();
+    if (!hasScreen) return await printClusterEventsUntilSignal(io, driver, flags.plain === true);
     if (isSpoken(invocation)) {
       const { runScreenReaderConsole } = await import('./spoken-console.ts');
       return await runScreenReaderConsole(invocation, driver, more.writable !== false);
     }
     return await showWithLessons(invocation, driver, more);
   } finally {
+    await traffic?.stop();
     await driver.close();
   }
 }
 
-type Special = Pick<ConsoleOptions, 'writable' | 'replay' | 'narration' | 'torture' | 'lessons' | 'clockwork'>;
+type Special = Pick<ConsoleOptions, 'writable' | 'startsTraffic' | 'replay' | 'narration' | 'torture' | 'lessons' | 'clockwork'>;
 
 const NARROW_COLUMNS = 80;
 
@@ -120,6 +125,7 @@ export async function runFullScreenConsole(
     ascii: flags.ascii === true || (settings.ascii ?? needsAscii(io.env)),
     theme: flags.theme ?? THEME_NAMES.find((name) => name === settings.theme) ?? 'auto',
     noColor: !globals.color,
+    mouse: settings.mouse ?? true,
     keys: buildConsoleKeymap(settings.keys),
     historyFile: shellCommandHistoryPath(io.env),
     ...more,

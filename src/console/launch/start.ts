@@ -29,6 +29,11 @@ const ANSWER_RETRY_MS = 20;
 
 export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
   const { io, globals, flags } = invocation;
+  if (flags.traffic && flags.detach)
+    throw new UsageError('--traffic needs the console, and --detach opens none', {
+      next: 'for load without a console: raftkv-tui bench',
+    });
+  if (flags.traffic) assertClusterNotReadOnly(io.env, globals.cluster);
   const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
   const line = new StderrStatusLine(io.err, globals.quiet);
   const detach = flags.detach;
@@ -58,7 +63,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   const opened = await openCluster(started.file.name, { ...home(globals), ...started.hold });
   const driver = createWriteProtectedCliDriver(opened, { env: io.env, isOpen: true });
   await firstPoll(driver);
-  return watchCluster(invocation, driver);
+  return watchCluster(invocation, driver, { startsTraffic: flags.traffic });
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */

@@ -3,29 +3,38 @@
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge, formatDuration } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
-import type { ListedLease, LockOrElectionClaims } from '../../ops/commands/keys/read-leases.ts';
+import type { LeaseList, ListedLease, LockOrElectionClaims } from '../../ops/commands/keys/read-leases.ts';
 import { summarizeStoredValue } from '../drawing/json-rows.ts';
+import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
 import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { matchesFilterWords } from '../state/event-list.ts';
 import type { ConsoleState } from '../state/state.ts';
-import { createTableCell, renderPanelTitle, renderTable } from '../views/parts.ts';
-import { leaseTimeLeftMs } from './lease-state.ts';
+import { createTableCell, renderFilterRemark, renderListRows, renderPanelTitle, renderTable } from '../views/parts.ts';
+import { filterLeases, leaseCursor, leaseTimeLeftMs } from './lease-state.ts';
 
 /** A lease is highlighted when less than this share of its TTL remains: clients that keep a lease alive renew it earlier. */
 const ENDING_SHARE = 1 / 3;
 
-export function renderLeasesView(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+export function renderLeasesView(
+  state: ConsoleState,
+  { width, height }: ConsoleViewArea,
+  glyphs: TerminalGlyphs,
+): readonly TerminalRow[] {
   const { overview, problem } = state.leases;
   const title = renderPanelTitle('LEASES', width, glyphs);
   if (state.moment !== null) return [title, createTableCell(' Leases of the past are not recorded.', 'dim')];
   if (problem !== null)
     return [title, createTableCell(` ${problem}`, 'bad'), createTableCell(' Trying again every second.', 'dim')];
   if (overview === null) return [title, createTableCell(' Loading the leases', 'dim')];
-  const names = overview.names ?? [];
-  return [
-    ...(names.length === 0 ? [] : nameRows(state, names, width, glyphs)),
-    ...leaseRows(state, overview.leases, overview.count, width, glyphs),
-  ];
+  const names = (overview.names ?? []).filter(({ name, claims }) =>
+    matchesFilterWords(`${name} ${claims.map(({ lease }) => lease).join(' ')}`, state.filters.leases),
+  );
+  const locks = names.length === 0 ? [] : nameRows(state, names, width, glyphs);
+  const most = Math.floor(height / 2);
+  const more = createTableCell(`  ${glyphs.ellipsis} and ${locks.length - most + 1} more: the command locks lists all`, 'dim');
+  const upper = locks.length <= most ? locks : [...locks.slice(0, most - 1), more];
+  return [...upper, ...leaseRows(state, overview, { width, height: height - upper.length }, glyphs)];
 }
 
 export function renderLeaseTimeLeft(state: ConsoleState, lease: Pick<ListedLease, 'id'> | undefined): TerminalRow {
@@ -88,17 +97,33 @@ function nameRows(
 
 function leaseRows(
   state: ConsoleState,
-  leases: readonly ListedLease[],
-  count: number,
-  width: number,
+  { leases: loaded, count }: LeaseList,
+  { width, height }: ConsoleViewArea,
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
-  const title = renderPanelTitle(`LEASES ${formatWithCommas(count)}`, width, glyphs);
-  if (leases.length === 0) return [title, createTableCell(' There are none. put KEY VALUE --ttl 30s makes one.', 'dim')];
-  const cells = (cellOf: (lease: ListedLease) => TerminalRow): readonly TerminalRow[] => leases.map(cellOf);
+  const [leases, cursor] = [filterLeases(state), leaseCursor(state)];
+  const title = renderPanelTitle(
+    `LEASES ${leases.length === 0 ? '' : `${cursor + 1} of `}${formatWithCommas(leases.length)}`,
+    width,
+    glyphs,
+    [
+      ...renderFilterRemark(state.filters.leases),
+      createTextSpan(count > loaded.length ? `the first of ${formatWithCommas(count)}; all: lease ls --limit 0` : '', 'dim'),
+    ],
+  );
+  if (loaded.length === 0) return [title, createTableCell(' There are none. put KEY VALUE --ttl 30s makes one.', 'dim')];
+  if (leases.length === 0) return [title, createTableCell(' No lease matches. Esc clears the filter.', 'dim')];
+  const room = Math.max(1, height - 2);
+  const top = scrollOffsetForCursor(leases.length, cursor, room);
+  const cells = (cellOf: (lease: ListedLease) => TerminalRow): readonly TerminalRow[] =>
+    leases.slice(top, top + room).map(cellOf);
+  const idCell = (lease: ListedLease): TerminalRow => [
+    createTextSpan(lease === leases[cursor] ? `${glyphs.cursor} ` : '  ', 'key'),
+    createTextSpan(String(lease.id), 'bold'),
+  ];
   const { header, rows } = renderTable(
     [
-      { title: '  LEASE', align: 'right', keep: 100, cells: cells(({ id }) => createTableCell(String(id), 'bold')) },
+      { title: '  LEASE', align: 'left', keep: 100, cells: cells(idCell) },
       { title: 'LEFT', align: 'right', keep: 95, cells: cells((lease) => renderLeaseTimeLeft(state, lease)) },
       {
         title: 'TTL',
@@ -117,26 +142,11 @@ function leaseRows(
         align: 'left',
         keep: 60,
         shrinkTo: 10,
-        cells: cells(({ keys = [] }) =>
-          createTableCell(
-            keys
-              .map((key) => sanitizeUntrustedText(key, width))
-              .join('  ')
-              .slice(0, width),
-          ),
-        ),
+        cells: cells(({ keys = [] }) => createTableCell(sanitizeUntrustedText(keys.slice(0, width).join('  '), width))),
       },
     ],
     width,
     glyphs,
   );
-  const hidden = count - leases.length;
-  return [
-    title,
-    header,
-    ...rows,
-    ...(hidden > 0
-      ? [createTableCell(`  ${glyphs.ellipsis} and ${formatWithCommas(hidden)} more: lease ls --limit 0`, 'dim')]
-      : []),
-  ];
+  return [title, header, ...renderListRows(rows, top, cursor, width, glyphs)];
 }

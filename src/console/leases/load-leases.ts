@@ -14,6 +14,10 @@ export interface ConsoleLeaseOverview extends LeaseList {
 }
 
 export interface ConsoleLeaseOverviewState {
+  /** Whether the keys view shows the leases instead of the keys. */
+  readonly isOpen: boolean;
+  /** Id of the lease under the cursor; null for the first. */
+  readonly selected: number | string | null;
   readonly loading: number | null;
   /** Time of the last response with leases, in monotonic milliseconds; null before the first. */
   readonly loadedAt: number | null;
@@ -23,6 +27,8 @@ export interface ConsoleLeaseOverviewState {
 }
 
 export const EMPTY_LEASE_OVERVIEW_STATE: ConsoleLeaseOverviewState = {
+  isOpen: false,
+  selected: null,
   loading: null,
   loadedAt: null,
   isDetailed: false,

@@ -1,7 +1,9 @@
 /** Computes when the screen next changes through the passage of time alone. Pure. */
 
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import { recentKeysDueInMs } from '../keys/recent-keys.ts';
 import { isConsoleShowingLeaseTimes } from '../leases/lease-state.ts';
+import { SAMPLE_MS } from '../traffic/traffic-generator.ts';
 import { computeElectionTimerProgress } from '../views/timer.ts';
 import type { ConsoleState } from './state.ts';
 
@@ -33,6 +35,8 @@ export function nextRedrawDelayMs(state: ConsoleState): number | null {
     overlay?.type === 'node' && status.nodes.some((node) => node.state !== 'up') ? SECOND_MS : null,
     view === 'keys' && keysWait(state) ? SECOND_MS : null,
     isConsoleShowingLeaseTimes(state) ? SECOND_MS : null,
+    recentKeysDueInMs(state),
+    state.traffic.isRunning ? SAMPLE_MS : null,
     silentIn(state),
   ].filter((wait) => wait !== null);
   return waits.length === 0 ? null : Math.max(FRAME_MS, Math.min(...waits) + 1);

@@ -1,6 +1,7 @@
 /** Describes a log entry: content, position, whether it is committed, and what it waits for. Pure. */
 
 import { majority } from '../../base/majority.ts';
+import { describeMembers } from '../../base/text/member-text.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
@@ -45,7 +46,8 @@ export function describeLogEntryStatus(state: ConsoleState, index: number): read
 export function describeLogEntryContent(row: LogRow | null): string {
   if (row === null) return '';
   if (row.kind === 'noop') return 'no-op: the first entry of a new leader';
-  return row.kind === 'config' ? `members: ${row.text}` : row.text;
+  if (row.kind !== 'config') return row.text;
+  return row.members === undefined ? 'a member change' : `members: ${describeMembers(row.members)}`;
 }
 
 /** Finds a log entry that the console has loaded by its index, preferably in the leader's log, else in that of any node. */

@@ -1,7 +1,7 @@
 /** The console's list of cluster events: limited in size, filtered, with a cursor that stays on its event. */
 import { LIMITS } from '../../base/limits.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import { collapsePreVoteEvents } from './event-runs.ts';
+import { collapsePreVoteEvents, type EventRow, foldEvents } from './event-runs.ts';
 
 const CLOSE_MS = 2_000;
 const MAX_MOVED = 200;
@@ -20,7 +20,7 @@ export function addEventsToConsoleEventList(
   const held = list.cursor === null ? null : eventAtCursor(list);
   if (held === null) return next;
   const visible = filterVisibleEvents(next);
-  const at = visible.findIndex(({ seq }) => seq === held.seq);
+  const at = visible.findIndex(({ seq, steps }) => seq === held.seq || steps?.some((step) => step.seq === held.seq));
   return { ...next, cursor: at < 0 ? visible.length - 1 : visible.length - 1 - at };
 }
 
@@ -41,10 +41,10 @@ function merged(old: readonly ClusterEvent[], fresh: readonly ClusterEvent[]): r
 const matchesFilter = ({ node, kind, severity, text }: ClusterEvent, filter: string): boolean =>
   matchesFilterWords(`${node ?? ''} ${kind} ${severity} ${text}`, filter);
 
-/** Returns the events that the console displays, oldest first: those that match the filter, with repeated pre-votes merged. */
-export function filterVisibleEvents(list: ConsoleEventListState): readonly ClusterEvent[] {
-  const all = collapsePreVoteEvents(list.items);
-  return list.filter === '' ? all : all.filter((event) => matchesFilter(event, list.filter));
+/** Returns the events that the console displays, oldest first: those that match the filter. A filter also finds the steps of elections. */
+export function filterVisibleEvents(list: ConsoleEventListState): readonly EventRow[] {
+  if (list.filter === '') return foldEvents(list.items);
+  return collapsePreVoteEvents(list.items).filter((event) => matchesFilter(event, list.filter));
 }
 
 /**

@@ -1,19 +1,62 @@
 /**
- * Merges repeated pre-votes in the console's event list into one event: a node that cannot win asks for them once a second. Pure.
+ * Merges events into rows: all steps of an election take one, and so do repeated pre-votes, which a node that cannot win asks for
+ * once a second. Pure.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween } from '../../ops/explain/explanation-context.ts';
 
-/** Consecutive pre-votes of one node, and the nodes that refused them. */
+/** Consecutive pre-votes of one node, and the nodes that answered them. */
 interface Run {
   readonly term: number;
   readonly asked: readonly ClusterEvent[];
+  readonly grantedBy: ReadonlySet<NodeId>;
   readonly refusedBy: ReadonlySet<NodeId>;
   /** Index in the event list of this run's newest event. */
   readonly at: number;
   readonly places: readonly number[];
+}
+
+export interface EventRow extends ClusterEvent {
+  /** The events of an election, which the row opens to. */
+  readonly steps?: readonly ClusterEvent[];
+}
+
+/** A pre-vote or a new follower belongs to an election if it is this close to its candidacies. */
+const ELECTION_MS = 1_000;
+const ROWS = new WeakMap<readonly ClusterEvent[], readonly EventRow[]>();
+
+export function foldEvents(events: readonly ClusterEvent[]): readonly EventRow[] {
+  const rows = ROWS.get(events) ?? collapse(foldElections(events));
+  ROWS.set(events, rows);
+  return rows;
+}
+
+function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
+  const replaced = new Map<ClusterEvent, EventRow | null>();
+  for (const [term, own] of Map.groupBy(events, electionTermOf)) {
+    const isCandidacy = ({ raft }: ClusterEvent): boolean => raft?.type === 'election' && !raft.preVote;
+    const win = own.find(({ raft }) => raft?.type === 'role' && raft.role === 'leader');
+    const [first, last] = [own.find(isCandidacy) ?? win, win ?? own.findLast(isCandidacy)];
+    if (term === null || first === undefined || last === undefined) continue;
+    const steps = own.filter(({ time }) => time >= first.time - ELECTION_MS && time <= last.time + ELECTION_MS);
+    if (steps.length < 2) continue;
+    const candidates = [...new Set(own.filter(isCandidacy).flatMap(({ node }) => node ?? []))];
+    const rivals = candidates.filter((node) => node !== last.node);
+    const against = rivals.length === 0 ? '' : `, against ${joinWithConjunction(rivals)}`;
+    const text = win === undefined ? `is a candidate for term ${term}${against}: no winner` : `${win.text}${against}`;
+    for (const step of steps) replaced.set(step, null);
+    // The row has the number of the first candidacy, so that the cursor stays on it when a node wins.
+    replaced.set(last, { ...last, seq: first.seq, text, steps });
+  }
+  return replaced.size === 0 ? events : events.flatMap((event) => (replaced.has(event) ? (replaced.get(event) ?? []) : event));
+}
+
+/** A leader that steps down is a warning, and keeps its own row. */
+function electionTermOf({ raft, severity }: ClusterEvent): number | null {
+  if (raft?.type === 'election' || raft?.type === 'vote-received') return raft.term;
+  return raft?.type === 'role' && severity === 'info' ? raft.term : null;
 }
 
 const CACHE = new WeakMap<readonly ClusterEvent[], readonly ClusterEvent[]>();
@@ -59,24 +102,33 @@ interface Ballot {
   readonly node: NodeId;
   readonly term: number;
   readonly asks: boolean;
+  readonly grantedBy: NodeId | null;
   readonly refusedBy: NodeId | null;
 }
 
 function ballotOf({ node, raft }: ClusterEvent): Ballot | null {
   if (node === null || raft === undefined) return null;
-  if (raft.type === 'election' && raft.preVote) return { node, term: raft.term, asks: true, refusedBy: null };
-  if (raft.type === 'vote-received' && raft.preVote && !raft.granted)
-    return { node, term: raft.term, asks: false, refusedBy: raft.from };
+  if (raft.type === 'election' && raft.preVote) return { node, term: raft.term, asks: true, grantedBy: null, refusedBy: null };
+  if (raft.type === 'vote-received' && raft.preVote)
+    return {
+      node,
+      term: raft.term,
+      asks: false,
+      grantedBy: raft.granted ? raft.from : null,
+      refusedBy: raft.granted ? null : raft.from,
+    };
   return null;
 }
 
 function extended(run: Run | null, ballot: Ballot, event: ClusterEvent, place: number): Run {
   const asked = run?.asked ?? [];
-  const refused = run?.refusedBy ?? new Set();
+  const plus = (nodes: ReadonlySet<NodeId> = new Set(), node: NodeId | null = null) =>
+    node === null ? nodes : new Set([...nodes, node]);
   return {
     term: ballot.term,
     asked: ballot.asks ? [...asked, event] : asked,
-    refusedBy: ballot.refusedBy === null ? refused : new Set([...refused, ballot.refusedBy]),
+    grantedBy: plus(run?.grantedBy, ballot.grantedBy),
+    refusedBy: plus(run?.refusedBy, ballot.refusedBy),
     at: place,
     places: [...(run?.places ?? []), place],
   };
@@ -86,18 +138,20 @@ function extended(run: Run | null, ballot: Ballot, event: ClusterEvent, place: n
  * Merges a run of repeated pre-votes into one event. It keeps the sequence number of the first event, so that the list's cursor
  * stays on it, and has the time of the last attempt.
  */
-function summary({ term, asked, refusedBy }: Run): ClusterEvent {
+function summary({ term, asked, grantedBy, refusedBy }: Run): ClusterEvent {
   const first = asked[0];
   const last = asked.at(-1);
-  const text = `asked for pre-votes for term ${term} ${asked.length} times in ${formatTimeBetween(first?.time ?? 0, last?.time ?? 0)}`;
-  const refusal = refusedBy.size === 0 ? 'no answer' : `refused by ${joinWithConjunction([...refusedBy].sort())}`;
+  const text = `${asked.length} pre-vote rounds for term ${term} in ${formatTimeBetween(first?.time ?? 0, last?.time ?? 0)}`;
+  const by = (verb: string, nodes: ReadonlySet<NodeId>) =>
+    nodes.size === 0 ? [] : [`${verb} by ${joinWithConjunction([...nodes].sort())}`];
+  const answers = [...by('granted', grantedBy), ...by('refused', refusedBy)].join(', ') || 'no answer';
   return {
     seq: first?.seq ?? 0,
     time: last?.time ?? 0,
     node: first?.node ?? null,
     kind: 'election',
     severity: 'info',
-    text: `${text}; ${refusal}`,
+    text: `${text}; ${answers}`,
     fault: null,
     ...(last?.raft === undefined ? {} : { raft: last.raft }),
   };

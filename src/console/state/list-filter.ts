@@ -16,12 +16,14 @@ const LIST_OF_VIEW: Partial<Record<ConsoleViewId, FilterableConsoleList>> = {
   messages: 'messages',
 };
 
-export function filterableConsoleListOfView(view: ConsoleViewId): FilterableConsoleList | null {
+export function filterableConsoleListOfView({ view, leases }: ConsoleState): FilterableConsoleList | null {
+  if (view === 'keys' && leases.isOpen) return 'leases';
   return LIST_OF_VIEW[view] ?? null;
 }
 
 export function activeListFilterText({ keys, events, filters }: ConsoleState, list: FilterableConsoleList): string {
   if (list === 'keys') return keys.prefix;
+  if (list === 'names') return keys.search;
   return list === 'events' ? events.filter : filters[list];
 }
 

@@ -1,28 +1,9 @@
-/** Computes which range of log entries the console shows. */
-import type { ClusterStatus } from '../../ops/cluster/driver.ts';
-import {
-  type ClusterStatusWithLogEntries,
-  findLeaderNode,
-  logMatrixCellAt,
-  newestVisibleLogIndex,
-} from '../../ops/explain/log-cells.ts';
+import { type ClusterStatusWithLogEntries, findLeaderNode, logMatrixCellAt } from '../../ops/explain/log-cells.ts';
 import type { ConsoleState } from './state.ts';
 
 export interface LogIndexWindow {
   readonly first: number;
   readonly count: number;
-}
-
-/**
- * Returns a range of `count` log indexes that ends with the newest entry. If `index` is given, the range includes it, three
- * entries from the edge where possible.
- */
-export function logWindowAroundIndex(status: ClusterStatus, index: number | null, count: number): LogIndexWindow {
-  const last = newestVisibleLogIndex(status);
-  const newest = Math.max(1, last - count + 1);
-  if (index === null) return { first: newest, count };
-  const first = Math.min(newest, Math.max(1, index - count + 4));
-  return { first: index < first ? Math.max(1, index - 3) : first, count };
 }
 
 export const selectLoadedRaftLogEntries = ({ status, log }: ConsoleState): ClusterStatusWithLogEntries => ({

@@ -18,8 +18,10 @@ import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import type { KeyValue, RangeResult } from '../../store/kv/commands.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { EditorOutcome, SaveOutcome } from '../edit/key-edit.ts';
+import type { RecentKeysPage, RecentKeysRequest } from '../keys/recent-keys-state.ts';
 import type { ConsoleLeaseOverviewState } from '../leases/load-leases.ts';
 import type { TraceUpdate } from '../trace/trace-state.ts';
+import type { TrafficReport } from '../traffic/traffic-generator.ts';
 import type { LoadedKeyDetail, RecordedNodeRevisions } from './loaded-key.ts';
 import type { RecordedClusterMoment, RecordingNavigationStep } from './recording-navigator.ts';
 import type { NoticeSeverity, TerminalSize } from './screen.ts';
@@ -42,6 +44,7 @@ export type ConsoleUpdateMessage =
   | (Stamped & { readonly type: 'clock' })
   | (Stamped & { readonly type: 'key'; readonly key: LineEditorInputEvent })
   | TraceUpdate
+  | (Stamped & { readonly type: 'click'; readonly x: number; readonly y: number })
   | { readonly type: 'resize'; readonly size: TerminalSize }
   /** Submits the edited fault of a network link, because no key was pressed for a short time. */
   | { readonly type: 'link-edit-due'; readonly id: number }
@@ -96,6 +99,8 @@ export type ConsoleUpdateMessage =
       readonly problem: string | null;
     }
   | ({ readonly type: 'leases'; readonly id: number } & Pick<ConsoleLeaseOverviewState, 'isDetailed' | 'overview' | 'problem'>)
+  | { readonly type: 'recent-keys'; readonly id: number; readonly page: RecentKeysPage }
+  | { readonly type: 'traffic'; readonly report: TrafficReport }
   | { readonly type: 'keys-page'; readonly request: ConsoleKeyPageRequest; readonly page: ConsoleKeyPageResult }
   | { readonly type: 'log-page'; readonly window: string; readonly loaded: ReadonlyMap<NodeId, readonly LogRow[]> };
 
@@ -105,6 +110,8 @@ export type ConsoleCommandOrigin = 'shell' | 'command' | 'key';
 export interface ConsoleKeyPageRequest {
   readonly id: number;
   readonly prefix: string;
+  /** Text that the names of the keys must contain. If not empty, one page has all results. */
+  readonly search: string;
   /**
    * Which rows of the key list to load, relative to `key`. `from`: the rows at and after it; `after`: the rows after it;
    * `before`: the rows before it; `end`: the last rows of the list; `around`: the displayed rows again.
@@ -116,8 +123,14 @@ export interface ConsoleKeyPageRequest {
   readonly at: number | null;
 }
 
+export interface KeySearchProgress {
+  /** Number of keys whose names were read. */
+  readonly keys: number;
+  readonly isComplete: boolean;
+}
+
 export type ConsoleKeyPageResult =
-  | { readonly ok: true; readonly result: RangeResult; readonly stale: boolean }
+  | { readonly ok: true; readonly result: RangeResult; readonly stale: boolean; readonly searched?: KeySearchProgress }
   | { readonly ok: false; readonly problem: string };
 
 export type ConsoleEffect =
@@ -147,15 +160,14 @@ export type ConsoleEffect =
   | { readonly type: 'complete'; readonly line: string; readonly cursor: number }
   | { readonly type: 'preview'; readonly line: string; readonly marked: readonly NodeId[]; readonly cursor: NodeId | null }
   | { readonly type: 'load-keys'; readonly request: ConsoleKeyPageRequest }
+  | { readonly type: 'load-recent'; readonly id: number; readonly request: RecentKeysRequest }
   | { readonly type: 'load-tree'; readonly id: number; readonly prefix: string }
   | { readonly type: 'load-leases'; readonly id: number; readonly isDetailed: boolean }
   | { readonly type: 'load-key'; readonly id: number; readonly key: string; readonly at: RecordedNodeRevisions | null }
   | {
       readonly type: 'load-log';
       readonly window: string;
-      readonly nodes: readonly NodeId[];
-      readonly first: number;
-      readonly count: number;
+      readonly ranges: readonly { readonly node: NodeId; readonly first: number; readonly count: number }[];
     }
   | { readonly type: 'travel'; readonly move: RecordingNavigationStep }
   /** Returns the console from a past moment to live data. */

@@ -22,12 +22,14 @@ import type { KeyValue } from '../../store/kv/commands.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { KeyEdit } from '../edit/key-edit.ts';
 import { DEFAULT_KEY_BINDINGS, type Keymap } from '../input/keymap.ts';
+import { NO_RECENT_KEYS, type RecentKeys } from '../keys/recent-keys-state.ts';
 import { type ConsoleLeaseOverviewState, EMPTY_LEASE_OVERVIEW_STATE } from '../leases/load-leases.ts';
 import { inVirtualTime } from '../trace/trace-keys.ts';
 import { EMPTY_TRACE_VIEW, type TraceViewState } from '../trace/trace-state.ts';
+import { NO_TRAFFIC, type TrafficReport } from '../traffic/traffic-generator.ts';
 import type { ConsoleEventListState } from './event-list.ts';
 import type { ConsoleStoredKeyDetailState } from './loaded-key.ts';
-import type { ConsoleEffect } from './messages.ts';
+import type { ConsoleEffect, KeySearchProgress } from './messages.ts';
 import { type ClusterMetricsHistory, EMPTY_METRICS_HISTORY } from './metrics.ts';
 import type { RecordedClusterMoment } from './recording-navigator.ts';
 import { suppressRoundTripJitter } from './round-trips.ts';
@@ -90,8 +92,7 @@ export type ConsoleOverlay =
       readonly report: KeyStorageUsageByPrefix | null;
       readonly problem: string | null;
       readonly cursor: number;
-    }
-  | { readonly type: 'leases'; readonly top: number };
+    };
 
 export interface ConsoleShellTranscriptEntry {
   readonly id: number;
@@ -111,6 +112,9 @@ export interface ConsoleShellTranscriptEntry {
 /** The loaded part of the sorted key list: `rows[0]` has index `first` among all keys with the prefix. */
 export interface ConsoleKeyListState {
   readonly prefix: string;
+  /** Text that the names of the listed keys contain; empty for all keys. */
+  readonly search: string;
+  readonly searched: KeySearchProgress | null;
   readonly rows: readonly KeyValue[];
   readonly first: number;
   readonly total: number;
@@ -205,6 +209,7 @@ export interface ConsoleState {
   readonly faultCursor: number;
   /** Filter texts of the node, fault and check lists; an empty text shows all rows. */
   readonly filters: { readonly nodes: string; readonly faults: string; readonly checks: string; readonly messages: string };
+  readonly filters: { readonly nodes: string; readonly faults: string; readonly checks: string; readonly leases: string };
   /** Results of the invariant checks; null without a checker, or if the recording contains none. */
   readonly checks: ClusterSafetyCheckResults | null;
   readonly traceView: TraceViewState;
@@ -212,6 +217,8 @@ export interface ConsoleState {
   readonly debug: DebuggerStatus | null;
   readonly log: ConsoleLogViewState;
   readonly keys: ConsoleKeyListState;
+  readonly recent: RecentKeys;
+  readonly traffic: TrafficReport;
   readonly leases: ConsoleLeaseOverviewState;
   /** Loaded history of the selected key, and its value on each node; null before any was loaded. */
   readonly detail: ConsoleStoredKeyDetailState | null;
@@ -236,6 +243,8 @@ export interface ConsoleState {
 
 export const EMPTY_CONSOLE_KEY_LIST: ConsoleKeyListState = {
   prefix: '',
+  search: '',
+  searched: null,
   rows: [],
   first: 0,
   total: 0,
@@ -302,9 +311,12 @@ export function createConsoleState({ tortured = false, ...start }: ConsoleStateO
     filters: { nodes: '', faults: '', checks: '', messages: '' },
     traceView: EMPTY_TRACE_VIEW,
     debug: null,
+    filters: { nodes: '', faults: '', checks: '', leases: '' },
     checks: null,
     log: { index: null, loaded: new Map(), loading: null, loadedFor: null },
     keys: EMPTY_CONSOLE_KEY_LIST,
+    recent: NO_RECENT_KEYS,
+    traffic: NO_TRAFFIC,
     leases: EMPTY_LEASE_OVERVIEW_STATE,
     detail: null,
     events: { items: [], filter: '', cursor: null, dropped: 0 },

@@ -7,8 +7,10 @@ import { StringDecoder } from 'node:string_decoder';
 
 export type TerminalInputStream = NodeJS.ReadableStream & { readonly isTTY?: boolean; setRawMode(raw: boolean): unknown };
 
-/** Callbacks for terminal input other than keys: turns of the mouse wheel, and replies to the console's queries. */
+/** Callbacks for terminal input other than keys: the mouse, and replies to the console's queries. */
 export interface TerminalNonKeyInputCallbacks {
+  /** Called when the left button is pressed. `x` and `y` count from 0. */
+  readonly onClick?: (x: number, y: number) => void;
   readonly onWheel: (direction: 'up' | 'down') => void;
   /** Called with the terminal's reply to a query of the console, such as `]11;rgb:ffff/ffff/ffff` for the background colour. */
   readonly onReply: (reply: string) => void;
@@ -52,7 +54,7 @@ const MAX_HELD = 256;
 /** Matches the rest of an escape sequence whose Escape character arrived much earlier. Text that does not match was typed. */
 const LATE_REST = /^(?:\[\[[A-E]|\[[\d;<]*[A-HMP-SZmu~]|O[A-DFHMP-S]|\]\d[^\x07\x1b]*(?:\x07|\x1b\\))/u;
 const LATE_BEGINNING = /^(?:\[\[?[\d;<]*|O|\]\d[^\x07\x1b]*\x1b?)$/u;
-const MOUSE = /^\x1b\[<(\d+);\d+;\d+[Mm]$/u;
+const MOUSE = /^\x1b\[<(\d+);(\d+);(\d+)([Mm])$/u;
 
 export class ConsoleInputStream extends PassThrough {
   readonly isTTY = true;
@@ -156,8 +158,9 @@ export class ConsoleInputStream extends PassThrough {
   };
 
   #handOn(piece: string): void {
-    const button = MOUSE.exec(piece)?.[1];
-    if (button === '64') this.#reports.onWheel('up');
+    const [, button, column, row, action] = MOUSE.exec(piece) ?? [];
+    if (button === '0' && action === 'M') this.#reports.onClick?.(Number(column) - 1, Number(row) - 1);
+    else if (button === '64') this.#reports.onWheel('up');
     else if (button === '65') this.#reports.onWheel('down');
     else if (button !== undefined) return;
     else if (/^\x1b\]\d/u.test(piece)) this.#reports.onReply(piece.slice(1));

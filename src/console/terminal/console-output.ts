@@ -14,12 +14,9 @@ export type TerminalOutput = NodeJS.WritableStream & {
 
 const ENTER_SCREEN = '\x1b[?1049h';
 const LEAVE_SCREEN = '\x1b[?1049l';
-/**
- * Enables the console's terminal modes: no automatic wrapping, and mouse wheel events, which terminals would otherwise
- * send as arrow keys.
- */
-const OUR_MODES = '\x1b[?7l\x1b[?1000h\x1b[?1006h';
-const FORMER_MODES = '\x1b[?1006l\x1b[?1000l\x1b[?7h';
+const NO_WRAP = { on: '\x1b[?7l', off: '\x1b[?7h' };
+/** Reports clicks and the wheel, which terminals would otherwise send as arrow keys. */
+const MOUSE = { on: '\x1b[?1000h\x1b[?1006h', off: '\x1b[?1006l\x1b[?1000l' };
 
 const PIECES = /\x1b\[([0-?]*)[ -/]*([@-~])|[\r\n]|\x1b|[^\x1b\r\n]+/g;
 
@@ -30,8 +27,11 @@ export class ConsoleOutputStream extends Writable {
     this.emit('resize');
   };
 
-  constructor(terminal: TerminalOutput) {
+  readonly #capturesMouse: boolean;
+
+  constructor(terminal: TerminalOutput, capturesMouse = true) {
     super({ decodeStrings: false });
+    this.#capturesMouse = capturesMouse;
     this.#terminal = terminal;
     terminal.on('resize', this.#onResize);
   }
@@ -55,7 +55,7 @@ export class ConsoleOutputStream extends Writable {
     // once, because an exiting process cannot wait.
     if (text === '') this.#terminal.write(text, () => done());
     else {
-      this.#terminal.write(withModes(text));
+      this.#terminal.write(withModes(text, this.#capturesMouse));
       done();
     }
   }
@@ -65,8 +65,11 @@ export class ConsoleOutputStream extends Writable {
  * Adds the changes of terminal modes to the output that opens or closes the console's screen, so that they are reset
  * even if the process exits early.
  */
-function withModes(text: string): string {
-  return text.replace(ENTER_SCREEN, ENTER_SCREEN + OUR_MODES).replace(LEAVE_SCREEN, FORMER_MODES + LEAVE_SCREEN);
+function withModes(text: string, capturesMouse: boolean): string {
+  const mouse = capturesMouse ? MOUSE : { on: '', off: '' };
+  return text
+    .replace(ENTER_SCREEN, ENTER_SCREEN + NO_WRAP.on + mouse.on)
+    .replace(LEAVE_SCREEN, mouse.off + NO_WRAP.off + LEAVE_SCREEN);
 }
 
 /**

@@ -15,12 +15,15 @@ export interface ConsoleOptions {
   readonly ascii: boolean;
   readonly theme: ThemeName;
   readonly noColor: boolean;
+  /** False leaves the mouse to the terminal, which then selects text. */
+  readonly mouse?: boolean;
   /** The user's key bindings, and the problems found in the user's settings for them. */
   readonly keys?: { readonly keymap: Keymap; readonly problems: readonly string[] };
   /** File in which the console stores the history of typed commands; null keeps it in memory. */
   readonly historyFile: string | null;
   /** Whether the console may change the cluster at once (default). False: it is read-only until the user permits changes. */
   readonly writable?: boolean;
+  readonly startsTraffic?: boolean;
   /**
    * Starts the texts that a running scenario displays. Receives a function that displays one, and returns a function that stops
    * them.

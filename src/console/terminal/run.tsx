@@ -48,7 +48,7 @@ export async function runConsole(driver: ClusterDriver, options: ConsoleOptions)
   }
   return new Promise((resolve) => {
     const session = new Session(driver, options, stdin, stdout, resolve);
-    session.open();
+    session.open(options);
   });
 }
 
@@ -139,6 +139,7 @@ class Session {
       driver: this.#driver,
       history,
       dispatch: (message) => this.#guarded(() => this.#store.dispatch(message)),
+      take: (message) => this.#guarded(() => this.#store.take(message)),
       quit: (detach) => this.#quit(detach),
       suspend: () => void this.#suspend(),
       redraw: () => this.#redraw(),
@@ -160,17 +161,19 @@ class Session {
     if (text !== undefined) this.#store.dispatch({ type: 'flash', text, severity: 'warn' });
   }
 
-  open(): void {
-    this.#guarded(() => this.#start());
+  open({ mouse = true, startsTraffic }: ConsoleOptions): void {
+    this.#guarded(() => this.#start(mouse));
+    if (startsTraffic) this.#guarded(() => this.#effects.traffic.start());
   }
 
-  #start(): void {
+  #start(capturesMouse: boolean): void {
     this.#listen();
     const stdin = new ConsoleInputStream(this.#stdin, {
+      onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
       onReply: (reply) => this.#takeBackground(parseTerminalBackgroundReply(reply)),
     });
-    const stdout = new ConsoleOutputStream(this.#stdout);
+    const stdout = new ConsoleOutputStream(this.#stdout, capturesMouse);
     this.#cleanups.push(() => stdout.release());
     // Turns the terminal's echo off before the first frame. Ink enables raw mode only after that frame, and a key pressed before
     // would be printed into it.
@@ -274,6 +277,9 @@ class Session {
     const wall = this.#clockwork.wall();
     this.#guarded(() => this.#store.dispatch(...keys.map((key) => ({ type: 'key', key, now, wall }) as const)));
   };
+
+  readonly #takeClick = (x: number, y: number): void =>
+    this.#guarded(() => this.#store.dispatch({ type: 'click', x, y, now: this.#clockwork.now(), wall: this.#clockwork.wall() }));
 
   #takeBackground(background: TerminalBackground | null): void {
     if (background === null || background === this.#background) return;
@@ -382,7 +388,7 @@ class Session {
     for (const cleanup of this.#cleanups.reverse()) cleanup();
     // Waits until Ink has written the control sequences that restore the terminal, because they must come before any other
     // output.
-    void this.#exited.then(() => {
+    void Promise.all([this.#exited, this.#effects.traffic.stop()]).then(() => {
       for (const cleanup of this.#lastCleanups) cleanup();
       this.#resolve(end);
     });

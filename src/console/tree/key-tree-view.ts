@@ -4,10 +4,10 @@ import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
-import { createTextSpan, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
+import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleState } from '../state/state.ts';
-import { type ConsoleTableColumn, createTableCell, renderPanelTitle, renderTable } from '../views/parts.ts';
+import { type ConsoleTableColumn, createTableCell, renderListRows, renderPanelTitle, renderTable } from '../views/parts.ts';
 import type { KeyTreeRow } from './key-tree-state.ts';
 
 const SHOWN_WRITERS = 3;
@@ -31,7 +31,7 @@ export function renderKeyTree(
     width,
     glyphs,
   );
-  return [title, header, ...rows.map((row, i) => (top + i === cursor ? highlightSelectedRow(row, width, glyphs.ellipsis) : row))];
+  return [title, header, ...renderListRows(rows, top, cursor, width, glyphs, 'item')];
 }
 
 function columnsOf(
@@ -81,5 +81,5 @@ function writersOf({ writers }: KeyTreeRow): string {
   const named = writers
     .slice(0, SHOWN_WRITERS)
     .map(({ name, session }) => name ?? (session === null ? 'no session' : `session ${session}`));
-  return sanitizeUntrustedText(named.join(', '), 200);
+  return sanitizeUntrustedText([...new Set(named)].join(', '), 200);
 }

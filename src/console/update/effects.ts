@@ -1,8 +1,10 @@
 /** Executes the console's effects. No other module of the console calls the driver; results return as messages. */
 
 import { assertUnreachable } from '../../base/assert.ts';
-import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
+import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { KvClient, ReadOptions } from '../../client/kv-client.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
@@ -23,12 +25,15 @@ import type { LogRow } from '../../store/replica/status.ts';
 import { type EditorOutcome, saveValue } from '../edit/key-edit.ts';
 import { prefixTextWithImplicitTargetNodes } from '../input/implicit-targets.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
+import { loadRecentKeys } from '../keys/recent-keys.ts';
+import { searchKeys } from '../keys/search-keys.ts';
 import { loadLeaseOverview } from '../leases/load-leases.ts';
 import type { ConsoleClockAndTimers } from '../state/feed.ts';
 import { createReadClientAtPastMoment, markConsoleOutputAsPastMoment } from '../state/key-moment.ts';
 import type { ConsoleEffect, ConsoleKeyPageRequest, ConsoleKeyPageResult, ConsoleUpdateMessage } from '../state/messages.ts';
 import type { ClusterRecordingNavigator, RecordingNavigationStep } from '../state/recording-navigator.ts';
 import type { ConsoleState } from '../state/state.ts';
+import { TrafficGenerator } from '../traffic/traffic-generator.ts';
 import { loadKeyDetail } from './load-key.ts';
 import { CommandOutputBatcher } from './output-batcher.ts';
 import { consoleReadOnlyReason } from './update-moment.ts';
@@ -38,6 +43,8 @@ export interface ConsoleEffectContext {
   readonly driver: ClusterDriver;
   readonly history: ShellCommandHistory;
   dispatch(message: ConsoleUpdateMessage): void;
+  /** Applies a message without drawing, for data that the next frame brings soon enough. */
+  take(message: ConsoleUpdateMessage): void;
   quit(detach: boolean): void;
   suspend(): void;
   redraw(): void;
@@ -65,26 +72,57 @@ const EDIT_MS = 350;
 const READ_DEADLINE_MS = 1_500;
 const MAX_ROWS = 256;
 const MAX_SHOWN = 200;
+/** etcd counts all remaining keys for each page, so a long search would load it heavily. */
+const MAX_SEARCHED_KEYS = { own: 1_000_000, polled: 20_000 };
+/** From this many commits per second on, frames follow each other anyway. */
+const STEADY_RATE = 10;
 
 export class ConsoleEffectRunner {
+  readonly traffic: TrafficGenerator;
   readonly #world: ConsoleEffectContext;
   /** Functions of the console that typed commands can call. */
   readonly #controls: ConsoleFunctionsForCommands = {
     saveRecording: (file) => this.#world.saveRecording(file),
     setTheme: (theme) => this.#world.dispatch({ type: 'theme', theme }),
     setWritable: (on) => {
-      this.#world.driver.gate?.setOpen(on);
+      this.#openGate(on);
       this.#world.dispatch({ type: 'writable', on });
     },
-    openLesson: (name) => this.#world.openLesson(name),
+    isTrafficRunning: () => this.traffic.isRunning,
+    setTraffic: async (setting) => {
+      if (setting === 'off') return this.traffic.stop();
+      if (this.#world.state().lesson !== null)
+        throw new UsageError('a lesson needs a quiet cluster', { next: 'Q leaves the lesson' });
+      return this.traffic.start(setting === 'on' ? undefined : setting);
+    },
+    openLesson: (name) => this.#stopTrafficFor(name).then(() => this.#world.openLesson(name)),
     previewPlay: async (kind, name) => (await this.#world.previewPlay?.(kind, name)) ?? null,
-    playScenario: (name) => this.#world.playScenario(name),
+    playScenario: (name) => this.#stopTrafficFor(name).then(() => this.#world.playScenario(name)),
   };
   readonly #output = createOutputFormatSetting({ json: false });
   #running = new AbortController();
+  /** A search may take long, and each typed letter begins another. */
+  #loadingKeys = new AbortController();
 
   constructor(world: ConsoleEffectContext) {
     this.#world = world;
+    this.traffic = new TrafficGenerator(world.driver.kv, (report) => {
+      const message = { type: 'traffic', report } as const;
+      if (report.isRunning === world.state().traffic.isRunning) world.take(message);
+      else world.dispatch(message);
+    });
+  }
+
+  /** Lessons and scenarios wait for a quiet cluster, and compare logs and keys. */
+  async #stopTrafficFor(name: string | null): Promise<void> {
+    if (name !== null && name !== 'ls') await this.traffic.stop();
+  }
+
+  /** Traffic deletes its keys before the gate closes. The console refuses other changes meanwhile. */
+  #openGate(on: boolean): void {
+    const { driver, state } = this.#world;
+    if (on || !this.traffic.isRunning) driver.gate?.setOpen(on);
+    else later(() => void this.traffic.stop().then(() => driver.gate?.setOpen(state().writable)));
   }
 
   /** Cancels all requests and commands that the console is still running. */
@@ -117,6 +155,7 @@ export class ConsoleEffectRunner {
       case 'preview':
         this.#preview(effect);
         break;
+      case 'load-recent':
       case 'load-keys':
       case 'load-key':
       case 'load-log':
@@ -149,7 +188,7 @@ export class ConsoleEffectRunner {
         this.#world.lesson(effect.input);
         break;
       case 'open-gate':
-        this.#world.driver.gate?.setOpen(effect.on);
+        this.#openGate(effect.on);
         break;
       case 'suspend':
       case 'redraw':
@@ -286,6 +325,7 @@ export class ConsoleEffectRunner {
 
   async #load(effect: Extract<ConsoleEffect, { type: `load-${string}` }>): Promise<void> {
     if (effect.type === 'load-keys') return this.#loadKeys(effect.request);
+    if (effect.type === 'load-recent') return this.#loadRecent(effect);
     if (effect.type === 'load-log') return this.#loadLog(effect);
     if (effect.type === 'load-tree') return this.#loadTree(effect);
     if (effect.type === 'load-leases') {
@@ -297,14 +337,22 @@ export class ConsoleEffectRunner {
     this.#world.dispatch({ type: 'key-detail', id: effect.id, ...loaded });
   }
 
+  async #loadRecent({ id, request }: ConsoleEffect & { type: 'load-recent' }): Promise<void> {
+    const page = await loadRecentKeys(this.#world.driver.kv, request);
+    const { rate, moment } = this.#world.state();
+    this.#world[rate.perSecond >= STEADY_RATE && moment === null ? 'take' : 'dispatch']({ type: 'recent-keys', id, page });
+  }
+
   async #loadKeys(request: ConsoleKeyPageRequest): Promise<void> {
-    const page = await readPage(this.#world.driver, request);
+    this.#loadingKeys.abort();
+    this.#loadingKeys = new AbortController();
+    const page = await readPage(this.#world.driver, request, this.#loadingKeys.signal);
     this.#world.dispatch({ type: 'keys-page', request, page });
   }
 
   async #loadTree({ id, prefix }: ConsoleEffect & { type: 'load-tree' }): Promise<void> {
     const { driver } = this.#context([], null);
-    const missing = { report: null, problem: 'Keys can be counted in the present of a running cluster only.' };
+    const missing = { report: null, problem: 'Only available live.' };
     const level = await driver.usage?.(prefix).then(
       (report) => ({ report, problem: null }),
       (error: unknown) => ({
@@ -315,20 +363,27 @@ export class ConsoleEffectRunner {
     this.#world.dispatch({ type: 'tree-level', id, ...(level ?? missing) });
   }
 
-  async #loadLog({ window, nodes, first, count }: ConsoleEffect & { type: 'load-log' }): Promise<void> {
+  async #loadLog({ window, ranges }: ConsoleEffect & { type: 'load-log' }): Promise<void> {
+    const { driver } = this.#world;
+    const pages = await Promise.all(
+      ranges.map(async ({ node, first, count }) => {
+        const compacted = driver.status().nodes.find(({ id }) => id === node)?.status?.compactedIndex ?? 0;
+        const from = asLogIndex(Math.max(first, compacted + 1));
+        // If a node does not answer, its entries stay unknown.
+        const rows =
+          from >= first + count ? [] : await driver.logRows(node, from, Math.min(first + count - from, MAX_ROWS)).catch(() => []);
+        return { node, rows };
+      }),
+    );
     const loaded = new Map<NodeId, readonly LogRow[]>();
-    const { nodes: known } = this.#world.driver.status();
-    const load = async (node: NodeId): Promise<void> => {
-      // Index of the node's last compacted log entry. Compacted entries cannot be requested from a node, so the request starts
-      // after them.
-      const compacted = known.find(({ id }) => id === node)?.status?.compactedIndex ?? 0;
-      const from: LogIndex = asLogIndex(Math.max(first, compacted + 1));
-      if (from >= first + count) return;
-      // If a node does not answer, its log entries stay unknown in the log view.
-      const rows = await this.#world.driver.logRows(node, from, Math.min(first + count - from, MAX_ROWS)).catch(() => []);
-      if (rows.length > 0) loaded.set(node, rows);
-    };
-    await Promise.all(nodes.map(load));
+    for (const [node, own] of Map.groupBy(pages, (page) => page.node)) {
+      const rows = new Map(own.flatMap((page) => page.rows).map((row) => [row.index, row]));
+      if (rows.size > 0)
+        loaded.set(
+          node,
+          [...rows.values()].sort((a, b) => a.index - b.index),
+        );
+    }
     this.#world.dispatch({ type: 'log-page', window, loaded });
   }
 }
@@ -355,18 +410,25 @@ function shownCommand(line: string, hidesValues: boolean): string {
 }
 
 /** Reads a page of the console's key list with a quorum. If that fails, reads it from any node and marks the result as stale. */
-async function readPage(driver: ClusterDriver, request: ConsoleKeyPageRequest): Promise<ConsoleKeyPageResult> {
-  const query = queryOf(request);
-  const options = { deadlineMs: READ_DEADLINE_MS };
+async function readPage(
+  driver: ClusterDriver,
+  request: ConsoleKeyPageRequest,
+  signal: AbortSignal,
+): Promise<ConsoleKeyPageResult> {
+  const maxKeys = driver.status().polling === undefined ? MAX_SEARCHED_KEYS.own : MAX_SEARCHED_KEYS.polled;
+  const read = async (kv: KvClient, options: ReadOptions) =>
+    request.search === ''
+      ? { result: await kv.range(queryOf(request), options) }
+      : searchKeys(kv, { ...request, maxKeys }, options);
+  const options = { deadlineMs: READ_DEADLINE_MS, signal };
   try {
     const kv = request.at === null ? driver.kv : atRevision(driver.kv, request.at);
-    return { ok: true, result: await kv.range(query, options), stale: false };
+    return { ok: true, ...(await read(kv, options)), stale: false };
   } catch (first) {
     // A failed read of a past revision is not repeated: any node may answer it, and all have been tried.
     if (request.at !== null) return unread(first);
     try {
-      const result = await driver.kv.range(query, { ...options, consistency: 'stale' });
-      return { ok: true, result, stale: true };
+      return { ok: true, ...(await read(driver.kv, { ...options, consistency: 'stale' })), stale: true };
     } catch (error) {
       return unread(error);
     }

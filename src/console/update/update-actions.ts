@@ -12,6 +12,7 @@ import { visibleListHeight } from '../drawing/layout.ts';
 import { beginEdit } from '../edit/update-edit.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
 import { buildFaultMenu } from '../input/fault-menu.ts';
+import { handleLeaseAction } from '../leases/update-leases.ts';
 import { formatInvariantReport } from '../state/checks-report.ts';
 import { eventAtCursor, filterVisibleEvents } from '../state/event-list.ts';
 import {
@@ -24,6 +25,7 @@ import type { ConsoleUpdateResult } from '../state/messages.ts';
 import { CONSOLE_VIEWS, type ConsoleViewId } from '../state/screen.ts';
 import { type ConsoleState, selectedConsoleNodeIds } from '../state/state.ts';
 import { handleTraceAction } from '../trace/update-trace.ts';
+import { handleTrafficAction } from '../traffic/update-traffic.ts';
 import { openConsoleKeyTreeLevel } from '../tree/key-tree-state.ts';
 import { copyTextUnderCursor } from './copy-text.ts';
 import { showFlashMessage } from './flash.ts';
@@ -59,6 +61,8 @@ function runOther(state: ConsoleState, action: ConsoleAction): ConsoleUpdateResu
   return (
     handleTraceAction(state, action) ??
     handleTimeTravelAction(state, action) ??
+    handleTrafficAction(state, action) ??
+    handleLeaseAction(state, action) ??
     keysAction(state, action) ??
     changeAction(state, action) ??
     moveAction(state, action) ??
@@ -114,7 +118,7 @@ function generalAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdat
 
 /** Whether Esc returns from a past moment of the recording to live data, before it does anything else. */
 function goesBackToNow(state: ConsoleState): boolean {
-  const list = filterableConsoleListOfView(state.view);
+  const list = filterableConsoleListOfView(state);
   const isFiltered = list !== null && list !== 'keys' && activeListFilterText(state, list) !== '';
   return state.moment !== null && !state.replay && !isFiltered && state.marked.length === 0;
 }
@@ -130,7 +134,8 @@ function toggleWritable(state: ConsoleState): ConsoleUpdateResult<ConsoleState> 
  * the overview.
  */
 function goBack(state: ConsoleState): ConsoleState {
-  const list = filterableConsoleListOfView(state.view);
+  const list = filterableConsoleListOfView(state);
+  if (list === 'keys' && state.keys.search !== '') return setConsoleListFilter(state, 'names', '');
   if (list !== null && activeListFilterText(state, list) !== '') return setConsoleListFilter(state, list, '');
   if (state.marked.length > 0) return { ...state, marked: [] };
   return state.flash === null ? goTo(state, 'overview') : { ...state, flash: null };
@@ -189,8 +194,8 @@ function keysAction(state: ConsoleState, action: ConsoleAction): ConsoleUpdateRe
       return onKey(state, () => nothing(openDetail(state), 'Select the version to restore, then press the key again.'));
     case 'delete-key':
       return onKey(state, ({ key }) => openConsoleCommandLine(state, `del ${quoteWordIfNeeded(key)}`));
-    case 'leases':
-      return still({ ...state, overlay: { type: 'leases', top: 0 } });
+    case 'search-keys':
+      return still(openFilter(state, 'names'));
     case 'key-usage':
       return openConsoleKeyTreeLevel(state, state.keys.prefix);
     default:
@@ -251,8 +256,7 @@ function toggleMark(state: ConsoleState): ConsoleState {
   return { ...state, marked };
 }
 
-function openFilter(state: ConsoleState): ConsoleState {
-  const target = filterableConsoleListOfView(state.view);
+function openFilter(state: ConsoleState, target = filterableConsoleListOfView(state)): ConsoleState {
   if (target === null) return state;
   const before = activeListFilterText(state, target);
   return { ...state, overlay: { type: 'filter', target, line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, before), before } };

@@ -19,7 +19,9 @@ const POLLED_RELOAD_MS = 5_000;
 
 const isPolled = ({ status }: ConsoleState): boolean => status.polling !== undefined;
 const pageRows = (state: ConsoleState): number => (isPolled(state) ? POLLED_PAGE : PAGE);
-const reloadMs = (state: ConsoleState): number => (isPolled(state) ? POLLED_RELOAD_MS : RELOAD_MS);
+/** A search is repeated less often the more keys it reads. */
+const reloadMs = (state: ConsoleState): number =>
+  (isPolled(state) ? POLLED_RELOAD_MS : RELOAD_MS) + (state.keys.searched?.keys ?? 0) / 2;
 
 export function moveKeyListCursor(state: ConsoleState, to: number): ConsoleState {
   const { keys } = state;
@@ -47,7 +49,13 @@ export function moveConsoleCursorToLastKey(state: ConsoleState): ConsoleUpdateRe
 }
 
 export function setKeyListPrefix(state: ConsoleState, prefix: string): ConsoleState {
-  return state.keys.prefix === prefix ? state : { ...state, keys: { ...EMPTY_CONSOLE_KEY_LIST, prefix, at: state.keys.at } };
+  return state.keys.prefix === prefix
+    ? state
+    : { ...state, keys: { ...EMPTY_CONSOLE_KEY_LIST, prefix, search: state.keys.search, at: state.keys.at } };
+}
+
+export function setKeyListSearch(state: ConsoleState, search: string): ConsoleState {
+  return { ...state, keys: { ...EMPTY_CONSOLE_KEY_LIST, prefix: state.keys.prefix, search, at: state.keys.at } };
 }
 
 /** Requests what the displayed key list lacks: its first page, the next page near the cursor, or a reload after writes. */
@@ -85,7 +93,10 @@ function atMoment(state: ConsoleState): ConsoleState {
   const { keys } = state;
   if (keys.at === at) return state;
   const place = keys.wish ?? keys.cursor;
-  return { ...state, keys: { ...EMPTY_CONSOLE_KEY_LIST, prefix: keys.prefix, at, wish: place === 0 ? null : place } };
+  return {
+    ...state,
+    keys: { ...EMPTY_CONSOLE_KEY_LIST, prefix: keys.prefix, search: keys.search, at, wish: place === 0 ? null : place },
+  };
 }
 
 /** Whether the displayed key list may be outdated, because the store has a newer revision. Past moments never change. */
@@ -100,8 +111,8 @@ function request(
   key: string,
   limit: number,
 ): ConsoleUpdateResult<ConsoleState> {
-  const { prefix, at } = state.keys;
-  const wanted: ConsoleKeyPageRequest = { id: state.nextId, prefix, kind, key, limit, at };
+  const { prefix, search, at } = state.keys;
+  const wanted: ConsoleKeyPageRequest = { id: state.nextId, prefix, search, kind, key, limit, at };
   return {
     state: { ...state, nextId: state.nextId + 1, keys: { ...state.keys, loading: wanted.id } },
     effects: [{ type: 'load-keys', request: wanted }],
@@ -124,7 +135,14 @@ export function applyKeyPageToConsoleState(
   const cursor = Math.max(0, placed.first, Math.min(wanting, placed.first + placed.rows.length - 1, placed.total - 1));
   const isOnTheWay = keys.wish !== null && keys.wish !== cursor && keys.wish < placed.total && page.result.kvs.length > 0;
   const wish = isOnTheWay ? keys.wish : null;
-  const fresh = { revision, loadedAt: state.now, stale: page.stale, loading: null, problem: null };
+  const fresh = {
+    revision,
+    loadedAt: state.now,
+    stale: page.stale,
+    searched: page.searched ?? null,
+    loading: null,
+    problem: null,
+  };
   return { ...state, keys: { ...keys, ...placed, ...fresh, cursor, wish } };
 }
 

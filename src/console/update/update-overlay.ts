@@ -10,7 +10,6 @@ import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from '../input/fa
 import { listConsoleHelpEntries } from '../input/help-entries.ts';
 import { keyPressName, QUESTION_DEAD_MS } from '../input/key-input.ts';
 import { findConsoleActionForKeyPress } from '../input/keymap.ts';
-import { renderLeasesView } from '../leases/leases-view.ts';
 import { consoleRemedyTarget, listConsoleProblems } from '../state/diagnosis.ts';
 import { findConsoleStoredKeyDetail } from '../state/key-detail.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
@@ -68,8 +67,6 @@ export function handleConsoleOverlayKey(
       return leads(state, key) ?? still(scrolled(state, overlay, keyPressName(key), lastRowOfNode(state, overlay)));
     case 'tree':
       return handleKeyTreeKeyPress(state, overlay, keyPressName(key));
-    case 'leases':
-      return leads(state, key) ?? still(scrolled(state, overlay, keyPressName(key), lastRowOfLeases(state)));
     case 'event':
       return keyPressName(key) === 'y' ? copyTextUnderCursor(state) : still({ ...state, overlay: null });
     default:
@@ -208,11 +205,6 @@ function moved(at: number, name: string | null, page: number, last: number): num
   return Math.max(0, Math.min(last, at + (steps[name ?? ''] ?? 0)));
 }
 
-function lastRowOfLeases(state: ConsoleState): number {
-  const { height, width } = computeViewArea(state);
-  return renderLeasesView(state, width, UTF8_GLYPHS).length - height;
-}
-
 function lastRowOfNode(state: ConsoleState, { node }: Of<'node'>): number {
   const { width, height } = computeViewArea(state);
   return renderNodeDetailView(state, node, width, UTF8_GLYPHS).length - height;
@@ -252,7 +244,7 @@ function versionKey(state: ConsoleState, overlay: Of<'value'>, name: string | nu
 /** Handles keys on a page of text: movement keys scroll it; Esc, `q` and Enter close it. */
 function scrolled(
   state: ConsoleState,
-  overlay: Of<'output'> | Of<'node'> | Of<'value'> | Of<'leases'>,
+  overlay: Of<'output'> | Of<'node'> | Of<'value'>,
   name: string | null,
   last: number,
 ): ConsoleState {

@@ -6,9 +6,11 @@
 import { assertUnreachable } from '../../base/assert.ts';
 import { classifyTerminalSize } from '../drawing/layout.ts';
 import { applyEditorOutcome, applySaveOutcome } from '../edit/update-edit.ts';
+import { handleClick } from '../input/click.ts';
 import { keyPressName } from '../input/key-input.ts';
 import { findConsoleActionForKeyPress, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { explainUnboundKeyPress } from '../input/unbound-key.ts';
+import { applyRecentKeys, requestRecentKeys } from '../keys/recent-keys.ts';
 import { applyLeaseOverviewToConsoleState, requestConsoleLeaseOverview } from '../leases/lease-state.ts';
 import { addEventsToConsoleEventList } from '../state/event-list.ts';
 import { applyStoredKeyDetailToConsole, requestConsoleStoredKeyDetail } from '../state/key-detail.ts';
@@ -62,6 +64,8 @@ function apply(state: ConsoleState, message: ConsoleUpdateMessage): ConsoleUpdat
       return takeKey(clearExpiredFlashMessage({ ...state, now: message.now, wall: message.wall }), message);
     case 'trace':
       return still(applyTraceUpdate(state, message));
+    case 'click':
+      return handleClick(atTime(state, message), message.x, message.y);
     case 'resize':
       return still({ ...state, size: message.size });
     case 'link-edit-due':
@@ -104,11 +108,18 @@ function apply(state: ConsoleState, message: ConsoleUpdateMessage): ConsoleUpdat
 /** Stores data that the console has requested, such as a page of keys or log entries, in its state. */
 function applyLoadedData(
   state: ConsoleState,
-  message: Extract<ConsoleUpdateMessage, { readonly type: 'key-detail' | 'keys-page' | 'leases' | 'log-page' | 'tree-level' }>,
+  message: Extract<
+    ConsoleUpdateMessage,
+    { readonly type: 'recent-keys' | 'traffic' | 'key-detail' | 'keys-page' | 'leases' | 'log-page' | 'tree-level' }
+  >,
 ): ConsoleState {
   switch (message.type) {
     case 'key-detail':
       return applyStoredKeyDetailToConsole(state, message);
+    case 'recent-keys':
+      return applyRecentKeys(state, message.id, message.page);
+    case 'traffic':
+      return { ...state, traffic: message.report };
     case 'keys-page':
       return applyKeyPageToConsoleState(state, message.request, message.page);
     case 'tree-level':
@@ -133,11 +144,18 @@ const still = (state: ConsoleState): ConsoleUpdateResult<ConsoleState> => ({ sta
 
 /** Requests the data that the console's screen needs and that are not loaded yet, each only once. */
 function withLoads({ state, effects }: ConsoleUpdateResult<ConsoleState>): ConsoleUpdateResult<ConsoleState> {
-  const keys = requestNeededKeyListPage(state);
+  const recent = requestRecentKeys(state);
+  const keys = requestNeededKeyListPage(recent.state);
   const detail = requestConsoleStoredKeyDetail(keys.state);
   const leases = requestConsoleLeaseOverview(detail.state);
   const log = requestVisibleLogEntries(leases.state);
-  const more: readonly ConsoleEffect[] = [...keys.effects, ...detail.effects, ...leases.effects, ...log.effects];
+  const more: readonly ConsoleEffect[] = [
+    ...recent.effects,
+    ...keys.effects,
+    ...detail.effects,
+    ...leases.effects,
+    ...log.effects,
+  ];
   return more.length === 0 ? { state, effects } : { state: log.state, effects: [...effects, ...more] };
 }
 

@@ -192,7 +192,12 @@ export function renderConsoleStatusLine(
     );
   if (overlay?.type === 'filter')
     return written(
-      renderPromptLine(overlay.target === 'keys' ? ' prefix: ' : ` filter ${overlay.target}: `, overlay.line, width, glyphs),
+      renderPromptLine(
+        overlay.target === 'keys' ? ' prefix: ' : overlay.target === 'names' ? ' search: ' : ` filter ${overlay.target}: `,
+        overlay.line,
+        width,
+        glyphs,
+      ),
     );
   if (overlay?.type === 'confirm') return question(overlay, width, glyphs);
   if (overlay?.type === 'menu') return chosenLine(state, overlay, width, glyphs);

@@ -10,11 +10,12 @@ import {
   replaceSpanText,
   type TerminalRow,
   type TerminalTextStyle,
+  withClickTarget,
 } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { filterVisibleEvents } from '../state/event-list.ts';
-import { collapsePreVoteEvents } from '../state/event-runs.ts';
+import { type EventRow, foldEvents } from '../state/event-runs.ts';
 import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { renderPanelTitle } from './parts.ts';
@@ -26,20 +27,20 @@ export const renderRecentEventsPanel = memoizeRenderingByStateFields(['events', 
 
 function drawPanel(state: PanelState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   if (height < 2) return [];
-  const events = collapsePreVoteEvents(state.events.items).slice(-(height - 1));
-  const title = renderPanelTitle(`EVENTS ${formatWithCommas(state.events.items.length)}`, width, glyphs, [
+  const events = foldEvents(state.events.items).slice(-(height - 1));
+  const title = renderPanelTitle(`EVENTS ${formatWithCommas(foldEvents(state.events.items).length)}`, width, glyphs, [
     createTextSpan('press ', 'dim'),
     createTextSpan(keyboardKeyLabelForAction(state.keymap, 'view-events'), 'key'),
     createTextSpan(' for all', 'dim'),
   ]);
   if (events.length === 0) return [title, [createTextSpan(NO_EVENTS, 'dim')]];
-  return [title, ...events.map((event) => eventRow(event, events, width, glyphs, false))];
+  return [title, ...events.map((event) => renderEventRow(event, events, width, glyphs, false))];
 }
 
-const NO_EVENTS = ' No events since this console opened.';
+const NO_EVENTS = ' No events yet.';
 
-function eventRow(
-  event: ClusterEvent,
+export function renderEventRow(
+  event: EventRow,
   shown: readonly ClusterEvent[],
   width: number,
   glyphs: TerminalGlyphs,
@@ -49,13 +50,15 @@ function eventRow(
   const names = [...new Set(shown.flatMap((each) => each.node ?? []))];
   const name = shortenName(event.node ?? '--', names, 8, glyphs.ellipsis);
   const node = padEndToWidth(sanitizeUntrustedText(name, 8), wide ? 4 : 3);
-  return [
+  const row = [
     createTextSpan(` ${formatClockTime(event.time, wide)} `, 'dim'),
     createTextSpan(`${node} `, event.node === null ? 'dim' : 'bold'),
     ...(wide && withKind ? [createTextSpan(padEndToWidth(event.kind, 9), 'dim')] : []),
     ...(event.kind === 'command' ? [createTextSpan('> ', 'key')] : []),
     createTextSpan(sanitizeUntrustedText(event.text, width), severityStyle(event)),
+    ...(wide && event.steps !== undefined ? [createTextSpan(`  ${glyphs.next} ${event.steps.length} steps`, 'dim')] : []),
   ];
+  return withClickTarget(row, { type: 'event', seq: event.seq });
 }
 
 function severityStyle({ severity, kind }: ClusterEvent): TerminalTextStyle {
@@ -94,7 +97,7 @@ export function renderEventsView(
     return [title, [createTextSpan(text, 'dim')]];
   }
   const rows = shown.map((event, i) => {
-    const line = eventRow(event, shown, width, glyphs);
+    const line = renderEventRow(event, shown, width, glyphs);
     return first + i === at
       ? highlightSelectedRow([createTextSpan(glyphs.cursor, 'key'), ...trimmed(line)], width, glyphs.ellipsis)
       : line;

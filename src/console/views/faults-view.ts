@@ -4,13 +4,20 @@ import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge } from '../../base/text/duration.ts';
 import type { ActiveFault } from '../../ops/cluster/driver.ts';
 import { describeLinkFaultAfterUndo } from '../../ops/explain/link-rule.ts';
-import { createTextSpan, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
+import { createTextSpan, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { type Keymap, keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { filterConsoleFaults } from '../state/list-filter.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { consoleReadOnlyReason } from '../update/update-moment.ts';
-import { type ConsoleTableColumn, createTableCell, renderFilterRemark, renderPanelTitle, renderTable } from './parts.ts';
+import {
+  type ConsoleTableColumn,
+  createTableCell,
+  renderFilterRemark,
+  renderListRows,
+  renderPanelTitle,
+  renderTable,
+} from './parts.ts';
 import {
   displayedFaultExperimentOutcome,
   findFaultExperiment,
@@ -95,7 +102,7 @@ export function renderFaultsView(
   const room = Math.max(1, Math.min(faults.length, height - 2 - pane.length));
   const left = height - 2 - room - pane.length;
   const top = Math.max(0, Math.min(state.faultCursor - Math.floor(room / 2), rows.length - room));
-  const shown = rows.map((line, i) => (i === state.faultCursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line));
+  const shown = renderListRows(rows, 0, state.faultCursor, width, glyphs);
   const ended = left < 3 ? [] : [[], ...renderEndedFaults(state, width, left - 1, glyphs)];
   return [title, header, ...shown.slice(top, top + room), ...pane, ...ended];
 }

@@ -9,6 +9,7 @@ import { renderActiveLesson, subtractLessonHeight } from '../drawing/area.ts';
 import { type ConsoleViewArea, classifyTerminalSize, consoleViewBodyRows, MIN_TERMINAL_SIZE } from '../drawing/layout.ts';
 import { createTextRow, createTextSpan, fitRowsToHeight, type TerminalRow, truncateRowToWidth } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { renderLeasesView } from '../leases/leases-view.ts';
 import { canReadKeysAtShownMoment } from '../state/key-moment.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { withFreshNodes } from '../trace/debug-chrome.ts';
@@ -91,6 +92,7 @@ function drawView(state: ConsoleState, area: ConsoleViewArea, glyphs: TerminalGl
     case 'links':
       return still(renderLinksView(state, area.width, area.height, glyphs));
     case 'keys':
+      if (state.leases.isOpen) return still(renderLeasesView(state, area, glyphs));
       return still(
         canReadKeysAtShownMoment(state) ? renderKeysView(state, area, glyphs) : keysOfThePast(state, area.width, glyphs),
       );

@@ -12,7 +12,6 @@ import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.t
 import {
   createTextSpan,
   fitRowsToHeight,
-  highlightSelectedRow,
   type TerminalRow,
   type TerminalTextStyle,
   terminalRowToPlainText,
@@ -26,7 +25,7 @@ import {
 } from '../state/key-detail.ts';
 import type { ConsoleStoredKeyDetailState } from '../state/loaded-key.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
-import { createTableCell, renderPanelTitle, renderTable } from './parts.ts';
+import { createTableCell, renderListRows, renderPanelTitle, renderTable } from './parts.ts';
 
 const VERDICT: Readonly<Record<ReplicaKeyStatus, TerminalTextStyle>> = {
   same: 'good',
@@ -169,7 +168,7 @@ function versionPanel(
     width,
     glyphs,
   );
-  return [title, ...rows.map((line, i) => (here(i) ? highlightSelectedRow(line, width, glyphs.ellipsis) : line))];
+  return [title, ...renderListRows(rows, top, cursor, width, glyphs, 'item')];
 }
 
 function writerOf({ origin }: KeyVersionWithOptionalOrigin): string {

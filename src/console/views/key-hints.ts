@@ -13,14 +13,14 @@ import { NOTICE_STYLES } from './chrome.ts';
 
 /** Draws hints for the keys that work in the current view, the most useful first. The help (`?`) lists all keys. */
 export const renderKeyHints = (state: ConsoleState, width: number, glyphs: TerminalGlyphs): TerminalRow =>
-  drawHints(state, state.status.faults.length === 0, width, glyphs);
+  drawHints(state, state.status.faults.length === 0, state.view === 'keys' && state.leases.isOpen, width, glyphs);
 
 const HINTED = ['overlay', 'view', 'moment', 'writable', 'keymap', 'capabilities', 'replay', 'torture', 'lesson'] as const;
 type Hinted = Pick<ConsoleState, (typeof HINTED)[number]>;
 
 const drawHints = memoizeRenderingByStateFields(
   HINTED,
-  (state, noFaults: boolean, width: number, glyphs: TerminalGlyphs): TerminalRow => {
+  (state, noFaults: boolean, showsLeases: boolean, width: number, glyphs: TerminalGlyphs): TerminalRow => {
     const { overlay } = state;
     if (overlay?.type === 'command' && overlay.prompt.preview !== null) {
       const { text, severity } = overlay.prompt.preview;
@@ -34,7 +34,7 @@ const drawHints = memoizeRenderingByStateFields(
       overlay === null && state.view !== 'shell'
         ? state.keymap.filter(({ action }) => ALWAYS.includes(action)).flatMap(hintOf)
         : [];
-    return hints(hintsOf(state, noFaults), fixed, width, glyphs);
+    return hints(showsLeases && overlay === null ? leaseHints(state) : hintsOf(state, noFaults), fixed, width, glyphs);
   },
 );
 
@@ -81,7 +81,6 @@ function hintsOf(state: Hinted, noFaults: boolean): readonly Hint[] {
     case 'tree':
       return TREE_HINTS;
     case 'output':
-    case 'leases':
     case 'node':
       return PAGE_HINTS;
     case 'event':
@@ -140,8 +139,9 @@ function viewHints(state: Hinted, noFaults: boolean): readonly Hint[] {
   const onlyLooks = state.moment === null && !state.writable;
   const useless: readonly ConsoleAction[] =
     state.moment !== null ? CHANGING : onlyLooks ? BREAKING : noFaults ? ['undo', 'heal-all', 'heal-one'] : [];
+  const offersTraffic = state.view === 'overview' && state.lesson === null;
   const useful = keyBindingsForView(state.keymap, state.view, state.capabilities).filter(
-    ({ action }) => !useless.includes(action) && !ALWAYS.includes(action),
+    ({ action }) => !useless.includes(action) && !ALWAYS.includes(action) && (action !== 'traffic' || offersTraffic),
   );
   // Whether the view has a list that is usually long. Only there does the hint for the filter key keep its place; elsewhere it
   // comes last.
@@ -173,6 +173,12 @@ function viewHints(state: Hinted, noFaults: boolean): readonly Hint[] {
   return [...lessonHints(state), ...travel, ...opens, move, term, ...[...why, ...others].flatMap(hintOf)];
 }
 
+function leaseHints(state: Hinted): readonly Hint[] {
+  const key = (action: ConsoleAction): string => keyboardKeyLabelForAction(state.keymap, action);
+  const revoke: readonly Hint[] = state.writable && state.moment === null ? [[key('delete-key'), 'revoke']] : [];
+  return [[key('open'), 'keys'], [key('filter'), 'filter'], ...revoke, ['Esc', 'close'], [`${key('down')} ${key('up')}`, 'move']];
+}
+
 function lessonHints({ lesson }: Hinted): readonly Hint[] {
   if (lesson === null) return [];
   const { kind, past, language } = lesson.shown;
@@ -181,6 +187,7 @@ function lessonHints({ lesson }: Hinted): readonly Hint[] {
 
 /** Actions of the console's keys that change the cluster. A read-only console does not allow them. */
 const BREAKING: readonly ConsoleAction[] = [
+  'traffic',
   'fault-menu',
   'restart',
   'undo',

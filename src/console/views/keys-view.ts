@@ -3,23 +3,17 @@
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
-import { formatWithCommas } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { renderStoredValue, summarizeStoredValue } from '../drawing/json-rows.ts';
 import { type ConsoleViewArea, classifyTerminalSize, computeKeysViewLayout, scrollOffsetForCursor } from '../drawing/layout.ts';
-import {
-  createTextSpan,
-  fitRowsToHeight,
-  highlightSelectedRow,
-  joinPanelsSideBySide,
-  type TerminalRow,
-} from '../drawing/rows.ts';
+import { createTextSpan, fitRowsToHeight, joinPanelsSideBySide, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { renderLeaseTimeLeft } from '../leases/leases-view.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { renderReplicasBelowValue } from './key-detail-view.ts';
-import { createTableCell, renderPanelTitle, renderTable, wrapLabelValuePairs } from './parts.ts';
+import { createTableCell, renderListRows, renderPanelTitle, renderTable, wrapLabelValuePairs } from './parts.ts';
 
 export function renderKeysView(
   state: ConsoleState,
@@ -107,7 +101,7 @@ function keyList(state: ConsoleState, width: number, height: number, glyphs: Ter
     width,
     glyphs,
   );
-  return [title, header, ...rows.map((line, i) => (here(i) ? highlightSelectedRow(line, width, glyphs.ellipsis) : line))];
+  return [title, header, ...renderListRows(rows, keys.first + top, keys.cursor, width, glyphs)];
 }
 
 function titleOf({ keys }: ConsoleState): string {
@@ -120,6 +114,10 @@ function remarkOf({ keys }: ConsoleState): TerminalRow {
     ...(keys.prefix === ''
       ? []
       : [[createTextSpan('prefix ', 'dim'), createTextSpan(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
+    ...(keys.search === ''
+      ? []
+      : [[createTextSpan('search ', 'dim'), createTextSpan(sanitizeUntrustedText(keys.search, 24), 'key')]]),
+    ...(keys.searched?.isComplete === false ? [[createTextSpan('there may be more', 'warn')]] : []),
     ...(keys.at === null ? [] : [[createTextSpan(`as of rev ${keys.at}`, 'warn')]]),
     ...(keys.stale ? [[createTextSpan('stale: read from one node, no majority', 'warn')]] : []),
   ];
@@ -127,7 +125,9 @@ function remarkOf({ keys }: ConsoleState): TerminalRow {
 }
 
 function emptyRows({ keys, keymap }: ConsoleState): readonly TerminalRow[] {
-  if (keys.loadedAt === null) return [createTableCell(' Loading the first keys', 'dim')];
+  if (keys.loadedAt === null) return [createTableCell(keys.search === '' ? ' Loading the first keys' : ' Searching', 'dim')];
+  if (keys.searched !== null)
+    return [createTableCell(` No match in ${formatCountWithNoun(keys.searched.keys, 'name')}. Esc clears the search.`, 'dim')];
   if (keys.at !== null && keys.prefix === '') return [createTableCell(' The store was empty.', 'dim')];
   if (keys.prefix !== '') return [createTableCell(' No key has this prefix. Esc clears the filter.', 'dim')];
   return [

@@ -1,28 +1,35 @@
 /** Draws the log matrix: one row for each node, one cell for each log index, with the term of the entry inside. */
 
 import { padEndToWidth, padStartToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
-import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
+  type ClusterStatusWithLogEntries,
   clampLogPositionsToLeader,
   findLeaderNode,
   findLogDivergence,
   type LogMatrixCell,
+  type LogMatrixCellState,
   lacksSnapshot,
   logMatrixCellAt,
-  newestVisibleLogIndex,
 } from '../../ops/explain/log-cells.ts';
-import type { LogMatrixLayout } from '../drawing/layout.ts';
-import { createTextSpan, highlightSelectedRow, type StyledTextSpan, type TerminalRow } from '../drawing/rows.ts';
+import { computeLogMatrixLayout, type LogMatrixLayout } from '../drawing/layout.ts';
+import {
+  createTextSpan,
+  highlightSelectedRow,
+  measureRowWidth,
+  type StyledTextSpan,
+  type TerminalRow,
+  withClickTarget,
+} from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { findAgreedIndex, type LogColumn, planLogColumns } from '../log/log-columns.ts';
 import { filterConsoleNodes } from '../state/list-filter.ts';
-import { type LogIndexWindow, selectLoadedRaftLogEntries } from '../state/log-window.ts';
+import { selectLoadedRaftLogEntries } from '../state/log-window.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { nodeRoleGlyph, nodeRoleStyle, raftTermStyle, renderRowCursorAndMark } from './parts.ts';
 
 export interface LogMatrixOptions {
-  readonly plan: LogMatrixLayout;
-  readonly window: LogIndexWindow;
   readonly width: number;
   /** Index of the log entry under the cursor; null for a log matrix without a cursor. */
   readonly index: number | null;
@@ -30,42 +37,63 @@ export interface LogMatrixOptions {
   readonly marks: boolean;
 }
 
+interface Matrix extends LogMatrixOptions {
+  readonly plan: LogMatrixLayout;
+  readonly columns: readonly LogColumn[];
+}
+
 /** Draws the log matrix: a row of index labels, then one row for each node. */
 export function renderLogMatrix(state: ConsoleState, options: LogMatrixOptions, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const leader = findLeaderNode(state.status);
+  const plan = computeLogMatrixLayout(state, options.width);
+  const matrix = { ...options, plan, columns: planLogColumns(selectLoadedRaftLogEntries(state), plan, options.index) };
   const rows = filterConsoleNodes(state).flatMap((node) => {
-    const line = nodeRow(state, node, options, glyphs);
+    const line = withClickTarget(nodeRow(state, node, matrix, glyphs), { type: 'node', node: node.id });
     const shown =
       node.id === state.nodeCursor && options.index !== null ? highlightSelectedRow(line, options.width, glyphs.ellipsis) : line;
     const commit = clampLogPositionsToLeader(node, state.status)?.commitIndex;
-    return options.marks ? [shown, markRow(node, leader, commit, options, glyphs)] : [shown];
+    return options.marks ? [shown, markRow(node, leader, commit, matrix, glyphs)] : [shown];
   });
-  return [ruler(state, options, glyphs), ...rows];
+  return [ruler(state, matrix, glyphs), ...rows];
 }
 
-/** Draws the top row of the log matrix with labels: one for every fifth log index, and one for the index under the cursor. */
-function ruler(state: ConsoleState, { plan, window, index }: LogMatrixOptions, glyphs: TerminalGlyphs): TerminalRow {
-  const cells: StyledTextSpan[] = [createTextSpan(' '.repeat(plan.label))];
-  const last = Math.min(window.first + window.count - 1, Math.max(1, newestVisibleLogIndex(state.status)));
-  // The labels of the last entries move left, so that they do not extend beyond the edge.
-  const startOf = (at: number): number =>
-    Math.min((at - window.first) * plan.cell, Math.max(0, (last - window.first + 1) * plan.cell - String(at).length));
-  let x = 0;
-  for (let at = window.first; at <= last; at += 1) {
-    const label = String(at);
-    const start = startOf(at);
-    const isDisplaced = (at - window.first) * plan.cell - start >= plan.cell;
-    const wanted = at === index || ((at === window.first || at % 5 === 0) && !isDisplaced);
-    const collides = index !== null && at !== index && Math.abs(start - startOf(index)) <= label.length;
-    if (!wanted || collides || (x > 0 && start <= x)) continue;
-    cells.push(createTextSpan(' '.repeat(start - x)), createTextSpan(label, at === index ? 'key' : 'dim'));
-    x = start + label.length;
-  }
-  return x === 0 ? [...cells, createTextSpan(`${glyphs.dot} the logs are empty`, 'dim')] : cells;
+/** Labels the cursor, the first entry after each fold, the folds, and every fifth entry, in this order as far as they fit. */
+function ruler(state: ConsoleState, { plan, columns, index, width }: Matrix, glyphs: TerminalGlyphs): TerminalRow {
+  const indent = createTextSpan(' '.repeat(plan.label));
+  if (columns.length === 0) return [indent, createTextSpan(`${glyphs.dot} the logs are empty`, 'dim')];
+  const agreed = findAgreedIndex(selectLoadedRaftLogEntries(state));
+  let end = 0;
+  const wanted = columns.flatMap((column, i) => {
+    const { first, last } = column;
+    const x = end;
+    end += column.width;
+    if (first < last) {
+      const count = `+${formatWithCommas(last - first + 1)}`;
+      const texts =
+        first > 1 ? [`${count} entries`, count] : last <= agreed ? [`all nodes agree up to ${last}`, 'all agree', 'agree'] : [];
+      const text = texts.find(({ length }) => length < column.width);
+      return text === undefined ? [] : [{ x: x + Math.floor((column.width - text.length) / 2), text, rank: 2 }];
+    }
+    const before = columns[i - 1];
+    const rank = first === index ? 0 : before === undefined || before.first < before.last ? 1 : first % 5 === 0 ? 3 : null;
+    const room = width - plan.label - String(first).length;
+    return rank === null || (rank > 0 && x > room) ? [] : [{ x: Math.min(x, room), text: String(first), rank }];
+  });
+  const placed: typeof wanted = [];
+  for (const label of wanted.toSorted((a, b) => a.rank - b.rank))
+    if (placed.every(({ x, text }) => label.x > x + text.length || x > label.x + label.text.length)) placed.push(label);
+  end = 0;
+  const labels = placed
+    .sort((a, b) => a.x - b.x)
+    .flatMap(({ x, text, rank }) => {
+      const gap = createTextSpan(' '.repeat(Math.max(0, x - end)));
+      end = x + text.length;
+      return [gap, createTextSpan(text, rank === 0 ? 'key' : 'dim')];
+    });
+  return [indent, ...labels];
 }
 
-function nodeRow(state: ConsoleState, node: ObservedNode, options: LogMatrixOptions, glyphs: TerminalGlyphs): TerminalRow {
-  const { plan, window, index } = options;
+function nodeRow(state: ConsoleState, node: ObservedNode, { plan, columns, index }: Matrix, glyphs: TerminalGlyphs): TerminalRow {
   const label: TerminalRow = [
     ...renderRowCursorAndMark(
       index !== null && node.id === state.nodeCursor,
@@ -79,68 +107,73 @@ function nodeRow(state: ConsoleState, node: ObservedNode, options: LogMatrixOpti
       node.state === 'up' ? 'bold' : 'dim',
     ),
   ];
-  const last = newestVisibleLogIndex(state.status);
   const logs = selectLoadedRaftLogEntries(state);
-  const cells: StyledTextSpan[] = [];
-  let run: { readonly cell: LogMatrixCell; count: number } | null = null;
-  const end = (): void => {
-    if (run !== null) cells.push(drawCells(run.cell, run.count, plan.cell, glyphs));
-    run = null;
-  };
-  for (let at = window.first; at < window.first + window.count && at <= last; at += 1) {
-    const here = logMatrixCellAt(node, at, logs);
-    if (at === index) {
-      end();
-      cells.push({ ...drawCells(here, 1, plan.cell, glyphs), inverse: true });
-    } else if (run !== null && run.cell.state === here.state && run.cell.term === here.term) run.count += 1;
-    else {
-      end();
-      run = { cell: here, count: 1 };
-    }
-  }
-  end();
-  const beyond = Math.min(window.count, window.first + window.count - 1 - last);
-  if (beyond > 0) cells.push(createTextSpan(' '.repeat(beyond * plan.cell)));
-  return plan.remark === 0 ? [...label, ...cells] : [...label, ...cells, ...remarkOf(node, state.status, plan.remark, glyphs)];
+  const cells = columns.map((column): StyledTextSpan => {
+    const span = drawColumn(node, column, logs, plan.cell, glyphs);
+    return index === null ? span : { ...span, inverse: column.first === index, target: { type: 'row', index: column.last } };
+  });
+  const rest = createTextSpan(' '.repeat(Math.max(0, plan.count * plan.cell - measureRowWidth(cells))));
+  return plan.remark === 0 ? [...label, ...cells] : [...label, ...cells, rest, ...remarkOf(node, logs, plan.remark, glyphs)];
 }
 
-/**
- * Draws `count` neighbouring cells of the log matrix with the same content as one span, which is faster than one span for each.
- */
-function drawCells({ state, term }: LogMatrixCell, count: number, width: number, glyphs: TerminalGlyphs): StyledTextSpan {
-  const inner = padStartToWidth(String(term), width - 2);
-  switch (state) {
-    case 'committed':
-      return createTextSpan(`[${inner}]`.repeat(count), raftTermStyle(term), true);
-    case 'logged':
-      return createTextSpan(`(${inner})`.repeat(count), raftTermStyle(term));
-    case 'doomed':
-      return createTextSpan(`!${inner}!`.repeat(count), 'bad');
-    case 'compacted':
-      return createTextSpan(padEndToWidth(' ~', width).repeat(count), 'dim');
-    case 'unknown':
-      return createTextSpan(padEndToWidth(' ?', width).repeat(count), 'dim');
-    case 'absent':
-      return createTextSpan(padEndToWidth(` ${glyphs.absent}`, width).repeat(count), 'dim');
-  }
+const BRACKETS: Partial<Record<LogMatrixCellState, string>> = { committed: '[]', logged: '()', doomed: '!!' };
+
+/** Draws an entry as `[7]`, and a fold as its first and last entry with a bar between them: `[5━━━7]`. */
+function drawColumn(
+  node: ObservedNode,
+  { first, last, width }: LogColumn,
+  logs: ClusterStatusWithLogEntries,
+  cell: number,
+  glyphs: TerminalGlyphs,
+): StyledTextSpan {
+  const at = (index: number): LogMatrixCell => {
+    const found = logMatrixCellAt(node, index, logs);
+    const isCommitted = first < last && found.state === 'unknown' && index <= (node.status?.commitIndex ?? 0);
+    return isCommitted ? { state: 'committed', term: 0 } : found;
+  };
+  const signOf = ({ state }: LogMatrixCell): string => (state === 'absent' ? glyphs.absent : state === 'compacted' ? '~' : '?');
+  const start = at(first);
+  const end = first === last ? start : at(last);
+  const [opening, closing] = [BRACKETS[start.state]?.[0], BRACKETS[end.state]?.[1]];
+  if (opening === undefined && closing === undefined && (first === last || start.state === end.state))
+    return createTextSpan(padEndToWidth(` ${signOf(start)} `.padEnd(cell).repeat(Math.floor(width / cell)), width), 'dim');
+  const style =
+    start.state === 'doomed' || end.state === 'doomed'
+      ? 'bad'
+      : end.term + start.term === 0
+        ? 'dim'
+        : raftTermStyle(end.term || start.term);
+  if (first === last)
+    return createTextSpan(
+      `${opening}${padStartToWidth(String(start.term), width - 2)}${closing}`,
+      style,
+      start.state === 'committed',
+    );
+  // The first fold has no first term: it is known only at times.
+  const left = opening === undefined ? signOf(start) : `${opening}${first === 1 ? '' : start.term || ''}`;
+  const right = closing === undefined ? signOf(end) : `${end.term || ''}${closing}`;
+  return createTextSpan(`${left}${glyphs.fold.repeat(width - left.length - right.length)}${right}`, style);
 }
 
 /**
  * Draws the remark beside a node's row of the log matrix: the replication progress that the leader reports for the node, or a
  * problem with its log.
  */
-function remarkOf(node: ObservedNode, status: ClusterStatus, width: number, glyphs: TerminalGlyphs): TerminalRow {
-  const text = truncateTextToWidth(`  ${remarkText(node, status, width - 2, glyphs)}`, width, glyphs.ellipsis);
-  return [createTextSpan(text, findLogDivergence(node, status) === null ? 'dim' : 'bad')];
+function remarkOf(
+  node: ObservedNode,
+  { status, loaded }: ClusterStatusWithLogEntries,
+  width: number,
+  glyphs: TerminalGlyphs,
+): TerminalRow {
+  const gone = findLogDivergence(node, status, loaded);
+  const cut = (text: string): string => truncateTextToWidth(`  ${text}`, width, glyphs.ellipsis);
+  if (gone === null) return [createTextSpan(cut(remarkText(node, status, width - 2, glyphs)), 'dim')];
+  const whole = `${gone.count} of ${joinWithConjunction(gone.terms.map((term) => `T${term}`))} to be deleted`;
+  return [createTextSpan(cut(whole.length <= width - 2 ? whole : `${gone.count} to be deleted`), 'bad')];
 }
 
 function remarkText(node: ObservedNode, status: ClusterStatus, width: number, glyphs: TerminalGlyphs): string {
   const leader = findLeaderNode(status);
-  const gone = findLogDivergence(node, status);
-  if (gone !== null) {
-    const whole = `${gone.count} of ${joinWithConjunction(gone.terms.map((term) => `T${term}`))} to be deleted`;
-    return whole.length <= width ? whole : `${gone.count} to be deleted`;
-  }
   if (node.status === null) return 'no data yet';
   if (lacksSnapshot(node, status)) return 'needs the snapshot';
   const lag = Math.max(0, (leader?.status?.commitIndex ?? 0) - node.status.lastIndex);
@@ -166,7 +199,7 @@ function markRow(
   node: ObservedNode,
   leader: ObservedNode | null,
   commit: number | undefined,
-  { plan, window }: LogMatrixOptions,
+  { plan, columns }: Matrix,
   glyphs: TerminalGlyphs,
 ): TerminalRow {
   if (node.status === null) return [];
@@ -178,11 +211,13 @@ function markRow(
   add(commit, glyphs.commit);
   add(progress?.matchIndex, glyphs.match);
   add(progress?.nextIndex, glyphs.next);
-  const cells = Array.from({ length: window.count }, (_, i) => {
-    const mark = marks.get(window.first + i) ?? '';
-    return createTextSpan(padEndToWidth(mark === '' ? '' : ` ${mark}`, plan.cell).slice(0, plan.cell), 'dim');
+  // The next index may lie after the last entry.
+  const after = (columns.at(-1)?.last ?? 0) + 1;
+  const cells = [...columns, { first: after, last: after, width: plan.cell }].map(({ first, last, width }) => {
+    const mark = first === last ? (marks.get(first) ?? '') : '';
+    return padEndToWidth(mark.length < width ? ` ${mark}` : mark, width);
   });
-  return [createTextSpan(' '.repeat(plan.label)), ...cells];
+  return [createTextSpan(' '.repeat(plan.label)), createTextSpan(cells.join('').trimEnd(), 'dim')];
 }
 
 export function renderLogMatrixLegend(glyphs: TerminalGlyphs, marks: boolean): TerminalRow {

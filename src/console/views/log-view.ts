@@ -12,8 +12,8 @@ import {
   newestVisibleLogIndex,
 } from '../../ops/explain/log-cells.ts';
 import type { LogRow } from '../../store/replica/status.ts';
-import { type ConsoleViewArea, computeLogMatrixLayout, visibleRaftLogWindow } from '../drawing/layout.ts';
-import { createTextSpan, fitRowsToHeight, highlightSelectedRow, measureRowWidth, type TerminalRow } from '../drawing/rows.ts';
+import { type ConsoleViewArea, visibleRaftLogWindow } from '../drawing/layout.ts';
+import { createTextSpan, fitRowsToHeight, measureRowWidth, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { keyboardKeyLabelForAction } from '../input/keymap.ts';
 import { describeLogEntryContent, describeLogEntryStatus, findLogEntryLoadedByConsole } from '../state/entry-description.ts';
@@ -23,7 +23,7 @@ import type { ConsoleState } from '../state/state.ts';
 import { logCursorIndex } from '../update/update-log.ts';
 import { renderReplicationView } from './databases/replication-view.ts';
 import { renderLogMatrix, renderLogMatrixLegend } from './log-matrix.ts';
-import { createTableCell, raftTermStyle, renderFilterRemark, renderPanelTitle, renderTable } from './parts.ts';
+import { createTableCell, raftTermStyle, renderFilterRemark, renderListRows, renderPanelTitle, renderTable } from './parts.ts';
 
 /** Minimum number of rows in the log view that describe the selected entry: its title and its content. */
 const MIN_WORDS = 2;
@@ -42,9 +42,7 @@ export function renderLogView(
   // The description of the selected log entry. It gets fewer rows if the logs of all nodes would not fit otherwise.
   const words = entryRows(state, index, { width, height: Math.max(MIN_WORDS, height - 2 - count) }, glyphs);
   const marks = height >= count * 2 + 4 + words.length;
-  const plan = computeLogMatrixLayout(state, width);
-  const matrix = renderLogMatrix(state, { plan, window, width, index, marks }, glyphs);
-  const last = Math.min(newest, window.first + window.count - 1);
+  const matrix = renderLogMatrix(state, { width, index, marks }, glyphs);
   const remark: TerminalRow = [
     ...renderFilterRemark(state.filters.nodes),
     createTextSpan(
@@ -52,7 +50,7 @@ export function renderLogView(
       'dim',
     ),
   ];
-  const title = renderPanelTitle(`LOG ${window.first}..${last} of ${newest}`, width, glyphs, remark);
+  const title = renderPanelTitle(`LOG ${index} of ${newest}`, width, glyphs, remark);
   const room = Math.max(0, height - 1 - words.length);
   const shown = fitMatrix(matrix, state, room, marks ? 2 : 1);
   const spare = height - 1 - shown.length - words.length;
@@ -174,7 +172,7 @@ function entryList(
     width,
     glyphs,
   );
-  const all = lines.map((line, i) => (shown[i] === index ? highlightSelectedRow(line, width, glyphs.ellipsis) : line));
+  const all = renderListRows(lines, first, index, width, glyphs);
   const compacted = findLeaderNode(state.status)?.status?.compactedIndex ?? 0;
   const title = compacted === 0 ? 'ENTRIES' : `ENTRIES  compacted up to ${compacted}`;
   const remark: TerminalRow = state.moment === null ? [] : [createTextSpan('commands are not recorded', 'dim')];

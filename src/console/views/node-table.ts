@@ -13,12 +13,14 @@ import {
   lacksSnapshot,
 } from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
+import { classifyTerminalSize } from '../drawing/layout.ts';
 import {
   createTextSpan,
   highlightSelectedRow,
   type StyledTextSpan,
   type TerminalRow,
   type TerminalTextStyle,
+  withClickTarget,
 } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { statusResponseLateAfterMs } from '../state/clock.ts';
@@ -54,9 +56,11 @@ export function renderNodeTable(
   const all = state.status.nodes;
   const up = all.filter(isServing).length;
   const { header, rows } = renderTable(columnsOf(state, nodes, glyphs, hasLinkPanel), width, glyphs);
-  const lines = rows.map((line, i) =>
-    nodes[i]?.id === state.nodeCursor && state.view !== 'links' ? highlightSelectedRow(line, width, glyphs.ellipsis) : line,
-  );
+  const lines = rows
+    .map((line, i) =>
+      nodes[i]?.id === state.nodeCursor && state.view !== 'links' ? highlightSelectedRow(line, width, glyphs.ellipsis) : line,
+    )
+    .map((line, i) => (nodes[i] === undefined ? line : withClickTarget(line, { type: 'node', node: nodes[i].id })));
   const marked = state.marked.length === 0 ? [] : [createTextSpan(`${state.marked.length} selected`, 'key')];
   const remark = [...renderFilterRemark(state.filters.nodes), ...marked];
   if (nodes.length === 0 && all.length > 0) lines.push(createTableCell('  No node matches. Esc clears the filter.', 'dim'));
@@ -101,13 +105,17 @@ function columnsOf(
     right('RTT', 20, (node) => rttCell(node, state, links)),
     right('KEYS', 15, (node) => number(node, node.status?.keys, formatWithCommas)),
     right('FSYNC', 10, (node) => number(node, node.status?.sync.p99Ms, formatDurationMs)),
-    { ...left('FAULTS', 45, (node) => faultCell(node, state)), shrinkTo: 10 },
+    { ...left('FAULTS', 45, (node) => faultCell(node, state)), shrinkTo: 9 },
   ];
   return fill(specs, nodes);
 }
 
+/** Room for what a fault brings, such as `no answer` or an election timer. */
+const RESERVED_WIDTHS: Readonly<Record<string, number>> = { ROLE: 11, LAST: 5, LAG: 4, LEADER: 12, RTT: 5, FSYNC: 5, FAULTS: 9 };
+const TIMER_CELLS = 3;
+
 const fill = (specs: readonly ColumnSpec[], nodes: readonly ObservedNode[]): readonly ConsoleTableColumn[] =>
-  specs.map(({ cellOf, ...spec }) => ({ ...spec, cells: nodes.map(cellOf) }));
+  specs.map(({ cellOf, ...spec }) => ({ minWidth: RESERVED_WIDTHS[spec.title] ?? 0, ...spec, cells: nodes.map(cellOf) }));
 
 /** Columns of the node table for clusters that do not report log entries: replication progress replaces the last log index. */
 function progressColumns(
@@ -133,7 +141,7 @@ function progressColumns(
     right('FSYNC', 50, (node) => number(node, lacksMetrics(node) ? undefined : node.status?.sync.p99Ms, formatDurationMs)),
     left('LINKS', hasLinkPanel ? 5 : 30, (node) => linkCell(node, state, links, glyphs)),
     right('KEYS', 15, (node) => number(node, lacksMetrics(node) ? undefined : node.status?.keys, formatWithCommas)),
-    { ...left('FAULTS', 45, (node) => faultCell(node, state)), shrinkTo: 10 },
+    { ...left('FAULTS', 45, (node) => faultCell(node, state)), shrinkTo: 9 },
   ];
 }
 
@@ -157,16 +165,22 @@ function lagOf(node: ObservedNode, status: ClusterStatus): TerminalRow {
   if ((node.status === null && match === 0) || isOutdated(node)) return createTableCell('-', 'dim');
   if (match === 0 && lacksSnapshot(node, status)) return createTableCell('all', 'warn');
   const lag = Math.max(0, leader.status.commitIndex - Math.max(match, knownDurableIndex(node, status)));
-  return createTableCell(formatWithCommas(lag), lag === 0 ? 'plain' : 'warn');
+  return createTableCell(formatLag(lag), lag === 0 ? 'plain' : 'warn');
+}
+
+/** At most four cells wide. */
+function formatLag(entries: number): string {
+  if (entries < 10_000) return String(entries);
+  return entries < 1e6 ? `${Math.floor(entries / 1e3)}k` : `${Math.floor(entries / 1e6)}M`;
 }
 
 function timerCell(node: ObservedNode, state: ConsoleState, glyphs: TerminalGlyphs): TerminalRow {
   const timer = computeElectionTimerProgress(node, state.now);
   if (timer === null) return createTableCell(formatLeaderOrVotes(node), node.state === 'up' ? 'plain' : 'dim');
-  const full = Math.round(timer.part * 8);
+  const full = Math.round(timer.part * TIMER_CELLS);
   return [
     createTextSpan(glyphs.full.repeat(full), 'warn'),
-    createTextSpan(glyphs.empty.repeat(8 - full), 'dim'),
+    createTextSpan(glyphs.empty.repeat(TIMER_CELLS - full), 'dim'),
     createTextSpan(` ${formatLeaderOrVotes(node)}`, 'warn'),
   ];
 }
@@ -219,6 +233,9 @@ function faultCell(node: ObservedNode, state: ConsoleState): TerminalRow {
     node.state === 'up' && age > statusResponseLateAfterMs(state.status)
       ? [createTextSpan(`no answer ${formatAge(age)}  `, 'warn')]
       : [];
-  const commands = state.status.faults.filter(({ nodes }) => nodes.includes(node.id)).map(({ command }) => command.slice(0, 60));
+  const isWide = classifyTerminalSize(state.size) === 'L';
+  const commands = state.status.faults
+    .filter(({ nodes }) => nodes.includes(node.id))
+    .map(({ command, kind }) => (isWide ? command.slice(0, 60) : kind));
   return commands.length === 0 ? old : [...old, createTextSpan(commands.join('; '), 'warn')];
 }

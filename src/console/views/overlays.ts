@@ -3,19 +3,20 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { explainClusterEventCause } from '../../ops/explain/why-event.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
-import { createTextSpan, fitRowsToHeight, highlightSelectedRow, type TerminalRow } from '../drawing/rows.ts';
+import { createTextSpan, fitRowsToHeight, highlightSelectedRow, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { renderEditPanel } from '../edit/edit-view.ts';
 import { renderFindingsPage } from '../findings/findings-panel.ts';
 import { renderFaultMenu } from '../input/fault-menu-view.ts';
 import { type ConsoleHelpEntry, listConsoleHelpEntries } from '../input/help-entries.ts';
-import { renderLeasesView } from '../leases/leases-view.ts';
 import { filterVisibleEvents } from '../state/event-list.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { renderKeyTree } from '../tree/key-tree-view.ts';
 import { canStatusLineFitQuestion } from './chrome.ts';
+import { renderEventRow } from './events-list.ts';
 import { renderKeyDetailView } from './key-detail-view.ts';
 import { renderNodeDetailView } from './node-detail.ts';
 import { renderOutputPanel } from './output-panel.ts';
@@ -48,8 +49,6 @@ export function renderOverlayOnView(
       return renderKeyDetailView(state, overlay, area, glyphs);
     case 'tree':
       return fitRowsToHeight(renderKeyTree(overlay, area, glyphs), area.height);
-    case 'leases':
-      return fitRowsToHeight(scrolled(renderLeasesView(state, area.width, glyphs), overlay.top, area), area.height);
     case 'event':
       return bottom(body, eventRows(state, overlay.seq, area, glyphs), area);
     case 'command':
@@ -92,7 +91,12 @@ function questionRows(
   ];
 }
 
-function eventRows(state: ConsoleState, seq: number, { width }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+function eventRows(
+  state: ConsoleState,
+  seq: number,
+  { width, height }: ConsoleViewArea,
+  glyphs: TerminalGlyphs,
+): readonly TerminalRow[] {
   const event = filterVisibleEvents(state.events).find((each) => each.seq === seq);
   if (event === undefined)
     return [renderPanelTitle('EVENT', width, glyphs), createTableCell(' This event is no longer stored.', 'dim')];
@@ -103,7 +107,7 @@ function eventRows(state: ConsoleState, seq: number, { width }: ConsoleViewArea,
     wrapTextByWord(sanitizeUntrustedText(text, width * 6), width - 2, glyphs.ellipsis);
   const context = { status: state.status, events: state.events.items, wall: state.wall, failure: null };
   const causes = [...describeFaultExperiment(state, event.fault), ...explainClusterEventCause(context, event)].flatMap(wrapped);
-  return [
+  const rows = [
     renderPanelTitle('EVENT', width, glyphs),
     createTableCell(` ${about}`, 'dim'),
     ...wrapped(event.text)
@@ -112,6 +116,18 @@ function eventRows(state: ConsoleState, seq: number, { width }: ConsoleViewArea,
     ...(causes.length === 0
       ? []
       : [renderPanelTitle('WHY', width, glyphs), ...causes.slice(0, 12).map((line) => createTableCell(` ${line}`))]),
+  ];
+  if (event.steps === undefined) return rows;
+  // Where the steps do not fit, the votes matter most.
+  const room = Math.max(Math.floor(height / 2), height - rows.length - 1);
+  const isVote = ({ raft }: ClusterEvent): boolean =>
+    (raft?.type === 'vote-received' || raft?.type === 'election') && !raft.preVote;
+  const kept = new Set(event.steps.toSorted((a, b) => Number(isVote(b)) - Number(isVote(a))).slice(0, room));
+  const remark = kept.size < event.steps.length ? `${kept.size} of ${event.steps.length} steps; the filter /term lists all` : '';
+  return [
+    ...rows.slice(0, Math.max(0, height - kept.size - 1)),
+    renderPanelTitle('VOTES', width, glyphs, createTableCell(remark, 'dim')),
+    ...event.steps.filter((step) => kept.has(step)).map((step) => renderEventRow(step, [...kept], width, glyphs, false)),
   ];
 }
 
@@ -176,7 +192,9 @@ function helpView(
           createTextSpan('Esc', 'key'),
           createTextSpan(' close', 'dim'),
         ];
-  const shown = lines.slice(top, top + room).map(({ row }) => row);
+  const shown = lines
+    .slice(top, top + room)
+    .map(({ row, entry }) => (entry === null ? row : withClickTarget(row, { type: 'item', index: entry })));
   return [
     renderPanelTitle(overlay.palette ? 'PALETTE' : 'HELP', width, glyphs, note),
     ...(entries.length === 0 ? [createTableCell(' Nothing matches.', 'dim')] : shown),

@@ -3,20 +3,17 @@
  */
 
 import { formatDurationMs } from '../../base/text/duration.ts';
-import { formatWithCommas } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { doesClusterReportLogEntries, findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
-import {
-  allocatePanelHeights,
-  type ConsoleViewArea,
-  classifyTerminalSize,
-  computeLogMatrixLayout,
-  overviewRaftLogWindow,
-} from '../drawing/layout.ts';
+import { allocatePanelHeights, type ConsoleViewArea, classifyTerminalSize } from '../drawing/layout.ts';
 import { fitRowsToHeight, joinPanelsSideBySide, measureRowWidth, type TerminalRow } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../findings/findings-panel.ts';
+import { keyboardKeyLabelForAction } from '../input/keymap.ts';
+import { renderRecentKeysPanel } from '../keys/recent-keys-panel.ts';
 import { memoizeRenderingByStateFields } from '../state/memoize.ts';
 import type { ConsoleState } from '../state/state.ts';
+import { hasTraffic, renderTrafficStrip } from '../traffic/traffic-strip.ts';
 import { renderEtcdDatabasesPanel } from './databases/database-panel.ts';
 import { renderRecentEventsPanel } from './events-list.ts';
 import { renderActiveFaultsPanel } from './faults-view.ts';
@@ -50,18 +47,53 @@ function withLogs(state: ConsoleState, area: ConsoleViewArea, glyphs: TerminalGl
   }
 }
 
+/** From this width on, a small screen shows keys and events side by side. */
+const SPLIT_FROM = 76;
+
 function small(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const count = state.status.nodes.length;
-  const [nodes = 0, strip = 0, events = 0] = allocatePanelHeights(height, [
-    { least: Math.min(count + 2, height), most: count + 2 },
-    { least: Math.min(count + 2, 8), most: count + 2 },
-    { least: 3, most: height },
+  const bar = hasTraffic(state) ? 2 : 0;
+  const nodePanel = { least: Math.min(count + 2, height), most: count + 2 };
+  const logPanel = { least: Math.min(count + 2, 4), most: count + 2 };
+  const lists = { least: height < 2 * count + 8 + bar ? 3 : 4, most: height };
+  // A lesson leaves few rows, and speaks of the logs.
+  const [nodes = 0, traffic = 0, strip = 0, bottom = 0] = allocatePanelHeights(height, [
+    nodePanel,
+    { least: bar, most: bar },
+    state.lesson === null ? logPanel : { ...logPanel, least: Math.min(count + 2, 8) },
+    lists,
   ]);
   return [
-    ...renderNodeTable(state, width, nodes, glyphs),
-    ...(strip > 2 ? logStrip(state, width, strip, glyphs) : []),
-    ...renderRecentEventsPanel(state, width, events, glyphs),
+    ...fitRowsToHeight(renderNodeTable(state, width, nodes, glyphs), nodes),
+    ...logStrip(state, width, strip, glyphs),
+    ...renderTrafficStrip(state, width, traffic, glyphs),
+    ...(width < SPLIT_FROM || state.lesson !== null
+      ? renderRecentEventsPanel(state, width, bottom, glyphs)
+      : keysBesideEvents(state, width, bottom, glyphs)),
   ];
+}
+
+function keysBesideEvents(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const keys = Math.floor(width * 0.4);
+  return joinPanelsSideBySide(
+    [
+      { rows: fitRowsToHeight(renderRecentKeysPanel(state, keys, height, glyphs), height), width: keys },
+      { rows: renderRecentEventsPanel(state, width - keys - 3, height, glyphs), width: width - keys - 3 },
+    ],
+    glyphs,
+  );
+}
+
+/** The keys take up to half of the rows, whatever the store holds, so that the events stay in place. */
+function keysAndEvents(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const keys = height < 4 ? height : Math.ceil(height / 2);
+  return fitRowsToHeight(
+    [
+      ...fitRowsToHeight(renderRecentKeysPanel(state, width, keys, glyphs), keys),
+      ...renderRecentEventsPanel(state, width, height - keys, glyphs),
+    ],
+    height,
+  );
 }
 
 /** Terminal width in columns from which the overview has a side column with the links and the leader. */
@@ -70,10 +102,11 @@ const SIDE_COLUMN_FROM = 110;
 /** Draws the overview for clusters that report database files, such as etcd: databases and problems replace the logs. */
 function withDatabases(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const count = state.status.nodes.length;
-  const right = width < SIDE_COLUMN_FROM ? 0 : Math.min(50, Math.max(38, count * 7 + 12));
+  const right = width < SIDE_COLUMN_FROM ? 0 : Math.min(50, Math.max(38, count * 7 + 11));
   const left = right === 0 ? width : width - right - 3;
   const databases = renderEtcdDatabasesPanel(state, left, glyphs);
-  const [top = 0, middle = 0, problems = 0, events = 0] = allocatePanelHeights(height, [
+  const traffic = !hasTraffic(state) ? 0 : right === 0 ? 2 : 4;
+  const [top = 0, middle = 0, problems = 0, events = 0] = allocatePanelHeights(height - traffic, [
     { least: Math.min(count + 2, height), most: count + 2 },
     { least: databases.length, most: databases.length },
     { least: 4, most: Math.max(6, Math.floor(height * 0.4)) },
@@ -84,7 +117,13 @@ function withDatabases(state: ConsoleState, { width, height }: ConsoleViewArea, 
     ...fitRowsToHeight(renderNodeTable(state, left, top, glyphs, right > 0), top),
     ...databases.slice(0, middle),
     ...troubles,
-    ...renderRecentEventsPanel(state, left, events + problems - troubles.length, glyphs),
+    ...renderTrafficStrip(state, left, traffic, glyphs),
+    ...(right === 0 && width >= SPLIT_FROM ? keysBesideEvents : keysAndEvents)(
+      state,
+      left,
+      events + problems - troubles.length,
+      glyphs,
+    ),
   ];
   if (right === 0) return column;
   const beside = [...renderLinksPanel(state, right, glyphs), [], ...sideColumn(state, right, height - count - 3, glyphs)];
@@ -99,10 +138,12 @@ function withDatabases(state: ConsoleState, { width, height }: ConsoleViewArea, 
 
 /** Draws the newest entries of every node's log for the overview. */
 function logStrip(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
-  const plan = computeLogMatrixLayout(state, width);
-  const window = overviewRaftLogWindow(state, width);
-  const rows = renderLogMatrix(state, { plan, window, width, index: null, marks: false }, glyphs);
-  return [stripTitle(state, width, glyphs), ...rows].slice(0, height);
+  if (height < 3) return fitRowsToHeight([], height);
+  const rows = renderLogMatrix(state, { width, index: null, marks: false }, glyphs);
+  const hidden = rows.length + 1 - height;
+  if (hidden <= 0) return fitRowsToHeight([stripTitle(state, width, glyphs), ...rows], height);
+  const remark = `${formatCountWithNoun(hidden, 'more node')}: press ${keyboardKeyLabelForAction(state.keymap, 'view-log')}`;
+  return [renderPanelTitle('LOG', width, glyphs, createTableCell(remark, 'warn')), ...rows.slice(0, height - 1)];
 }
 
 const stripTitle = memoizeRenderingByStateFields([], (_, width: number, glyphs: TerminalGlyphs): TerminalRow => {
@@ -112,11 +153,12 @@ const stripTitle = memoizeRenderingByStateFields([], (_, width: number, glyphs: 
 
 function medium(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: TerminalGlyphs): readonly TerminalRow[] {
   const count = state.status.nodes.length;
-  const right = Math.min(50, Math.max(38, count * 7 + 12));
+  const right = Math.min(50, Math.max(38, count * 7 + 11));
   const left = width - right - 3;
-  const [top = 0, strip = 0, bottom = 0] = allocatePanelHeights(height, [
-    { least: count + 2, most: count + 3 },
-    { least: count + 2, most: count + 3 },
+  const [top = 0, traffic = 0, strip = 0, bottom = 0] = allocatePanelHeights(height, [
+    { least: count + 2, most: count + 2 },
+    hasTraffic(state) ? { least: 2, most: height < 2 * count + 16 ? 2 : 4 } : { least: 0, most: 0 },
+    { least: Math.min(count + 2, 7), most: count + 2 },
     { least: 4, most: height },
   ]);
   const upper = joinPanelsSideBySide(
@@ -128,19 +170,29 @@ function medium(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs:
   );
   const lower = joinPanelsSideBySide(
     [
-      { rows: renderRecentEventsPanel(state, left, bottom, glyphs), width: left },
+      { rows: keysAndEvents(state, left, bottom, glyphs), width: left },
       { rows: sideColumn(state, right, bottom, glyphs), width: right },
     ],
     glyphs,
   );
-  return [...fitRowsToHeight(upper, top), ...fitRowsToHeight(logStrip(state, width, strip, glyphs), strip), ...lower];
+  return [
+    ...fitRowsToHeight(upper, top),
+    ...logStrip(state, width, strip, glyphs),
+    ...fitRowsToHeight(renderTrafficStrip(state, width, traffic, glyphs), traffic),
+    ...lower,
+  ];
 }
+
+const VITALS_ROWS = 6;
+const FAULTS_ROWS = 5;
 
 /** Draws the overview's side column with the injected faults and key figures of the leader. */
 function sideColumn(state: ConsoleState, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
-  const vitals = vitalsPanel(state, width, glyphs);
-  const faults = Math.max(2, Math.min(state.status.faults.length + 1, height - vitals.length - 1));
-  return [...fitRowsToHeight(renderActiveFaultsPanel(state, width, faults, glyphs), faults), [], ...vitals].slice(0, height);
+  const vitals = Math.max(0, Math.min(height - 3, Math.max(VITALS_ROWS, Math.ceil(height / 2))));
+  return [
+    ...fitRowsToHeight(vitalsPanel(state, width, glyphs), vitals),
+    ...renderActiveFaultsPanel(state, width, height - vitals, glyphs),
+  ].slice(0, height);
 }
 
 function vitalsPanel(state: ConsoleState, width: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
@@ -179,32 +231,26 @@ function large(state: ConsoleState, { width, height }: ConsoleViewArea, glyphs: 
   const count = state.status.nodes.length;
   const right = Math.min(64, Math.max(52, Math.floor(width * 0.3)));
   const left = width - right - 3;
-  const [top = 0, strip = 0, bottom = 0] = allocatePanelHeights(height, [
+  const bars = hasTraffic(state) ? 7 : 0;
+  const [top = 0, strip = 0, traffic = 0, bottom = 0] = allocatePanelHeights(height, [
     { least: count + 3, most: count + 3 },
-    { least: count * 2 + 3, most: count * 2 + 3 },
+    { least: count * 2 + 2, most: count * 2 + 2 },
+    { least: bars, most: bars },
     { least: 6, most: height },
   ]);
-  const plan = computeLogMatrixLayout(state, left);
-  const matrix = renderLogMatrix(
-    state,
-    { plan, window: overviewRaftLogWindow(state, left), width: left, index: null, marks: true },
-    glyphs,
-  );
+  const matrix = renderLogMatrix(state, { width: left, index: null, marks: true }, glyphs);
   const leftColumn = [
     ...fitRowsToHeight(renderNodeTable(state, left, top, glyphs, true), top),
     ...fitRowsToHeight([renderPanelTitle('LOG', left, glyphs, renderLogMatrixLegend(glyphs, true)), ...matrix], strip),
-    ...renderRecentEventsPanel(state, left, bottom, glyphs),
+    ...renderTrafficStrip(state, left, traffic, glyphs),
+    ...keysBesideEvents(state, left, bottom, glyphs),
   ];
   const node = state.status.nodes.find(({ id }) => id === state.nodeCursor) ?? null;
   const rightColumn = [
     ...renderLinksPanel(state, right, glyphs),
     [],
-    ...fitRowsToHeight(
-      renderActiveFaultsPanel(state, right, Math.min(8, state.status.faults.length + 2), glyphs),
-      Math.min(8, state.status.faults.length + 2),
-    ),
-    ...vitalsPanel(state, right, glyphs),
-    [],
+    ...fitRowsToHeight(vitalsPanel(state, right, glyphs), VITALS_ROWS),
+    ...fitRowsToHeight(renderActiveFaultsPanel(state, right, FAULTS_ROWS, glyphs), FAULTS_ROWS + 1),
     ...(node === null ? [] : renderNodeDetails(state, node, right, glyphs)),
     [],
   ];

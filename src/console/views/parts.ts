@@ -6,11 +6,13 @@ import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   createTextSpan,
   fitRowToWidth,
+  highlightSelectedRow,
   measureRowWidth,
   type StyledTextSpan,
   type TerminalRow,
   type TerminalTextStyle,
   truncateRowToWidth,
+  withClickTarget,
 } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleState } from '../state/state.ts';
@@ -44,6 +46,9 @@ export interface ConsoleTableColumn {
   readonly cells: readonly TerminalRow[];
   /** Minimum width to which the table column may be truncated if space is short; absent: it is never truncated. */
   readonly shrinkTo?: number;
+  /** Width that is kept free, so that the columns after this one stay in place when its contents change. */
+  readonly minWidth?: number;
+  readonly growTo?: number;
 }
 
 /** Draws a table with a header and two cells between columns. If it is too wide, the least important columns are omitted. */
@@ -53,7 +58,8 @@ export function renderTable(
   glyphs: TerminalGlyphs,
 ): { readonly header: TerminalRow; readonly rows: readonly TerminalRow[] } {
   let kept = columns.map((column) => {
-    const natural = Math.max(measureTextWidth(column.title), ...column.cells.map(measureRowWidth));
+    const widest = Math.max(column.minWidth ?? 0, measureTextWidth(column.title), ...column.cells.map(measureRowWidth));
+    const natural = Math.min(widest, column.growTo ?? widest);
     return { ...column, natural, least: Math.min(natural, column.shrinkTo ?? natural) };
   });
   const needed = (list: typeof kept): number => list.reduce((sum, { least }) => sum + least + 2, -2);
@@ -177,4 +183,18 @@ export function renderLabelValuePairs(pairs: readonly LabelValuePair[]): Termina
     createTextSpan(`${label} `, 'dim'),
     createTextSpan(value, style ?? 'plain'),
   ]);
+}
+
+/** Makes the visible rows of a list clickable, and highlights the one under the cursor. `first`: position of the first row. */
+export function renderListRows(
+  rows: readonly TerminalRow[],
+  first: number,
+  cursor: number,
+  width: number,
+  glyphs: TerminalGlyphs,
+  type: 'row' | 'item' = 'row',
+): readonly TerminalRow[] {
+  return rows.map((row, i) =>
+    withClickTarget(first + i === cursor ? highlightSelectedRow(row, width, glyphs.ellipsis) : row, { type, index: first + i }),
+  );
 }

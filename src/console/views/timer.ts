@@ -25,7 +25,7 @@ export function computeElectionTimerProgress({ state, status, seenAt }: Observed
   return { part: Math.max(0, Math.min(1, (elapsedMs + age) / Math.max(1, timeoutMs))) };
 }
 
-/** Describes a node for the node table: the leader that it follows (`n1`), a candidate's votes (`votes 2/3`), `none`, or `-`. */
+/** Describes a node for the node table: the leader that it follows (`n1`), a candidate's votes (`vote 2/3`), `none`, or `-`. */
 export function formatLeaderOrVotes({ id, state, status }: ObservedNode): string {
   if (state !== 'up' || status === null) return '-';
   if (status.role === 'leader') return '-';
@@ -33,7 +33,7 @@ export function formatLeaderOrVotes({ id, state, status }: ObservedNode): string
   const quorum = majority(voters);
   if (status.votes !== null && (status.role === 'candidate' || status.role === 'pre-candidate')) {
     const granted = new Set([...status.votes.granted, id]).size;
-    return `${status.role === 'candidate' ? 'votes' : 'pre'} ${granted}/${quorum}`;
+    return `${status.role === 'candidate' ? 'vote' : 'pre'} ${granted}/${quorum}`;
   }
   return status.leader ?? 'none';
 }

@@ -120,6 +120,9 @@ export interface ConsoleFunctionsForCommands {
   saveRecording(file: string | null): Promise<string>;
   setWritable(on: boolean): void;
   setTheme(theme: ThemeName): void;
+  isTrafficRunning(): boolean;
+  /** Starts or stops background traffic, or sets its writes per second. Resolves with one line that says what was done. */
+  setTraffic(setting: 'on' | 'off' | number): Promise<string>;
   previewPlay(kind: 'lesson' | 'scenario', name: string): Promise<string | null>;
   /** Starts the lesson `name` on this cluster; null ends the current one. Resolves with one line that says what was done. */
   openLesson(name: string | null): Promise<string>;

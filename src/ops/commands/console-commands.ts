@@ -12,6 +12,7 @@ import {
   THEME_NAMES,
 } from './command.ts';
 import { getRequiredArgument } from './common-args.ts';
+import { parseIntegerInRange } from './flag.ts';
 
 const record = defineCommand({
   name: 'record',
@@ -60,6 +61,34 @@ const theme = defineCommand({
   },
 });
 
+export const MAX_TRAFFIC_RATE = 1_000;
+
+function trafficSetting({ values }: CommandArgs): 'on' | 'off' | number {
+  const text = values.get('rate') ?? 'on';
+  if (text === 'on' || text === 'off') return text;
+  if (!/^\d+$/.test(text))
+    throw new UsageError(`traffic cannot be "${text}"`, { next: 'write on, off, or the writes per second' });
+  return parseIntegerInRange(text, 'the rate', 1, MAX_TRAFFIC_RATE);
+}
+
+const traffic = defineCommand({
+  name: 'traffic',
+  group: 'keys and values',
+  summary: 'Start or stop background writes and reads on keys below traffic/, which are deleted afterwards.',
+  params: [{ name: 'rate', kind: 'text', summary: 'on (default), off, or writes per second, up to 1,000', required: false }],
+  examples: ['traffic', 'traffic 200', 'traffic off'],
+  surfaces: ['console'],
+  effect: (args) => (trafficSetting(args) === 'off' ? 'reads' : 'changes'),
+  preview: async (context) =>
+    controlsOf(context).isTrafficRunning()
+      ? null
+      : `writes keys below traffic/ to ${context.driver.status().name} until it is stopped`,
+  run: async (context, args) => {
+    const setting = trafficSetting(args);
+    return { lines: [await controlsOf(context).setTraffic(setting)], json: { traffic: setting }, exit: 0 };
+  },
+});
+
 const effectOfPlaying = ({ values }: CommandArgs): Effect =>
   ['ls', 'stop'].includes(values.get('name') ?? 'ls') ? 'reads' : 'irreversible';
 
@@ -100,4 +129,4 @@ function controlsOf({ console: controls }: CommandContext): ConsoleFunctionsForC
   return controls;
 }
 
-export const CONSOLE_ONLY_COMMANDS: readonly CommandSpec[] = [record, write, theme, lesson, scenario];
+export const CONSOLE_ONLY_COMMANDS: readonly CommandSpec[] = [traffic, record, write, theme, lesson, scenario];

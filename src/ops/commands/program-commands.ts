@@ -71,6 +71,7 @@ export const PROGRAM_COMMANDS = [
     flags: {
       detach: flag.switch('no console: print a summary and leave the nodes running'),
       engine: flag.choice('run members of etcd, which must be installed, instead of nodes of this store', ['etcd']),
+      traffic: flag.switch('begin with background traffic, as the key t does'),
       basePort: flag.integer('the first of consecutive ports (default: free ports, which the cluster then keeps)', 1, 65_535),
       ...NODE_FLAGS,
       snapshotEntries: flag.integer('log entries between snapshots, for a new cluster (default 100,000)', 1, 1e9),
@@ -80,6 +81,7 @@ export const PROGRAM_COMMANDS = [
     },
     examples: [
       'start',
+      'start 5 --traffic',
       'start 3 --cluster demo',
       'start 3 --cluster real --engine etcd',
       'start 3 --etcd-api',

@@ -10,7 +10,7 @@ import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 export function newestVisibleLogIndex(status: ClusterStatus): number {
   const leader = findLeaderNode(status);
   const telling =
-    leader?.status == null ? status.nodes : status.nodes.filter((node) => node === leader || !follows(node, leader));
+    leader?.status == null ? status.nodes : status.nodes.filter((node) => node === leader || !followsLeader(node, leader));
   return Math.max(0, ...telling.map((node) => node.status?.lastIndex ?? 0));
 }
 
@@ -42,11 +42,11 @@ export function clampLogPositionsToLeader(node: ObservedNode, cluster: ClusterSt
     commitIndex: Math.min(status.commitIndex, commitIndex),
     appliedIndex: Math.min(status.appliedIndex, commitIndex),
     revision: Math.min(status.revision, revision),
-    lastIndex: follows(node, leader) ? Math.min(status.lastIndex, lastIndex) : status.lastIndex,
+    lastIndex: followsLeader(node, leader) ? Math.min(status.lastIndex, lastIndex) : status.lastIndex,
   };
 }
 
-function follows({ state, status }: ObservedNode, leader: ObservedNode): boolean {
+export function followsLeader({ state, status }: ObservedNode, leader: ObservedNode): boolean {
   return state === 'up' && status !== null && status.leader === leader.id && status.term === leader.status?.term;
 }
 
@@ -98,7 +98,7 @@ function acknowledged(
   leader: ObservedNode | null,
   loaded: ClusterStatusWithLogEntries['loaded'],
 ): LogMatrixCell | null {
-  if (leader === null || !follows(node, leader)) return null;
+  if (leader === null || !followsLeader(node, leader)) return null;
   const match = leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
   const term = index <= match ? termAt(leader, index, loaded) : null;
   return term === null ? null : { state: 'logged', term };
@@ -110,7 +110,9 @@ export function knownDurableIndex(node: ObservedNode, cluster: ClusterStatus): n
   if (status === null) return 0;
   const leader = findLeaderNode(cluster);
   const match =
-    leader !== null && follows(node, leader) ? leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex : undefined;
+    leader !== null && followsLeader(node, leader)
+      ? leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex
+      : undefined;
   return Math.max(Math.min(status.lastIndex, status.durableIndex), match ?? 0);
 }
 
@@ -137,7 +139,11 @@ function termAt({ id, status }: ObservedNode, index: number, loaded: ClusterStat
   if (status === null) return null;
   const inTail = status.tail.terms[index - status.tail.first];
   if (inTail !== undefined && index >= status.tail.first) return inTail;
-  return findLogRow(loaded.get(id), index)?.term ?? null;
+  const rows = loaded.get(id) ?? [];
+  const before = rows[placeAtOrBefore(rows, index)];
+  // Terms never decrease along a log, so the entries between two of one term have that term.
+  const after = rows[placeAtOrBefore(rows, index) + 1]?.term ?? (index < status.tail.first ? status.tail.terms[0] : undefined);
+  return before !== undefined && (before.index === index || before.term === after) ? before.term : null;
 }
 
 /**
@@ -155,13 +161,27 @@ function agreedTerm(
     const term = index <= (other.status?.commitIndex ?? 0) ? termAt(other, index, loaded) : null;
     if (term !== null) return term;
   }
-  return null;
+  // An earlier committed entry of another node may have the term with which this node's newest entries begin.
+  const [after] = index < status.tail.first ? status.tail.terms : [];
+  const hasSameTerm = (other: ObservedNode): boolean =>
+    other.status !== null && other.status.commitIndex < index && termAt(other, other.status.commitIndex, loaded) === after;
+  return after !== undefined && nodes.some(hasSameTerm) ? after : null;
 }
 
+/** `rows` are sorted by index, and may have gaps. */
 export function findLogRow(rows: readonly LogRow[] | undefined, index: number): LogRow | null {
-  const first = rows?.[0];
-  const found = first === undefined ? undefined : rows?.[index - first.index];
-  return found !== undefined && found.index === index ? found : null;
+  const found = rows?.[placeAtOrBefore(rows, index)];
+  return found?.index === index ? found : null;
+}
+
+function placeAtOrBefore(rows: readonly LogRow[], index: number): number {
+  let [low, high] = [0, rows.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((rows[middle]?.index ?? 0) <= index) low = middle + 1;
+    else high = middle;
+  }
+  return low - 1;
 }
 
 /**
@@ -178,7 +198,24 @@ function isDoomed(
   if (leader?.status == null || leader.id === node.id || leader.state !== 'up') return false;
   if (index > leader.status.lastIndex) return at < leader.status.term;
   const led = termAt(leader, index, loaded);
-  return led !== null && led !== at;
+  if (led !== null) return led !== at;
+  return (findFirstConflict(node, leader, loaded) ?? Number.POSITIVE_INFINITY) <= index;
+}
+
+/** The first entry of a node that is known to conflict with the leader's log. All later ones conflict too (Log Matching, Raft §5.3). */
+function findFirstConflict(
+  node: ObservedNode,
+  leader: ObservedNode,
+  loaded: ClusterStatusWithLogEntries['loaded'],
+): number | null {
+  const { status } = node;
+  if (status === null || leader.status === null || leader.state !== 'up' || status.lastTerm >= leader.status.term) return null;
+  const tail = status.tail.terms.map((term, i) => ({ index: status.tail.first + i, term }));
+  const { lastIndex } = leader.status;
+  const conflicts = ({ index, term }: { readonly index: number; readonly term: number }): boolean =>
+    index > status.commitIndex && (index > lastIndex || (termAt(leader, index, loaded) ?? term) !== term);
+  const older = loaded.get(node.id)?.find((row) => row.index < status.tail.first && conflicts(row));
+  return (older ?? tail.find(conflicts))?.index ?? null;
 }
 
 export function findLeaderNode(status: ClusterStatus): ObservedNode | null {
@@ -192,17 +229,12 @@ export function findLeaderNode(status: ClusterStatus): ObservedNode | null {
 export function findLogDivergence(
   node: ObservedNode,
   cluster: ClusterStatus,
+  loaded: ClusterStatusWithLogEntries['loaded'] = new Map(),
 ): { readonly from: number; readonly count: number; readonly terms: readonly number[] } | null {
   const { status } = node;
-  if (status === null) return null;
-  const logs: ClusterStatusWithLogEntries = { status: cluster, loaded: new Map() };
-  let from: number | null = null;
-  const terms = new Set<number>();
-  for (let index: number = status.lastIndex; index > status.commitIndex; index -= 1) {
-    const cell = logMatrixCellAt(node, index, logs);
-    if (cell.state !== 'doomed') break;
-    from = index;
-    terms.add(cell.term);
-  }
-  return from === null ? null : { from, count: status.lastIndex - from + 1, terms: [...terms].reverse() };
+  const leader = findLeaderNode(cluster);
+  const from = leader === null || leader === node ? null : findFirstConflict(node, leader, loaded);
+  if (status === null || from === null) return null;
+  const terms = [termAt(node, from, loaded) ?? [], status.tail.terms.slice(Math.max(0, from - status.tail.first))].flat();
+  return { from, count: status.lastIndex - from + 1, terms: [...new Set(terms)] };
 }

@@ -9,6 +9,7 @@ import { LESSON_LANGUAGES, THEME_NAMES } from '../commands/command.ts';
 export interface UserSettings {
   readonly theme?: string;
   readonly ascii?: boolean;
+  readonly mouse?: boolean;
   readonly cluster?: string;
   readonly home?: string;
   readonly lang?: string;
@@ -27,6 +28,7 @@ export interface UserSettings {
 export const USER_SETTING_SCHEMAS = {
   theme: { type: 'string', enum: [...THEME_NAMES], summary: `colours of the console: ${THEME_NAMES.join(', ')}` },
   ascii: { type: 'boolean', summary: 'draw with plain characters: true or false' },
+  mouse: { type: 'boolean', summary: 'true (default): clicks select tabs and rows; false: the terminal selects text' },
   lang: {
     type: 'string',
     enum: [...LESSON_LANGUAGES],
@@ -111,6 +113,7 @@ export function readUserSettings(env: Environment): UserSettings {
     ...(home === undefined ? {} : { home }),
     ...(lang === undefined ? {} : { lang }),
     ...(readOnly === undefined ? {} : { readOnly: (cluster: string) => readOnly.includes(cluster) }),
+    ...(found.get('mouse') === false ? { mouse: false } : {}),
     ...(typeof ascii === 'boolean' ? { ascii } : {}),
     ...(wrong === undefined ? {} : { problem: `${path}:${settingLineNumber(content, wrong)}: ${wrong} must be text` }),
     keys: keyBindingsFromSetting(found.get('keys')),

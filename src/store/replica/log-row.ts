@@ -1,5 +1,6 @@
 import { describeKvCommand } from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
+import { parseMembershipConfiguration } from '../raft/log/membership.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
 import type { LogRow } from './status.ts';
 
@@ -7,7 +8,14 @@ const ROW_TEXT = 120;
 
 /** Formats a log entry as a row for the log view. */
 export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): LogRow {
-  if (kind !== 'command') return { index, term, kind, time, text: kind, request: null };
+  if (kind !== 'command') {
+    // The text stays `config`: consoles compare it between nodes of different releases.
+    const row = { index, term, kind, time, text: kind, request: null };
+    const found = kind === 'config' ? parseMembershipConfiguration(data) : null;
+    return found === null
+      ? row
+      : { ...row, members: { voters: [...found.voters], outgoing: [...found.outgoing], learners: [...found.learners] } };
+  }
   const command = decodeKvCommand(data);
   const named = command === null || command.type === 'open-session' ? null : command.request;
   const request = named === null ? null : { session: named.session, sequence: named.sequence };

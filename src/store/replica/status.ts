@@ -11,6 +11,8 @@ export interface LogRow {
   readonly kind: 'noop' | 'command' | 'config';
   readonly time: WallClockTime;
   readonly text: string;
+  /** The members that an entry of kind `config` defines. Absent from older nodes. */
+  readonly members?: Readonly<Record<'voters' | 'outgoing' | 'learners', NodeId[]>> | undefined;
   /**
    * Session and sequence number of the write in this log entry, which stay the same in a retry. Null without a session, and for
    * entries that are not writes.

@@ -156,6 +156,10 @@ export const raftLogRowSchema = lazyValue(() =>
     kind: z.enum(['noop', 'command', 'config']),
     time: wallClockTimeSchema,
     text: shortTextSchema,
+    members: z
+      .object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds })
+      .optional()
+      .describe('The members that an entry of kind config defines; outgoing: the old voters of a joint configuration.'),
     request: z
       .object({ session: nonNegativeIntSchema, sequence: nonNegativeIntSchema })
       .nullable()

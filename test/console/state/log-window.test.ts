@@ -4,7 +4,6 @@ import { asLogIndex } from '../../../src/base/brand.ts';
 import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { describeLogEntryStatus } from '../../../src/console/state/entry-description.ts';
-import { logWindowAroundIndex } from '../../../src/console/state/log-window.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
 import type { ObservedNode } from '../../../src/ops/cluster/driver.ts';
 import {
@@ -90,24 +89,6 @@ describe('statuses of different moments', () => {
   it('believes the leader about what is on the disk of a follower', () => {
     expect(cellOf('n3', 160, status)).toEqual({ state: 'logged', term: 2 });
     expect(cellOf('n3', 160, withNode(status, 'n3', { state: 'down' })).state).toBe('absent');
-  });
-});
-
-describe('the window of entries', () => {
-  it('ends with the newest while following', () => {
-    expect(logWindowAroundIndex(scene, null, 15)).toEqual({ first: 1272, count: 15 });
-  });
-
-  it('begins with the first entry in a short log', () => {
-    expect(logWindowAroundIndex(fakeClusterStatus(3, [1, 1]), null, 15)).toEqual({ first: 1, count: 15 });
-  });
-
-  it('always has the chosen entry in sight', () => {
-    for (let index = 1; index <= 1286; index += 7) {
-      const { first, count } = logWindowAroundIndex(scene, index, 15);
-      expect(index).toBeGreaterThanOrEqual(first);
-      expect(index).toBeLessThan(first + count);
-    }
   });
 });
 

@@ -1,5 +1,7 @@
 /** Combines node reports, process states and the fault ledger into cluster statuses and events. */
+
 import type { NodeId } from '../../../base/brand.ts';
+import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
@@ -64,6 +66,7 @@ export class ClusterMonitor {
   #stopped = false;
   #lookedOnce = false;
   #seq = 0;
+  #configuration: MemberStatus['configuration'] | null = null;
   #past: ClusterEvent[] = [];
 
   constructor(options: ClusterMonitorDependencies) {
@@ -290,6 +293,7 @@ export class ClusterMonitor {
       case 'status':
         this.#tellDivergence(event.node, keeper.node(event.node)?.status?.divergence, event.status.divergence);
         this.noteStatus(event.node, event.status);
+        this.#tellMembers(event.status, event.time);
         if (dir !== null) this.#notice(event.node);
         else this.#followMembers(event.status);
         this.#options.checks.observe(event.status);
@@ -306,6 +310,14 @@ export class ClusterMonitor {
         // with its command.
         if (dir === null) this.#emit(event.node, 'fault', 'info', event.text, null, event.time);
     }
+  }
+
+  #tellMembers({ id, configuration, term }: MemberStatus, time: number): void {
+    const { status } = this.#options.keeper;
+    if (id !== status.leader || term < status.term) return;
+    const text = this.#configuration === null ? null : describeMemberChange(this.#configuration, configuration);
+    this.#configuration = configuration;
+    if (text !== null) this.#emit(id, 'log', 'info', text, null, time);
   }
 
   #tellDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {

@@ -16,6 +16,8 @@ const SLICE = 1_024;
  */
 const MAX_WAITING = 4_096;
 const PAUSE_MS = 200;
+/** Steady traffic never pauses, and its verdict must not wait for a full slice. */
+const MAX_WAIT_MS = 3_000;
 /**
  * Maximum length of a value that is recorded in full for the linearizability check. Longer values are shortened and told apart by
  * a checksum.
@@ -46,6 +48,7 @@ export class LiveLinearizabilityMonitor {
   #waiting: RecordedOperation[] = [];
   #judging = false;
   #timer: NodeJS.Timeout | null = null;
+  #waitingSince = 0;
   #floor = 0;
   #newest: RecordedOperation | null = null;
   #status: LiveLinearizabilityCheckResult = {
@@ -110,10 +113,11 @@ export class LiveLinearizabilityMonitor {
     if (this.#judging) return;
     if (this.#waiting.length >= SLICE) this.#judge();
     else if (this.#timer === null) this.#wait();
-    else this.#timer.refresh();
+    else if (performance.now() - this.#waitingSince < MAX_WAIT_MS) this.#timer.refresh();
   }
 
   #wait(): void {
+    this.#waitingSince = performance.now();
     this.#timer = setTimeout(() => this.#judge(), PAUSE_MS);
     this.#timer.unref();
   }
