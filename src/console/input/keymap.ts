@@ -26,7 +26,7 @@ const WORKING: readonly KeyBinding[] = [
     keys: ['t'],
     hint: 'traffic',
     summary: 'Start or stop background traffic.',
-    views: TIMELINE.filter((id) => id !== 'keys'),
+    views: TIMELINE.filter((id) => id !== 'keys' && id !== 'messages'),
     yields: true,
   },
   { action: 'traffic-faster', keys: [')'], hint: null, summary: 'Raise the rate of the traffic.', views: TIMELINE, yields: true },

@@ -47,7 +47,9 @@ export const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
   },
 ];
 
-export function keyBindingsForLessonPage(kind: LessonPageKind, past: boolean): readonly LessonKeyBinding[] {
+export function keyBindingsForLessonPage(kind: LessonPageKind, past: boolean, choices = 4): readonly LessonKeyBinding[] {
   const shown: LessonPageKind = past ? 'explain' : kind;
-  return LESSON_KEY_BINDINGS.filter(({ on }) => on === null || on.includes(shown));
+  return LESSON_KEY_BINDINGS.filter(({ on }) => on === null || on.includes(shown)).map((binding) =>
+    binding.key === 'a-d' ? { ...binding, key: `a-${'abcd'[choices - 1] ?? 'd'}` } : binding,
+  );
 }

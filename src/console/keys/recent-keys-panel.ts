@@ -79,7 +79,7 @@ export function renderRecentKeysPanel(
 }
 
 function suggestKeys(state: ConsoleState): readonly TerminalRow[] {
-  if (state.lesson !== null || state.narration !== null) return [];
+  if (state.lesson !== null || state.narration !== null || state.capabilities.has('virtual-time')) return [];
   const suggest = (action: ConsoleAction, text: string): TerminalRow => [
     createTextSpan(`  ${keyboardKeyLabelForAction(state.keymap, action)}`, 'key'),
     createTextSpan(`  ${text}`),

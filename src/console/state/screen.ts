@@ -24,5 +24,4 @@ export interface TerminalSize {
 }
 
 /** The lists of the console that the key `/` filters. */
-export type FilterableConsoleList = 'keys' | 'events' | 'nodes' | 'faults' | 'checks' | 'messages';
-export type FilterableConsoleList = 'keys' | 'names' | 'leases' | 'events' | 'nodes' | 'faults' | 'checks';
+export type FilterableConsoleList = 'keys' | 'names' | 'leases' | 'events' | 'nodes' | 'faults' | 'checks' | 'messages';

@@ -208,8 +208,7 @@ export interface ConsoleState {
   /** Position of the selected fault in the filtered list of faults. */
   readonly faultCursor: number;
   /** Filter texts of the node, fault and check lists; an empty text shows all rows. */
-  readonly filters: { readonly nodes: string; readonly faults: string; readonly checks: string; readonly messages: string };
-  readonly filters: { readonly nodes: string; readonly faults: string; readonly checks: string; readonly leases: string };
+  readonly filters: Readonly<Record<'nodes' | 'faults' | 'checks' | 'messages' | 'leases', string>>;
   /** Results of the invariant checks; null without a checker, or if the recording contains none. */
   readonly checks: ClusterSafetyCheckResults | null;
   readonly traceView: TraceViewState;
@@ -308,10 +307,9 @@ export function createConsoleState({ tortured = false, ...start }: ConsoleStateO
     linkEdit: null,
     marked: [],
     faultCursor: 0,
-    filters: { nodes: '', faults: '', checks: '', messages: '' },
+    filters: { nodes: '', faults: '', checks: '', messages: '', leases: '' },
     traceView: EMPTY_TRACE_VIEW,
     debug: null,
-    filters: { nodes: '', faults: '', checks: '', leases: '' },
     checks: null,
     log: { index: null, loaded: new Map(), loading: null, loadedFor: null },
     keys: EMPTY_CONSOLE_KEY_LIST,

@@ -70,12 +70,13 @@ export function renderTrafficStrip(
     return Array.from({ length: tall }, (_, i): TerminalRow => {
       const row = tall - 1 - i;
       const bars = samples.map((sample) => bar(sample[name], row, tall)).join('');
-      const start = row === 0 ? label : [createTextSpan(' '.repeat(LABEL_WIDTH))];
-      return [
-        ...start,
-        row === 0 && name === 'acknowledged' ? lead : createTextSpan(' '.repeat(lead.cells)),
-        createTextSpan(bars, style),
-      ];
+      if (row > 0) return [createTextSpan(' '.repeat(LABEL_WIDTH + lead.cells)), createTextSpan(bars, style)];
+      const parts = bars
+        .split(/( +)/)
+        .map((part) =>
+          part.startsWith(' ') ? createTextSpan(glyphs.dot.repeat(part.length), 'dim') : createTextSpan(part, style),
+        );
+      return [...label, lead, ...parts];
     });
   });
   const key = (action: 'traffic' | 'traffic-slower' | 'traffic-faster'): string =>

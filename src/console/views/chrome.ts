@@ -133,13 +133,14 @@ const SHORT_TITLES = Object.entries({ Messages: 'Msgs', Overview: 'Over', Metric
 
 const drawTabs = memoizeRenderingByStateFields(
   ['keymap', 'view'],
-  (state, faults: number, width: number, glyphs: TerminalGlyphs): TerminalRow => {
-    const name = (id: string, title: string): string => (id === 'faults' && faults > 0 ? `${title} ${faults}` : title);
+  (state, hasFaults: boolean, width: number, glyphs: TerminalGlyphs): TerminalRow => {
     const keyOf = (id: ConsoleViewId, key: string): string =>
       formatKeyboardKeyLabel(state.keymap.find(({ action }) => action === `view-${id}`)?.keys[0] ?? key);
-    const tab = (active: boolean, text: string): StyledTextSpan =>
-      active ? createTextSpan(` ${text} `, 'active') : createTextSpan(` ${text} `, 'dim');
-    const full = CONSOLE_VIEWS.map(({ id, key, title }) => tab(id === state.view, `${keyOf(id, key)} ${name(id, title)}`));
+    const tab = (view: ConsoleViewId, text: string): StyledTextSpan => ({
+      ...createTextSpan(` ${text} `, view === state.view ? 'active' : view === 'faults' && hasFaults ? 'warn' : 'dim'),
+      target: { type: 'view', view },
+    });
+    const full = CONSOLE_VIEWS.map(({ id, key, title }) => tab(id, `${keyOf(id, key)} ${title}`));
     if (measureRowWidth(full) <= width) return full;
     let tight = full.map((each) => replaceSpanText(each, each.text.trimEnd()));
     for (const [title, shorter] of SHORT_TITLES) {
@@ -148,14 +149,14 @@ const drawTabs = memoizeRenderingByStateFields(
     }
     if (measureRowWidth(tight) <= width) return tight;
     const short = CONSOLE_VIEWS.map(({ id, key, title }) =>
-      tab(id === state.view, id === state.view ? `${keyOf(id, key)} ${name(id, title)}` : keyOf(id, key)),
+      tab(id, id === state.view ? `${keyOf(id, key)} ${title}` : keyOf(id, key)),
     );
     return truncateRowToWidth(short, width, glyphs.ellipsis);
   },
 );
 
 export const renderViewTabs = (state: ConsoleState, width: number, glyphs: TerminalGlyphs): TerminalRow =>
-  drawTabs(state, state.status.faults.length, width, glyphs);
+  drawTabs(state, state.status.faults.length > 0, width, glyphs);
 
 export const NOTICE_STYLES: Readonly<Record<NoticeSeverity, TerminalTextStyle>> = { info: 'plain', warn: 'warn', error: 'bad' };
 

@@ -139,7 +139,7 @@ function viewHints(state: Hinted, noFaults: boolean): readonly Hint[] {
   const onlyLooks = state.moment === null && !state.writable;
   const useless: readonly ConsoleAction[] =
     state.moment !== null ? CHANGING : onlyLooks ? BREAKING : noFaults ? ['undo', 'heal-all', 'heal-one'] : [];
-  const offersTraffic = state.view === 'overview' && state.lesson === null;
+  const offersTraffic = state.view === 'overview' && state.lesson === null && !state.capabilities.has('virtual-time');
   const useful = keyBindingsForView(state.keymap, state.view, state.capabilities).filter(
     ({ action }) => !useless.includes(action) && !ALWAYS.includes(action) && (action !== 'traffic' || offersTraffic),
   );
@@ -181,8 +181,8 @@ function leaseHints(state: Hinted): readonly Hint[] {
 
 function lessonHints({ lesson }: Hinted): readonly Hint[] {
   if (lesson === null) return [];
-  const { kind, past, language } = lesson.shown;
-  return keyBindingsForLessonPage(kind, past).map(({ key, hint }): Hint => [key, hint[language]]);
+  const { kind, past, language, choices } = lesson.shown;
+  return keyBindingsForLessonPage(kind, past, choices.length).map(({ key, hint }): Hint => [key, hint[language]]);
 }
 
 /** Actions of the console's keys that change the cluster. A read-only console does not allow them. */

@@ -102,7 +102,10 @@ function statementRows(
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const rows: { row: TerminalRow; cells: number }[] = [];
-  for (const { text, state, lines } of statements) {
+  for (const { text: script, state, lines } of statements) {
+    // Names for nodes and for running commands are part of the script, not of the lesson.
+    if (/^let \S+ = /.test(script)) continue;
+    const text = script.replace(/^begin \S+: /, '');
     const answer = lines.length === 0 ? '' : `: ${lines.join(' ')}`;
     const [mark, style]: readonly [string, TerminalTextStyle] =
       state === 'done' ? [glyphs.holds, 'good'] : state === 'doing' ? [glyphs.cursor, 'warn'] : ['>', 'dim'];

@@ -11,6 +11,7 @@ import {
   type StyledTextSpan,
   type TerminalRow,
   type TerminalTextStyle,
+  withClickTarget,
 } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleAction } from '../input/console-action.ts';
@@ -52,10 +53,12 @@ function linkMatrix(state: ConsoleState, width: number, glyphs: TerminalGlyphs, 
       createTextSpan(padEndToWidth(label(from.id), ids + 2), from.state === 'up' ? 'bold' : 'dim'),
       ...nodes.flatMap((to) => {
         const here = cursor && from.id === state.nodeCursor && to.id === state.linkCursor;
-        return linkCell(links.get(`${from.id}>${to.id}`), cellWidth, glyphs, here);
+        const cell = linkCell(links.get(`${from.id}>${to.id}`), cellWidth, glyphs, here);
+        return cursor ? withClickTarget(cell, { type: 'node', node: from.id, to: to.id }) : cell;
       }),
     ];
-    return cursor && from.id === state.nodeCursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line;
+    const shown = cursor && from.id === state.nodeCursor ? highlightSelectedRow(line, width, glyphs.ellipsis) : line;
+    return withClickTarget(shown, { type: 'node', node: from.id });
   });
   return [header, ...rows];
 }

@@ -311,11 +311,9 @@ export class LessonRun {
    * condition did not occur in time.
    */
   async #trouble(problem: string | null): Promise<never> {
-    const { failed, notYet } = LESSON_INTERFACE_TEXTS;
+    const { failed, notYet, repeat } = LESSON_INTERFACE_TEXTS;
     const words =
-      problem === null
-        ? notYet
-        : bilingual(`${failed.en} (${problem}). ${notYet.en}`, `${failed.zh}（${problem}）。${notYet.zh}`);
+      problem === null ? notYet : bilingual(`${failed.en}: ${problem}. ${repeat.en}`, `${failed.zh}（${problem}）。${repeat.zh}`);
     this.#turn({ kind: 'trouble', words, repeats: true });
     await this.#input(() => false);
     throw new Again();

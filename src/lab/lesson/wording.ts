@@ -9,10 +9,11 @@ export const LESSON_INTERFACE_TEXTS = {
     '正在重放你做过的操作，以便从离开的地方继续。',
   ),
   notYet: bilingual(
-    'This did not come about in time. Look around: the views show why. r does this part again from its beginning.',
+    'The step timed out. The views show why. r repeats this part.',
     '等待的情况没有按时出现。可以到各个视图里看看原因；按 r 从头重做本节。',
   ),
-  failed: bilingual('The cluster did not do it', '集群没能执行这一步'),
+  failed: bilingual('Step failed', '集群没能执行这一步'),
+  repeat: bilingual('r repeats this part.', '按 r 从头重做本节。'),
   unseen: bilingual(
     'The events that would tell are not there: this run cannot be compared with your prediction. r does this part again.',
     '没有收到能说明结果的事件，这次无法与你的预测对照。按 r 重做本节。',
@@ -22,23 +23,8 @@ export const LESSON_INTERFACE_TEXTS = {
     '这一次的经过与哪个选项都不一样；按 r 可以重做本节。',
   ),
   end: bilingual('the end', '结束'),
-  /** Text at a lesson's end for a learner whose predictions did not all come true: `right` must be less than `asked`. */
-  score: (right: number, asked: number): BilingualText => {
-    if (right > 0)
-      return bilingual(
-        `${right} of ${asked} predictions came true. ${asked - right === 1 ? 'The other one is what' : 'The others are the ones that'} taught you something.`,
-        `${asked} 个预测中有 ${right} 个成真。其余${asked - right === 1 ? '那个' : '几个'}，才是真正学到东西的地方。`,
-      );
-    return asked === 1
-      ? bilingual(
-          'Your prediction did not come true: that is how one learns something.',
-          '你的预测没有成真：正是这样才学到东西。',
-        )
-      : bilingual(
-          `None of ${asked} predictions came true: each of them taught you something.`,
-          `${asked} 个预测都没有成真：每一个都让你学到了东西。`,
-        );
-  },
+  score: (right: number, asked: number): BilingualText =>
+    bilingual(`${right} of ${asked} correct.`, `${asked} 个预测中有 ${right} 个正确。`),
   allRight: (asked: number): BilingualText =>
     asked === 1
       ? bilingual('Your prediction came true.', '你的预测成真了。')
@@ -72,7 +58,7 @@ export function describeLessonPredictionVerdict({
   const lines = {
     right: bilingual(`As you predicted: ${what}.`, `预测成真：${what}。`),
     close: bilingual(`Close: you predicted ${what}.`, `很接近：你的预测是 ${what}。`),
-    wrong: bilingual(`You predicted: ${what}. It came differently.`, `你的预测：${what}。结果并非如此。`),
+    wrong: bilingual(`You predicted: ${what}. That is not what happened.`, `你的预测：${what}。结果并非如此。`),
     other: bilingual('This run went another way.', '这一次的经过有所不同。'),
   };
   return verdict === null || verdict === 'none' ? null : lines[verdict][language];

@@ -65,7 +65,7 @@ const JOINING: LessonPart = {
         },
         {
           id: 'both',
-          text: bilingual('A majority of the old list and one of the new', '旧名单的多数派，加上新名单的多数派'),
+          text: bilingual('Majorities of both the old and the new configuration', '旧名单的多数派，加上新名单的多数派'),
           because: null,
         },
       ],
@@ -174,7 +174,7 @@ export const JOINT_CONSENSUS_LESSON: Lesson = {
     '节点加入时为什么有两份投票者名单同时有效，以及领导者怎样离开。',
   ),
   remember: bilingual(
-    'While the voters change, every decision needs a majority of the old list and one of the new.',
+    'While the voters change, every decision needs majorities of both the old and the new configuration.',
     '更换投票者期间，每个决定都需要旧名单和新名单各自的多数派。',
   ),
   nodes: 3,

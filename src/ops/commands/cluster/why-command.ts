@@ -14,13 +14,14 @@ export const WHY_COMMAND = defineCommand({
     {
       name: 'about',
       kind: 'node',
-      summary: 'leader, refused, a node, the index of an entry, or a question for a lesson (default: the most serious problem)',
+      summary:
+        'leader, refused, a node, the index of an entry, a term of Raft (topics lists them), or a question for a lesson (default: the most serious problem)',
       required: false,
       isPhrase: true,
       also: new Map([['refused', 'the latest request that was refused here']]),
     },
   ],
-  examples: ['why', 'why leader', 'why n3', 'why 1286', 'why refused', 'why old leader'],
+  examples: ['why', 'why leader', 'why n3', 'why 1286', 'why refused', 'why log matching', 'why old leader'],
   effect: 'reads',
   watches: true,
   run: async (context, args) => {

@@ -1,9 +1,11 @@
 /** Parses the question given to the `why` command, and selects the explanation that answers it. */
+
 import { UsageError } from '../../../base/usage-error.ts';
 import { isAdvice } from '../../explain/diagnosis/summary.ts';
 import type { ExplanationContext } from '../../explain/explanation-context.ts';
 import { describeFinding, type Finding, isOutage } from '../../explain/finding.ts';
 import { listFindings } from '../../explain/findings.ts';
+import { explainTerm, suggestTerm } from '../../explain/glossary.ts';
 import { findLessonFaqEntries, type LessonFaqEntry } from '../../explain/lesson-topics.ts';
 import { explainLogEntry } from '../../explain/why-entry.ts';
 import { explainLeadership } from '../../explain/why-leader.ts';
@@ -39,8 +41,12 @@ export function answerWhyQuestion(
     if (index < 1 || !Number.isSafeInteger(index)) throw new UsageError('entries count from 1', { next: 'write why 1286' });
     return explainLogEntry(context, index);
   }
+  const term = context.status.nodes.some(({ id }) => id === about) || about === 'followers' ? null : explainTerm(about);
+  if (term !== null) return term;
   const lessons = isNodeName(about, context) ? [] : findLessonFaqEntries(about);
   if (lessons.length > 0) return lessons.slice(0, MAX_LESSONS).flatMap(lessonLines);
+  if (!isNodeName(about, context) && !/^n\d+$|[,!]/.test(about))
+    throw new UsageError(`there is no node or term "${about}"`, { next: suggestTerm(about) });
   const id = parseSingleNodeId(about, { status: context.status, ...scope, random: () => 0 });
   return [...explainNodeState(context, id), ...tell(({ nodes }) => nodes.includes(id))];
 }
