@@ -1,19 +1,18 @@
 /** The reducer with its real effects on a fake driver, without a terminal. */
 
 import { KvClient } from '../../src/client/kv-client.ts';
-import { terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
-import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import type { EditorOutcome } from '../../src/console/edit/key-edit.ts';
+import type { ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
 import { ClusterRecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { ConsoleState } from '../../src/console/state/state.ts';
 import { ConsoleStateStore } from '../../src/console/state/store.ts';
 import { ConsoleEffectRunner } from '../../src/console/update/effects.ts';
-import { renderConsoleFrame } from '../../src/console/views/frame.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { createDriverWithReplacedMethods } from '../../src/ops/cluster/driver-with.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
+import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../src/ops/cluster/write-gate.ts';
 import { ShellCommandHistory } from '../../src/ops/shell/line-history.ts';
-import { consoleState, keys } from './console-state.ts';
+import { consoleState, keys, screenText } from './console-state.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FakeStore, fakeBackend } from './fake-kv.ts';
 
@@ -22,12 +21,15 @@ export class ConsoleSession {
   /** Runs before each call of the store, and may throw. */
   onCall: (method: string) => void = () => {};
   editor: (text: string) => EditorOutcome = (text) => ({ text });
+  readonly cluster: FakeDriver = new FakeDriver();
   readonly driver: ClusterDriver;
   readonly #console: ConsoleStateStore;
 
   constructor(changes: Partial<ConsoleState> = {}) {
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
-    this.driver = createDriverWithReplacedMethods(new FakeDriver(), { kv });
+    const gate = createClusterDriverWriteProtection({ isOpen: changes.writable !== false, pinned: null });
+    this.driver = addWriteGateToClusterDriver(createDriverWithReplacedMethods(this.cluster, { kv }), gate);
+    this.cluster.capabilities = changes.capabilities ?? this.cluster.capabilities;
     const nothing = (): void => {};
     const effects = new ConsoleEffectRunner({
       driver: this.driver,
@@ -54,7 +56,21 @@ export class ConsoleSession {
   }
 
   get text(): string {
-    return renderConsoleFrame(this.state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
+    return screenText(this.state);
+  }
+
+  /** Clicks on the first place at which the screen shows `text`. */
+  async click(text: string): Promise<string> {
+    const rows = this.text.split('\n');
+    const y = rows.findIndex((row) => row.includes(text));
+    if (y < 0) throw new Error(`"${text}" is not on the screen:\n${this.text}`);
+    return this.send({ type: 'click', x: rows[y]?.indexOf(text) ?? 0, y, now: this.state.now, wall: this.state.wall });
+  }
+
+  async send(message: ConsoleUpdateMessage): Promise<string> {
+    this.#console.dispatch(message);
+    await new Promise((resolve) => setImmediate(resolve));
+    return this.text;
   }
 
   /** Presses keys 300 ms apart. The fake store answers within a turn. */

@@ -1,9 +1,12 @@
 /** States of the console for tests of reducers and views: a scene, a size, and keys pressed in it. */
 
+import { terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import type { ConsoleEffect, ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
 import type { TerminalSize } from '../../src/console/state/screen.ts';
 import { type ConsoleState, createConsoleState } from '../../src/console/state/state.ts';
 import { updateConsoleState } from '../../src/console/update/update.ts';
+import { renderConsoleFrame } from '../../src/console/views/frame.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import type { LineEditorInputEvent } from '../../src/ops/shell/line-editor.ts';
 import { ALL_CAPABILITIES } from './fake-driver.ts';
@@ -67,4 +70,8 @@ export function send(start: ConsoleState, ...messages: readonly ConsoleUpdateMes
     effects.push(...step.effects);
   }
   return { state, effects };
+}
+
+export function screenText(state: ConsoleState): string {
+  return renderConsoleFrame(state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
 }

@@ -46,7 +46,13 @@ import { handleConsoleMouseWheel } from './update-wheel.ts';
 
 export function updateConsoleState(state: ConsoleState, message: ConsoleUpdateMessage): ConsoleUpdateResult<ConsoleState> {
   const step = apply(state, message);
-  return withLoads(step);
+  // The recent keys follow the cluster and the view, not each key press.
+  const isNews =
+    ['data', 'clock', 'moment', 'recent-keys'].includes(message.type) ||
+    step.state.view !== state.view ||
+    step.state.moment !== state.moment;
+  const recent = isNews ? requestRecentKeys(step.state) : still(step.state);
+  return withLoads({ state: recent.state, effects: [...step.effects, ...recent.effects] });
 }
 
 function afterClockTick(state: ConsoleState, message: Extract<ConsoleUpdateMessage, { type: 'clock' }>): ConsoleState {
@@ -144,13 +150,11 @@ const still = (state: ConsoleState): ConsoleUpdateResult<ConsoleState> => ({ sta
 
 /** Requests the data that the console's screen needs and that are not loaded yet, each only once. */
 function withLoads({ state, effects }: ConsoleUpdateResult<ConsoleState>): ConsoleUpdateResult<ConsoleState> {
-  const recent = requestRecentKeys(state);
-  const keys = requestNeededKeyListPage(recent.state);
+  const keys = requestNeededKeyListPage(state);
   const detail = requestConsoleStoredKeyDetail(keys.state);
   const leases = requestConsoleLeaseOverview(detail.state);
   const log = requestVisibleLogEntries(leases.state);
   const more: readonly ConsoleEffect[] = [
-    ...recent.effects,
     ...keys.effects,
     ...detail.effects,
     ...leases.effects,

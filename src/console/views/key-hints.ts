@@ -139,7 +139,7 @@ function viewHints(state: Hinted, noFaults: boolean): readonly Hint[] {
   const onlyLooks = state.moment === null && !state.writable;
   const useless: readonly ConsoleAction[] =
     state.moment !== null ? CHANGING : onlyLooks ? BREAKING : noFaults ? ['undo', 'heal-all', 'heal-one'] : [];
-  const offersTraffic = state.view === 'overview' && state.lesson === null && !state.capabilities.has('virtual-time');
+  const offersTraffic = noFaults && state.view === 'overview' && state.lesson === null && !state.capabilities.has('virtual-time');
   const useful = keyBindingsForView(state.keymap, state.view, state.capabilities).filter(
     ({ action }) => !useless.includes(action) && !ALWAYS.includes(action) && (action !== 'traffic' || offersTraffic),
   );

@@ -229,13 +229,13 @@ function rttCell(node: ObservedNode, { status }: ConsoleState, links: ReadonlyMa
 /** Draws how long a node has not answered, followed by the faults that affect it. */
 function faultCell(node: ObservedNode, state: ConsoleState): TerminalRow {
   const age = node.seenAt === null ? 0 : state.now - node.seenAt;
+  const isWide = classifyTerminalSize(state.size) === 'L';
   const old =
     node.state === 'up' && age > statusResponseLateAfterMs(state.status)
-      ? [createTextSpan(`no answer ${formatAge(age)}  `, 'warn')]
+      ? [createTextSpan(isWide ? `no answer ${formatAge(age)}` : 'no answer', 'warn')]
       : [];
-  const isWide = classifyTerminalSize(state.size) === 'L';
   const commands = state.status.faults
     .filter(({ nodes }) => nodes.includes(node.id))
     .map(({ command, kind }) => (isWide ? command.slice(0, 60) : kind));
-  return commands.length === 0 ? old : [...old, createTextSpan(commands.join('; '), 'warn')];
+  return commands.length === 0 ? old : [...old, createTextSpan(`${old.length > 0 ? '  ' : ''}${commands.join('; ')}`, 'warn')];
 }

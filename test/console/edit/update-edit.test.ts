@@ -6,7 +6,8 @@ import { ConsoleSession } from '../../support/console-session.ts';
 
 async function onKey(value = 'original', changes: Partial<ConsoleState> = {}): Promise<ConsoleSession> {
   const session = new ConsoleSession(changes);
-  await session.driver.kv.put('setting', value, { lease: await session.driver.kv.grantLease(60_000) });
+  await session.store.table['lease.grant']?.({ ttlMs: 60_000 }, {});
+  session.store.put({ key: 'setting', value, lease: 100 });
   await session.press('4');
   return session;
 }

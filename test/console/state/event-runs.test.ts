@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import { collapsePreVoteEvents } from '../../../src/console/state/event-runs.ts';
+import { collapsePreVoteEvents, foldEvents } from '../../../src/console/state/event-runs.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
+import { consoleState, press, screenText } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeEvent } from '../../support/fake-picture.ts';
 
 let seq = 0;
@@ -33,14 +34,14 @@ const texts = (events: readonly ClusterEvent[]): string[] =>
 describe('repeated pre-votes', () => {
   it('become one row with their number, their time and who refused', () => {
     const events = Array.from({ length: 14 }, (_, i) => attempt(i * 700, 'n3')).flat();
-    expect(texts(events)).toEqual(['n3 asked for pre-votes for term 3 14 times in 9.1 s; refused by n2 and n4']);
+    expect(texts(events)).toEqual(['n3 14 pre-vote rounds for term 3 in 9.1 s; refused by n2 and n4']);
   });
 
   it('stay apart by node, where each was last', () => {
     const events = [...attempt(0, 'n3'), ...attempt(100, 'n5'), ...attempt(700, 'n3'), ...attempt(800, 'n5')];
     expect(texts(events)).toEqual([
-      'n3 asked for pre-votes for term 3 2 times in 700 ms; refused by n2 and n4',
-      'n5 asked for pre-votes for term 3 2 times in 700 ms; refused by n2 and n4',
+      'n3 2 pre-vote rounds for term 3 in 700 ms; refused by n2 and n4',
+      'n5 2 pre-vote rounds for term 3 in 700 ms; refused by n2 and n4',
     ]);
   });
 
@@ -51,13 +52,13 @@ describe('repeated pre-votes', () => {
       'n3 refused',
       'n3 refused',
       'n1 cut',
-      'n3 asked for pre-votes for term 3 2 times in 700 ms; refused by n2 and n4',
+      'n3 2 pre-vote rounds for term 3 in 700 ms; refused by n2 and n4',
     ]);
   });
 
   it('end at another term', () => {
     expect(texts([asks(0, 'n3'), asks(1, 'n3'), asks(2, 'n3', 4)])).toEqual([
-      'n3 asked for pre-votes for term 3 2 times in 1 ms; no answer',
+      'n3 2 pre-vote rounds for term 3 in 1 ms; no answer',
       'n3 asks',
     ]);
   });
@@ -72,5 +73,40 @@ describe('repeated pre-votes', () => {
   it('leave a list without any as it is', () => {
     const events = [at(0, 'n1', 'leads'), asks(1, 'n3')];
     expect(collapsePreVoteEvents(events)).toBe(events);
+  });
+});
+
+const vote = (ms: number, node: string, from: string, preVote = false): ClusterEvent =>
+  at(ms, node, `granted by ${from}`, {
+    raft: { type: 'vote-received', from: asNodeId(from), term: asTerm(3), preVote, granted: true, refusal: null },
+  });
+const stands = (ms: number, node: string): ClusterEvent =>
+  at(ms, node, 'stands', { raft: { type: 'election', term: asTerm(3), preVote: false, reason: '' } });
+const becomes = (ms: number, node: string, role: 'leader' | 'follower'): ClusterEvent =>
+  at(ms, node, role, { raft: { type: 'role', role, term: asTerm(3), leader: asNodeId('n3'), reason: '' } });
+const rows = (events: readonly ClusterEvent[]): string[] => foldEvents(events).map(({ node, text }) => `${node} ${text}`);
+
+describe('an election', () => {
+  const begun = [asks(0, 'n3'), vote(2, 'n3', 'n2', true), stands(3, 'n3'), stands(4, 'n5'), vote(6, 'n3', 'n2')];
+  const won = [...begun, vote(7, 'n3', 'n4'), becomes(7, 'n3', 'leader'), becomes(9, 'n2', 'follower')];
+
+  it('is one row that opens to its votes', () => {
+    expect(rows(won)).toEqual(['n3 leader, against n5']);
+    const state = consoleState();
+    const opened = press({ ...state, events: { ...state.events, items: won } }, ['5', 'enter']).state;
+    expect(screenText(opened)).toMatch(/VOTES(.|\n)*n3 +granted by n4/);
+  });
+
+  it('has its row before a node wins, and keeps its number', () => {
+    expect(rows(begun)).toEqual(['n5 is a candidate for term 3, against n3: no winner']);
+    expect(foldEvents(begun)[0]?.seq).toBe(foldEvents(won)[0]?.seq);
+  });
+
+  it('leaves out a node that returns later, and the pre-votes of a minority', () => {
+    const minority = [2_000, 2_700].flatMap((ms) => [asks(ms, 'n1'), vote(ms + 1, 'n1', 'n5', true)]);
+    expect(rows([...won, ...minority, becomes(9_000, 'n1', 'follower')]).slice(1)).toEqual([
+      'n1 2 pre-vote rounds for term 3 in 700 ms; granted by n5',
+      'n1 follower',
+    ]);
   });
 });

@@ -117,7 +117,7 @@ describe('an entry in words', () => {
     ]);
     expect(describeLogEntryStatus(state, 9)).toEqual(['Committed: on n1, n2, n4 and n5; n3 is writing it.']);
     const text = renderConsoleFrame(state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
-    expect(text).toMatch(/n3 +○ follower +1 +9 +9 +10 +4 +n1/);
+    expect(text).toMatch(/n3 +○ follower +1 +9 +10 +4 +n1/);
   });
 
   it('knows that an entry of an earlier term waits for one of the present term', () => {

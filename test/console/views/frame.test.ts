@@ -226,7 +226,7 @@ it('offers in a console that only looks what works there, and the key that chang
 it('says that a running node does not answer, once its answer is later than the driver asks', () => {
   const shown = (polling: ClusterStatus['polling'], ageMs: number): string => {
     const status = { ...fakeClusterStatus(3), ...(polling === undefined ? {} : { polling }) };
-    const state = { ...consoleState({ columns: 120, rows: 40 }, status), now: (status.nodes[0]?.seenAt ?? 0) + ageMs };
+    const state = { ...consoleState({ columns: 200, rows: 60 }, status), now: (status.nodes[0]?.seenAt ?? 0) + ageMs };
     return renderConsoleFrame(state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
   };
   const polled = { requestsPerSecond: 1, isSlowedDown: false };
