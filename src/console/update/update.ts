@@ -154,12 +154,7 @@ function withLoads({ state, effects }: ConsoleUpdateResult<ConsoleState>): Conso
   const detail = requestConsoleStoredKeyDetail(keys.state);
   const leases = requestConsoleLeaseOverview(detail.state);
   const log = requestVisibleLogEntries(leases.state);
-  const more: readonly ConsoleEffect[] = [
-    ...keys.effects,
-    ...detail.effects,
-    ...leases.effects,
-    ...log.effects,
-  ];
+  const more: readonly ConsoleEffect[] = [...keys.effects, ...detail.effects, ...leases.effects, ...log.effects];
   return more.length === 0 ? { state, effects } : { state: log.state, effects: [...effects, ...more] };
 }
 

@@ -165,7 +165,8 @@ function lagOf(node: ObservedNode, status: ClusterStatus): TerminalRow {
   if ((node.status === null && match === 0) || isOutdated(node)) return createTableCell('-', 'dim');
   if (match === 0 && lacksSnapshot(node, status)) return createTableCell('all', 'warn');
   const lag = Math.max(0, leader.status.commitIndex - Math.max(match, knownDurableIndex(node, status)));
-  return createTableCell(formatLag(lag), lag === 0 ? 'plain' : 'warn');
+  const text = doesClusterReportLogEntries(status) ? formatLag(lag) : formatWithCommas(lag);
+  return createTableCell(text, lag === 0 ? 'plain' : 'warn');
 }
 
 /** At most four cells wide. */
