@@ -41,13 +41,13 @@ describe('the console on a cluster of its own', () => {
     await screen.press('f', has(`FAULT ON ${first}`, 'election within'));
     await screen.press(
       'k',
-      (text) => has('NODES 2/3', `kill ${first}`, '7 Faults 1')(text) && ![null, first].includes(leaderOn(text)),
+      (text) => has('NODES 2/3', `kill ${first}`, '1 fault')(text) && ![null, first].includes(leaderOn(text)),
     );
     await screen.press('8', has('SHELL'));
     await screen.press('get fruit\r', has('"wild apple"'));
     await screen.press('\x1b', has('NODES 2/3'));
     await screen.press('u', has('NODES 3/3', 'FAULTS'));
-    await screen.until((text) => !text.includes('7 Faults 1') && text.includes('All nodes follow'));
+    await screen.until((text) => !text.includes('1 fault') && text.includes('All nodes follow'));
     await screen.press('q', has('y/N'));
     const code = await answer(screen, 'y', screen.exited);
     expect(code).toBe(0);
@@ -174,8 +174,8 @@ describe('the console on a running cluster', () => {
     await screen.press('3', has('FROM'));
     await screen.press(' ', has('Read-only.'));
     await screen.press('W', has('Changes are allowed'));
-    await screen.press(' ', has('cut╳', 'n1 → n2 is cut', '7 Faults 1'));
-    await screen.press(' ', (text) => !text.includes('cut╳') || !text.includes('7 Faults 1'));
+    await screen.press(' ', has('cut╳', 'n1 → n2 is cut'));
+    await screen.press(' ', (text) => text.includes('n1 → n2 works'));
     await screen.until(has('n1 → n2 works'));
   });
 

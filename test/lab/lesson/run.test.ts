@@ -233,7 +233,7 @@ it('goes on where it was left: what had been done is done again, what had been a
 
 it('offers to repeat where something does not come about, and names what the cluster would not do', async () => {
   const never = lessonOf([{ type: 'observe', text, until: () => false }]);
-  await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow('did not come about');
+  await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow('The step timed out');
   const refused = lessonOf([{ type: 'do', text, statements: ['heal 99'] }]);
   await expect(learn(refused, await open(), { react: choosing(0) })).rejects.toThrow('heal 99');
 });
@@ -291,10 +291,10 @@ it('speaks the language that is asked for, else that of the environment', () => 
 it('sums up in whole sentences, however few came true', () => {
   const { score, allRight } = LESSON_INTERFACE_TEXTS;
   expect([score(0, 1), score(0, 3), score(2, 3), score(1, 3), allRight(1), allRight(2)].map(({ en }) => en)).toEqual([
-    'Your prediction did not come true: that is how one learns something.',
-    'None of 3 predictions came true: each of them taught you something.',
-    '2 of 3 predictions came true. The other one is what taught you something.',
-    '1 of 3 predictions came true. The others are the ones that taught you something.',
+    '0 of 1 correct.',
+    '0 of 3 correct.',
+    '2 of 3 correct.',
+    '1 of 3 correct.',
     'Your prediction came true.',
     'All 2 predictions came true.',
   ]);
