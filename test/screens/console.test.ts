@@ -41,13 +41,13 @@ describe('the console on a cluster of its own', () => {
     await screen.press('f', has(`FAULT ON ${first}`, 'election within'));
     await screen.press(
       'k',
-      (text) => has('NODES 2/3', `kill ${first}`, '1 fault')(text) && ![null, first].includes(leaderOn(text)),
+      (text) => has('NODES 2/3', `kill ${first}`, 'fault 1')(text) && ![null, first].includes(leaderOn(text)),
     );
     await screen.press('8', has('SHELL'));
     await screen.press('get fruit\r', has('"wild apple"'));
     await screen.press('\x1b', has('NODES 2/3'));
     await screen.press('u', has('NODES 3/3', 'FAULTS'));
-    await screen.until((text) => !text.includes('1 fault') && text.includes('All nodes follow'));
+    await screen.until((text) => !text.includes('fault 1') && text.includes('All nodes follow'));
     await screen.press('q', has('y/N'));
     const code = await answer(screen, 'y', screen.exited);
     expect(code).toBe(0);
@@ -185,8 +185,8 @@ describe('the console on a running cluster', () => {
     const screen = open(['attach']);
     await screen.until(has('NODES 3/3', '● n'));
     await screen.press(':', has(':default n'));
-    await screen.press('ge\t', has('> get', 'KEY'));
-    await screen.press('veg\t', has('vegetable:carrot'));
+    await screen.press('ge\t', (text) => /> get .*\n.*KEY/.test(text));
+    await screen.press('veg\t', has('> get vegetable:carrot'));
     await screen.press('\r', has('"orange"'));
     const history = await until(() => readFile(join(cluster.home, 'raftkv-tui/history'), 'utf8').catch(() => null));
     expect(history).toContain('get vegetable:carrot');
