@@ -145,12 +145,12 @@ class Run {
     const options = { deadlineMs: DEADLINE_MS };
     const lease = await this.#lease;
     try {
-      if (typeof lease === 'number') await this.#kv.revokeLease(lease, options);
+      if (lease != null) await this.#kv.revokeLease(lease, options);
       else if (this.#lease !== null)
         await Promise.all(Array.from({ length: KEYS }, (_, i) => this.#kv.delete(this.#key(i), options)));
       return 'Its keys are deleted.';
     } catch {
-      return typeof lease === 'number'
+      return lease != null
         ? `Its keys ${this.prefix}* expire with their lease.`
         : `Its keys ${this.prefix}* could not be deleted.`;
     }
@@ -189,7 +189,7 @@ class Run {
 
   async #renew(): Promise<void> {
     const lease = await this.#lease;
-    if (typeof lease === 'number') await this.#kv.keepLeasesAlive([lease], { deadlineMs: DEADLINE_MS });
+    if (lease != null) await this.#kv.keepLeasesAlive([lease], { deadlineMs: DEADLINE_MS });
   }
 
   #track(call: Promise<unknown>): void {
