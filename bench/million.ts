@@ -10,7 +10,7 @@
  * - late: a follower was away until the others' logs have no more what it needs, and comes back at `--rate`.
  *
  * With `--share 0.7` the rate is that part of what the cluster does in ten seconds in which `--in-flight` puts are always under way; with
- * `--rate most` they always are. `--probes DIR` keeps what the nodes' event loops were late for.
+ * `--rate most` they always are. `--snapshot-share` sets the share of that step alone. `--probes DIR` keeps what the nodes' event loops were late for.
  *
  * `--home DIR` keeps the cluster there, so that a later run goes on with it (`--steps rm` takes it away); without, it lives in a
  * folder for temporary files and goes at the end. Every step ends after `--seconds` at the latest.
@@ -36,6 +36,7 @@ const { values } = argumentsOf(import.meta.filename, {
   'in-flight': { type: 'string', default: '128' },
   rate: { type: 'string', default: '5000' },
   share: { type: 'string' },
+  'snapshot-share': { type: 'string' },
   home: { type: 'string' },
   probes: { type: 'string' },
   json: { type: 'string' },
@@ -151,7 +152,7 @@ function recordGrowth(marks: readonly { readonly done: number; readonly used: re
 
 /** Overwrites at the given rate until every node has taken a snapshot; tells the load's times with and without. */
 async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unknown>> {
-  const perSecond = await wantedRate(cluster);
+  const perSecond = await wantedRate(cluster, values['snapshot-share']);
   const signal = timeIsUp();
   const known = new Set(snapshotFiles(cluster).map(({ node, name }) => node + name));
   const isNew = ({ node, name }: { readonly node: string; readonly name: string }): boolean => !known.has(node + name);
@@ -197,8 +198,8 @@ async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unkno
 
 const asked = async (cluster: Cluster): Promise<Asked> => ({ keys, rate: await wantedRate(cluster), inFlight, timeIsUp });
 
-async function wantedRate(cluster: Cluster): Promise<number> {
-  return values.share === undefined ? rate : Math.round(Number(values.share) * (await capacity(cluster)));
+async function wantedRate(cluster: Cluster, share = values.share): Promise<number> {
+  return share === undefined ? rate : Math.round(Number(share) * (await capacity(cluster)));
 }
 
 /** Puts a second when there is always one more to send. */

@@ -47,7 +47,10 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
       { command: `bench:snapshot ${Math.ceil(keys * 0.3)}`, times: rounds, seconds: 1 + 6 * millions },
     ],
     million: [
-      { command: `bench:million --keys ${keys} --steps import,snapshot,catchup --in-flight 256`, seconds: 50 + 300 * millions },
+      {
+        command: `bench:million --keys ${keys} --steps import,snapshot,catchup --in-flight 256 --snapshot-share 0.7`,
+        seconds: 50 + 300 * millions,
+      },
     ],
     restart: [
       { command: `bench:etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) },
