@@ -48,8 +48,7 @@ async function serve(): Promise<void> {
         systemClock.soon(() => resolve({ reply: type === 'open-session' ? replies.session : replies.put, at })),
       ),
     read: (): Promise<void> => new Promise((resolve) => systemClock.soon(resolve)),
-    get: () => kv,
-    revision: () => 1,
+    store: () => ({ get: () => kv, revision: 1 }),
     leader: () => ({ id: self, url: '' }),
   } as unknown as NodeKvService;
   const forwarder = { call: () => Promise.reject(new Error('unused')) };

@@ -58,6 +58,7 @@ export class WatchRouter {
   notice(endpoint: NodeEndpoint, notice: WatchNotice): void {
     const lane = this.#lanes.get(endpoint);
     lane?.listeners.get(notice.watch)?.onNotice(notice);
+    for (const id of notice.also ?? []) lane?.listeners.get(id)?.onNotice(notice);
     if (lane === undefined || notice.ended === undefined) return;
     const { kind, detail, compactedBelow = 0 } = notice.ended;
     this.#end(lane, notice.watch, new RpcError(kind, { detail, compactedBelow }));

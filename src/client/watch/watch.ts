@@ -134,7 +134,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
       onNotice: (notice) => {
         this.#buffer.add(notice);
         isLeaderless = notice.ended?.kind === 'NO_QUORUM' && performance.now() - openedAt < LEADERLESS_MS;
-        this.#wake();
+        if (notice.events.length > 0) this.#wake();
         leaveIfFull();
       },
       onEnd: resolve,

@@ -89,6 +89,11 @@ export const watchEventSchema = lazyValue(() =>
     revision: revisionSchema.describe(
       'All changes up to this revision have been reported, including those of this notification.',
     ),
+    also: z
+      .array(watchId)
+      .max(LIMITS.watchesPerConnection)
+      .optional()
+      .describe('Further watches with the same progress and no events. Only after the header `X-Raftkv-Shared-Progress: 1`.'),
     ended: z
       .object({
         kind: z.enum(['COMPACTED', 'NO_QUORUM']),

@@ -90,6 +90,7 @@ class Node {
     const socket = {
       bufferedBytes: 0,
       toldFeatures: true,
+      sharesProgress: true,
       notify: (method: string, params: object) => {
         const { events, ended } = params as WatchNotice;
         if (this.isOld && events.length === 0 && ended === undefined) return true;
@@ -311,6 +312,18 @@ describe('a watch that lives long', () => {
     await expect.poll(() => world.watches).toBe(1);
     world.put('same', 'new');
     expect((await same?.next())?.value.kv.value).toBe('new');
+  });
+
+  it('continues from the progress that it shared with other idle watches', async () => {
+    const world = fresh();
+    const watches = await startOnN3(world, [{ prefix: 'a' }, { prefix: 'ab' }, { prefix: 'abc' }]);
+    world.node('n3').noticesUntilCrash = 1;
+    world.node('n3').isDown = true;
+    world.put('other');
+    for (const node of world.nodes.slice(0, 2)) node.forget();
+    await expect.poll(() => world.node('n3').connections).toBe(0);
+    world.put('abc', 'new');
+    expect(await outcomes(watches)).toEqual(['new', 'new', 'new']);
   });
 
   it('does not depend on the limit of a connection, and closes the connections that it added', async () => {

@@ -15,7 +15,7 @@ import type { NodeKvService } from './service.ts';
 import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
 type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'>;
-type Watcher = Connection & Pick<RpcSocket, 'notify' | 'toldFeatures'>;
+type Watcher = Connection & Pick<RpcSocket, 'notify' | 'toldFeatures'> & { readonly sharesProgress?: boolean };
 type Notice = RpcMethodParams<'kv.event'>;
 
 /** A watch of another protocol. It gets whole revisions and no progress, and continues without a leader. */
@@ -220,10 +220,24 @@ export class KeyWatchRegistry {
     const { time, revision } = this.#progress;
     if (newest <= revision || (now - time < PROGRESS_MS && compactedBelow <= revision)) return;
     this.#progress = { time: now, revision: this.#indexed };
+    for (const mine of this.#watches.values()) this.#shareProgress(mine);
     for (const watch of this.#all()) {
+      if (watch.told >= newest) continue;
       watch.wantsProgress = true;
       this.#ready.add(watch);
     }
+  }
+
+  /** Reports the progress of a connection's idle watches in one notification, if its client accepts that. */
+  #shareProgress(mine: ReadonlyMap<number, Watch>): void {
+    const upTo = this.#indexed;
+    const idle = [...mine.values()].filter(({ cursor, told }) => told < upTo && cursor.next(upTo) > upTo);
+    const [first, ...others] = idle;
+    if (first === undefined || others.length === 0 || this.#service.unfitness() !== null) return;
+    const { id, receiver } = first;
+    if (!('notify' in receiver) || !receiver.sharesProgress || receiver.bufferedBytes > LIMITS.fullConnectionBytes) return;
+    const notice: Notice = { watch: id, events: [], revision: asRevision(upTo), also: others.map((watch) => watch.id) };
+    if (receiver.notify('kv.event', notice)) for (const watch of idle) watch.told = upTo;
   }
 
   *#all(): IterableIterator<Watch> {

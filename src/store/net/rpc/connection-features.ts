@@ -7,9 +7,10 @@ import { LIMITS } from '../../../base/limits.ts';
 export const CLUSTER_HEADER = 'x-raftkv-cluster';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
+const SHARED_PROGRESS = 'x-raftkv-shared-progress';
 
-/** Headers of a client's WebSocket upgrade request that tell the server how many calls the client accepts in one frame. */
-export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}` } as const;
+/** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
+export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}`, [SHARED_PROGRESS]: '1' } as const;
 
 /**
  * Headers of a server's WebSocket upgrade response that tell the client the maximum frame size, and how many calls fit in one
@@ -33,6 +34,8 @@ export interface ConnectionFeatures {
    * JSON-RPC 2.0 batches.
    */
   readonly batchCalls: number;
+  /** Whether one notification may report the progress of several watches. */
+  readonly sharesProgress: boolean;
   /**
    * The TCP or TLS stream that carries the WebSocket, so that several frames can be sent in one system call; null if it is
    * unknown.
@@ -40,7 +43,14 @@ export interface ConnectionFeatures {
   readonly stream: Duplex | null;
 }
 
-const NO_FEATURES: ConnectionFeatures = { isTold: false, clusterId: null, frameBytes: null, batchCalls: 1, stream: null };
+const NO_FEATURES: ConnectionFeatures = {
+  isTold: false,
+  clusterId: null,
+  frameBytes: null,
+  batchCalls: 1,
+  sharesProgress: false,
+  stream: null,
+};
 const features = new WeakMap<WebSocket, ConnectionFeatures>();
 
 /** Stores which features the other end of `socket` has reported in its handshake `headers`. */
@@ -51,6 +61,7 @@ export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, he
     clusterId: headers[CLUSTER_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
+    sharesProgress: headers[SHARED_PROGRESS] === '1',
     stream,
   });
 }

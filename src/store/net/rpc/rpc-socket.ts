@@ -87,6 +87,11 @@ export class RpcSocket {
     return connectionFeatures(this.#socket).isTold;
   }
 
+  /** Whether one notification may report the progress of several watches. */
+  get sharesProgress(): boolean {
+    return connectionFeatures(this.#socket).sharesProgress;
+  }
+
   /** Number of calls that this end has made and that have no response yet. */
   get pendingRequests(): number {
     return this.#calls.size;

@@ -63,6 +63,7 @@ class Connection {
   bufferedBytes = 0;
   takes = true;
   toldFeatures = true;
+  sharesProgress = false;
   #onClose: (() => void)[] = [];
 
   notify(_method: string, params: object): boolean {
@@ -350,6 +351,29 @@ describe('a watch', () => {
     vi.advanceTimersByTime(50);
     expect(connection.notices).toEqual([10, 20, 25].map((revision) => ({ watch: 1, events: [], revision })));
     connection.close();
+  });
+
+  it('shares its progress with the other idle watches of a client that accepts it', () => {
+    vi.useFakeTimers();
+    const world = new World();
+    const watches = new KeyWatchRegistry(world);
+    const [ours, older, full] = [new Connection(), new Connection(), new Connection()];
+    ours.sharesProgress = full.sharesProgress = true;
+    full.bufferedBytes = LIMITS.fullConnectionBytes + 1;
+    for (const connection of [ours, older, full])
+      for (const key of ['quiet', 'noisy', 'calm', 'still']) watches.open(connection, { key });
+    world.put('noisy');
+    world.turn();
+    vi.advanceTimersByTime(950);
+    // The watch of `noisy` still has to report its event, so it may not be passed over.
+    full.bufferedBytes = 0;
+    vi.advanceTimersByTime(1_000);
+    const seen = ({ notices }: Connection) =>
+      notices.map(({ watch, also = [], events }) => `${[watch, ...also]}: ${events.length}`);
+    expect(seen(ours)).toEqual(['2: 1', '1,3,4: 0']);
+    expect(seen(older)).toEqual(['2: 1', '1: 0', '3: 0', '4: 0']);
+    expect(seen(full)).toEqual(['1,3,4: 0', '2: 1']);
+    for (const connection of [ours, older, full]) connection.close();
   });
 
   it('gets a revision that is larger than the history, and costs nothing if it is for other keys', () => {

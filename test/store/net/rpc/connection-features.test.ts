@@ -42,6 +42,11 @@ describe('a program of release c33900a', () => {
   });
 });
 
+it('shares progress only with a client that asks for it', () => {
+  const all = [CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '32' }];
+  expect(all.map((headers) => connectionFeatures(connectionWith(headers)).sharesProgress)).toEqual([true, false]);
+});
+
 describe('batches', () => {
   it('are for those who take them, and never larger than this program allows', () => {
     for (const headers of [nodeHeaders, CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '1000' }])
