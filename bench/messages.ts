@@ -1,17 +1,20 @@
 /**
  * The cost of the message trace, and of a step back in the debugger.
- * Run with: node bench/messages.ts [back|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N] [--clients N] [--before FOLDER]
+ * Run with: node bench/messages.ts [back|tracer|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N] [--clients N] [--before FOLDER]
+ * `tracer` times the trace alone, as on a leader with 20,000 messages a second: its CPU time holds on a busy machine too.
  * `cost` alternates the cases on fresh clusters. `--before` is a built checkout without the trace, as the base of the comparison.
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { asNodeId } from '../src/base/brand.ts';
+import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { ClusterClient } from '../src/client/client.ts';
 import { BenchmarkResult } from '../src/lab/bench/result.ts';
 import { DebugSession } from '../src/lab/debug/session.ts';
 import { Timeline } from '../src/lab/debug/timeline.ts';
 import { readAccessToken, readClusterConfig } from '../src/ops/cluster/files/directory.ts';
+import { createTraceClock } from '../src/store/node/trace/trace-clock.ts';
+import { TracePublisher } from '../src/store/node/trace/trace-publisher.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 
@@ -70,6 +73,51 @@ async function back(): Promise<void> {
   report('the same without a spare run', whole);
 }
 
+async function tracer(): Promise<void> {
+  const [perSecond, count, leader] = [20_000, 1_000_000, asNodeId('n1')];
+  const [index, term] = [asLogIndex(1), asTerm(1)];
+  const { run } = await Timeline.open(`cluster ${values.nodes}`);
+  const status = run.world.driver.status().nodes[0]?.status;
+  if (status == null) throw new Error('the virtual node does not run');
+  const entries = [{ index, term, time: asWallClockTime(0), kind: 'command', data: 'x'.repeat(100) }] as const;
+  const pairs = Array.from({ length: Number(values.nodes) - 1 }, (_, i) => asNodeId(`n${i + 2}`)).map((peer) => ({
+    request: {
+      type: 'append-request',
+      from: leader,
+      to: peer,
+      term,
+      previous: { index, term },
+      entries,
+      commit: index,
+      readRound: 0,
+    } as const,
+    reply: { type: 'append-reply', from: peer, to: leader, term, matched: index, hint: { index, term }, readRound: 0 } as const,
+  }));
+  for (const isOpen of [false, true]) {
+    const clock = createTraceClock();
+    let sent = 0;
+    // The real clock is read for its cost; the messages make the time.
+    const publisher = new TracePublisher(leader, {
+      now: () => 0 * clock.now() + (1_000 * sent) / perSecond,
+      after: () => () => {},
+    });
+    const notify = (_: string, params: unknown): boolean => JSON.stringify(params) !== '';
+    publisher.subscribe({ bufferedBytes: 0, notify, whenClosed: () => {}, terminate: () => {} }, isOpen, 0);
+    const { cpuMs } = await timed(async () => {
+      for (; sent < count; sent += 2 * pairs.length) {
+        for (const { request, reply } of pairs) {
+          publisher.tracer.sent({ ...request });
+          publisher.tracer.receiving(reply, () => status)?.('matched');
+        }
+      }
+    });
+    const share = ((cpuMs / count) * perSecond) / 10;
+    console.log(
+      `view ${isOpen ? 'open' : 'closed'}: ${((cpuMs / count) * 1e6).toFixed(0)} ns a message, ${share.toFixed(2)} % of a core`,
+    );
+  }
+}
+
 async function measure(home: string, root: string, detail: 'elections' | 'all' | null): Promise<readonly [number, number]> {
   const run = (...words: string[]) =>
     promisify(execFile)(process.execPath, [join(root, 'bin/raftkv-tui.js'), '--home', home, ...words]);
@@ -110,5 +158,4 @@ async function cost(): Promise<void> {
   await cleanup.run();
 }
 
-if (positionals[0] !== 'cost') await back();
-if (positionals[0] !== 'back') await cost();
+for (const [name, part] of Object.entries({ back, tracer, cost })) if ((positionals[0] ?? name) === name) await part();

@@ -101,6 +101,7 @@ export class DebugSession implements ClusterDebugger {
   }
 
   async send(line: string, signal: AbortSignal, emit: Pending['emit']): Promise<SentCommandResult> {
+    if (/[\r\n]/.test(line)) throw new UsageError('a scenario has one statement a line', { next: 'write a line break as "\\n"' });
     const statement = parseScenarioStatement(line);
     if (statement.type !== 'command' || specOfCommand(statement) === null) throw new UsageError(`${line} cannot be sent here`);
     if (REAL_TIME_COMMANDS.test(statement.line))

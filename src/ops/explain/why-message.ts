@@ -129,7 +129,7 @@ export function outcomeOf({ end }: Pick<MessageRow, 'end'>): { readonly word: st
 }
 
 export function explainOutcome({ end, message: { from, to, kind, fields } }: Pick<MessageRow, 'end' | 'message'>): string {
-  if (end === null) return `${to} has not reported it: it is on its way, was lost, or was left out of the sample.`;
+  if (end === null) return `${to} has not reported it: it is on its way or lost, or was not traced there.`;
   if (end.type === 'dropped') return `Dropped: ${lookUp(DROPS, end.reason) ?? end.reason}.`;
   const context = { from, to, fields, receiver: end.receiver, vote: kind.startsWith('pre-') ? 'pre-vote' : 'vote' };
   return lookUp(VERDICTS, end.verdict)?.[2](context) ?? `${to} reports: ${end.verdict}.`;
