@@ -37,7 +37,7 @@ describe('a script', () => {
     ['cluster 3\nwiat 2s', 'a.txt:2: there is no verb "wiat"; did you mean wait?'],
     [
       'cluster 3\nput x',
-      'a.txt:2: put needs VALUE: the new value, up to 1 MiB; usage: put KEY VALUE [--ttl DURATION] [--lease NUMBER] [--deadline DURATION] [--secret]',
+      'a.txt:2: put needs VALUE: the new value, up to 1 MiB; usage: put KEY VALUE [--ttl DURATION] [--lease ID] [--deadline DURATION] [--secret]',
     ],
     ['cluster 3\nat n1 kill n2', 'a.txt:2: kill is not asked of one node; write kill n2'],
     ['cluster 3\nkill random', 'a.txt:2: a scenario is the same every time: random has no place in it; name a node'],

@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { ClusterRecordingDeltaEncoder } from '../../../src/ops/cluster/recording/frame.ts';
+import { applyClusterRecordingFrame, parseClusterRecordingFrame } from '../../../src/ops/cluster/recording/read-frame.ts';
+import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
+import { findEtcdDatabaseProblems } from '../../../src/ops/explain/database-troubles.ts';
+import { forecastFault } from '../../../src/ops/explain/forecast.ts';
+import { predictMemberChange } from '../../../src/ops/explain/member-consequence.ts';
+import { databaseOfMiB, statusesOfDatabases } from '../../support/fake-databases.ts';
+import { withNode } from '../../support/fake-picture.ts';
+
+const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+
+it('finds alarms of former members and different data, also in a recording', () => {
+  const groups = [
+    { nodes: [n1, n2], data: 'hash 1 at revision 9' },
+    { nodes: [n3], data: 'hash 2 at revision 9' },
+  ];
+  const databases = { formerAlarms: [{ memberId: 'ff', alarm: 'no-space' }], comparison: { groups, skipped: [] } } as const;
+  const live: ClusterStatus = { ...statusesOfDatabases(), databases };
+  const frame = JSON.stringify(new ClusterRecordingDeltaEncoder().write(live, [], 0, 0, true));
+  for (const status of [live, applyClusterRecordingFrame(null, parseClusterRecordingFrame(frame))])
+    expect(findEtcdDatabaseProblems(status)).toMatchObject([
+      { kind: 'alarm', severity: 'error', remedy: [{ name: 'disarm' }] },
+      { kind: 'diverged', severity: 'error', nodes: [n3] },
+    ]);
+  expect(findEtcdDatabaseProblems({ ...live, nodes: live.nodes.slice(0, 2) })).toHaveLength(1);
+});
+
+it('refuses a removal after which the quorum depends on an unknown member', () => {
+  const status = withNode(statusesOfDatabases(), 'n3', { state: 'down', unknown: 'connections time out' }, {});
+  expect(predictMemberChange(status, { type: 'remove-member', node: n2, force: false })).toMatchObject({
+    stopsWrites: true,
+    text: expect.stringContaining('n3 cannot be asked'),
+  });
+});
+
+it("expects an election within etcd's own timeouts", () => {
+  const kill = { id: 1, kind: 'kill', command: 'kill n1', nodes: [n1], since: 0, until: null, owner: 'cli' } as const;
+  expect(forecastFault(statusesOfDatabases(), kill).withinMs).toBeGreaterThan(2_000);
+});
+
+it('shows no number of keys for a member without metrics', () => {
+  const status = withNode(statusesOfDatabases(), 'n3', { database: databaseOfMiB(1, 1, null) }, { keys: 0 });
+  expect(formatClusterStatus(status).find((line) => line.startsWith('n3 '))).toMatch(/36118 +- +- +https/);
+});
