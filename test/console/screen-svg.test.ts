@@ -35,5 +35,5 @@ it('writes each element of an animation once, with the times at which it shows',
 });
 
 it('is small enough for a page', () => {
-  expect(statSync(resolve(import.meta.dirname, '../../docs/console.svg')).size).toBeLessThan(60_000);
+  expect(statSync(resolve(import.meta.dirname, '../../docs/console.svg')).size).toBeLessThan(250_000);
 });

@@ -1,40 +1,58 @@
-/** Writes docs/console.svg, the console on five real nodes: `npm run picture`, when the overview has changed. */
+/** Records docs/console.svg, the README's animation, on five real nodes and in real time: `npm run picture`. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PtyScreen } from '../support/pty-screen.ts';
+import { animationSvg, captionElement, type SvgFrame } from '../support/screen-svg.ts';
 
 const PICTURE = resolve(import.meta.dirname, '../../docs/console.svg');
 const TITLE =
-  'The console on five nodes: n1 leads, n5 was killed, and n4 does not hear the leader because their link is cut in one direction.';
+  'The console on five real nodes: traffic flows, the leader is killed, another node is elected, and the restarted node catches up.';
+const COLUMNS = 100;
+const ROWS = 30;
+const FRAME_MS = 400;
 
-const shows =
-  (...parts: readonly (string | RegExp)[]) =>
-  (text: string): boolean =>
-    parts.every((part) => (typeof part === 'string' ? text.includes(part) : part.test(text)));
+class Recording {
+  readonly frames: SvgFrame[] = [];
+  readonly #screen: PtyScreen;
+  readonly #startedAt = performance.now();
 
-async function playScene(screen: PtyScreen): Promise<void> {
-  const say = async (line: string, wanted: (text: string) => boolean): Promise<void> => {
-    await screen.press(`:${line}\r`, wanted);
-  };
-  await screen.until(shows('NODES 5/5', 'All nodes follow n'));
-  for (const leader of ['n3', 'n5']) {
-    if (!screen.text.includes(`● ${leader} leads`))
-      await say(`transfer ${leader}`, shows(`● ${leader} leads`, `All nodes follow ${leader}`));
-    await say('put city:ulm {"people":129942}', shows('OK'));
-    await say('put city:bern {"people":134591}', shows('OK'));
+  constructor(screen: PtyScreen) {
+    this.#screen = screen;
   }
-  await say('kill n5', shows('NODES 4/5', /● n[1-4] leads/));
-  if (!screen.text.includes('● n1 leads')) await say('transfer n1', shows('● n1 leads'));
-  await say('put city:turin {"people":841600}', shows('OK'));
-  await say('cut n1 n4', shows('◐ n4', 'n4 gets no messages from n1', 'result as predicted'));
+
+  get elapsedMs(): number {
+    return this.frames.length === 0 ? 0 : Math.round(performance.now() - this.#startedAt);
+  }
+
+  /** Presses `keys`, and records under `caption` until the screen has shown `wanted` for `holdMs`. */
+  async scene(caption: string, keys: string, wanted: RegExp, holdMs: number): Promise<void> {
+    const played = this.#screen.press(keys, (text) => wanted.test(text)).then(() => sleep(holdMs, true));
+    do this.frames.push({ atMs: this.elapsedMs, elements: [...this.#screen.svgElements, captionElement(caption, ROWS + 1)] });
+    while (!(await Promise.race([played, sleep(FRAME_MS, false)])));
+  }
+}
+
+async function record(screen: PtyScreen): Promise<string> {
+  await screen.until((text) => text.includes('All nodes follow n'));
+  await screen.press(':put user:42 ann\r', (text) => /user:42 {2,}ann/.test(text));
+  const leader = Number(/● n(\d) leads/.exec(screen.text)?.[1]);
+  await screen.press('j'.repeat(leader - 1), (text) => text.includes(`▸ n${leader}`));
+  const recording = new Recording(screen);
+  await recording.scene('Press t: traffic starts, and all five nodes commit it.', 't', /[1-9]\d* acknowledged/, 3_500);
+  await recording.scene('Press f: the faults, each with its predicted effect.', 'f', /SIGKILL|kill/i, 2_000);
+  const elected = new RegExp(`4/5 up .*● n(?!${leader})\\d leads`);
+  await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 4_000);
+  const still = recording.frames.length - 1;
+  await recording.scene('Press u: the node restarts as a follower, and catches up.', 'u', /5\/5 up/, 4_000);
+  return animationSvg({ cols: COLUMNS, rows: ROWS + 2 }, TITLE, recording.frames, recording.elapsedMs + FRAME_MS, still);
 }
 
 const home = await mkdtemp(join(tmpdir(), 'raftkv-picture-'));
-const screen = new PtyScreen(['start', '5'], home, 112, 36);
+const screen = new PtyScreen(['start', '5'], home, COLUMNS, ROWS);
 try {
-  await playScene(screen);
-  await writeFile(PICTURE, screen.svg(TITLE));
+  await writeFile(PICTURE, await record(screen));
 } finally {
   await screen.close();
   await rm(home, { recursive: true, force: true });

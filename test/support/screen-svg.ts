@@ -80,8 +80,10 @@ function documentSvg({ cols, rows }: Size, title: string, content: readonly stri
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" xml:space="preserve">`,
     `<title>${escaped(title)}</title>`,
+    // Chrome does not let text inherit this property.
+    '<style>text{white-space:pre}</style>',
     `<rect width="${width}" height="${height}" rx="8" fill="${BACKGROUND}"/>`,
-    `<g font-family="${FONTS}" font-size="13.3" fill="${FOREGROUND}" style="white-space:pre">`,
+    `<g font-family="${FONTS}" font-size="13.3" fill="${FOREGROUND}">`,
     content.join(''),
     '</g>',
     '</svg>',
