@@ -64,11 +64,12 @@ it('takes the state of its own processes from the system, and of a member that w
   expect(driver.status()).toMatchObject({ leader: 'n4', term: 2 });
 });
 
-it('sends no write to a member that it discovered, even when the endpoint is gone', async () => {
+it('sends no call for keys to a member that it discovered, even when the endpoint is gone', async () => {
   const second = await fakeEtcd({ member: 2 }, ({ path }) => (path === 'maintenance/status' ? STATUS : undefined));
   const { driver, first } = await openWith(second.url);
   expect(secondOf(driver)).toMatchObject({ state: 'up', status: { role: 'follower' } });
   first.close();
+  await expect(driver.kv.get('k', { deadlineMs: 300 })).rejects.toThrow(first.url);
   await expect(driver.kv.delete('k', { deadlineMs: 300 })).rejects.toThrow(first.url);
   expect(second.requests.filter(({ path }) => path.startsWith('kv/'))).toEqual([]);
 });
