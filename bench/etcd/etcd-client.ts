@@ -114,7 +114,7 @@ export class EtcdClient implements BenchmarkTarget {
       stream.on('error', reject);
       stream.on('close', () => {
         const [chunk] = chunks;
-        if (status === '0 ' && chunk !== undefined)
+        if (status.startsWith('0 ') && chunk !== undefined)
           resolve((chunks.length === 1 ? chunk : Buffer.concat(chunks)).subarray(FRAME_PREFIX_BYTES));
         else reject(new RpcError('UNKNOWN_OUTCOME', { detail: `etcd answered ${status === '' ? 'nothing' : status}` }));
       });

@@ -18,6 +18,8 @@ export interface LoginRules {
 }
 
 const NO_FRAME = Buffer.alloc(0);
+/** The store's own client repeats a call that admission control refuses. etcd's clients do not, so it queues again here. */
+const MAX_WAIT_MS = 2_000;
 
 export class EtcdConnection {
   readonly socket: Socket;
@@ -107,28 +109,25 @@ export class EtcdConnection {
     return [...this.#tokens].some(([token, { role }]) => this.#rules.tokens.roleOf(`Bearer ${token}`) !== role);
   }
 
-  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after a long wait. */
-  admit<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {
+  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after about `maxWaitMs`. */
+  admit<Result>(bytes: number, run: () => Promise<Result>, maxWaitMs: number = MAX_WAIT_MS): Promise<Result> {
     if (this.#queue.admits()) return this.#run(bytes, run);
     if (!this.isOpen) return Promise.reject(etcdError('stopped'));
+    const until = performance.now() + maxWaitMs;
     return new Promise((resolve, reject) => {
-      this.#waiting.push((isAdmitted) => (isAdmitted ? resolve(this.#run(bytes, run)) : reject(etcdError('tooManyRequests'))));
+      this.#waiting.push((isAdmitted) => {
+        const leftMs = until - performance.now();
+        if (isAdmitted) resolve(this.#run(bytes, run));
+        else if (leftMs <= 0 || this.#waiting.length > LIMITS.inflightPerConnection) reject(etcdError('tooManyRequests'));
+        else resolve(Promise.resolve().then(() => this.admit(bytes, run, leftMs)));
+      });
       this.#queue.hold(NO_FRAME);
     });
   }
 
-  /** Like `admit` for a message of a stream, which waits instead: a refusal would end all its watches or leases. */
-  async admitMessage<Result>(run: () => Promise<Result>): Promise<Result> {
-    for (let hasRun = false; ; ) {
-      try {
-        return await this.admit(0, () => {
-          hasRun = true;
-          return run();
-        });
-      } catch (error) {
-        if (hasRun || !this.isOpen) throw error;
-      }
-    }
+  /** For a message of a stream, whose refusal would end all its watches or leases. */
+  admitMessage<Result>(run: () => Promise<Result>): Promise<Result> {
+    return this.admit(0, run, Number.POSITIVE_INFINITY);
   }
 
   async #run<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {

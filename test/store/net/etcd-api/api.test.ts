@@ -29,7 +29,7 @@ describe('a follower', () => {
     await using nodes = await new EtcdNodes().start(3);
     const etcd = nodes.client(1);
     const { ID, header } = await etcd.call('LeaseGrant', { TTL: 60, ID: -(2n ** 63n) });
-    for (const value of ['1', '2', '3'].map(bytes)) {
+    for (const value of Array.from({ length: 20 }, (_, at) => bytes(String(at)))) {
       await etcd.call('Put', { key: bytes('k'), value, lease: ID });
       expect((await etcd.call('Range', { key: bytes('k'), serializable: true })).kvs).toMatchObject([{ value, lease: ID }]);
     }

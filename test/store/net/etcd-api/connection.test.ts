@@ -1,0 +1,43 @@
+import { Socket } from 'node:net';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { asMillis } from '../../../../src/base/brand.ts';
+import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
+import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+
+it('lets calls wait for a busy node: a single one for a while, a message of a stream until it has room', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const after = (ms: number, run: () => void) => {
+    const timer = setTimeout(run, ms);
+    return () => clearTimeout(timer);
+  };
+  const clock = { now: () => asMillis(performance.now()), soon: (run: () => void) => void after(1, run), after };
+  const admission = new CallAdmissionController({ ...DEFAULT_CALL_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
+  const rules = { tokens: { roleOf: () => null }, needsLogin: false, needsTls: false };
+  const connection = new EtcdConnection(new Socket(), rules, admission, () => {});
+  const slow = Promise.withResolvers<void>();
+  const outcomes: string[] = [];
+  const note = (call: Promise<string>) => call.catch(({ message }) => message).then((text) => outcomes.push(text));
+  void connection.admit(0, () => slow.promise);
+  void note(connection.admit(0, async () => 'early'));
+  void note(connection.admitMessage(async () => 'message'));
+  await vi.advanceTimersByTimeAsync(2_500);
+  void note(connection.admit(0, async () => 'late'));
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(outcomes).toEqual(['etcdserver: too many requests']);
+  slow.resolve();
+  await vi.advanceTimersByTimeAsync(100);
+  expect([outcomes.slice(1).sort(), admission.calls]).toEqual([['late', 'message'], 0]);
+});
+
+it('refuses a login without TLS where other machines can reach the port', () => {
+  const admission = new CallAdmissionController(DEFAULT_CALL_ADMISSION_LIMITS, {
+    now: () => asMillis(0),
+    soon: () => {},
+    after: () => () => {},
+  });
+  const rules = { tokens: { roleOf: () => 'client' as const }, needsLogin: true, needsTls: true };
+  const connection = new EtcdConnection(new Socket(), rules, admission, () => {});
+  expect(() => connection.login('token')).toThrow('needs TLS');
+  expect(() => connection.authenticate('token')).toThrow('needs TLS');
+});
