@@ -1,4 +1,4 @@
-/** Filters and sorts the rows of a range as etcd does. Rows that sort equal stay in the order of their keys. */
+/** Filters and sorts the rows of a range as etcd does. Rows that sort equal keep their order. */
 import type { KeyValue, RowSelection } from './commands.ts';
 import { compareKeys } from './key-order.ts';
 import { bytesOf, storedValue } from './memory/value-bytes.ts';
@@ -14,10 +14,10 @@ export function sortRows(rows: readonly KeyValue[], { sortBy }: RowSelection, is
   if (sortBy === 'key') return rows.toSorted((a, b) => sign * compareKeys(a.key, b.key));
   if (sortBy !== 'value') {
     const name = NUMBERS[sortBy];
-    return rows.toSorted((a, b) => sign * (a[name] - b[name]) || compareKeys(a.key, b.key));
+    return rows.toSorted((a, b) => sign * (a[name] - b[name]));
   }
   return rows
     .map((kv) => ({ kv, bytes: bytesOf(storedValue(kv)) }))
-    .sort((a, b) => sign * Buffer.compare(a.bytes, b.bytes) || compareKeys(a.kv.key, b.kv.key))
+    .sort((a, b) => sign * Buffer.compare(a.bytes, b.bytes))
     .map(({ kv }) => kv);
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { LIMITS } from '../../../base/limits.ts';
 import { pause } from '../../../base/wait.ts';
-import type { RangeRequest, ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import type { RangeRequest, RangeResponse, ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type MethodName, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
 import { parseRpcResult } from '../../wire/check.ts';
@@ -17,6 +17,7 @@ import { EtcdError, etcdError, ownError, toEtcdError } from './errors.ts';
 import { type LeaderMethod, prepareLeaderCall } from './leader-calls.ts';
 import { Reading } from './reads.ts';
 import { allRequests, rangeOf, transactionOf } from './requests.ts';
+import { mapSlices, type PaceStep } from './slices.ts';
 import { WatchStream } from './watch-stream.ts';
 
 export interface EtcdApiParts extends ClusterParts {
@@ -125,6 +126,20 @@ export class EtcdApi {
     this.#parts.measure(`etcd.${method}`, answered);
     const response = await answered;
     return { ...response, header: this.header(response.header?.revision) } as Init<ResponseOf<M>>;
+  }
+
+  /** Encodes a response as one part, or a range of several keys as its head and then slices of its rows. */
+  async encode<Part>(response: object, connection: EtcdConnection, encode: (part: object) => Part): Promise<readonly Part[]> {
+    const { kvs = [] } = response as Init<RangeResponse>;
+    if (kvs.length <= 1) return [encode(response)];
+    const pace: PaceStep = (step) => this.#parts.pace(connection, step);
+    const slices = await mapSlices(
+      kvs,
+      ({ value }) => value?.length ?? 0,
+      pace,
+      (rows) => encode({ kvs: rows }),
+    );
+    return [encode({ ...response, kvs: [] }), ...slices];
   }
 
   header(revision: ResponseHeader['revision'] = this.#service.changes().newest): ResponseHeader {

@@ -37,7 +37,7 @@ export async function serveGateway(
   response: ServerResponse,
 ): Promise<void> {
   const send = (status: number, json: object): void => {
-    const body = Buffer.from(JSON.stringify(json));
+    const body = Buffer.isBuffer(json) ? json : toBytes(json);
     connection.bufferedBytes += body.length;
     response.once('close', () => {
       connection.bufferedBytes -= body.length;
@@ -88,8 +88,22 @@ async function route(
   const call = { connection, caller, deadlineMs: LIMITS.requestDeadlineMs, needsLeader: hasLeader === 'true' };
   if (method === 'Watch' || method === 'LeaseKeepAlive') return serveStream(api, method, call, request, response);
   const body = await readBody(request);
-  const answer = await connection.admit(body.length, () => api.unary(method, decode(method, body), call));
-  return [200, messageToJson(METHODS[method].response, answer)];
+  const encode = (part: object): Buffer => toBytes(messageToJson(METHODS[method].response, part));
+  const run = async () => api.encode(await api.unary(method, decode(method, body), call), connection, encode);
+  return [200, joinParts(await connection.admit(body.length, run))];
+}
+
+const toBytes = (json: object): Buffer => Buffer.from(JSON.stringify(json));
+
+/** Joins `{HEAD}` and any number of `{"kvs":[ROWS]}` into one object. */
+function joinParts([head = Buffer.of(), ...slices]: readonly Buffer[]): Buffer {
+  if (slices.length === 0) return head;
+  const [open, close] = ['{"kvs":[', ']}'];
+  const rows = slices.flatMap((slice, at) => [
+    Buffer.from(at === 0 ? ',"kvs":[' : ','),
+    slice.subarray(open.length, -close.length),
+  ]);
+  return Buffer.concat([head.subarray(0, -1), ...rows, Buffer.from(close)]);
 }
 
 function methodOf(path: string): MethodName {

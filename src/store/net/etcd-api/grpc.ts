@@ -67,7 +67,8 @@ function serveUnary(api: EtcdApi, method: MethodName, call: grpc.ServerUnaryCall
       context === null
         ? { header: api.header(), token: connection.authenticate(decode('Authenticate', call.request).password) }
         : await api.unary(method, decode(method, call.request), context);
-    const bytes = codecOf(method).responseSerialize(response);
+    // Protocol buffers in a row are one message.
+    const bytes = Buffer.concat(await api.encode(response, connection, codecOf(method).responseSerialize));
     if (bytes.length > SMALL_RESPONSE_BYTES && !call.cancelled) {
       connection.bufferedBytes += bytes.length;
       // The event also ends a call that succeeded.

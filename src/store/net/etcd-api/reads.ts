@@ -10,32 +10,38 @@ import { isSelected, sortRows } from '../../kv/row-selection.ts';
 import type { ReadableStore } from '../api/service.ts';
 import { etcdError, ownError, refusalError } from './errors.ts';
 import { clamp, type RangeOperation, rangeOf } from './requests.ts';
-import { chosenRequests, rangeResponseOf, txnResponseOf } from './responses.ts';
+import { chosenRequests, keyValueOf, txnResponseOf } from './responses.ts';
+import { mapSlices, type PaceStep } from './slices.ts';
 
 const PAGE = { rows: LIMITS.rangeRows, bytes: Number.POSITIVE_INFINITY };
 
 /** One call that reads. */
 export class Reading {
   readonly #store: () => ReadableStore;
-  readonly #pace: (step: () => void) => void | Promise<void>;
+  readonly #pace: PaceStep;
+  #limit: { readonly rows: number; readonly bytes: number } = { rows: LIMITS.etcdRangeRows, bytes: LIMITS.etcdRangeBytes };
   /** What the ranges of this call have returned so far. */
   #rows = 0;
   #bytes = 0;
 
-  /** `pace` runs a step now, or after other work of the node. */
-  constructor(store: () => ReadableStore, pace: (step: () => void) => void | Promise<void>) {
+  constructor(store: () => ReadableStore, pace: PaceStep) {
     this.#store = store;
     this.#pace = pace;
   }
 
   async range(request: RangeRequest, operation: RangeOperation): Promise<Init<RangeResponse>> {
-    const result = await this.#gather(operation, clamp(request.revision), null);
-    return rangeResponseOf(result, this.#store().leaseIds);
+    const { kvs, count, more, revision } = await this.#gather(operation, clamp(request.revision), null);
+    const { leaseIds } = this.#store();
+    const convert = (rows: readonly KeyValue[]) => rows.map((kv) => keyValueOf(kv, leaseIds));
+    const converted = kvs.length <= 1 ? convert(kvs) : (await mapSlices(kvs, sizeOf, this.#pace, convert)).flat();
+    return { header: { revision }, kvs: converted, count, more };
   }
 
   async transaction(request: TxnRequest, transaction: EtcdTransaction): Promise<Init<TxnResponse>> {
     const reply = this.#store().readTransaction({ type: 'etcd-transaction', ...withoutOperations(transaction), request: null });
     if (reply.type !== 'transaction') throw refusalError('reads-too-large');
+    // Its response is encoded in one step.
+    this.#limit = { rows: LIMITS.etcdTransactionRows, bytes: LIMITS.transactionReadBytes };
     const results = [];
     for (const { request_range: range } of chosenRequests(request, [reply.succeeded, ...(reply.nested ?? [])])) {
       if (range === undefined) continue;
@@ -67,7 +73,7 @@ export class Reading {
       this.#add(kept, 1);
       const last = page.kvs.at(-1)?.key ?? '';
       isDone = !page.more || (selection === undefined && found >= limit);
-      if (selection !== undefined && (isDone || rows.length > 2 * limit)) {
+      if (selection !== undefined && (isDone || rows.length > 2 * limit || this.#isTooLarge)) {
         rows = sortRows(rows, selection, query.reverse);
         this.#add(rows.splice(limit), -1);
       }
@@ -83,15 +89,21 @@ export class Reading {
 
   #add(rows: readonly KeyValue[], sign: 1 | -1): void {
     this.#rows += sign * rows.length;
-    for (const kv of rows) this.#bytes += sign * (kv.key.length + storedValue(kv).length);
+    for (const kv of rows) this.#bytes += sign * sizeOf(kv);
+  }
+
+  get #isTooLarge(): boolean {
+    return this.#rows > this.#limit.rows || this.#bytes > this.#limit.bytes;
   }
 
   #checkSize(): void {
-    if (this.#rows <= LIMITS.etcdRangeRows && this.#bytes <= LIMITS.etcdRangeBytes) return;
-    const most = `${LIMITS.etcdRangeRows} keys and ${LIMITS.etcdRangeBytes / 2 ** 20} MiB`;
-    throw ownError('exhausted', `a response holds at most ${most}: set a limit, and read the range in pages`);
+    if (!this.#isTooLarge) return;
+    const most = `${this.#limit.rows} keys and ${this.#limit.bytes / 2 ** 20} MiB`;
+    throw ownError('exhausted', `this response may hold ${most}: set a limit, and read the range in pages`);
   }
 }
+
+const sizeOf = (kv: KeyValue): number => kv.key.length + storedValue(kv).length;
 
 function withoutOperations({ compares, success, failure }: EtcdTransaction): EtcdTransaction {
   const nested = (step: EtcdStep): EtcdStep[] => (step.type === 'nested' ? [{ type: 'nested', ...withoutOperations(step) }] : []);

@@ -98,7 +98,9 @@ export function commandOf(request: TxnRequest): KvCommand {
 
 export function transactionOf(request: TxnRequest): EtcdTransaction {
   if (countItems(request, LIMITS.transactionOperations) > LIMITS.etcdTransactionItems) throw etcdError('tooManyOperations');
-  return translate(request);
+  const transaction = translate(request);
+  if (mayChangeTwice(transaction)) throw etcdError('duplicate-key');
+  return transaction;
 }
 
 /** As in etcd, a nested transaction may have as many operations as its parent leaves. */
@@ -117,13 +119,17 @@ export function allRequests({ success, failure }: TxnRequest): readonly RequestO
 }
 
 function translate({ compare, success, failure }: TxnRequest): EtcdTransaction {
-  const transaction = {
+  return {
     compares: compare.map(comparisonOf),
     success: success.flatMap(stepsOf),
     failure: failure.flatMap(stepsOf),
   };
-  if (changesTwice(transaction.success) || changesTwice(transaction.failure)) throw etcdError('duplicate-key');
-  return transaction;
+}
+
+function mayChangeTwice({ success, failure }: EtcdTransaction): boolean {
+  return [success, failure].some(
+    (steps) => changesTwice(steps) || steps.some((step) => step.type === 'nested' && mayChangeTwice(step)),
+  );
 }
 
 /** Whether two steps may change the same key. The two branches of a nested transaction exclude each other. */

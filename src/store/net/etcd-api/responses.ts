@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
-import type { KeyValue, RangeResult, TransactionOperationResult } from '../../kv/commands.ts';
+import type { KeyValue, TransactionOperationResult } from '../../kv/commands.ts';
 import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
 import { bytesOf, storedValue } from '../../kv/memory/value-bytes.ts';
 
@@ -19,13 +19,6 @@ export function keyValueOf(kv: KeyValue, leases: ReadonlyLeaseTable): etcd.KeyVa
 
 export function leaseIdOf(lease: number, leases: ReadonlyLeaseTable): etcd.Int64 {
   return toInt64(BigInt(leases.publicIdOf(lease)));
-}
-
-export function rangeResponseOf(
-  { kvs, more, count, revision }: RangeResult,
-  leases: ReadonlyLeaseTable,
-): Init<etcd.RangeResponse> {
-  return { header: { revision }, kvs: kvs.map((kv) => keyValueOf(kv, leases)), more, count };
 }
 
 export interface TransactionOutcome {

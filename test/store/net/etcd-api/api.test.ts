@@ -1,6 +1,10 @@
 /** What the comparison with etcd cannot show: followers, restarts, limits, and the two protocols together. */
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import { LIMITS } from '../../../../src/base/limits.ts';
+import { messageFromJson, messageToJson } from '../../../../src/store/etcd-proto/json.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const ALL = { key: Buffer.of(0), range_end: Buffer.of(0) };
@@ -84,6 +88,16 @@ describe('a range', () => {
     const byValue = await etcd.call('Range', { ...ALL, sort_target: 'VALUE', limit: 400, keys_only: true });
     expect(keysOf(byValue.kvs)).toEqual(keysOf(all.toSorted((a, b) => a.value.compare(b.value))).slice(0, 400));
     expect([byValue.more, byValue.kvs[0]?.value.length]).toEqual([true, 0]);
+    const body = JSON.stringify(messageToJson('RangeRequest', ALL));
+    const sent = request(`http://${nodes.endpoints[0]}/v3/kv/range`, {
+      method: 'POST',
+      headers: { authorization: tokenOf('client') },
+      agent: false,
+    });
+    const viaGateway = messageFromJson('RangeResponse', await json((await once(sent.end(body), 'response'))[0]));
+    expect([keysOf(viaGateway.kvs), viaGateway.count]).toEqual([keysOf(all), 2_500]);
+    const tooMany = { success: Array.from({ length: 9 }, () => ({ request_range: ALL })) };
+    await expect(etcd.call('Txn', tooMany)).rejects.toMatchObject({ code: 8, details: expect.stringContaining('set a limit') });
   });
 });
 
@@ -149,6 +163,8 @@ describe('what is not served', () => {
       [etcd.call('Put', { key, value: Buffer.alloc(LIMITS.etcdValueBytes + 1) }), 3, 'etcdserver: request is too large'],
       [etcd.call('Put', { key, value: Buffer.alloc(3_000_000) }), 8, 'larger than max'],
       [etcd.call('Txn', puts(0, 129)), 3, 'too many operations'],
+      [etcd.call('Txn', { success: [{ request_txn: { success: [put('k'), put('k')] } }, put('')] }), 3, 'key is not provided'],
+      [etcd.call('Txn', { failure: [{ request_txn: { success: [put('k'), put('k')] } }] }), 3, 'duplicate key'],
       [etcd.call('Txn', { success: [{}] }), 3, 'exactly one request'],
       [etcd.call('Range', { key, sort_order: 9 }), 3, 'sort_order has the unknown value 9'],
       [etcd.call('Txn', { success: [put('k'), { request_range: { key, revision: 1 } }] }), 12, 'cannot read at a revision'],

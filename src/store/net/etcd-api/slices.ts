@@ -1,0 +1,23 @@
+import { LIMITS } from '../../../base/limits.ts';
+
+/** Runs a step now, or after other work of the node. */
+export type PaceStep = (step: () => void) => void | Promise<void>;
+
+/** Maps the rows of a range in paced slices: in one step, the largest range would take longer than an election timeout. */
+export async function mapSlices<Row, Part>(
+  rows: readonly Row[],
+  sizeOf: (row: Row) => number,
+  pace: PaceStep,
+  map: (slice: readonly Row[]) => Part,
+): Promise<Part[]> {
+  const parts: Part[] = [];
+  let [from, bytes] = [0, 0];
+  for (const [at, row] of rows.entries()) {
+    bytes += sizeOf(row);
+    if (at + 1 < rows.length && at + 1 - from < LIMITS.rangeRows && bytes < LIMITS.rangeBytes) continue;
+    const slice = rows.slice(from, at + 1);
+    await pace(() => void parts.push(map(slice)));
+    [from, bytes] = [at + 1, 0];
+  }
+  return parts;
+}
