@@ -16,3 +16,6 @@ export function errorMessageOf(error: unknown): string {
 export function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
+
+/** No node of a cluster could be asked. */
+export class NoAnswerError extends ClusterError {}

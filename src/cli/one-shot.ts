@@ -1,5 +1,6 @@
 /** Runs one command of the console from the command line: `put`, `get`, `fault kill leader`, `status`. */
 
+import { NoAnswerError } from '../base/cluster-error.ts';
 import { RpcError } from '../base/errors.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
@@ -29,7 +30,14 @@ export async function runOneShot(
 ): Promise<number> {
   const { io, globals } = invocation;
   const args = await withStandardInput(spec, typed, io);
-  const driver = await io.open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true });
+  const driver = await io
+    .open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true })
+    .catch((error: unknown) => {
+      if (spec.diagnoses === true && error instanceof NoAnswerError) return error;
+      throw error;
+    });
+  if (driver instanceof NoAnswerError)
+    return printCommandResult(io, globals, { ...commandResultFromError(driver, false), exit: 4 });
   const interrupt = installInterruptHandler();
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);

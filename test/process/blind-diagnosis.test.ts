@@ -6,6 +6,7 @@ import {
   CREDENTIALS,
   FIREWALLS,
   followRemedy,
+  LOST_DISKS,
   ON_THIS_MACHINE,
   type Roles,
   SILENCES,
@@ -50,7 +51,7 @@ function untilDiagnosed(site: Site, { exit, kind, says }: Trouble, nodes: readon
 }
 
 describe.concurrent.each([
-  ['firewalls', 'machines', FIREWALLS],
+  ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
   ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
   ['credentials and signals', 'machines', CREDENTIALS],
   ['a local cluster', 'local', ON_THIS_MACHINE],
@@ -68,8 +69,12 @@ describe.concurrent.each([
       const first = await untilDiagnosed(site, trouble, await trouble.cause(site, roles));
       const screen = site.attach();
       try {
+        if (trouble.isOnlyInDoctor) {
+          await screen.until((text) => text.includes('leads'), PATIENCE.timeout);
+          screen.keys(':doctor\r');
+        }
         await screen.until((text) => trouble.says.test(text.replace(/\s*\n\s*/g, ' ')), PATIENCE.timeout);
-        expect(screen.text).not.toContain('All nodes follow');
+        if (!trouble.isOnlyInDoctor) expect(screen.text).not.toContain('All nodes follow');
       } finally {
         await screen.close();
       }

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
 import { IDS, type Site } from './blind-site.ts';
 
@@ -17,6 +17,7 @@ export interface Roles {
 export interface Trouble {
   readonly name: string;
   readonly needsRoot?: true;
+  readonly isOnlyInDoctor?: true;
   /** Causes the trouble, and returns the nodes that the finding must name. */
   readonly cause: (site: Site, roles: Roles) => readonly string[] | Promise<readonly string[]>;
   readonly kind: string;
@@ -149,6 +150,12 @@ export const CREDENTIALS: readonly Trouble[] = [
   trouble('another client token on one node', 'refused', /client token of this program is unknown/, 1, (site, { one }) => [
     writeToken(site, one, 'client'),
   ]),
+  {
+    ...trouble('another admin token on one node', 'refused', /admin token of this program is unknown/, 1, (site, { one }) => [
+      writeToken(site, one, 'admin'),
+    ]),
+    isOnlyInDoctor: true,
+  },
   trouble('an expired certificate', 'certificate', /certificate of n\d has expired/, 1, (site, { one }) => [expire(site, one)]),
   trouble('a certificate of another authority', 'certificate', /of n\d is from another authority/, 1, async (site, { one }) => {
     const { certificate, key } = await issueNodeCertificate(await createCertificateAuthority('other'), one, site.host(one));
@@ -187,6 +194,17 @@ export const BLACKOUTS: readonly Trouble[] = [
     return [];
   }),
 ];
+
+/** Its remedy leaves a cluster of one node, so it comes last. */
+export const LOST_DISKS = trouble('two disks replaced by empty ones', 'no-leader', /n2 and n3 lost entries/, 4, async (site) => {
+  await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));
+  for (const id of ['n2', 'n3']) {
+    rmSync(site.path(id, 'data'), { recursive: true });
+    mkdirSync(site.path(id, 'data'), { mode: 0o700 });
+  }
+  for (const id of IDS) site.start(id);
+  return ['n2', 'n3'];
+});
 
 const putMany = (site: Site, count: number, value: string): Promise<unknown> =>
   site.run(`for i in $(seq ${count}); do echo "put fill/$i ${value}"; done | raftkv-tui sh ${site.flags}`);
@@ -244,10 +262,19 @@ const namedIn = (text: string): readonly string[] => [...new Set(text.match(/\bn
 
 /** What the operator does on reading a step. `ids`: the nodes that it names. */
 const WORK: readonly (readonly [RegExp, Work])[] = [
+  [/^stop the nodes/, (site, ids) => Promise.all(ids.map((id) => site.end(id, 'SIGTERM')))],
+  [
+    /^run raftkv-tui recover with the folder of n\d, then start/,
+    async (site, [id = '']) => {
+      await site.must(`raftkv-tui recover '${site.path(id)}' --yes`);
+      site.start(id);
+      await vi.waitFor(() => site.must(`raftkv-tui status ${site.flags}`), { timeout: 60_000, interval: 500 });
+    },
+  ],
   [/^start /, (site, ids) => ids.map((id) => site.start(id))],
   [/^let the firewall/, (site, ids) => ids.map((id) => site.unblock(id))],
   [
-    /^open the way from this machine/,
+    /^check that the firewall admits TCP from this machine/,
     (site, _, text) => IDS.filter((id) => text.includes(`${site.host(id)}:`)).map((id) => site.unblock(id)),
   ],
   [

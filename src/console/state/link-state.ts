@@ -46,6 +46,7 @@ function linkOf(
   });
   if (from.id === to.id) return view('self');
   if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined)) return view('down');
+  if (from.unknown !== undefined) return view('unknown');
   const observed = observeLink(status, from, to);
   const hasFault = cuts.has(`${from.id}>${to.id}`) || findNewestLinkFault(status, from.id, to.id) !== null;
   return view(hasFault && (observed === 'ok' || observed === 'unknown') ? 'impaired' : observed);

@@ -55,7 +55,7 @@ export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: 
     ...alarmPart(state),
     [createTextSpan(`${up}/${count} up${formatUnknownCount(status)}`, up === count ? 'good' : 'warn')],
     [
-      createTextSpan(status.term === 0 && status.nodes.some(({ unknown }) => unknown !== undefined) ? '' : `T${status.term} `),
+      createTextSpan(status.term === 0 && status.nodes.every((node) => node.status === null) ? '' : `T${status.term} `),
       status.leader === null
         ? createTextSpan(formatLeader(status), findNamedLeader(status) === null ? 'bad' : 'leader')
         : createTextSpan(`${glyphs.leader} ${status.leader} leads`, 'leader'),

@@ -174,7 +174,7 @@ function remarkOf(
 
 function remarkText(node: ObservedNode, status: ClusterStatus, width: number, glyphs: TerminalGlyphs): string {
   const leader = findLeaderNode(status);
-  if (node.status === null) return 'no data yet';
+  if (node.status === null) return node.seenAt === null ? 'no data yet' : 'no answer';
   if (lacksSnapshot(node, status)) return 'needs the snapshot';
   const lag = Math.max(0, (leader?.status?.commitIndex ?? 0) - node.status.lastIndex);
   const behind = lag > 0 ? formatCountWithNoun(lag, 'entry', 'entries') : '';

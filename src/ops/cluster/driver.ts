@@ -124,6 +124,8 @@ export interface ObservedNode {
   readonly unknown?: string | undefined;
   /** The error with which the process of a node on this machine ended, from its log. */
   readonly exitReason?: string | undefined;
+  /** The node refuses the admin token. Only `doctor` sets it, from `findNodesRefusingAdmin`. */
+  readonly refusesAdmin?: boolean | undefined;
 }
 
 /** An injected fault that is active until it is healed or expires. */
@@ -364,6 +366,8 @@ export interface ClusterDriver {
   logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]>;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. Absent if no node can be asked. */
   usage?(prefix: string, options?: UsageOptions): Promise<KeyStorageUsageByPrefix>;
+  /** Tries the admin token on each node that answers. */
+  findNodesRefusingAdmin?(timeoutMs: number): Promise<readonly NodeId[]>;
   /** Compares the data of the running nodes, and puts the result into the status. Absent if the nodes do this themselves. */
   compareData?(signal: AbortSignal): Promise<void>;
   /** Streams the engine's own snapshot file. Absent for this store, which has backups. */

@@ -144,7 +144,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
     await this.#watch.poll();
     await this.#askAll(timeoutMs);
     // On a slow machine, the first call spends its time on loading code and connecting.
-    if (!this.#hasAsked) await this.#askAll(timeoutMs, ({ silence }) => silence === NO_ANSWER);
+    if (!this.#hasAsked) await this.#askAll(2 * timeoutMs, ({ silence }) => silence === NO_ANSWER);
     this.#hasAsked = true;
     const { leader } = this.#keeper.status;
     const status = this.#keeper.status.nodes.find(({ id }) => id === leader)?.status ?? null;
@@ -163,6 +163,18 @@ export class RaftkvClusterDriver implements ClusterDriver {
         }
       }),
     );
+  }
+
+  async findNodesRefusingAdmin(timeoutMs: number): Promise<readonly NodeId[]> {
+    const admin = this.#local?.admin ?? this.#remote?.admin;
+    const answering = this.#keeper.status.nodes.filter(({ silence, state }) => state === 'up' && silence === undefined);
+    const refusing = await Promise.all(
+      answering.map(async ({ id }) => {
+        const error = await admin?.status(id, { deadlineMs: timeoutMs, retry: false }).catch((failure: unknown) => failure);
+        return error instanceof RpcError && error.kind === 'UNAUTHENTICATED' ? [id] : [];
+      }),
+    );
+    return refusing.flat();
   }
 
   onStatus(listener: () => void): () => void {

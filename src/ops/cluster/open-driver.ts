@@ -2,14 +2,14 @@
 
 import { readFile } from 'node:fs/promises';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
-import { ClusterError } from '../../base/cluster-error.ts';
+import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
 import { dialNode } from '../../client/dial.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
-import { describeDialFailure } from '../../store/net/connect-problem.ts';
+import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
 import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import {
@@ -119,7 +119,8 @@ export async function connectClusterByUrls(
   const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
   if (start === undefined) {
     const reasons = answers.flatMap((answer) => ('id' in answer ? [] : [`${answer.url}: ${answer.reason}`]));
-    throw new ClusterError(`None of these nodes answers: ${reasons.join('; ')}`);
+    const needsCa = ca === null && reasons.some((reason) => classifyConnectFailure(reason) === 'untrusted');
+    throw new NoAnswerError(`None of these nodes answers: ${reasons.join('; ')}${needsCa ? ' with --ca FILE' : ''}`);
   }
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;

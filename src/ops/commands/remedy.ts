@@ -52,13 +52,14 @@ export const formatRemedy = (steps: readonly RemedyStep[], target: RemedyTarget)
 
 export const markOf = ({ severity }: Finding): string => (severity === 'error' ? '!!' : ' !');
 
-/** The lines of a finding. */
-export function formatFinding(finding: Finding, target: RemedyTarget): readonly string[] {
-  return [
+/** The lines of findings. An outage has the remedies of all its causes, so they do not repeat them. */
+export function formatFindings(findings: readonly Finding[], target: RemedyTarget): readonly string[] {
+  const covered = findings.find(isOutage)?.causes ?? [];
+  return findings.flatMap((finding) => [
     `${markOf(finding)} ${describeFinding(finding)}`,
     ...finding.evidence.map((line) => `   ${line}`),
-    ...formatRemedySteps(finding.remedy, target).map((step) => `   -> ${step}`),
-  ];
+    ...formatRemedySteps(covered.includes(finding) ? [] : finding.remedy, target).map((step) => `   -> ${step}`),
+  ]);
 }
 
 /** Fields are a stable interface: `id` and `fix` are the kind and the remedy. */
@@ -94,10 +95,9 @@ export function readDiagnosisContext(driver: ClusterDriver, wall?: number): Diag
   return { status: driver.status(), events, wall: wall ?? Date.now(), now: wall ?? performance.now() };
 }
 
-/** The errors and warnings of the driver's cluster. */
-export function readProblems(driver: ClusterDriver, wall?: number): readonly Finding[] {
-  return listFindings(readDiagnosisContext(driver, wall)).filter(({ severity }) => severity !== 'info');
-}
+/** The findings that are errors or warnings. */
+export const listProblems = (context: DiagnosisContext): readonly Finding[] =>
+  listFindings(context).filter(({ severity }) => severity !== 'info');
 
 /** The findings that can explain each kind of failed request. */
 const EXPLAINS: Partial<Record<ErrorKind, (finding: Finding) => boolean>> = {
@@ -116,7 +116,7 @@ export async function diagnoseFailure(error: unknown, context: CommandContext): 
   // A script with many failing lines asks the nodes at most twice a second.
   const isFresh = driver.status().nodes.some(({ seenAt }) => seenAt !== null && performance.now() - seenAt < HINT_REFRESH_MS);
   if (!isFresh) await driver.refresh(HINT_REFRESH_MS).catch(() => {});
-  const finding = readProblems(driver, wall).find(explains);
+  const finding = listProblems(readDiagnosisContext(driver, wall)).find(explains);
   return finding === undefined
     ? null
     : `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, remedyTargetOf(context))}`;

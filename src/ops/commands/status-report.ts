@@ -97,11 +97,12 @@ export function formatUnknownCount({ nodes }: ClusterStatus): string {
   return count === 0 ? '' : `, ${count} unknown`;
 }
 
-/** Whether no node answers, and some may run. The term and the leader are unknown then. */
+/** Whether no node answers, and some may run. The leader is unknown then. */
 const isOutOfContact = ({ nodes }: ClusterStatus): boolean =>
   nodes.some(({ unknown }) => unknown !== undefined) && !nodes.some(isReporting);
 
-const formatTerm = (cluster: ClusterStatus): string => (isOutOfContact(cluster) ? '' : `T${cluster.term}  `);
+const formatTerm = (cluster: ClusterStatus): string =>
+  cluster.nodes.every(({ status }) => status === null) ? '' : `T${cluster.term}  `;
 
 export function formatLeader(cluster: ClusterStatus): string {
   const leader = findNamedLeader(cluster);

@@ -65,6 +65,8 @@ export interface Finding {
   readonly remedy: readonly RemedyStep[];
   /** The injected faults that cause it. */
   readonly faults?: readonly ActiveFault[];
+  /** For an outage: the findings that its remedy fixes. */
+  readonly causes?: readonly Finding[];
 }
 
 const OUTAGES: readonly FindingKind[] = ['replaced', 'no-contact', 'quorum', 'no-leader', 'no-commit'];

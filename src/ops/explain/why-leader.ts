@@ -80,6 +80,9 @@ function whyNone(context: ExplanationContext): readonly string[] {
       ...before,
     ];
   }
+  // The finding about such nodes tells what they wait for.
+  const waiting = status.nodes.filter((node) => links.running.has(node.id) && node.status?.repairing === true);
+  if (reach - waiting.length < quorum) return ['There is no leader: too few nodes may vote.', ...before];
   return [
     `There is no leader now, although ${reach} of ${listVoters(status).length} nodes could elect one.`,
     ...attempts(context),

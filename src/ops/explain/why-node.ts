@@ -24,7 +24,8 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   if (node === null) return [`There is no node ${id} in this cluster.`];
   const stopped = explainStoppedNode(context, node);
   if (stopped !== null) return [...whyStopped(context, node, stopped), ...divergenceLines(context, node)];
-  if (node.silence !== undefined) return [`${id} runs, since its peers hear it, but it cannot be asked from here.`];
+  if (node.silence !== undefined)
+    return [`${id} runs, since its peers hear it, but it cannot be asked from here: ${node.silence}.`];
   if (node.status === null) return [`${id} runs but has not answered yet.`];
   // The finding about its data says more than its role.
   if (node.status.divergence?.stopped === true) return [];

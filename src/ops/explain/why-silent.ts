@@ -23,6 +23,7 @@ export function explainStoppedNode(context: ExplanationContext, node: ObservedNo
   const fault = activeFaultsOnNode(context.status, node.id).find((each) => each.kind === kind);
   const end = context.events.findLast((event) => event.kind === 'process' && event.node === node.id);
   const what = node.state === 'down' ? 'it is down' : 'its process is paused';
+  if (fault === undefined && node.exitReason !== undefined) return `${what}: ${node.exitReason.replace(/\.$/, '')}`;
   if (fault !== undefined) return `${what}: ${formatFaultList([fault])}`;
   return end === undefined ? what : `${what}: ${end.text} ${formatEventTime(context, end.time)}`;
 }

@@ -6,6 +6,7 @@ import { COMMAND_REGISTRY } from '../../../src/ops/commands/registry.ts';
 import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
 import { clusterStatusExitCode, formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { countSpareNodes } from '../../../src/ops/explain/diagnosis/summary.ts';
+import { explainLeadership } from '../../../src/ops/explain/why-leader.ts';
 import type { PeerConnectionStatus } from '../../../src/store/replica/ports.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
@@ -111,6 +112,24 @@ describe('symptoms', () => {
   it('count without a cause', () => {
     expect(examine(withNode(fakeClusterStatus(3), 'n1', {}, { commitWaitMs: 2_500 }))).toMatchObject([
       { kind: 'no-commit', severity: 'error' },
+    ]);
+  });
+
+  it('tell a new cluster only what it waits for', () => {
+    const empty = {
+      repairing: true,
+      waitsFor: 'n1 waits for n3',
+      lastIndex: asLogIndex(0),
+      leader: null,
+      role: 'follower',
+    } as const;
+    const status = {
+      ...withNode(withNode(withNode(onMachines(3), 'n1', {}, empty), 'n2', {}, empty), 'n3', { state: 'down' }, null),
+      leader: null,
+    };
+    expect(examine(status).map(({ text }) => text)).toEqual(['No leader: n1 waits for n3.', 'n3 is down.']);
+    expect(explainLeadership({ status, events: [], wall: 0, failure: null })).toEqual([
+      'There is no leader: too few nodes may vote.',
     ]);
   });
 

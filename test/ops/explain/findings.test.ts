@@ -97,6 +97,8 @@ describe('the doctor', () => {
       },
     ]);
     expect(examine(fakeClusterStatus(3), events.slice(1))).toEqual([]);
+    const transfer = { ...won(1_100, 'n2'), raft: { type: 'transfer', to: asNodeId('n1'), state: 'sent' } } as const;
+    expect(examine(fakeClusterStatus(3), [...events, transfer])).toEqual([]);
   });
 
   it('calls a disk dangerous whose syncs come near the election timeout', () => {

@@ -277,7 +277,7 @@ export class ClusterMonitor {
       return;
     }
     if (connected) this.#options.keeper.updateReplaced(false);
-    else this.#noteSilence(id, 'its connection was closed');
+    else this.#noteSilence(id, this.#options.keeper.node(id)?.silence ?? 'its connection was closed');
     this.#emit(id, 'process', connected ? 'info' : 'warn', connected ? 'connected' : 'not reachable');
   }
 

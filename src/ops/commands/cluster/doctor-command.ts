@@ -1,7 +1,7 @@
 /** The `doctor` command: lists the problems of a cluster, the worst first, each with its remedy. */
 import { isOutage } from '../../explain/finding.ts';
 import { defineCommand } from '../command.ts';
-import { findingJson, formatFinding, readProblems, remedyTargetOf } from '../remedy.ts';
+import { findingJson, formatFindings, listProblems, readDiagnosisContext, remedyTargetOf } from '../remedy.ts';
 
 const REFRESH_MS = 1_000;
 
@@ -16,10 +16,13 @@ export const DOCTOR_COMMAND = defineCommand({
   diagnoses: true,
   run: async (context) => {
     await context.driver.refresh(REFRESH_MS);
+    const refusing = (await context.driver.findNodesRefusingAdmin?.(3 * REFRESH_MS)) ?? [];
     await context.driver.compareData?.(context.signal);
-    const problems = readProblems(context.driver, context.wall);
+    const { status, ...moment } = readDiagnosisContext(context.driver, context.wall);
+    const nodes = status.nodes.map((node) => ({ ...node, refusesAdmin: refusing.includes(node.id) }));
+    const problems = listProblems({ ...moment, status: { ...status, nodes } });
     const target = remedyTargetOf(context);
-    const lines = problems.flatMap((finding) => formatFinding(finding, target));
+    const lines = formatFindings(problems, target);
     const exit = problems.some(isOutage) ? 4 : problems.some(({ severity }) => severity === 'error') ? 1 : 0;
     const troubles = problems.map((finding) => findingJson(finding, target));
     return { lines: lines.length === 0 ? ['No problems found.'] : lines, json: { troubles }, exit };

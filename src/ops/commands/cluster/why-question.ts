@@ -48,7 +48,10 @@ export function answerWhyQuestion(
   if (!isNodeName(about, context) && !/^n\d+$|[,!]/.test(about))
     throw new UsageError(`there is no node or term "${about}"`, { next: suggestTerm(about) });
   const id = parseSingleNodeId(about, { status: context.status, ...scope, random: () => 0 });
-  return [...explainNodeState(context, id), ...tell(({ nodes }) => nodes.includes(id))];
+  const own = problems.filter(({ nodes }) => nodes.includes(id));
+  // The explanation begins with the node's state.
+  const repeated = own.filter(({ kind }) => kind === 'node-down' || kind === 'unknown').map(describeFinding);
+  return [...explainNodeState(context, id), ...findingLines(own, target).filter((line) => !repeated.includes(line))];
 }
 
 /** The findings, and the first remedy that is more than asking `why` again. */

@@ -38,7 +38,15 @@ export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): 
     causes.flatMap(({ remedy }) => remedy),
   );
   const remedy = repairs.length === 0 ? [runCommand('why', 'leader')] : [...repairs, ...(faults.length > 0 ? [] : lastResort)];
-  return { severity: 'error', nodes: [], evidence: [], remedy, faults, ...found };
+  return {
+    severity: 'error',
+    nodes: [],
+    evidence: [],
+    remedy,
+    faults,
+    causes: found.remedy === undefined || found.kind === 'quorum' ? causes : [],
+    ...found,
+  };
 }
 
 /** Drops repeated steps, and joins commands that take a set of nodes. */

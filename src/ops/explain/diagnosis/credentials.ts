@@ -92,9 +92,9 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
 function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
   const found = failed.filter(({ cause }) => cause === 'token');
   const finding = { kind: 'refused', severity: 'error' } as const;
-  const repair = (nodes: readonly string[], file: string): readonly RemedyStep[] =>
+  const repair = (nodes: readonly string[], ...files: readonly string[]): readonly RemedyStep[] =>
     // The nodes of a local cluster share one file, which they read when they start.
-    isLocal(cluster) ? [runCommand('restart', 'all')] : [replaceFiles(cluster, nodes, [file])];
+    isLocal(cluster) ? [runCommand('restart', 'all')] : [replaceFiles(cluster, nodes, files)];
   const ofPeers = blameEnds(
     cluster,
     found.filter(({ from }) => from !== SELF),
@@ -105,11 +105,28 @@ function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnecti
         : `The peer token of ${list(nodes)} differs from that of ${list(peers)}.`;
     return { ...finding, nodes, text, evidence, remedy: repair(nodes, 'peer.token') };
   });
+  if (isEtcd(cluster)) return ofPeers;
+  const unknownTo = (
+    nodes: readonly string[],
+    role: string,
+    files: readonly string[],
+    evidence: readonly string[],
+  ): readonly Finding[] => {
+    const text = `The ${role}token of this program is unknown to ${list(nodes)}.`;
+    return nodes.length === 0 ? [] : [{ ...finding, nodes, text, evidence, remedy: repair(nodes, ...files) }];
+  };
   const own = found.filter(({ from }) => from === SELF);
-  const nodes = own.map(({ to }) => to);
-  if (nodes.length === 0 || isEtcd(cluster)) return ofPeers;
-  const text = `The client token of this program is unknown to ${list(nodes)}.`;
-  return [...ofPeers, { ...finding, nodes, text, evidence: own.map(describe), remedy: repair(nodes, 'client.token') }];
+  const [nodes, evidence] = [own.map(({ to }) => to), own.map(describe)];
+  const refusingAdmin = cluster.nodes.filter((node) => isReporting(node) && node.refusesAdmin === true).map(({ id }) => id);
+  // A token from --token-file may have either role.
+  const isClient = isLocal(cluster) || cluster.operatorDir !== undefined;
+  return [
+    ...ofPeers,
+    ...(isClient
+      ? unknownTo(nodes, 'client ', ['client.token'], evidence)
+      : unknownTo(nodes, '', ['client.token', 'admin.token'], evidence)),
+    ...unknownTo(refusingAdmin, 'admin ', ['admin.token'], []),
+  ];
 }
 
 function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {

@@ -28,7 +28,9 @@ function judgeNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   if (state === 'up' && silence !== undefined) {
     const remedy = [
-      isLocal(cluster) ? runCommand('restart', id) : byHand(`open the way from this machine to ${addressOf(cluster, id)}`),
+      isLocal(cluster)
+        ? runCommand('restart', id)
+        : byHand(`check that the firewall admits TCP from this machine to ${addressOf(cluster, id)}`),
     ];
     return { ...finding, kind: 'unknown', text: `${id} cannot be asked from here, but its peers hear it: ${silence}.`, remedy };
   }
@@ -61,7 +63,7 @@ function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, un
   }
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
   if (links.some((link) => link.connected && !isPeerSilent(link)))
-    return { text, remedy: [byHand(`open the way from this machine to ${addressOf(cluster, id)}`)] };
+    return { text, remedy: [byHand(`check that the firewall admits TCP from this machine to ${addressOf(cluster, id)}`)] };
   if (classifyConnectFailure(unknown) === 'no-such-host')
     return { text, remedy: [byHand(`correct the DNS entry of ${addressOf(cluster, id)}`)] };
   const check = `check that ${id} runs and is not paused, and that the firewall admits TCP to ${addressOf(cluster, id)}`;

@@ -27,14 +27,17 @@ export function onMachines(cluster: ClusterStatus, ids: readonly string[], text:
 
 export function startNodes(cluster: ClusterStatus, ids: readonly string[]): RemedyStep {
   if (isLocal(cluster)) return runCommand('restart', ids.join(','));
-  return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}; if that fails, the log says why`);
+  const how = isEtcd(cluster)
+    ? ''
+    : `, as a service or with raftkv-tui node --config ${ids.length === 1 ? ids[0] : 'NODE'}/node.json`;
+  return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}${how}`);
 }
 
 /** Copies files from the operator's folder over those of running nodes, and makes the nodes read them. */
 export function replaceFiles(cluster: ClusterStatus, ids: readonly string[], files: readonly string[]): RemedyStep {
   const folders = ids.map((id) => `${cluster.operatorDir ?? "the operator's folder"}/${id}`);
   const source = cluster.operatorDir === undefined ? "the operator's folder" : joinWithConjunction(folders);
-  const text = `replace ${joinWithConjunction(files)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
+  const text = `replace ${joinWithConjunction(files)} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
   return onMachines(cluster, ids, `${text}, then send SIGHUP to ${joinWithConjunction(ids)}`);
 }
 

@@ -94,11 +94,11 @@ function findShortage(cluster: ClusterStatus, nodes: readonly ReportingNode[]): 
       kind: 'shortage',
       severity: first.refusesWrites ? 'error' : 'warn',
       nodes: ids,
-      text: first.refusesWrites ? reached : `${first.detail}: beyond it, writes are refused.`,
+      text: first.refusesWrites ? reached : `The data of ${list(ids)} are near the ${limit}, at which writes are refused.`,
       evidence: short.map(({ detail }) => `${detail}.`),
       remedy: [
         runCommand('usage'),
-        byHand('delete keys that it shows'),
+        byHand('delete keys under the prefixes that the command usage shows'),
         { ...onMachines(cluster, ids, raise), when: 'if all keys are needed' },
       ],
     },
@@ -124,15 +124,17 @@ function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]):
 }
 
 function findRepairs({ leader }: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
-  const repairing = nodes.filter(({ status }) => status.repairing);
-  if (repairing.length === 0) return [];
+  const finding = { kind: 'repairing', severity: 'warn', evidence: [], remedy: [] } as const;
+  // Without a leader, the outage tells what a node with an empty disk waits for.
+  const waiting = nodes.flatMap(({ id, status: { waitsFor } }) =>
+    waitsFor === undefined || leader === null ? [] : [{ ...finding, nodes: [id], text: `${waitsFor}.` }],
+  );
+  const repairing = nodes.filter(({ status }) => status.repairing && status.waitsFor === undefined);
+  if (repairing.length === 0) return waiting;
   const ids = repairing.map(({ id }) => id);
   const logs = ids.length === 1 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
   const text = `${list(ids)} ${logs} until ${leader ?? 'a leader'} has restored the lost entries.`;
-  const evidence = [
-    ...new Set(repairing.flatMap(({ status }) => (status.waitsFor === undefined ? [] : [`${status.waitsFor}.`]))),
-  ];
-  return [{ kind: 'repairing', severity: 'warn', nodes: ids, text, evidence, remedy: [] }];
+  return [...waiting, { ...finding, nodes: ids, text }];
 }
 
 function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {

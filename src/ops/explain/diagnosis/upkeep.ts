@@ -13,6 +13,7 @@ export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'e
 
 const BUSY_LOOP_MS = 200;
 const FLAP_WINDOW_MS = 600_000;
+const TRANSFER_MS = 2_000;
 const FLAPPING_LEADERS = 3;
 const DAY_MS = 86_400_000;
 const EXPIRY_WARNING_DAYS = 30;
@@ -49,10 +50,15 @@ function findBusyNodes(context: DiagnosisContext, nodes: readonly ReportingNode[
     }));
 }
 
+/** The first election and transfers are not counted. */
 function findFlappingLeader({ events, wall }: DiagnosisContext): readonly Finding[] {
+  const transfers = events.filter((event) => isRaftEventOfType(event, 'transfer'));
+  const wasTransferred = (to: string, at: number): boolean =>
+    transfers.some(({ raft, time }) => raft.to === to && Math.abs(at - time) < TRANSFER_MS);
   const wins = events
     .filter((event) => isRaftEventOfType(event, 'role'))
-    .filter(({ raft, time }) => raft.role === 'leader' && wall - time < FLAP_WINDOW_MS);
+    .filter(({ raft, time }) => raft.role === 'leader' && wall - time < FLAP_WINDOW_MS)
+    .filter(({ node, raft, time }) => raft.term > 1 && !wasTransferred(node, time));
   if (wins.length < FLAPPING_LEADERS) return [];
   const nodes = [...new Set(wins.map(({ node }) => node))];
   const text = `The leader changed ${wins.length} times in the last ten minutes.`;
