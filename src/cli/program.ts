@@ -71,7 +71,7 @@ function parseArgv(argv: readonly string[], io: CliIo): ParsedArgv | null {
     const command = addCommand(parent, spec).action(() => {
       parsed = { spec, word: program.args[0] ?? '', positional: command.args, given };
     });
-    addFlags(command, spec.flags, given);
+    addFlags(command, spec.flags, given, spec.examples);
   };
   const { faults = [], others = [] } = Object.groupBy(SPECS, ({ group }) => (group === 'faults' ? group : 'others'));
   // Describing all commands takes longer than most of them run.
@@ -125,15 +125,16 @@ function describeStandardInput({ kind, name }: CommandParamSpec): string {
   return name === 'statement' ? '; without any, they are read from standard input' : '';
 }
 
-/** Adds a command's own flags and the global ones. Their occurrences are collected in `given`, as text. */
-function addFlags(command: Command, own: Flags, given: GivenFlag[]): void {
+/** Adds a command's own flags and the global ones, of which help lists those in `examples`. `given` collects them as text. */
+function addFlags(command: Command, own: Flags, given: GivenFlag[], examples: readonly string[] = []): void {
+  const shown = examples.flatMap((line) => line.split(' '));
   const flags = [...listFlags(own), ...GLOBALS.filter(({ key }) => !(key in own))];
   for (const flag of flags) {
     const { key, name, isPromptOnly } = flag;
     if (isPromptOnly === true) continue;
     const { term, summary } = flagHelp(flag);
     const option = new Option(term, summary);
-    command.addOption(option.hideHelp(command.parent !== null && !(key in own)));
+    command.addOption(option.hideHelp(command.parent !== null && !(key in own) && !shown.includes(`--${name}`)));
     command.on(`option:${name}`, (text = '') => given.push({ key, text }));
   }
 }

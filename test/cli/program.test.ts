@@ -22,6 +22,11 @@ describe('help', () => {
     expect(await cli(['--help'])).toEqual(run);
   });
 
+  it('explains the global flags that the examples of a command use, and no others', async () => {
+    const { out } = await cli(['attach', '--help']);
+    expect([out.includes('\n  --engine '), out.includes('\n  --no-color')]).toEqual([true, false]);
+  });
+
   it.each(visible)('%s --help has examples', async (path) => {
     const run = await cli([...path.split(' '), '--help']);
     expect(run.exit).toBe(0);
