@@ -12,6 +12,7 @@ import { Canvas } from './canvas.ts';
 
 const LABEL_CELLS = 10;
 const TIMER_CELLS = 8;
+const MAX_NODES_WITH_ROLE_WORDS = 7;
 /** Real messages travel for less than a frame, so the ring shows those of this many milliseconds. */
 const RECENT_MS = 300;
 const LETTERS: Readonly<Record<string, string>> = { pre: 'P', vote: 'V', append: 'A', heartbeat: 'H', snapshot: 'S' };
@@ -35,7 +36,7 @@ export function renderRing(
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const { nodes } = state.status;
-  const rows = Math.min(height - 4, Math.ceil(width * 0.55));
+  const rows = Math.min(height - 4, Math.max(Math.ceil(width * 0.55), 4 * nodes.length));
   const canvas = new Canvas(width, rows);
   const points = new Map<string, Point>(nodes.map(({ id }, i) => [id, pointOf(i / nodes.length, width, rows)]));
   const mark = (from: string, to: string, part: number, text: string, style: TerminalTextStyle): void => {
@@ -72,12 +73,13 @@ function drawNode(canvas: Canvas, node: ObservedNode, { x, y }: Point, state: Co
     canvas.write(x - (text.length - 1) / 2, Math.round(y) + row, text, style);
   const term = node.state === 'down' || node.status === null ? '' : ` T${node.status.term}`;
   centred(-1, `${nodeRoleGlyph(node, glyphs)} ${node.id.slice(0, LABEL_CELLS - 4)}${term}`, nodeRoleStyle(node));
-  centred(0, formatNodeStateOrRole(node), 'dim');
+  const isCrowded = state.status.nodes.length > MAX_NODES_WITH_ROLE_WORDS;
+  if (!isCrowded) centred(0, formatNodeStateOrRole(node), 'dim');
   const timer = node.state === 'down' ? null : (node.status?.election ?? null);
   if (timer === null) return;
   const part = computeElectionTimerProgress(node, state.now)?.part ?? timer.elapsedMs / Math.max(1, timer.timeoutMs);
   const filled = Math.min(TIMER_CELLS, Math.round(part * TIMER_CELLS));
-  centred(1, glyphs.full.repeat(filled) + glyphs.empty.repeat(TIMER_CELLS - filled), part > 0.6 ? 'warn' : 'dim');
+  centred(isCrowded ? 0 : 1, glyphs.full.repeat(filled) + glyphs.empty.repeat(TIMER_CELLS - filled), part > 0.6 ? 'warn' : 'dim');
 }
 
 function travellersOf({ debug, traceView, wall }: ConsoleState): readonly Traveller[] {

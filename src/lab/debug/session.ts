@@ -236,7 +236,7 @@ export class DebugSession implements ClusterDebugger {
   #publish(): void {
     const { moves, run } = this.timeline;
     for (const pending of this.#pending) {
-      if (moves[pending.at] !== pending.move) this.#end(pending, noAnswer(`Taken back: ${pending.line}`));
+      if (moves[pending.at] !== pending.move) this.#end(pending, noAnswer('Taken back by another action.'));
       else if (run.step > pending.at) {
         const { emitted, outcome } = run.player.begun(pending.name);
         if (emitted.length > pending.emitted) pending.emit(emitted.slice(pending.emitted));

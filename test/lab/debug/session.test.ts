@@ -27,7 +27,7 @@ it('ends a request that another way takes back', async () => {
   const answer = send('put x 1');
   await go(-1);
   await session.act('kill n2');
-  expect((await answer).lines).toEqual(['Taken back: put x 1']);
+  expect((await answer).lines).toEqual(['Taken back by another action.']);
 });
 
 it('replays once for steps back that wait together', async () => {
