@@ -32,7 +32,7 @@ export async function runDebugCommand(invocation: CliCommandInvocation<'debug'>)
 function openerOf(what: string): () => Promise<Timeline> {
   if (/^\d+$/.test(what)) {
     const count = parseIntegerInRange(what, 'the number of nodes', 1, LIMITS.maxNodes);
-    return () => Timeline.open(`cluster ${count} led by n1`);
+    return () => Timeline.open(`cluster ${count}`);
   }
   const { script } = readScenarioScript(resolveScenarioPath(what), null);
   return () => loadScenario(script);

@@ -168,6 +168,8 @@ class Session {
 
   #start(capturesMouse: boolean): void {
     this.#listen();
+    // Before the first frame, which must know of virtual time.
+    if (!this.#replay) this.#cleanups.push(startTraceFeed(this.#driver, this.#store, this.#clockwork, this.#recording));
     const stdin = new ConsoleInputStream(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
@@ -233,7 +235,6 @@ class Session {
       ),
     );
     const ends = [
-      startTraceFeed(this.#driver, this.#store, this.#clockwork, this.#recording),
       this.#narration?.((text) => this.#guarded(() => this.#store.dispatch({ type: 'narration', text }))),
       this.#lessons?.show((shown) => this.#guarded(() => this.#store.dispatch({ type: 'lesson', shown }))),
       this.#torture?.((told) => this.#guarded(() => this.#store.dispatch({ type: 'torture', told }))),

@@ -22,7 +22,7 @@ export function describeDebugStatus({ violation, narration, step, isRunning }: D
   if (violation !== null) return `INVARIANT VIOLATED: ${violation}`;
   if (narration !== null || step > 0 || isRunning) return narration;
   const key = (action: ConsoleAction): string => keyboardKeyLabelForAction(keymap, action);
-  return `Time stands still: ${key('freeze')} runs, ${key('event-on')} steps, ${key('election-on')} skips heartbeats. Try ${key('command')}kill n1`;
+  return `Time stands still: ${key('freeze')} runs, ${key('event-on')} steps, ${key('election-on')} skips heartbeats. Try ${key('command')}kill leader`;
 }
 
 export function debugHints(keymap: Keymap): readonly (readonly [string, string])[] {

@@ -92,7 +92,7 @@ function travellersOf({ debug, traceView, wall }: ConsoleState): readonly Travel
   }
   const newest = new Map<string, Traveller>();
   for (const row of traceView.trace?.rows ?? []) {
-    if (row.type === 'role' || row.time < wall - RECENT_MS || row.time > wall + 1) continue;
+    if (row.type !== 'message' || row.time < wall - RECENT_MS || row.time > wall + 1) continue;
     const { message, end, isRoutine } = row;
     const link = `${message.from}>${message.to}`;
     const style = end?.type === 'dropped' ? 'bad' : isRoutine ? 'dim' : 'bold';

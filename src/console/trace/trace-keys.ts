@@ -32,6 +32,9 @@ export const TRACE_BINDINGS: readonly KeyBinding[] = [
 ];
 
 const IN_VIRTUAL_TIME: Partial<Record<ConsoleAction, string>> = {
+  traffic: 'Not available in virtual time.',
+  'traffic-faster': 'Not available in virtual time.',
+  'traffic-slower': 'Not available in virtual time.',
   freeze: 'Run or pause virtual time.',
   'event-back': 'Step back.',
   'event-on': 'Step to the next message or timer.',

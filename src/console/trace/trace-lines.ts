@@ -23,7 +23,7 @@ const buildLines = memoizeRenderingByStateFields(
       if (row.type === 'message' && flying.has(row.message.id)) continue;
       if (filter !== '' && !matchesFilterWords(wordsOf(row), filter)) continue;
       const line = { key: `row ${row.id}`, time: row.time };
-      if (row.type === 'role' || !row.isRoutine || showsHeartbeats) {
+      if (row.type !== 'message' || !row.isRoutine || showsHeartbeats) {
         lines.push({ ...line, type: 'row', row });
         fold = null;
       } else if (fold === null) {
@@ -49,6 +49,7 @@ export function listTraceLines(state: ConsoleState): readonly TraceLine[] {
 
 function wordsOf(row: TraceRow): string {
   const election = (isElection: boolean | undefined): string => (isElection === true ? ' election' : '');
+  if (row.type === 'note') return row.text;
   if (row.type === 'role') return `${row.node} role ${row.role} election`;
   const { from, to, kind } = row.message;
   const stage = row.end?.type === 'received' ? ' delivered' : '';

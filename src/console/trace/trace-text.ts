@@ -37,6 +37,7 @@ export function explainLine(state: ConsoleState, line: TraceLine): string {
       : `Reaches ${message.to} at ${formatTraceTime(state, arrivesAt)}.`;
   }
   const { row } = line;
+  if (row.type === 'note') return row.text;
   if (row.type === 'role')
     return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason)}.`;
   return row.end === null && state.debug !== null ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row);

@@ -137,6 +137,7 @@ function drawLine(lanes: Lanes, canvas: Canvas, line: TraceLine, width: number):
     return beside(line.flight.message, line.flight.isHeld ? 'held' : '', 'warn');
   }
   const { row } = line;
+  if (row.type === 'note') return createTextRow(row.text, 'key');
   if (row.type === 'role') {
     const isLeader = row.role === 'leader';
     const glyph = isLeader

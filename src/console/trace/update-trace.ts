@@ -84,6 +84,10 @@ function controlTime(state: ConsoleState, debug: DebuggerStatus, action: Console
     }
     case 'time-out':
       return change(state.nodeCursor === null ? null : { type: 'timeout', node: state.nodeCursor }, 'No node is chosen.');
+    case 'traffic':
+    case 'traffic-faster':
+    case 'traffic-slower':
+      return still(showFlashMessage(state, 'Virtual time has no background traffic. Type a request: put x 1', 'info'));
     case 'until':
       return openConsoleCommandLine(state, 'until ');
     case 'slower':

@@ -24,6 +24,8 @@ export class DebugRun {
   #begun: { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } | null = null;
   readonly events: ClusterEvent[] = [];
   #seq = 0;
+  /** The requests without an answer: their lines, by name. */
+  readonly #requests = new Map<string, string>();
   /** What statements printed, by the position of their move. */
   readonly outputs = new Map<number, readonly string[]>();
   /** Number of moves played. */
@@ -42,7 +44,7 @@ export class DebugRun {
     this.world = new SimulatedScenarioEnvironment(shape);
     this.world.onRecord = (record) => {
       const row = this.log.add(record);
-      this.hasNews ||= row.type === 'role' || !row.isRoutine;
+      this.hasNews ||= row.type !== 'message' || !row.isRoutine;
     };
     this.world.driver.onEvent(({ node, time, raft }) => {
       const words = node === null || raft === undefined ? null : this.#words.describe(node, time, raft, null);
@@ -59,6 +61,7 @@ export class DebugRun {
     const { player, stage } = await beginScenario(run.world, statement.leader, new Set());
     run.#begun = { player, stage: new ScenarioContext(run.world.untouched(), stage.names) };
     run.movedAt = run.world.now;
+    run.log.note(run.movedAt, 'The cluster is set up: it has a leader, and its log has the sessions of two clients.');
     return run;
   }
 
@@ -89,6 +92,7 @@ export class DebugRun {
       this.violation = error;
       this.#tell({ kind: 'note', severity: 'error', text: `invariant violated: ${error.message}`, node: null, fault: null });
     }
+    this.#noteAnswers();
     this.step += 1;
     this.movedAt = this.world.now;
     this.waitedMs = 0;
@@ -110,12 +114,21 @@ export class DebugRun {
       return;
     }
     const [at, time] = [this.events.length, this.world.now];
-    const { lines, problem, result = null } = await this.player.play(statement);
-    if (problem !== null) throw new UsageError(problem);
+    const text = line.replace(/^begin \S+: /, '');
+    const takeBack = statement.type === 'flight' ? null : this.log.note(time, `> ${text}`);
+    const played = await this.player.play(statement).catch((error: unknown) => {
+      takeBack?.();
+      throw error;
+    });
+    const { lines, problem, result = null } = played;
+    if (problem !== null) {
+      takeBack?.();
+      throw new UsageError(problem);
+    }
+    if (statement.type === 'begin') this.#requests.set(statement.name, text);
     this.result = result;
     if (lines.length > 0) this.outputs.set(this.step, lines);
     const fault = result === null ? null : faultIdFromCommandResult(result);
-    const text = line.replace(/^begin \S+: /, '');
     // The command comes before the events that it caused.
     this.events.splice(at, 0, {
       seq: ++this.#seq,
@@ -126,6 +139,16 @@ export class DebugRun {
       node: null,
       fault,
     });
+  }
+
+  #noteAnswers(): void {
+    for (const [name, text] of this.#requests) {
+      const { outcome } = this.player.begun(name);
+      if (outcome === null) continue;
+      this.#requests.delete(name);
+      this.hasNews = true;
+      this.log.note(this.world.now, `< ${text}: ${outcome.lines[0] ?? 'done'}`);
+    }
   }
 
   #tell(event: Omit<ClusterEvent, 'seq' | 'time'> & { readonly node: NodeId | null }): void {

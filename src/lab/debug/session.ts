@@ -1,6 +1,6 @@
 /** Carries out the user's requests on a timeline, one after the other, and lets its time run. */
 import { writeFile } from 'node:fs/promises';
-import { errorMessageOf } from '../../base/cluster-error.ts';
+import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDebugger, DebuggerRequest, DebuggerStatus, SentCommandResult } from '../../ops/cluster/trace/debugger.ts';
@@ -199,7 +199,7 @@ export class DebugSession implements ClusterDebugger {
     const from = world.now;
     this.#pause();
     if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_PATIENCE_MS)))
-      return `Not so after ${SCENARIO_PATIENCE_MS / 1_000} s: ${text}. back ${run.step - step} returns.`;
+      return `Gave up on "${text}" after ${SCENARIO_PATIENCE_MS / 1_000} s. To return: back ${run.step - step}`;
     return run.step === step ? `Already so: ${text}.` : `After ${formatElapsedTime(world.now - from)}: ${text}.`;
   }
 
@@ -207,7 +207,8 @@ export class DebugSession implements ClusterDebugger {
     const hash = this.timeline.run.world.hash();
     const path = file ?? `raftkv-debug-${hash.slice(-6)}.txt`;
     await writeFile(path, this.timeline.toScenario(), { flag: 'wx' }).catch((error: unknown) => {
-      throw new UsageError(`Not saved: ${errorMessageOf(error)}`);
+      const exists = systemErrorCodeOf(error) === 'EEXIST';
+      throw new UsageError(exists ? `Not saved: ${path} exists. Choose another name.` : `Not saved: ${errorMessageOf(error)}`);
     });
     return `Saved ${path}, hash ${hash}.`;
   }

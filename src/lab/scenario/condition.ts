@@ -40,7 +40,7 @@ export function parseScenarioCondition(text: string): ScenarioCondition {
   const words = text.trim();
   const condition = aboutLeaders(words) ?? aboutStores(words) ?? aboutNodes(words);
   if (condition === null) {
-    throw new UsageError(`"${words}" is no condition`, {
+    throw new UsageError(`"${words}" is not a condition`, {
       next: `write ${SCENARIO_CONDITION_HELP.map(([form]) => form).join('; or ')}`,
     });
   }

@@ -17,8 +17,8 @@ const stepOf = (text: string): string => /step [\d,/]+/.exec(text)?.[0] ?? '';
 const golden = (text: string, name: string): void =>
   expectGolden(text, join(import.meta.dirname, `../goldens/${name}.golden.txt`));
 
-async function open(nodes: number, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
-  const session = new DebugSession(await Timeline.open(`cluster ${nodes} led by n1`));
+async function open(cluster: string, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
+  const session = new DebugSession(await Timeline.open(`cluster ${cluster}`));
   const clockwork = Object.assign(new StandingClock(), { wall: () => session.timeline.run.world.now });
   const bench = new ConsoleBench(new DebugDriver(session), columns, rows, { clockwork, ...options });
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
@@ -69,24 +69,24 @@ async function open(nodes: number, columns = 80, rows = 24, options: Partial<Con
 
 describe('the debugger', () => {
   it('splits a vote', async () => {
-    const { on, flight, filter, move, until, type, replay } = await open(3);
-    await on(1, 'fk');
-    await on(2, 't');
+    const { on, flight, filter, move, until, type, replay } = await open('3');
+    await on(2, 'fk');
+    await on(1, 't');
     await on(3, 't');
-    for (const words of ['n2>n3 pre-vote', 'n3>n2 pre-vote', 'n3>n2 pre-vote-reply', 'n2>n3 pre-vote-reply'])
+    for (const words of ['n1>n3 pre-vote', 'n3>n1 pre-vote', 'n3>n1 pre-vote-reply', 'n1>n3 pre-vote-reply'])
       await flight(words, 'D');
-    for (const words of ['n2>n3 vote', 'n3>n2 vote']) await flight(`${words} !reply`, 'D');
-    golden(await filter('!n1 election !append !heartbeat'), 'debug-split-vote-80x24');
-    await filter('vote taken');
-    await type('\r', 'RequestVote from n2 to n3', 'in term 3 it has voted for n3', 'candidateId', 'lastLogIndex');
+    for (const words of ['n1>n3 vote', 'n3>n1 vote']) await flight(`${words} !reply`, 'D');
+    golden(await filter('!n2 election !append !heartbeat'), 'debug-split-vote-80x24');
+    await filter('no: voted');
+    await type('\r', 'RequestVote from n', 'in term 2 it has voted for n', 'candidateId', 'lastLogIndex');
     await type('\x1b', 'MESSAGES', ', . step');
     await move('>');
-    expect(await until('a leader')).toMatch(/T4 ● n[23] leads/);
+    expect(await until('a leader')).toMatch(/T3 ● n[13] leads/);
     await replay();
   });
 
   it("repairs a follower's conflicting log", async () => {
-    const { on, move, until, filter, type, replay } = await open(3);
+    const { on, move, until, filter, type, replay } = await open('3 led by n1');
     await on(1, 'fi');
     await move(':at n1 put x lost\r');
     await until('a leader in n2,n3');
@@ -101,7 +101,7 @@ describe('the debugger', () => {
   });
 
   it('plays figure 8: an entry on a majority is not committed, and is lost', async () => {
-    const { on, move, flight, until, filter, replay } = await open(5);
+    const { on, move, flight, until, filter, replay } = await open('5 led by n1');
     // (a) n1 brings its entry to n2 alone.
     await move(':at n1 put x a\r');
     for (const to of ['n3', 'n4', 'n5']) await flight(`n1>${to} append`, 'x');
@@ -143,7 +143,7 @@ describe('the debugger', () => {
   });
 
   it('steps back, and takes another way', async () => {
-    const { on, move, type, until, flight, filter } = await open(3);
+    const { on, move, type, until, flight, filter } = await open('3 led by n1');
     await move(':put x 1\r');
     await until('x = 1 on all');
     await type('4', 'KEYS 1 of 1');
@@ -159,8 +159,15 @@ describe('the debugger', () => {
     await move('D');
   });
 
+  it('knows of virtual time in its first frame, and stops at the answer to a request', async () => {
+    const { bench, move } = await open('3');
+    expect(bench.output.written).not.toMatch(/NO CONTACT|LIVE|No messages yet/);
+    expect(await move(':at n1 put x 1\r')).toContain('> at n1 put x 1');
+    expect(await move('>')).toContain('< at n1 put x 1: (error)');
+  });
+
   it('draws the ring from 120x40, in plain characters', async () => {
-    const { on, move, bench } = await open(5, 120, 40, { ascii: true, noColor: true });
+    const { on, move, bench } = await open('5 led by n1', 120, 40, { ascii: true, noColor: true });
     await move(':cut n2 n5 --both\r');
     const text = await on(3, 't');
     golden(text, 'debug-ring-ascii-120x40');

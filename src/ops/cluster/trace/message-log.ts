@@ -24,7 +24,15 @@ export interface MessageRow {
   readonly isRoutine: boolean;
 }
 
-export type TraceRow = MessageRow | (RoleRecord & { readonly id: number });
+/** In virtual time: what the user did, or an answer to a request. */
+export interface NoteRow {
+  readonly type: 'note';
+  readonly id: number;
+  readonly time: number;
+  readonly text: string;
+}
+
+export type TraceRow = MessageRow | NoteRow | (RoleRecord & { readonly id: number });
 
 export interface MessageTrace {
   /** Sorted by time. */
@@ -75,6 +83,18 @@ export class MessageLog {
     this.#rows.splice(at, 0, row);
     if (row.id === this.#nextId - 1 && row.id % EVICT_EVERY === 0) this.#evict();
     return row;
+  }
+
+  /** Returns a function that takes the note back. */
+  note(time: number, text: string): () => void {
+    const row: NoteRow = { type: 'note', id: this.#nextId++, time, text };
+    this.#rows.push(row);
+    this.#trace = null;
+    return () => {
+      this.#rows = this.#rows.filter((each) => each !== row);
+      this.#nextId -= Number(row.id === this.#nextId - 1);
+      this.#trace = null;
+    };
   }
 
   omit(count: number): void {
@@ -162,6 +182,7 @@ function keyOf({ id, kind, from, to, fields }: TracedMessage): string | number {
 }
 
 function classOf(row: TraceRow): keyof typeof MAX_ROWS {
+  if (row.type === 'note') return 'other';
   if (row.type === 'role') return row.role === 'leader' || row.role === 'candidate' ? 'election' : 'preVote';
   if (row.message.kind.startsWith('pre-')) return 'preVote';
   if (row.sent?.isElection || row.end?.isElection) return 'election';
@@ -172,6 +193,7 @@ function classOf(row: TraceRow): keyof typeof MAX_ROWS {
 export function recordsOf(rows: readonly TraceRow[]): readonly TraceRecord[] {
   const records = rows.flatMap((row): readonly TraceRecord[] => {
     if (row.type === 'message') return [row.sent, row.end].filter((record) => record !== null);
+    if (row.type === 'note') return [];
     const { id: _, ...record } = row;
     return [record];
   });

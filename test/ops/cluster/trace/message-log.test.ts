@@ -30,7 +30,7 @@ const received = (time: number, traced: TracedMessage, verdict = 'granted'): Tra
   receiver,
 });
 const told = (rows: readonly TraceRow[]): readonly string[] =>
-  rows.map((row) => (row.type === 'role' ? row.role : `${row.message.kind} ${row.sent?.time} ${outcomeOf(row).word}`));
+  rows.map((row) => (row.type !== 'message' ? row.type : `${row.message.kind} ${row.sent?.time} ${outcomeOf(row).word}`));
 
 function logOf(...records: readonly TraceRecord[]): MessageLog {
   const log = new MessageLog();
