@@ -29,7 +29,10 @@ const buildLines = memoizeRenderingByStateFields(
       } else if (fold === null) {
         fold = [row];
         lines.push({ ...line, type: 'fold', rows: fold });
-      } else fold.push(row);
+      } else {
+        fold.push(row);
+        lines[lines.length - 1] = { key: `row ${fold[0]?.id}`, time: row.time, type: 'fold', rows: fold };
+      }
     }
     for (const flight of [...flights.filter(({ isHeld }) => !isHeld), ...flights.filter(({ isHeld }) => isHeld)]) {
       const { from, to, kind } = flight.message;
@@ -48,12 +51,12 @@ export function listTraceLines(state: ConsoleState): readonly TraceLine[] {
 }
 
 function wordsOf(row: TraceRow): string {
-  const election = (isElection: boolean | undefined): string => (isElection === true ? ' election' : '');
   if (row.type === 'note') return row.text;
   if (row.type === 'role') return `${row.node} role ${row.role} election`;
   const { from, to, kind } = row.message;
+  const election = !row.isRoutine && (row.sent?.isElection || row.end?.isElection) ? ' election' : '';
   const stage = row.end?.type === 'received' ? ' delivered' : '';
-  return `${from}>${to} ${kind}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election((row.sent ?? row.end)?.isElection)}`;
+  return `${from}>${to} ${kind}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election}`;
 }
 
 /** The position of the chosen line. Without a choice it is the oldest message in flight, else the last line. */

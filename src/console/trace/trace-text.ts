@@ -60,8 +60,8 @@ export function describeLine(
     );
     if (end?.type === 'received') {
       const { role, term, votedFor, lastIndex, lastTerm, commitIndex } = end.receiver;
-      const before = `currentTerm ${term}, votedFor ${votedFor ?? 'none'}, last entry ${lastIndex}/T${lastTerm}, commitIndex ${commitIndex}`;
-      lines.push('', `${message.to} before: ${role}, ${before}`);
+      lines.push('', `${message.to} before: ${role}, currentTerm ${term}, votedFor ${votedFor ?? 'none'}`);
+      lines.push(`  last entry ${lastIndex}/T${lastTerm}, commitIndex ${commitIndex}`);
     }
     lines.push(...(end?.type === 'received' ? [] : ['']), times.join(', '));
   }

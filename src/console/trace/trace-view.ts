@@ -20,6 +20,7 @@ import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { nodeRoleGlyph, nodeRoleStyle, raftTermStyle, renderFilterRemark, renderPanelTitle } from '../views/parts.ts';
 import { Canvas } from './canvas.ts';
+import { longNarrationOf } from './debug-chrome.ts';
 import { renderRing } from './ring.ts';
 import { cursorOf, listTraceLines, type TraceLine } from './trace-lines.ts';
 import { describeFold, explainLine, formatTraceTime, messageOf } from './trace-text.ts';
@@ -28,6 +29,7 @@ const TIME_CELLS = 14;
 const TEXT_CELLS = 41;
 const OUTCOME_CELLS = 12;
 const EXPLANATION_ROWS = 2;
+const NARRATION_ROWS = 3;
 
 interface Lanes {
   readonly state: ConsoleState;
@@ -67,7 +69,9 @@ function renderDiagram(state: ConsoleState, { width, height }: ConsoleViewArea, 
   if (chosen === undefined && problem !== null) return [title, ...sentences(problem, 'warn')];
   const head = [title, ...(problem === null ? [] : sentences(problem, 'warn').slice(0, 1)), ...renderLaneHeads(lanes)];
   const foot = height < 12 ? 0 : EXPLANATION_ROWS;
-  const room = Math.max(1, height - head.length - foot);
+  const long = foot === 0 ? null : longNarrationOf(state);
+  const narration = long === null ? [] : sentences(long, 'bold').slice(0, NARRATION_ROWS);
+  const room = Math.max(1, height - head.length - foot - narration.length);
   const firstFlight = lines.findIndex(({ type }) => type === 'flight');
   const space = firstFlight < 0 ? room : Math.max(1, room - 1);
   const top = Math.max(0, Math.min(lines.length - space, cursor - Math.floor(space / 3)));
@@ -77,7 +81,7 @@ function renderDiagram(state: ConsoleState, { width, height }: ConsoleViewArea, 
   });
   const empty = state.filters.messages === '' ? 'No messages yet.' : 'No message matches the filter.';
   const explanation = chosen === undefined ? sentences(empty, 'dim') : sentences(explainLine(state, chosen), 'plain');
-  return [...head, ...fitRowsToHeight(body, room), ...fitRowsToHeight(explanation, foot)];
+  return [...head, ...fitRowsToHeight(body, room), ...fitRowsToHeight(explanation, foot), ...narration];
 }
 
 function describeProblems({ traceView: { trace }, status, replay }: ConsoleState): string | null {

@@ -110,6 +110,7 @@ export class DebugRun {
     if (statement.type === 'cluster') throw new UsageError('a scenario has one cluster');
     if (statement.type === 'say') {
       this.narration = statement.text;
+      this.log.note(this.world.now, statement.text);
       this.#tell({ kind: 'note', severity: 'info', text: statement.text, node: null, fault: null });
       return;
     }

@@ -83,7 +83,8 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   matched: [
     'noted',
     'plain',
-    (c) => `${c.to} notes that ${c.from} has its log up to ${c.fields['matchIndex']}. This commits nothing new.`,
+    (c) =>
+      `${c.to} notes that ${c.from} has its log up to ${c.fields['matchIndex']}. This reply commits nothing; the leader's own disk or another reply may.`,
   ],
   'older-entry': [
     'no commit',
