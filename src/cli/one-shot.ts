@@ -30,6 +30,8 @@ export async function runOneShot(
 ): Promise<number> {
   const { io, globals } = invocation;
   const args = await withStandardInput(spec, typed, io);
+  const known = spec.withoutCluster?.(args) ?? null;
+  if (known !== null) return printCommandResult(io, globals, known);
   const driver = await io
     .open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true })
     .catch((error: unknown) => {

@@ -16,7 +16,7 @@ beforeAll(() => void vi.stubEnv('TZ', 'UTC'));
 afterAll(() => void vi.unstubAllEnvs());
 
 const samples = (count: number, acknowledged: number, refused = 0, unknown = 0): TrafficSample[] =>
-  Array.from({ length: count }, () => ({ wall: FAKE_NOW, rate: 50, acknowledged, refused, unknown }));
+  Array.from({ length: count }, () => ({ wall: FAKE_NOW, run: 1, rate: 50, acknowledged, refused, unknown }));
 
 const SCENES = {
   idle: { status: withNode(fakeClusterStatus(5, [1]), 'n1', {}, { keys: 0, revision: asRevision(0) }), samples: [] },
@@ -39,10 +39,10 @@ it.each(CASES)('draws the overview: $name at $columns x $rows', async ({ name, c
     const revision = status.nodes[0]?.status?.revision ?? 0;
     session.store.put({ key: 'user:42', value: '{"name":"Ann"}' });
     for (let i = 5; i >= 0; i -= 1)
-      session.store.put({ key: `traffic/1fce/${i + 1}`, value: `#${revision - i}` }, asRevision(revision - i));
+      session.store.put({ key: `traffic/1fce/k${i + 1}`, value: `#${revision - i}` }, asRevision(revision - i));
     const sum = (outcome: keyof TrafficSample): number => samples.reduce((total, sample) => total + sample[outcome], 0);
     const totals = { acknowledged: sum('acknowledged'), refused: sum('refused'), unknown: sum('unknown') };
-    await session.send({ type: 'traffic', report: { isRunning: true, rate: 50, samples, totals } });
+    await session.send({ type: 'traffic', report: { run: 1, isRunning: true, rate: 50, samples, totals } });
   }
   const events = [fakeEvent(1, `won term ${status.term} with 3 of 5 in 12 ms`, { kind: 'role', node: asNodeId('n1') })];
   const text = await session.send({
@@ -60,7 +60,7 @@ it.each(CASES)('draws the overview: $name at $columns x $rows', async ({ name, c
   const lines = renderConsoleFrame(session.state, UTF8_GLYPHS).rows.map((row) => renderRowAsAnsi(row, theme));
   await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));
   const file = `dashboard-${name}-${columns}x${rows}.golden.txt`;
-  expect(text).toMatch(samples.length > 0 ? /TRAFFIC 50\/s(.|\n)*traffic\/1fce\/1/ : /start traffic/);
+  expect(text).toMatch(samples.length > 0 ? /TRAFFIC 50\/s(.|\n)*traffic\/1fce\/k1/ : /start traffic/);
   expectGolden(text, join(import.meta.dirname, 'goldens', file));
   expectGolden(terminal.styled, join(import.meta.dirname, 'goldens', 'colour', file));
 });

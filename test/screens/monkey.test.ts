@@ -69,6 +69,11 @@ describe('a monkey at a real terminal', () => {
     `breaks nothing with seed %i in ${SECONDS} s, and gets its terminal back`,
     async (seed) => {
       const cluster = await testCluster();
+      // Odd seeds play without n1, on two voters and a learner.
+      if (seed % 2 === 1) {
+        await cluster.run('member remove n1');
+        await cluster.run('member add --learner');
+      }
       const random = createSeededRandom(seed);
       const end = performance.now() + SECONDS * 1_000;
       let consoles = 0;

@@ -1,4 +1,3 @@
-/** The steps of an edit: typing or the external editor, saving, and conflicts. The text is kept until it is saved or discarded. */
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { parseKubernetesObjectName } from '../../base/text/kubernetes-object.ts';
@@ -22,8 +21,9 @@ type Result = ConsoleUpdateResult<ConsoleState>;
 
 const MAX_INLINE_UNITS = 8_192;
 
-/** Whether a value can be edited on one line, where it looks exactly as it is. */
-export const isInlineValue = (value: string): boolean => value.length <= MAX_INLINE_UNITS && escapeForTerminal(value) === value;
+/** Whether a value can be edited on one line, where it looks exactly as it is. A hidden Kubernetes Secret cannot. */
+export const isInlineValue = (value: string): boolean =>
+  value.length <= MAX_INLINE_UNITS && escapeForTerminal(value) === value && parseKubernetesObjectName(value) === null;
 
 const still = (state: ConsoleState): Result => ({ state, effects: [] });
 

@@ -1,10 +1,12 @@
 /** Handles a click: it selects what is drawn there. It never changes the cluster, and never leaves a prompt or a question. */
+
 import { type ClickTarget, findClickTarget } from '../drawing/rows.ts';
 import { UTF8_GLYPHS } from '../drawing/theme.ts';
 import { selectLease } from '../leases/update-leases.ts';
 import { filterVisibleEvents } from '../state/event-list.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
+import { listTraceLines } from '../trace/trace-lines.ts';
 import { handleConsoleAction } from '../update/update-actions.ts';
 import { moveKeyListCursor } from '../update/update-keys.ts';
 import { submitLinkFaultEditBeforeAction } from '../update/update-links.ts';
@@ -41,6 +43,8 @@ function select(state: ConsoleState, target: Exclude<ClickTarget, { type: 'view'
     }
     default:
       if (state.view === 'log') return moveConsoleLogCursor(state, target.index);
+      if (state.view === 'messages')
+        return { ...state, traceView: { ...state.traceView, cursor: listTraceLines(state)[target.index]?.key ?? null } };
       if (state.view === 'faults') return { ...state, faultCursor: target.index };
       if (state.view !== 'keys') return state;
       return state.leases.isOpen ? selectLease(state, target.index) : moveKeyListCursor(state, target.index);

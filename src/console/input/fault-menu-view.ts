@@ -1,14 +1,15 @@
 /** Draws the fault menu: a list with the effect of each item, or one column for each group where the list does not fit. */
 import { escapeForTerminal } from '../../base/safe.ts';
-import { padEndToWidth } from '../../base/text/cell-width.ts';
+import { padEndToWidth, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
-import { createTextSpan, fitRowToWidth, highlightSelectedRow, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
+import { createTextSpan, fitRowsToHeight, fitRowToWidth, highlightSelectedRow, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { createTableCell, renderPanelTitle } from '../views/parts.ts';
 import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from './fault-menu.ts';
 
 const COLUMN_WIDTH = 19;
+const PREVIEW_ROWS = 2;
 const GROUP_WIDTH = 16;
 
 export function renderFaultMenu(
@@ -42,7 +43,11 @@ export function renderFaultMenu(
       ),
     );
     const header = groups.map(([group]) => createTextSpan(padEndToWidth(`  ${group.toUpperCase()}`, COLUMN_WIDTH), 'dim'));
-    if (rows.length + 2 <= height) return [title(hint), header, ...rows];
+    // The status line is too short for most predictions.
+    const preview = escapeForTerminal(items[faultMenuCursor(items, selected)]?.preview ?? '');
+    const words = wrapTextByWord(preview, width - 2, glyphs.ellipsis).map((text) => createTableCell(` ${text}`, 'dim'));
+    const below = fitRowsToHeight(words, Math.max(0, Math.min(PREVIEW_ROWS, height - rows.length - 2)));
+    if (rows.length + 2 <= height) return [title(hint), header, ...rows, ...below];
   }
   const groupWidth = width >= 110 ? GROUP_WIDTH : 0;
   const rows = items.map((item, i) => [

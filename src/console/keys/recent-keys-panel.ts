@@ -25,15 +25,16 @@ export function renderRecentKeysPanel(
   const count = findKeySource(state)?.keys;
   const title = (remark: string, style: 'dim' | 'warn' = 'dim'): TerminalRow =>
     renderPanelTitle(
-      count === undefined ? 'KEYS' : `KEYS ${formatWithCommas(count)}`,
+      count == null ? 'KEYS' : `KEYS ${formatWithCommas(count)}`,
       width,
       glyphs,
       remark === '' ? [] : [createTextSpan(remark, style)],
     );
   if (state.replay) return [title(''), createTableCell(' Keys are not recorded.', 'dim')];
+  if (state.moment !== null && state.recent.revision !== findKeySource(state)?.revision) return [title('')];
   if (rows.length === 0) {
     if (problem !== null) return [title(''), createTableCell(` ${sanitizeUntrustedText(problem, width)}`, 'warn')];
-    if (count === undefined || (loadedAt === null && count > 0)) return [title('')];
+    if (count === undefined || (count !== 0 && (loadedAt === null || count !== null))) return [title('')];
     const suggestions = suggestKeys(state);
     return [
       title(suggestions.length === 0 ? '' : 'empty; try these'),

@@ -20,8 +20,8 @@ export interface RecentKeys extends RecentKeysPage {
 export interface RecentKeysRequest {
   readonly node: NodeId;
   readonly revision: number;
-  /** Number of keys in the store. */
-  readonly keys: number;
+  /** Number of keys in the store; null if unknown. */
+  readonly keys: number | null;
   readonly isPast: boolean;
   readonly known: { readonly revision: number; readonly rows: readonly KeyValue[] } | null;
 }

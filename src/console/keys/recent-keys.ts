@@ -7,7 +7,7 @@ import { RpcError } from '../../base/errors.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
-import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { canReadKeysAtShownMoment } from '../state/key-moment.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
@@ -29,13 +29,15 @@ const UNITS_PER_CHANGE = 200;
 export function findKeySource({
   status,
   moment,
-}: Pick<ConsoleState, 'status' | 'moment'>): { node: NodeId; revision: number; keys: number } | null {
+}: Pick<ConsoleState, 'status' | 'moment'>): { node: NodeId; revision: number; keys: number | null } | null {
   const leader = findLeaderNode(status);
   const [newest] = status.nodes
     .filter((node) => node.status !== null && (node.state === 'up' || moment !== null))
     .sort((a, b) => (b.status?.revision ?? 0) - (a.status?.revision ?? 0));
   const node = leader?.status == null ? newest : leader;
-  return node?.status == null ? null : { node: node.id, revision: node.status.revision, keys: node.status.keys };
+  return node?.status == null
+    ? null
+    : { node: node.id, revision: node.status.revision, keys: lacksMetrics(node) ? null : node.status.keys };
 }
 
 /** Milliseconds until the recent keys are read again; null if they are up to date, being read, or not shown. */
@@ -92,7 +94,7 @@ export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): 
   };
   try {
     if (revision === 0) return page([]);
-    const first = keys <= SMALL_STORE_KEYS ? await readFirstKeys() : null;
+    const first = (keys ?? 0) <= SMALL_STORE_KEYS ? await readFirstKeys() : null;
     if (first?.more === false) return page(first.kvs);
     const changed = await replayChanges(kv, request, count);
     if (changed.length > 0) return page(changed);

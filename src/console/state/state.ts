@@ -96,6 +96,8 @@ export type ConsoleOverlay =
 
 export interface ConsoleShellTranscriptEntry {
   readonly id: number;
+  /** When the command began, or was confirmed. */
+  readonly wall?: number;
   readonly prompt: string;
   readonly line: string;
   /** Latest output lines of the shell command, while it is running. */

@@ -15,6 +15,7 @@ import {
   joinPanelsSideBySide,
   type TerminalRow,
   type TerminalTextStyle,
+  withClickTarget,
 } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleState } from '../state/state.ts';
@@ -76,7 +77,7 @@ function renderDiagram(state: ConsoleState, { width, height }: ConsoleViewArea, 
   const space = firstFlight < 0 ? room : Math.max(1, room - 1);
   const top = Math.max(0, Math.min(lines.length - space, cursor - Math.floor(space / 3)));
   const body = lines.slice(top, top + space).flatMap((line, i) => {
-    const row = renderLine(lanes, line, top + i === cursor);
+    const row = withClickTarget(renderLine(lanes, line, top + i === cursor), { type: 'row', index: top + i });
     return top + i === firstFlight ? [renderPanelTitle(`IN FLIGHT ${lines.length - firstFlight}`, width, glyphs), row] : [row];
   });
   const empty = state.filters.messages === '' ? 'No messages yet.' : 'No message matches the filter.';

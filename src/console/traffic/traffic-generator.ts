@@ -17,9 +17,12 @@ export interface WriteCounts {
 export interface TrafficSample extends WriteCounts {
   readonly wall: number;
   readonly rate: number;
+  readonly run: number;
 }
 
 export interface TrafficReport {
+  /** Counts the starts. */
+  readonly run: number;
   readonly isRunning: boolean;
   /** Writes per second. */
   readonly rate: number;
@@ -31,7 +34,7 @@ export interface TrafficReport {
 
 export const SAMPLE_MS = 500;
 const NO_WRITES: WriteCounts = { acknowledged: 0, refused: 0, unknown: 0 };
-export const NO_TRAFFIC: TrafficReport = { isRunning: false, rate: 50, samples: [], totals: NO_WRITES };
+export const NO_TRAFFIC: TrafficReport = { run: 0, isRunning: false, rate: 50, samples: [], totals: NO_WRITES };
 
 const TICKS_PER_SAMPLE = 10;
 const MAX_SAMPLES = 1_200;
@@ -65,7 +68,7 @@ export class TrafficGenerator {
     if (this.#run === null) {
       const run = new Run(this.#kv);
       this.#run = run;
-      this.#report = { ...this.#report, totals: NO_WRITES };
+      this.#report = { ...this.#report, run: this.#report.run + 1, totals: NO_WRITES };
       this.#timer = setInterval(() => this.#tick(run), SAMPLE_MS / TICKS_PER_SAMPLE);
     }
     this.#update({ isRunning: true, rate });
@@ -92,6 +95,7 @@ export class TrafficGenerator {
     const sample: TrafficSample = {
       wall: Date.now(),
       rate: this.#report.rate,
+      run: this.#report.run,
       acknowledged: totals.acknowledged - before.acknowledged,
       refused: totals.refused - before.refused,
       unknown: totals.unknown - before.unknown,
@@ -199,6 +203,7 @@ class Run {
   }
 
   #key(number: number): string {
-    return `${this.prefix}${number + 1}`;
+    // A number alone could equal the id of the lease, and the key would pass for the claim of a lock.
+    return `${this.prefix}k${number + 1}`;
   }
 }

@@ -38,8 +38,9 @@ export function renderTrafficStrip(
   if (height < 2) return [];
   const isCompact = height < 4;
   const columns = Math.max(1, width - (isCompact ? 2 : LABEL_WIDTH + 1));
-  const samples = visibleSamples(state, columns);
-  const totals = state.moment === null ? state.traffic.totals : sumOf(samples);
+  const all = samplesOfRun(state);
+  const samples = all.slice(-columns);
+  const totals = state.moment === null ? state.traffic.totals : sumOf(all);
   const peak = Math.max(1, ...samples.map(({ rate }) => (rate * SAMPLE_MS) / 1_000));
   const bar = (count: number, row = 0, rows = 1): string => {
     const eighths = count === 0 ? 0 : Math.max(2, Math.round((8 * rows * count) / (peak * HEADROOM)));
@@ -109,9 +110,11 @@ function title(
   return renderPanelTitle(name, width, glyphs, measureRowWidth(both) + name.length + 7 <= width ? both : remark);
 }
 
-function visibleSamples({ traffic: { samples }, moment }: ConsoleState, count: number): readonly TrafficSample[] {
-  const end = moment === null ? samples.length : samples.findLastIndex(({ wall }) => wall <= moment.wall) + 1;
-  return samples.slice(Math.max(0, end - count), end);
+/** The samples from the start of the traffic to the moment that the console shows. */
+function samplesOfRun({ traffic, moment }: ConsoleState): readonly TrafficSample[] {
+  const samples = moment === null ? traffic.samples : traffic.samples.filter(({ wall }) => wall <= moment.wall);
+  const shown = moment === null ? traffic.run : samples.at(-1)?.run;
+  return samples.filter(({ run }) => run === shown);
 }
 
 function sumOf(samples: readonly TrafficSample[]): WriteCounts {

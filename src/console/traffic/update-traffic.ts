@@ -17,6 +17,7 @@ export function handleTrafficAction(state: ConsoleState, action: ConsoleAction):
     state: showFlashMessage(state, text, severity),
     effects: [],
   });
+  if (state.capabilities.has('virtual-time')) return say('Traffic needs real time. Here, write keys with put.');
   if (action === 'traffic' && isRunning) return runConsoleCommandLine(state, 'traffic off', 'key');
   const reason = consoleReadOnlyReason(state);
   if (reason !== null) return say(reason, 'warn');

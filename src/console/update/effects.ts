@@ -91,8 +91,6 @@ export class ConsoleEffectRunner {
     isTrafficRunning: () => this.traffic.isRunning,
     setTraffic: async (setting) => {
       if (setting === 'off') return this.traffic.stop();
-      if (this.#world.driver.capabilities.has('virtual-time'))
-        throw new UsageError('traffic needs real time', { next: 'write a key with put' });
       if (this.#world.state().lesson !== null)
         throw new UsageError('a lesson needs a quiet cluster', { next: 'Q leaves the lesson' });
       return this.traffic.start(setting === 'on' ? undefined : setting);

@@ -56,7 +56,13 @@ export function runOrConfirmClusterAction(
 }
 
 function opened(state: ConsoleState, line: string): { readonly state: ConsoleState; readonly id: number } {
-  const entry: ConsoleShellTranscriptEntry = { id: state.nextId, prompt: formatConsoleShellPrompt(state), line, result: null };
+  const entry: ConsoleShellTranscriptEntry = {
+    id: state.nextId,
+    wall: state.wall,
+    prompt: formatConsoleShellPrompt(state),
+    line,
+    result: null,
+  };
   const transcript = [...state.transcript, entry].slice(-MAX_ENTRIES);
   return { state: { ...state, transcript, transcriptTop: 0, nextId: state.nextId + 1 }, id: entry.id };
 }
@@ -108,7 +114,10 @@ export function runConfirmedConsoleEffect(
     if (now.level > 0 && !isAsAsked)
       return { state: openConsoleActionConfirmation(state, { ...yes, consequence: now }), effects: [] };
   }
-  return { state: { ...state, overlay: null }, effects: [yes] };
+  const transcript = state.transcript.map((entry) =>
+    'id' in yes && entry.id === yes.id ? { ...entry, wall: state.wall } : entry,
+  );
+  return { state: { ...state, transcript, overlay: null }, effects: [yes] };
 }
 
 /** Cancels an action that the user was asked to confirm and did not. */
@@ -151,8 +160,10 @@ export function showConsoleCommandResult(
   const shown = showResult(state, message);
   if (change === null) return { state: shown, effects: [] };
   const failed = result.exit !== 0 && result.exit !== 3;
+  // A command stands before its effects, which may be reported before it ends.
+  const time = state.transcript.find(({ id }) => id === message.id)?.wall ?? state.wall;
   const text = failed ? `${change}: ${result.lines[0] ?? 'failed'}` : change;
-  return recordConsoleChange(shown, text, { severity: failed ? 'error' : 'info', fault: faultSetBy(result) });
+  return recordConsoleChange(shown, text, { severity: failed ? 'error' : 'info', fault: faultSetBy(result), time });
 }
 
 function showResult(state: ConsoleState, message: ConsoleUpdateMessage & { type: 'finished' }): ConsoleState {
@@ -186,12 +197,12 @@ function showResult(state: ConsoleState, message: ConsoleUpdateMessage & { type:
 export function recordConsoleChange(
   state: ConsoleState,
   text: string,
-  { severity, fault }: Pick<ClusterEvent, 'severity' | 'fault'> = { severity: 'info', fault: null },
+  { severity = 'info', fault = null, time = state.wall }: Partial<ClusterEvent> = {},
 ): ConsoleUpdateResult<ConsoleState> {
   // In virtual time the driver lists the commands, since a step back takes them away.
   if (state.debug !== null) return { state, effects: [] };
   // Events that this console adds have negative numbers; events of the cluster have positive ones.
-  const event: ClusterEvent = { seq: -state.nextId, time: state.wall, node: null, kind: 'command', severity, text, fault };
+  const event: ClusterEvent = { seq: -state.nextId, time, node: null, kind: 'command', severity, text, fault };
   return { state: withDone(state, event), effects: [{ type: 'record', event }] };
 }
 

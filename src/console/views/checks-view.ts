@@ -52,9 +52,13 @@ function promisesAndTraffic(
     glyphs,
   );
   const lines = [
-    renderPanelTitle(titleOf(checks), width, glyphs, [...renderFilterRemark(filters.checks), ...coverageWords(coverage)]),
-    header,
-    ...rows,
+    renderPanelTitle(titleOf(checks), width, glyphs, [
+      ...renderFilterRemark(filters.checks),
+      ...(checks.promises.length === 0 ? [] : coverageWords(coverage)),
+    ]),
+    ...(checks.promises.length === 0
+      ? [createTableCell(' This engine does not show its logs, so no invariant is checked.', 'dim')]
+      : [header, ...rows]),
     // Separates two panels by an empty row, except during a torture run, whose progress takes the space.
     ...(torture === null ? [EMPTY_TERMINAL_ROW] : []),
     ...(debug === null
@@ -65,6 +69,7 @@ function promisesAndTraffic(
 }
 
 function titleOf({ promises }: ClusterSafetyCheckResults): string {
+  if (promises.length === 0) return 'CHECKS';
   const broken = promises.filter(({ state }) => state === 'broken').length;
   if (broken > 0) return `CHECKS ${formatCountWithNoun(broken, 'invariant')} VIOLATED`;
   const holding = promises.filter(({ state }) => state === 'holds').length;

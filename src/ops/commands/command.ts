@@ -184,6 +184,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly preview?: (context: CommandContext, args: CommandArgs<F>) => Promise<string | null>;
   /** The call as a cluster action, whose consequence can be predicted. Null: `run` handles this call. */
   readonly action?: (context: CommandContext, args: CommandArgs<F>) => ClusterAction | null;
+  /** The result of a call that needs no cluster; null for other calls. */
+  readonly withoutCluster?: (args: CommandArgs<F>) => CommandResult | null;
   /** Absent if every call is an action, and in program-commands.ts. */
   readonly run?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandResult>;
 }

@@ -1,4 +1,5 @@
 /** The driver for etcd clusters. The console and the commands use it like the driver of this program's own clusters. */
+
 import type { NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -9,11 +10,13 @@ import type {
   ClusterDriver,
   ClusterDriverCapability,
   ClusterEvent,
+  ClusterSafetyCheckResults,
   ClusterStatus,
   KeyStorageUsageByPrefix,
   SnapshotPart,
   UsageOptions,
 } from '../cluster/driver.ts';
+import { LiveClusterChecks } from '../cluster/watch/live-checks.ts';
 import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-observer.ts';
 import { compareMembers } from './compare-members.ts';
 import { etcdClient } from './keys/etcd-kv.ts';
@@ -57,14 +60,19 @@ export class EtcdDriver implements ClusterDriver {
   readonly kv: KvClient;
   readonly #options: EtcdDriverOptions;
   readonly #observer: EtcdClusterObserver;
+  readonly #checks: LiveClusterChecks | null;
   #polling: NodeJS.Timeout | undefined;
   #closing: Promise<void> | null = null;
 
   constructor(options: EtcdDriverOptions) {
     this.#options = options;
     this.capabilities = new Set([...REMOTE, ...(options.local?.capabilities ?? [])]);
-    this.kv = etcdClient(options.caller);
     this.#observer = new EtcdClusterObserver(options);
+    const onBreach = (text: string): void =>
+      this.#observer.emit({ node: null, kind: 'note', severity: 'error', text, fault: null });
+    this.#checks = options.watch ? new LiveClusterChecks({ logRows: () => this.logRows(), onBreach }) : null;
+    const kv = etcdClient(options.caller);
+    this.kv = this.#checks?.watched(kv, false) ?? kv;
     if (options.watch) this.#observer.start();
     if (options.watch && options.local !== null)
       this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
@@ -130,12 +138,13 @@ export class EtcdDriver implements ClusterDriver {
     return streamSnapshot(this.#options.caller, signal);
   }
 
-  checks(): null {
-    return null;
+  /** etcd shows no log, so only the linearizability of this program's calls is checked. */
+  checks(): ClusterSafetyCheckResults | null {
+    return this.#checks === null ? null : { ...this.#checks.status(), promises: [] };
   }
 
-  onChecks(): () => void {
-    return () => {};
+  onChecks(listener: () => void): () => void {
+    return this.#checks?.onChange(listener) ?? (() => {});
   }
 
   noteAcknowledged(): void {}
@@ -174,6 +183,7 @@ export class EtcdDriver implements ClusterDriver {
   async #close(): Promise<void> {
     clearInterval(this.#polling);
     this.#observer.stop();
+    this.#checks?.stop();
     try {
       await this.#options.local?.close();
     } finally {

@@ -25,7 +25,7 @@ describe('traffic', () => {
   it('writes at its rate, which keys change, and deletes its own keys only', async () => {
     const session = await running();
     expect(session.state.traffic.totals.acknowledged).toBe(47);
-    expect(names(session).slice(1).join(' ')).toMatch(/^(traffic\/[0-9a-f]{4}\/\d ?)+$/);
+    expect(names(session).slice(1).join(' ')).toMatch(/^(traffic\/[0-9a-f]{4}\/k\d ?)+$/);
     await session.press(')');
     await vi.advanceTimersByTimeAsync(1_000);
     expect(session.state.traffic.samples.at(-1)).toMatchObject({ rate: 100, acknowledged: 50 });

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
 import { runConfirmedConsoleEffect, runOrConfirmClusterAction } from '../../../src/console/update/update-commands.ts';
 import type { ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { consoleState } from '../../support/console-state.ts';
+import { consoleState, press, send } from '../../support/console-state.ts';
 import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
-import { withNode } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeEvent, withNode } from '../../support/fake-picture.ts';
 
 const defragment: ClusterAction = { type: 'defragment', nodes: ['n1', 'n2', 'n3'].map(asNodeId) };
 
@@ -33,4 +33,24 @@ describe('a confirmed action', () => {
   it('does not run when it would stop writes by now', () => {
     expect(confirmAfterChange(defragment, statusOfFullDatabase())).toEqual([]);
   });
+});
+
+it('lists a command before its effects, although it ends after them', () => {
+  const { state, effects } = press(consoleState(undefined, fakeClusterStatus(5)), ['j', 'f', 'k']);
+  const id = effects.find((effect) => effect.type === 'act')?.id ?? 0;
+  const killed = fakeEvent(1, 'killed', { time: state.wall + 10 });
+  const ended = send(
+    state,
+    {
+      type: 'data',
+      status: state.status,
+      ownsNodes: true,
+      events: [killed],
+      dropped: 0,
+      now: state.now + 50,
+      wall: state.wall + 50,
+    },
+    { type: 'finished', id, line: 'kill n2', where: 'key', result: { lines: [], json: null, exit: 0 }, change: 'kill n2' },
+  );
+  expect(ended.state.events.items.map(({ text }) => text)).toEqual(['kill n2', 'killed']);
 });

@@ -300,7 +300,8 @@ export class ClusterMonitor {
         return;
       case 'raft': {
         this.#options.checks.event(event.node, event.event);
-        const voters = keeper.node(event.node)?.status?.configuration.voters.length ?? keeper.status.nodes.length;
+        const lists = keeper.node(event.node)?.status?.configuration;
+        const voters = lists === undefined ? keeper.status.nodes.length : new Set([...lists.voters, ...lists.outgoing]).size;
         const words = this.#words.describe(event.node, event.time, event.event, voters);
         if (words !== null) this.#emit(event.node, words.kind, words.severity, words.text, null, event.time, event.event);
         return;

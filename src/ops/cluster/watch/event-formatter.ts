@@ -26,6 +26,7 @@ const REFUSALS: Readonly<Record<VoteRefusalReason, string>> = {
 export class RaftEventFormatter {
   readonly #candidacies = new Map<NodeId, Candidacy>();
   readonly #leaders = new Set<NodeId>();
+  readonly #learners = new Set<NodeId>();
 
   /**
    * Describes an event of `node` at `time` (milliseconds) in words; null if another event describes the same better.
@@ -60,6 +61,7 @@ export class RaftEventFormatter {
   forget(node: NodeId): void {
     this.#candidacies.delete(node);
     this.#leaders.delete(node);
+    this.#learners.delete(node);
   }
 
   #role(
@@ -70,16 +72,20 @@ export class RaftEventFormatter {
   ): ClusterEventDescription | null {
     const { role, term, leader, reason } = event;
     const led = this.#leaders.delete(node);
+    const learned = this.#learners.delete(node);
     switch (role) {
       case 'leader':
         this.#leaders.add(node);
         return info('role', this.#victory(node, time, term, voters));
       case 'follower': {
         const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
-        return led ? info('role', `steps down and ${what}${because(reason)}`, 'warn') : info('role', `${what}${because(reason)}`);
+        const text = reason.startsWith(`${leader} leads`) ? what : `${what}${because(reason)}`;
+        return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
       }
       case 'learner':
-        return info('role', `is a learner, without a vote, in term ${term}`);
+        this.#learners.add(node);
+        if (!learned) return info('role', `is a learner, without a vote, in term ${term}`);
+        return leader === null ? null : info('role', `follows ${leader} in term ${term}, as a learner`);
       case 'pre-candidate':
       case 'candidate':
         return led ? info('role', `steps down in term ${term}${because(reason)}`, 'warn') : null;
@@ -107,7 +113,8 @@ export class RaftEventFormatter {
     const candidacy = this.#candidacies.get(node);
     this.#candidacies.delete(node);
     if (candidacy === undefined || candidacy.term !== term) return `leads in term ${term}`;
-    const of = voters === null ? '' : ` of ${voters}`;
+    // The number of voters comes from the latest status, which during a member change may be older or newer than the election.
+    const of = voters === null || voters < candidacy.votes.size ? '' : ` of ${voters}`;
     return `won term ${term} with ${candidacy.votes.size}${of} in ${Math.max(0, Math.round(time - candidacy.since))} ms`;
   }
 }

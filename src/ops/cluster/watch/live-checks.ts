@@ -40,8 +40,8 @@ export class LiveClusterChecks {
   }
 
   /** Wraps a key-value client so that the results of its calls are checked for linearizability. */
-  watched(kv: KvClient): KvClient {
-    return recordCalls(kv, this.#traffic, (at) => this.acknowledged(at));
+  watched(kv: KvClient, hasLog = true): KvClient {
+    return recordCalls(kv, this.#traffic, hasLog ? (at) => this.acknowledged(at) : undefined);
   }
 
   acknowledged(at: LogEntryId): void {

@@ -1,5 +1,6 @@
 /** The `why` command: explains in sentences what the cluster is doing and what led to it. */
 
+import { explainTerm } from '../../explain/glossary.ts';
 import { defineCommand } from '../command.ts';
 import { readDiagnosisContext, remedyTargetOf } from '../remedy.ts';
 import { answerWhyQuestion } from './why-question.ts';
@@ -24,6 +25,10 @@ export const WHY_COMMAND = defineCommand({
   examples: ['why', 'why leader', 'why n3', 'why 1286', 'why refused', 'why log matching', 'why old leader'],
   effect: 'reads',
   watches: true,
+  withoutCluster: ({ values }) => {
+    const lines = explainTerm(values.get('about') ?? '');
+    return lines === null ? null : { lines, json: { why: lines }, exit: 0, prose: true };
+  },
   run: async (context, args) => {
     const { driver, marked, cursor, lastFailure = null } = context;
     await driver.refresh(REFRESH_MS);

@@ -41,7 +41,7 @@ export function answerWhyQuestion(
     if (index < 1 || !Number.isSafeInteger(index)) throw new UsageError('entries count from 1', { next: 'write why 1286' });
     return explainLogEntry(context, index);
   }
-  const term = context.status.nodes.some(({ id }) => id === about) || about === 'followers' ? null : explainTerm(about);
+  const term = context.status.nodes.some(({ id }) => id === about) ? null : explainTerm(about);
   if (term !== null) return term;
   const lessons = isNodeName(about, context) ? [] : findLessonFaqEntries(about);
   if (lessons.length > 0) return lessons.slice(0, MAX_LESSONS).flatMap(lessonLines);
