@@ -2,7 +2,14 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { padEndToWidth, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { type ConsoleViewArea, scrollOffsetForCursor } from '../drawing/layout.ts';
-import { createTextSpan, fitRowsToHeight, fitRowToWidth, highlightSelectedRow, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
+import {
+  createTextSpan,
+  fitRowsToHeight,
+  fitRowToWidth,
+  highlightSelectedRow,
+  type TerminalRow,
+  withClickTarget,
+} from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { createTableCell, renderPanelTitle } from '../views/parts.ts';

@@ -1,6 +1,8 @@
 /** Draws the most recently changed keys. In an empty store it names the keys to try. */
+
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { summarizeStoredValue } from '../drawing/json-rows.ts';
 import { createTextSpan, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
 import type { TerminalGlyphs } from '../drawing/theme.ts';
@@ -22,7 +24,8 @@ export function renderRecentKeysPanel(
 ): readonly TerminalRow[] {
   if (height < 2) return [];
   const { rows, problem, isSample, loadedAt } = state.recent;
-  const count = findKeySource(state)?.keys;
+  const source = findKeySource(state);
+  const count = source?.revision === null ? (state.recent.count ?? source.keys) : source?.keys;
   const title = (remark: string, style: 'dim' | 'warn' = 'dim'): TerminalRow =>
     renderPanelTitle(
       count == null ? 'KEYS' : `KEYS ${formatWithCommas(count)}`,
@@ -31,7 +34,7 @@ export function renderRecentKeysPanel(
       remark === '' ? [] : [createTextSpan(remark, style)],
     );
   if (state.replay) return [title(''), createTableCell(' Keys are not recorded.', 'dim')];
-  if (state.moment !== null && state.recent.revision !== findKeySource(state)?.revision) return [title('')];
+  if (state.moment !== null && state.recent.revision !== source?.revision) return [title('')];
   if (rows.length === 0) {
     if (problem !== null) return [title(''), createTableCell(` ${sanitizeUntrustedText(problem, width)}`, 'warn')];
     if (count === undefined || (count !== 0 && (loadedAt === null || count !== null))) return [title('')];
@@ -43,7 +46,17 @@ export function renderRecentKeysPanel(
   }
   const hasHeader = height >= HEADER_FROM;
   const shown = rows.slice(0, height - (hasHeader ? 2 : 1));
-  const table = renderTable(
+  const table = renderKeys(shown, width, glyphs);
+  const remark = isSample ? 'some of them' : hasHeader ? 'recently changed' : 'newest, by rev';
+  return [
+    problem !== null || count === undefined ? title('may be outdated', 'warn') : title(remark),
+    ...(hasHeader ? [table.header] : []),
+    ...table.rows.map((row, i) => withClickTarget(row, { type: 'key', key: shown[i]?.key ?? '' })),
+  ];
+}
+
+function renderKeys(shown: readonly KeyValue[], width: number, glyphs: TerminalGlyphs): ReturnType<typeof renderTable> {
+  return renderTable(
     [
       {
         title: 'REV',
@@ -71,12 +84,6 @@ export function renderRecentKeysPanel(
     width,
     glyphs,
   );
-  const remark = isSample ? 'some of them' : hasHeader ? 'recently changed' : 'newest, by rev';
-  return [
-    problem !== null || count === undefined ? title('may be outdated', 'warn') : title(remark),
-    ...(hasHeader ? [table.header] : []),
-    ...table.rows.map((row, i) => withClickTarget(row, { type: 'key', key: shown[i]?.key ?? '' })),
-  ];
 }
 
 function suggestKeys(state: ConsoleState): readonly TerminalRow[] {

@@ -35,12 +35,19 @@ export function foldEvents(events: readonly ClusterEvent[]): readonly EventRow[]
 
 function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
   const replaced = new Map<ClusterEvent, EventRow | null>();
-  for (const [term, own] of Map.groupBy(events, electionTermOf)) {
+  const terms = Map.groupBy(events, electionTermOf);
+  for (const [term, own] of terms) {
     const isCandidacy = ({ raft }: ClusterEvent): boolean => raft?.type === 'election' && !raft.preVote;
     const win = own.find(({ raft }) => raft?.type === 'role' && raft.role === 'leader');
     const [first, last] = [own.find(isCandidacy) ?? win, win ?? own.findLast(isCandidacy)];
     if (term === null || first === undefined || last === undefined) continue;
-    const steps = own.filter(({ time }) => time >= first.time - ELECTION_MS && time <= last.time + ELECTION_MS);
+    // Followers report the loss of their leader in the term before.
+    const losses = (terms.get(term - 1) ?? []).filter(
+      (event) => event.raft?.type === 'role' && event.raft.leader === null && !replaced.has(event),
+    );
+    const steps = [...losses, ...own]
+      .filter(({ time }) => time >= first.time - ELECTION_MS && time <= last.time + ELECTION_MS)
+      .sort((a, b) => a.time - b.time);
     if (steps.length < 2) continue;
     const candidates = [...new Set(own.filter(isCandidacy).flatMap(({ node }) => node ?? []))];
     const rivals = candidates.filter((node) => node !== last.node);

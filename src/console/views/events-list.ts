@@ -61,11 +61,11 @@ export function renderEventRow(
   return withClickTarget(row, { type: 'event', seq: event.seq });
 }
 
-function severityStyle({ severity, kind }: ClusterEvent): TerminalTextStyle {
+function severityStyle({ severity, kind, raft }: ClusterEvent): TerminalTextStyle {
   if (severity === 'error') return 'bad';
   if (severity === 'warn') return 'warn';
   if (kind === 'command') return 'bold';
-  return kind === 'role' ? 'good' : 'plain';
+  return kind === 'role' && (raft?.type !== 'role' || raft.role === 'leader') ? 'good' : 'plain';
 }
 
 /** Draws the console's events view, with the filter in its title and a cursor while one event is selected. */

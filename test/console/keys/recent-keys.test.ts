@@ -4,7 +4,10 @@ import { RpcError } from '../../../src/base/errors.ts';
 import { KvClient, type WatchEvent } from '../../../src/client/kv-client.ts';
 import { loadRecentKeys } from '../../../src/console/keys/recent-keys.ts';
 import type { RecentKeysRequest } from '../../../src/console/keys/recent-keys-state.ts';
+import type { ConsoleState } from '../../../src/console/state/state.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
+import { consoleState, send } from '../../support/console-state.ts';
 import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
@@ -81,4 +84,17 @@ it('follows the store on the overview at 80x24, and reads nothing while the stor
   session.onCall = (method) => void calls.push(method);
   await tell(9_000);
   expect(calls).toEqual([]);
+});
+
+it('asks a new leader at once, while the request to the old one still waits', () => {
+  const tell = (state: ConsoleState, status: ClusterStatus) =>
+    send(state, { type: 'data', status, ownsNodes: true, events: [], dropped: 0, now: 0, wall: 0 });
+  const waiting = tell(consoleState(), fakeClusterStatus());
+  expect(tell(waiting.state, { ...fakeClusterStatus(), leader: asNodeId('n2') }).effects).toMatchObject([
+    { request: { node: 'n2' } },
+  ]);
+});
+
+it('asks a polled node for its revision', async () => {
+  expect(first(await largeStore().load({ revision: null }))).toEqual(['k1', 'k2', 'k3']);
 });

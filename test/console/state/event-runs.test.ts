@@ -97,6 +97,11 @@ describe('an election', () => {
     expect(screenText(opened)).toMatch(/VOTES(.|\n)*n3 +granted by n4/);
   });
 
+  it('includes the loss of the leader before it', () => {
+    const lost = at(-50, 'n2', 'lost', { raft: { type: 'role', role: 'follower', term: asTerm(2), leader: null, reason: '' } });
+    expect(rows([lost, ...won])).toEqual(['n3 leader, against n5']);
+  });
+
   it('has its row before a node wins, and keeps its number', () => {
     expect(rows(begun)).toEqual(['n5 is a candidate for term 3, against n3: no winner']);
     expect(foldEvents(begun)[0]?.seq).toBe(foldEvents(won)[0]?.seq);
