@@ -165,7 +165,7 @@ describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
         .split('\n')
         .find((line) => line.includes('master-2'))
         ?.split(',') ?? [];
-    for (const name of [id, 'master-2.example.org', 'master-2-example-org'])
+    for (const name of [id, 'master-2.example.org', 'master-2-example-org', '…ter-2'])
       await until(async () => (/^defragmented master-2 /.test((await rk('defragment', name)).out) ? true : null));
     etcd.processes[2]?.kill('SIGSTOP');
     expect(await json('member', 'remove', id)).toMatchObject({ error: { kind: 'MEMBERSHIP_REFUSED' } });

@@ -36,6 +36,16 @@ describe.skipIf(!isEtcdInstalled)(`a change of etcd${skippedWithoutEtcd}`, () =>
     await screen.press('\x15member add n2=127.0.0.1:1 --learner\r', has('y/N'));
   });
 
+  it.each([
+    [['txn', 'del a', 'put b 1'], 'may delete 1 key ("a"), may set 1 key ("b")'],
+    [['cas', 'b', '1', '--absent'], 'sets "b" if the comparison holds'],
+  ])('asks before %j too', async (args, preview) => {
+    const asking = open(...args, '--url');
+    await asking.until(has(`${preview}. Continue? y/N`));
+    asking.keys('n\r');
+    expect([await asking.exited, await stored('b')]).toEqual([1, undefined]);
+  });
+
   it('waits for a yes on the command line, unless --yes is given', async () => {
     const asking = open('put', 'tree', 'oak', '--url');
     await asking.until(has('creates "tree" with "oak". Continue? y/N'));

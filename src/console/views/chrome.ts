@@ -37,6 +37,7 @@ import { CONSOLE_VIEWS } from '../state/screen.ts';
 import type { ConsoleOverlay, ConsoleState } from '../state/state.ts';
 import { renderDebugLabel } from '../trace/debug-chrome.ts';
 import { formatConsoleShellPrompt } from '../update/update-commands.ts';
+import { nodeLabel } from './parts.ts';
 import { renderPromptLine } from './shell-view.ts';
 import { renderTortureTestLine } from './torture-block.ts';
 
@@ -58,7 +59,7 @@ export function renderConsoleHeader(state: ConsoleState, width: number, glyphs: 
       createTextSpan(status.term === 0 && status.nodes.every((node) => node.status === null) ? '' : `T${status.term} `),
       status.leader === null
         ? createTextSpan(formatLeader(status), findNamedLeader(status) === null ? 'bad' : 'leader')
-        : createTextSpan(`${glyphs.leader} ${status.leader} leads`, 'leader'),
+        : createTextSpan(`${glyphs.leader} ${nodeLabel(state, status.leader, glyphs)} leads`, 'leader'),
     ],
     quorumPart(state),
     commit,

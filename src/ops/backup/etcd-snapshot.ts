@@ -27,11 +27,13 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
     if (driver.snapshot === undefined)
       throw new UsageError('snapshot save is for etcd', { next: `raftkv-tui backup ${file} saves all keys of this store` });
     const target = await openExportTarget(path, io.out, interrupt.signal);
-    const { node, bytes } = await write(driver.snapshot(interrupt.signal), target, progress);
+    const { node, bytes, mayBeStale } = await write(driver.snapshot(interrupt.signal), target, progress);
     const elapsedMs = performance.now() - startedAt;
     const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatElapsedTime(elapsedMs)}`;
     const lines = [`${summary} to ${path}`, `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`];
-    if (!toOutput) await printLinesOrJson(io, globals, lines, { file: path, node, bytes, seconds: elapsedMs / 1_000 });
+    if (mayBeStale) io.err.write(`${node} has no leader: other members may have newer data\n`);
+    if (!toOutput)
+      await printLinesOrJson(io, globals, lines, { file: path, node, bytes, mayBeStale, seconds: elapsedMs / 1_000 });
     else if (!globals.quiet) io.err.write(`${summary}\n`);
     return 0;
   } finally {
@@ -44,12 +46,12 @@ async function write(
   parts: AsyncIterable<SnapshotPart>,
   target: ExportTarget,
   progress: ProgressBar,
-): Promise<{ readonly node: string; readonly bytes: number }> {
-  const saved = { node: '', bytes: 0 };
+): Promise<{ readonly node: string; readonly bytes: number; readonly mayBeStale: boolean }> {
+  const saved = { node: '', bytes: 0, mayBeStale: false };
   try {
-    for await (const { node, bytes, remainingBytes } of parts) {
+    for await (const { bytes, remainingBytes, ...source } of parts) {
       await target.write(bytes);
-      saved.node = node;
+      Object.assign(saved, source);
       saved.bytes += bytes.length;
       progress.update({ done: saved.bytes, total: saved.bytes + remainingBytes, count: saved.bytes, noun: 'bytes' });
     }

@@ -81,6 +81,8 @@ export interface EtcdDatabasesStatus {
 export interface SnapshotPart {
   /** The node that sends the snapshot. */
   readonly node: string;
+  /** The node has no leader, so others may have newer data. */
+  readonly mayBeStale: boolean;
   readonly bytes: Buffer;
   readonly remainingBytes: number;
 }

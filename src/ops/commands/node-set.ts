@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { bridgePartitionGroups, ringPartitionGroups } from '../../store/fault/presets.ts';
-import type { ClusterStatus } from '../cluster/driver.ts';
+import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from '../explain/connectivity.ts';
 
 export interface NodeSelectionContext {
@@ -121,15 +121,20 @@ function evaluate(name: string, scope: NodeSelectionContext): readonly NodeId[] 
   }
   const byName = ids.find((id) => id === name) ?? ids.find((id) => id === `n${name}`);
   if (byName !== undefined) return [byName];
-  // etcdctl prints some ids with leading zeros.
-  const unpadded = name.replace(/^0+(?=[\da-f]+$)/, '');
-  const named = scope.status.nodes.filter(
-    ({ names = [] }) => names.includes(name) || (name.length === 16 && names.includes(unpadded)),
-  );
+  const named = scope.status.nodes.filter((node) => isCalled(node, name));
   if (named.length > 1)
     throw new UsageError(`"${name}" fits several nodes`, { next: `name one: ${named.map(({ id }) => id).join(', ')}` });
   if (named.length === 1) return named.map(({ id }) => id);
   return evaluateWord(name, scope, ids);
+}
+
+/** Members of etcd also go by their other names, and by the cut form that a table shows: `…plane-2`. */
+function isCalled({ id, names }: ObservedNode, name: string): boolean {
+  if (names === undefined) return false;
+  const end = /^(?:…|\.\.\.)(.+)/.exec(name)?.[1];
+  if (end !== undefined) return id.endsWith(end);
+  // etcdctl prints some ids with leading zeros.
+  return names.includes(name) || names[1]?.padStart(16, '0') === name;
 }
 
 function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly NodeId[]): readonly NodeId[] {

@@ -4,7 +4,7 @@ import { RpcError } from '../../base/errors.ts';
 import { ClientCallDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import type { EtcdMember } from './members.ts';
-import { classifyEtcdFailure } from './transport/call-error.ts';
+import { classifyEtcdFailure, isRefusal } from './transport/call-error.ts';
 import type { Request } from './transport/channel.ts';
 import type { Address, EtcdTransport } from './transport/transport.ts';
 
@@ -78,7 +78,7 @@ export class EtcdCaller {
           return response;
         } catch (error) {
           const failure = classifyEtcdFailure(error, changes);
-          last = failure.error;
+          last = node === undefined && !isRefusal(error) ? this.#withAdvice(failure.error) : failure.error;
           const isOfMember = last.kind === 'NO_QUORUM' || last.kind === 'OVERLOADED';
           if (isOfMember || last.outcome === 'unknown') this.noteFailure(address.url);
           if (!isOfMember) throw last;
@@ -89,6 +89,12 @@ export class EtcdCaller {
       await deadline.sleep(RETRY_DELAY_MS);
     } while (deadline.remainingMs > RETRY_DELAY_MS);
     throw last;
+  }
+
+  #withAdvice(error: RpcError): RpcError {
+    const hasOthers = this.members.some(({ url }) => !this.transport.endpoints.includes(url));
+    if (error.kind !== 'NO_QUORUM' || !hasOthers) return error;
+    return new RpcError(error.kind, { detail: `${error.message}; to use other members, add them to --endpoints` });
   }
 
   #addressOf(node: NodeId): Address {

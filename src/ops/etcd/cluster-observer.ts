@@ -273,6 +273,7 @@ export class EtcdClusterObserver {
       const what = state === 'paused' ? 'connections are accepted, but nothing answers' : reason;
       return { state: 'down', silence: undefined, unknown: url === '' ? what : `at ${url}, ${what}` };
     }
+    if (state === 'paused') return { state, silence: reason, unknown: undefined };
     const witnesses = joinWithConjunction(links.map(({ other }) => other));
     return { state: 'down', silence: `it is not connected to ${witnesses}`, unknown: undefined };
   }

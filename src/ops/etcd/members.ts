@@ -49,21 +49,27 @@ export async function describeMembers(listed: readonly Member[], attachment: Att
   return members.sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 }
 
-/** The names that commands accept for a member: its name in etcd, its id, and the name that release 0.2.0 showed. */
+/** The names that commands accept for a member: its name in etcd, its id, its host, and the name that release 0.2.0 showed. */
 export function namesOf({ name, memberId }: EtcdMember): readonly string[] {
-  return [name, memberId, plainName(name).slice(0, MAX_ID_LENGTH)];
+  return [name, memberId, hostPart(name), plainName(name).slice(0, MAX_ID_LENGTH)];
 }
 
 const plainName = (name: string): string => name.replace(/[^A-Za-z0-9_-]+/g, '-').replace(/^[-_]+/, '');
 
-/** Host names lose their domain if that leaves them distinct. A long name keeps its end, where such names differ. */
+const hostPart = (name: string): string => (/^[\d.]+$/.test(name) ? name : (name.split('.')[0] ?? ''));
+
+/** Host names lose their domain if that leaves them distinct. Of a name that is too long, the last or first words remain. */
 function shortNames(listed: readonly Member[]): readonly string[] {
-  const hostPart = (name: string): string => (/^[\d.]+$/.test(name) ? name : (name.split('.')[0] ?? ''));
-  const names = listed.map(({ ID, name }) => {
+  const whole = listed.map(({ ID, name }) => {
     const isDistinct = listed.every((other) => other.ID === ID || hostPart(other.name) !== hostPart(name));
-    const plain = plainName(isDistinct ? hostPart(name) : name) || toHex(ID);
-    return plain.length <= MAX_ID_LENGTH ? plain : `${plain.slice(0, 15)}-${plain.slice(-16)}`;
+    return plainName(isDistinct ? hostPart(name) : name) || toHex(ID);
   });
+  const lastWords = (length: number) => (name: string) => name.slice(-length - 1).replace(/^(?:.*?[-_]+(?=[^-_])|.)/, '');
+  const firstWords = (name: string): string => name.slice(0, MAX_ID_LENGTH).replace(/[-_][^-_]*$/, '');
+  const attempts = [lastWords(MAX_ID_LENGTH / 2), lastWords(MAX_ID_LENGTH), firstWords].map((cut) =>
+    whole.map((name) => (name.length <= MAX_ID_LENGTH ? name : cut(name))),
+  );
+  const names = attempts.find((each) => new Set(each).size === each.length) ?? attempts[0] ?? [];
   return names.map((name, at) =>
     names.indexOf(name) === names.lastIndexOf(name)
       ? name

@@ -1,5 +1,6 @@
 /** Connects to an etcd cluster by the URLs of some or all of its members. */
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
 import { ClientCallDeadline } from '../../client/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { EtcdCaller } from './caller.ts';
@@ -17,7 +18,7 @@ export interface OpenEtcdOptions {
   readonly credentials: EtcdCredentials;
 }
 
-/** Rejects with a ClusterError if no endpoint answers. */
+/** Rejects if no endpoint answers. */
 export async function openEtcdCluster(urls: readonly string[], { credentials, watch }: OpenEtcdOptions): Promise<EtcdDriver> {
   const transport = new EtcdTransport([...new Set(urls.map((url) => url.replace(/\/+$/, '')))], credentials);
   try {
@@ -53,8 +54,6 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   const refusal = [...failures.values()].filter(isRefusal).map((error) => classifyEtcdFailure(error, false).error);
   throw (
     refusal.find(({ kind }) => kind === 'UNAUTHENTICATED') ??
-    new ClusterError(
-      `No etcd member answers: ${reasons.join('; ')}. raftkv-tui attach ${endpoints[0]} --diagnose says which step fails.`,
-    )
+    new RpcError('NO_QUORUM', { detail: `No etcd member answers: ${reasons.join('; ')}`, reason: 'etcd-endpoints' })
   );
 }

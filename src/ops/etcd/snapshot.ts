@@ -13,6 +13,8 @@ export async function* streamSnapshot(caller: EtcdCaller, signal: AbortSignal): 
   // Finds an endpoint that answers. A snapshot needs no quorum.
   await caller.call('MemberList', {}, { signal });
   const [address = { url: '' }] = caller.endpoints();
+  const status = await caller.transport.call(address, 'Status', {}, { timeoutMs: FIRST_PART_MS, signal }).catch(() => null);
+  const source = { node: caller.nameAt(address.url), mayBeStale: status?.leader === 0 };
   const hash = createHash('sha256');
   let tail: Buffer = Buffer.alloc(0);
   try {
@@ -20,7 +22,7 @@ export async function* streamSnapshot(caller: EtcdCaller, signal: AbortSignal): 
       const unhashed = Buffer.concat([tail, part.blob]);
       hash.update(unhashed.subarray(0, -CHECKSUM_BYTES));
       tail = unhashed.subarray(-CHECKSUM_BYTES);
-      yield { node: caller.nameAt(address.url), bytes: part.blob, remainingBytes: Number(part.remaining_bytes) };
+      yield { ...source, bytes: part.blob, remainingBytes: Number(part.remaining_bytes) };
     }
   } catch (error) {
     throw classifyEtcdFailure(error, false).error;

@@ -12,7 +12,7 @@ const REFRESH_MS = 20_000;
 const STATUS = { version: '3.4.23', leader: '1', raftIndex: '8', raftTerm: '2', dbSize: '4096' };
 
 /** Opens n1 by its URL. It advertises n2 at `second`, on the same machine. */
-async function openWith(second: string, answer: FakeAnswer = () => undefined) {
+async function openWith(second: string, answer: FakeAnswer = () => undefined, refreshMs = REFRESH_MS) {
   const first = await fakeEtcd({ member: 1 }, (request): ReturnType<FakeAnswer> => {
     const members = [first.url, second].map((url, at) => ({
       ID: at + 1,
@@ -24,7 +24,7 @@ async function openWith(second: string, answer: FakeAnswer = () => undefined) {
   });
   const driver = await openEtcdCluster([first.url], { watch: false, credentials: NO_CREDENTIALS });
   onTestFinished(() => driver.close());
-  await driver.refresh(REFRESH_MS);
+  await driver.refresh(refreshMs);
   return { driver, first };
 }
 
@@ -69,7 +69,7 @@ it('sends no call for keys to a member that it discovered, even when the endpoin
   const { driver, first } = await openWith(second.url);
   expect(secondOf(driver)).toMatchObject({ state: 'up', status: { role: 'follower' } });
   first.close();
-  await expect(driver.kv.get('k', { deadlineMs: 300 })).rejects.toThrow(first.url);
+  await expect(driver.kv.get('k', { deadlineMs: 300 })).rejects.toThrow(/add them to --endpoints/);
   await expect(driver.kv.delete('k', { deadlineMs: 300 })).rejects.toThrow(first.url);
   expect(second.requests.filter(({ path }) => path.startsWith('kv/'))).toEqual([]);
 });
@@ -98,6 +98,13 @@ describe('a member that has never answered', () => {
     const page = active === null ? undefined : `etcd_network_active_peers{Local="1",Remote="2"} ${active}\n`;
     const { driver } = await openWith(await closedPort(), ({ path }) => (path === '/metrics' ? page : undefined));
     expect(secondOf(driver)).toMatchObject(expected);
+  });
+
+  it('is paused, not down, if it accepts connections and its peers have lost it', async () => {
+    const silent = await fakeEtcd({ member: 2 }, () => null);
+    const page = 'etcd_network_active_peers{Local="1",Remote="2"} 0\n';
+    const { driver } = await openWith(silent.url, ({ path }) => (path === '/metrics' ? page : undefined), 500);
+    expect(secondOf(driver)).toMatchObject({ state: 'paused', unknown: undefined });
   });
 
   it('can be the leader', async () => {

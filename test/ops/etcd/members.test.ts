@@ -65,7 +65,11 @@ it.each([
     ['', 'z'],
     ['a1', 'z'],
   ],
-  [[`${'x'.repeat(40)}-1`, `${'x'.repeat(40)}-2`], [1, 2].map((at) => `${'x'.repeat(15)}-${'x'.repeat(14)}-${at}`)],
+  [[1, 2].map((at) => `etcd-production-eu-central-1-control-plane-${at}.example.com`), ['control-plane-1', 'control-plane-2']],
+  [
+    ['a', 'b'].map((zone) => `etcd-${zone}-production-eu-central-1-control-plane`),
+    ['etcd-a-production-eu-central-1', 'etcd-b-production-eu-central-1'],
+  ],
 ])('gives %j short and distinct names', async (names, ids) => {
   const members = await describeAll(names, () => ['http://h:1', 'http://h:2'], 'http://h:1');
   expect(members.map(({ id }) => id)).toEqual(ids);

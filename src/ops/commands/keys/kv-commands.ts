@@ -141,6 +141,7 @@ const cas = defineCommand({
   flags: { absent: flag.switch('the key must not exist: cas KEY NEW --absent'), ...CALL_FLAGS },
   examples: ['cas lock free taken', 'cas lock taken --absent'],
   effect: 'changes',
+  preview: async (_, args) => `sets ${quoteConsoleShellWord(getRequiredArgument(args, 'key'))} if the comparison holds`,
   run: async (context, args) => {
     const started = performance.now();
     const absent = args.flags.absent;

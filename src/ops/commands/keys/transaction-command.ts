@@ -6,7 +6,7 @@ import { formatTsvRow } from '../../../base/text/tsv.ts';
 import type { KeyRange, TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
 import { type CommandResult, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
-import { previewRangeDelete } from './key-preview.ts';
+import { describeKeys, previewRangeDelete } from './key-preview.ts';
 import { formatRangeLines } from './range-commands.ts';
 import { parseTransactionStatements } from './transaction-text.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
@@ -38,7 +38,8 @@ export const TRANSACTION_COMMAND = defineCommand({
     const texts = await Promise.all(
       deletedRanges(args.rest).map((range) => previewRangeDelete(context, range, callOptions(context, args))),
     );
-    return texts.join(', ') || null;
+    const singles = context.driver.capabilities.has('confirmed-changes') ? describeSingleChanges(args.rest) : [];
+    return [...texts, ...singles].join(', ') || null;
   },
   run: async (context, args) => {
     const started = performance.now();
@@ -56,6 +57,17 @@ export const TRANSACTION_COMMAND = defineCommand({
     } satisfies CommandResult;
   },
 });
+
+/** What either branch may do to single keys. */
+function describeSingleChanges(statements: readonly string[]): readonly string[] {
+  const { success = [], failure = [] } = parseTransactionStatements(statements, { isEtcd: true });
+  const steps = [...success, ...failure];
+  const deleted = steps.flatMap((step) => ('delete' in step && typeof step.delete === 'string' ? step.delete : []));
+  const set = steps.flatMap((step) => ('put' in step ? step.put : []));
+  return Object.entries({ delete: [...new Set(deleted)], set: [...new Set(set)] }).flatMap(([verb, keys]) =>
+    keys.length === 0 ? [] : `may ${verb} ${describeKeys(keys.length, keys)}`,
+  );
+}
 
 function deletedRanges(statements: readonly string[]): readonly KeyRange[] {
   // Hexadecimal digits include decimal ones, so this reads the lease ids of every store.

@@ -40,7 +40,7 @@ export async function* readBackup(source: AsyncIterable<Uint8Array>): AsyncGener
         const parsed = record(
           key,
           value,
-          remarkIf(ttlMs !== undefined, 'new-lease'),
+          remarkIf(ttlMs !== undefined, 'new-lease', key),
           ttlMs === undefined ? undefined : { id, ttlMs },
         );
         line += 1;

@@ -12,7 +12,7 @@ export const REMARKS = {
   comment: 'the text from " #" on is a comment; put the value in quotes to keep it',
   'no-value': 'no value was given, and an empty one is stored',
   lease: 'the key had a lease, and is imported without one: it does not expire',
-  'new-lease': 'the key has a new lease with the same time to live: it expires unless its owner writes it again',
+  'new-lease': 'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
   duplicate: 'a duplicate key: its last value is kept',
   dropped: 'members or columns are left out',
   partial: 'the dump says that it is partial; run etcdctl get without --limit and --count-only',
