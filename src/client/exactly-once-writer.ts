@@ -86,7 +86,7 @@ export class ExactlyOnceWriter {
   #neverSent(deadline: ClientCallDeadline): RpcError {
     if (deadline.cancelled)
       return toAbortError(new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }));
-    const why = ['Time ran out before the write was sent.', ...this.#troubles()].join(' ');
+    const why = `Time ran out before the write was sent. ${this.#troubles().join('; ')}`.trimEnd();
     return new RpcError('NO_QUORUM', { detail: why });
   }
 
