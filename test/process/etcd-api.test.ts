@@ -41,8 +41,9 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
     const written = `
       etcdctl put a 1 --lease "$(etcdctl lease grant 600 | cut -d' ' -f2)"
       printf 'value("a") = "1"\\n\\nput b 2\\nget a\\n\\n\\n' | etcdctl txn
-      raftkv-tui get b`;
-    expect(await shell(cluster, written)).toBe('OK SUCCESS OK a 1 2');
+      raftkv-tui get b
+      raftkv-tui lease revoke 0000000000000170 2>&1 | grep -o 'in decimal it is 368' || true`;
+    expect(await shell(cluster, written)).toBe('OK SUCCESS OK a 1 2 in decimal it is 368');
     await cluster.fault('kill leader');
     await cluster.leader();
     expect(await shell(cluster, 'etcdctl --command-timeout 30s get a c --order DESCEND --print-value-only')).toBe('2 1');
@@ -51,7 +52,7 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
   it('logs in with an issued certificate or a token, and not without', async () => {
     const cluster = await shared();
     const logins = `
-      raftkv-tui certificate app >/dev/null
+      eval "$(raftkv-tui certificate app | tail -n 1)" >/dev/null 2>&1
       unset ETCDCTL_CERT ETCDCTL_KEY
       etcdctl --cert app/app.crt --key app/app.key put login 1
       etcdctl --user me:${cluster.token} put login 2
@@ -112,7 +113,8 @@ describe("npm's etcd3", () => {
     await (await connect(cluster)).put('large').value(Buffer.alloc(LIMITS.etcdValueBytes, 1));
     const read = `
       raftkv-tui get large | tr -cd '\\001' | wc -c
-      raftkv-tui export - --prefix large | grep -o u0001 | wc -l
+      raftkv-tui export - --prefix large 2>notes | grep -o u0001 | wc -l
+      grep -q 'import will refuse 1 value' notes
       raftkv-tui backup all.backup >/dev/null; raftkv-tui backup --verify all.backup >/dev/null`;
     expect(await shell(cluster, read)).toBe(`${LIMITS.etcdValueBytes} ${LIMITS.etcdValueBytes}`);
   });

@@ -49,7 +49,8 @@ export async function runCertificate({
   const [cacert, cert, keyFile] = Object.values(files).map(quoteForPosixShell);
   const lines = [
     `wrote a certificate for ${name}, with the role ${role}, to ${out}`,
-    `  etcdctl --endpoints ${endpoints.join(',')} --cacert ${cacert} --cert ${cert} --key ${keyFile} endpoint health`,
+    // etcdctl refuses a flag whose variable is set, as after `env`.
+    `  ETCDCTL_ENDPOINTS=${quoteForPosixShell(endpoints.join(','))} ETCDCTL_CACERT=${cacert} ETCDCTL_CERT=${cert} ETCDCTL_KEY=${keyFile} etcdctl endpoint health`,
   ];
   await printLinesOrJson(io, globals, lines, { name, role, endpoints, ...files });
   return 0;

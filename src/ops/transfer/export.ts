@@ -1,7 +1,9 @@
 /** `export FILE`: writes all keys in the order of their bytes, as they were at one revision. */
 
+import { LIMITS } from '../../base/limits.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { storedByteLength } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -34,17 +36,17 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   const startedAt = performance.now();
   try {
     const target = await openExportTarget(path, io.out, interrupt.signal);
-    const { keys, leased, revision } = await copy(invocation, { kv: driver.kv, format, target, signal: interrupt.signal });
+    const { keys, leased, oversized, revision } = await copy(invocation, {
+      kv: driver.kv,
+      format,
+      target,
+      signal: interrupt.signal,
+    });
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment = revision === null ? ', each page at a revision of its own' : ` at revision ${revision}`;
     const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
-    const notes =
-      leased === 0
-        ? []
-        : [
-            `${formatCountWithNoun(leased, 'key')} will end with a lease; the export has no leases, and after an import such keys stay`,
-          ];
+    const notes = notesOf(leased, oversized);
     const json = {
       exported: keys,
       file: path,
@@ -53,6 +55,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
       seconds: elapsedMs / 1_000,
       rate,
       ...(leased === 0 ? {} : { leased }),
+      ...(oversized === 0 ? {} : { oversized }),
     };
     if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
     else if (!globals.quiet) io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));
@@ -61,6 +64,12 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
     interrupt.done();
     await driver.close();
   }
+}
+
+function notesOf(leased: number, oversized: number): readonly string[] {
+  const leases = `${formatCountWithNoun(leased, 'key')} will end with a lease; the export has no leases, and after an import such keys stay`;
+  const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
+  return [...(leased === 0 ? [] : [leases]), ...(oversized === 0 ? [] : [sizes])];
 }
 
 function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
@@ -86,6 +95,8 @@ interface Exported {
   readonly keys: number;
   /** Number of exported keys that are attached to a lease. */
   readonly leased: number;
+  /** Number of values above the limit of `import`. Clients of etcd's API can write them. */
+  readonly oversized: number;
   /** The store revision of all exported keys; null with --any-revision, where each page is read at its own revision. */
   readonly revision: number | null;
 }
@@ -117,6 +128,7 @@ async function writePages({ format, target }: Export, pages: Pages, isPinned: bo
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
   let keys = 0;
   let leased = 0;
+  let oversized = 0;
   let total: number | null = null;
   let revision: number | null = null;
   for await (const page of pages()) {
@@ -127,10 +139,13 @@ async function writePages({ format, target }: Export, pages: Pages, isPinned: bo
     if (text !== '') await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
     keys += page.kvs.length;
     for (const { lease } of page.kvs) if (lease !== undefined) leased += 1;
+    oversized += page.kvs.filter(
+      ({ value }) => 3 * value.length > LIMITS.valueBytes && storedByteLength(value) > LIMITS.valueBytes,
+    ).length;
     progress.update({ done: keys, total, count: keys, noun: 'keys' });
   }
   await target.write(shape.tail);
-  return { keys, leased, revision: isPinned ? revision : null };
+  return { keys, leased, oversized, revision: isPinned ? revision : null };
 }
 
 async function hasSpecialKey(format: ExportFormat, pages: Pages): Promise<boolean> {

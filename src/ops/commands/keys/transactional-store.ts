@@ -32,6 +32,13 @@ export const leaseFlag = (summary: string): OptionalFlag<string> => flag.text(su
 
 /** Decimal for this store, hexadecimal for etcd. */
 export function parseLeaseId(text: string, { isEtcd }: Pick<KvClient, 'isEtcd'>): number {
+  if (!isEtcd && /^(?=0|.*[a-f])[\da-f]{16}$/.test(text)) {
+    const number = Number.parseInt(text, 16);
+    const next = Number.isSafeInteger(number)
+      ? `in decimal it is ${number}; lease ls lists the leases`
+      : 'lease ls lists the leases by their numbers';
+    throw new UsageError(`"${text}" is hexadecimal, as etcdctl prints ids; this store takes decimal ones`, { next });
+  }
   if (!(isEtcd ? /^(?!0+$)[\da-f]{1,16}$/i : /^\d+$/).test(text))
     throw new UsageError(`"${text}" is not the id of a lease`, { next: 'lease ls lists the leases' });
   return isEtcd ? hexLeaseId(text) : parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);
