@@ -41,7 +41,7 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
     const written = `
       etcdctl put a 1 --lease "$(etcdctl lease grant 600 | cut -d' ' -f2)"
       printf 'value("a") = "1"\\n\\nput b 2\\nget a\\n\\n\\n' | etcdctl txn
-      raftkv-tui get b
+      raftkv-tui get b; echo
       raftkv-tui lease revoke 0000000000000170 2>&1 | grep -o 'in decimal it is 368' || true`;
     expect(await shell(cluster, written)).toBe('OK SUCCESS OK a 1 2 in decimal it is 368');
     await cluster.fault('kill leader');

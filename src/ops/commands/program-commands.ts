@@ -75,7 +75,11 @@ export const PROGRAM_COMMANDS = [
       basePort: flag.integer('the first of consecutive ports (default: free ports, which the cluster then keeps)', 1, 65_535),
       ...NODE_FLAGS,
       snapshotEntries: flag.integer('log entries between snapshots, for a new cluster (default 100,000)', 1, 1e9),
-      history: flag.integer('old revisions that the nodes of a new cluster keep (default 50,000)', 0, LIMITS.maxHistoryChanges),
+      history: flag.integer(
+        'old revisions that the nodes of a new cluster keep (default 50,000; with --etcd-api 400,000)',
+        0,
+        LIMITS.maxHistoryChanges,
+      ),
       operationLog: flag.switch('record disk operations in a new cluster, which fault power-loss needs'),
       ...CONSOLE_FLAGS,
     },

@@ -98,6 +98,10 @@ export class EtcdApi {
     });
   }
 
+  learnMembers(signal: AbortSignal): Promise<void> {
+    return this.#cluster.learn(signal);
+  }
+
   get watches(): number {
     return [...this.#streams].reduce((sum, { size }) => sum + size, 0);
   }

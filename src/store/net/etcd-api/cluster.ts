@@ -1,6 +1,7 @@
 /** The members and their state, as etcd's Cluster and Maintenance services report them. */
 import { createHash } from 'node:crypto';
 import type { NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import { pause } from '../../../base/wait.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
@@ -15,6 +16,7 @@ import { meaningOf } from './requests.ts';
 export const ETCD_VERSION = '3.5.13';
 /** How long another member may take to tell its status. */
 const ASK_MS = 500;
+const LEARN_EVERY_MS = 500;
 const POLL_MS = 10;
 
 export interface ClusterParts {
@@ -58,13 +60,21 @@ export class EtcdCluster {
     };
   }
 
-  async #ask(member: ClusterMember): Promise<void> {
+  /** Asks new members for their URLs until `signal` is aborted, so that the first list of members has them. */
+  async learn(signal: AbortSignal): Promise<void> {
+    for (await pause(LEARN_EVERY_MS, signal); !signal.aborted; await pause(LEARN_EVERY_MS, signal)) {
+      const unknown = this.#parts.service.members().filter(({ id }) => !this.#reports.has(id));
+      await Promise.all(unknown.map((member) => this.#ask(member, LIMITS.requestDeadlineMs)));
+    }
+  }
+
+  async #ask(member: ClusterMember, timeoutMs = ASK_MS): Promise<void> {
     const { self, service, forwarder } = this.#parts;
     try {
       const status =
         member.id === self
           ? service.status()
-          : parseRpcResult('node.status', await forwarder.call(member, 'node.status', {}, ASK_MS));
+          : parseRpcResult('node.status', await forwarder.call(member, 'node.status', {}, timeoutMs));
       this.#reports.set(member.id, status);
     } catch {
       // The last report stands.

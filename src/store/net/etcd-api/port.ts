@@ -44,6 +44,7 @@ export class EtcdPort {
   readonly #connections = new Map<string, EtcdConnection>();
   /** When each connection without a login arrived, oldest first. */
   readonly #strangers = new Map<Socket, number>();
+  readonly #closed = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: EtcdPortOptions) {
@@ -71,6 +72,7 @@ export class EtcdPort {
     await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port }), 'listening');
     this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
     this.#timer = setInterval(() => this.#dropStrangers(), STRANGERS.checkMs);
+    void this.#api.learnMembers(this.#closed.signal);
   }
 
   get port(): number {
@@ -90,6 +92,7 @@ export class EtcdPort {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
+    this.#closed.abort();
     const closed = new Promise((resolve) => this.#listener.close(resolve));
     this.#injector.destroy();
     this.#grpc.forceShutdown();
