@@ -50,8 +50,13 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[]): read
       ...(nodes.length === 1 && can('member-changes') ? memberChoices(state, first) : []),
     ],
   };
+  const isNew = ({ action, line }: Choice): boolean =>
+    action === null ||
+    action.type === 'kill' ||
+    action.type === 'pause' ||
+    state.status.faults.every(({ command }) => command !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
-    choices.map((choice): FaultMenuItem => {
+    choices.filter(isNew).map((choice): FaultMenuItem => {
       if (choice.action === null) return { ...choice, group, preview: `opens the command line: ${choice.line}`, level: 0 };
       const { level, text } = predictActionConsequence(state.status, choice.action);
       return { ...choice, group, preview: text, level };

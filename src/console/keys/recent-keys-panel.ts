@@ -37,7 +37,8 @@ export function renderRecentKeysPanel(
   if (state.moment !== null && state.recent.revision !== source?.revision) return [title('')];
   if (rows.length === 0) {
     if (problem !== null) return [title(''), createTableCell(` ${sanitizeUntrustedText(problem, width)}`, 'warn')];
-    if (count === undefined || (count !== 0 && (loadedAt === null || count !== null))) return [title('')];
+    if (state.traffic.isRunning || count === undefined || (count !== 0 && (loadedAt === null || count !== null)))
+      return [title('')];
     const suggestions = suggestKeys(state);
     return [
       title(suggestions.length === 0 ? '' : 'empty; try these'),

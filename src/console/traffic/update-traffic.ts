@@ -25,5 +25,5 @@ export function handleTrafficAction(state: ConsoleState, action: ConsoleAction):
   if (!isRunning) return say(`No traffic is running. Press ${keyboardKeyLabelForAction(state.keymap, 'traffic')} to start it.`);
   const next = action === 'traffic-faster' ? RATES.find((each) => each > rate) : RATES.findLast((each) => each < rate);
   if (next === undefined) return say(`${rate} writes/s is the ${action === 'traffic-faster' ? 'highest' : 'lowest'} rate.`);
-  return runConsoleCommandLine(state, `traffic ${next}`, 'key');
+  return runConsoleCommandLine({ ...state, traffic: { ...state.traffic, rate: next } }, `traffic ${next}`, 'key');
 }

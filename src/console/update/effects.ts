@@ -6,7 +6,7 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient, ReadOptions } from '../../client/kv-client.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
-import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { ClusterAction, ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
 import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
@@ -19,6 +19,7 @@ import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
 import type { ShellCommandHistory } from '../../ops/shell/line-history.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
+import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { RangeQuery } from '../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../store/kv/key-order.ts';
 import type { LogRow } from '../../store/replica/status.ts';
@@ -101,6 +102,7 @@ export class ConsoleEffectRunner {
   };
   readonly #output = createOutputFormatSetting({ json: false });
   #running = new AbortController();
+  readonly #injecting = new Set<Promise<unknown>>();
   /** A search may take long, and each typed letter begins another. */
   #loadingKeys = new AbortController();
 
@@ -291,12 +293,21 @@ export class ConsoleEffectRunner {
     }
     const changes = prepared.line.effect !== 'reads' && spec?.group !== 'views';
     if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#sayWhere(line);
-    const result = await runTypedLine(prepared.line, line, context);
+    const result = await this.#inOrder(action, () => runTypedLine(prepared.line, line, context));
     telling.flush();
     finish(
       markConsoleOutputAsPastMoment(result, spec, moment),
       changes ? shownCommand(line, this.#world.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
     );
+  }
+
+  /** Healing waits for the faults that were asked for before it. */
+  async #inOrder(action: ClusterAction | null, run: () => Promise<CommandResult>): Promise<CommandResult> {
+    if ((action?.type === 'heal' || action?.type === 'undo') && this.#injecting.size > 0)
+      await Promise.allSettled(this.#injecting);
+    const result = run();
+    if (action !== null && isLastingFaultAction(action)) this.#injecting.add(result);
+    return result.finally(() => this.#injecting.delete(result));
   }
 
   /** Shows a notice that says where the output of a long-running command appears. */
@@ -307,7 +318,9 @@ export class ConsoleEffectRunner {
   }
 
   async #act({ id, line, action, where }: ConsoleEffect & { type: 'act' }): Promise<void> {
-    const result = await runAction(this.#world.driver, action).catch((error: unknown) => commandResultFromError(error, true));
+    const result = await this.#inOrder(action, () => runAction(this.#world.driver, action)).catch((error: unknown) =>
+      commandResultFromError(error, true),
+    );
     this.#world.dispatch({ type: 'finished', id, line, result, where, change: line });
   }
 

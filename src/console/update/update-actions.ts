@@ -225,7 +225,10 @@ const NO_NODE = 'No node is known yet.';
 const NO_KEY = 'No key under the cursor.';
 
 function noFaults(state: ConsoleState): ConsoleUpdateResult<ConsoleState> | null {
-  return state.status.faults.length === 0 ? nothing(state, NO_FAULT) : null;
+  // A command that still runs may be about to inject one.
+  return state.status.faults.length === 0 && state.transcript.every(({ result }) => result !== null)
+    ? nothing(state, NO_FAULT)
+    : null;
 }
 
 function healOne(state: ConsoleState): ConsoleUpdateResult<ConsoleState> {

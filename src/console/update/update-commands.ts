@@ -52,7 +52,14 @@ export function runOrConfirmClusterAction(
   const consequence = predictActionConsequence(state.status, action);
   if (consequence.level > 0 || asks)
     return { state: openConsoleActionConfirmation(next, { id, line, action, consequence, where: 'key' }), effects: [] };
-  return { state: { ...next, overlay: null }, effects: [{ type: 'act', id, line, action, where: 'key' }] };
+  return { state: showPending({ ...next, overlay: null }, line), effects: [{ type: 'act', id, line, action, where: 'key' }] };
+}
+
+const pendingText = (line: string): string => `Running: ${line}`;
+
+/** An action may take seconds on a busy machine. Its result replaces this message. */
+function showPending(state: ConsoleState, line: string): ConsoleState {
+  return { ...state, flash: { text: pendingText(line), severity: 'info', until: Number.POSITIVE_INFINITY } };
 }
 
 function opened(state: ConsoleState, line: string): { readonly state: ConsoleState; readonly id: number } {
@@ -117,7 +124,8 @@ export function runConfirmedConsoleEffect(
   const transcript = state.transcript.map((entry) =>
     'id' in yes && entry.id === yes.id ? { ...entry, wall: state.wall } : entry,
   );
-  return { state: { ...state, transcript, overlay: null }, effects: [yes] };
+  const closed = { ...state, transcript, overlay: null };
+  return { state: yes.type === 'act' ? showPending(closed, yes.line) : closed, effects: [yes] };
 }
 
 /** Cancels an action that the user was asked to confirm and did not. */
@@ -157,7 +165,7 @@ export function showConsoleCommandResult(
   message: ConsoleUpdateMessage & { type: 'finished' },
 ): ConsoleUpdateResult<ConsoleState> {
   const { change, result } = message;
-  const shown = showResult(state, message);
+  const shown = showResult(state.flash?.text === pendingText(message.line) ? { ...state, flash: null } : state, message);
   if (change === null) return { state: shown, effects: [] };
   const failed = result.exit !== 0 && result.exit !== 3;
   // A command stands before its effects, which may be reported before it ends.

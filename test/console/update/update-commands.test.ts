@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
 import { runConfirmedConsoleEffect, runOrConfirmClusterAction } from '../../../src/console/update/update-commands.ts';
 import type { ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { ConsoleSession } from '../../support/console-session.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
 import { fakeClusterStatus, fakeEvent, withNode } from '../../support/fake-picture.ts';
@@ -53,4 +54,16 @@ it('lists a command before its effects, although it ends after them', () => {
     { type: 'finished', id, line: 'kill n2', where: 'key', result: { lines: [], json: null, exit: 0 }, change: 'kill n2' },
   );
   expect(ended.state.events.items.map(({ text }) => text)).toEqual(['kill n2', 'killed']);
+});
+
+it('shows a fault that is slow to begin, and heals after it', async () => {
+  const session = new ConsoleSession();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  session.cluster.onAct = ({ type }) => (type === 'heal' ? Promise.resolve() : promise).then(() => ({ text: type, fault: null }));
+  expect(await session.press('j', 'f', 'i')).toContain('Running: isolate n2');
+  await session.press('H');
+  expect(session.cluster.acted).toHaveLength(1);
+  resolve();
+  expect(await session.press('k')).not.toContain('Running');
+  expect(session.cluster.acted.map(({ type }) => type)).toEqual(['isolate', 'heal']);
 });
