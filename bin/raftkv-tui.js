@@ -34,7 +34,7 @@ async function runOnLocalNode() {
     const isInProject = isInstalled && existsSync(join(project, 'package.json')) && !project.includes('_npx');
     let next = `Install one with: npm --prefix '${root}' install --no-save node@24`;
     if (isInProject) next = `Install one with: npm --prefix '${project}' install node@24`;
-    else if (isInstalled) next = `Run it on a newer one with: npx --package node@24 -- node '${file}'`;
+    else if (isInstalled) next = `Upgrade Node, or run each command with: npx --package node@24 -- node '${file}'`;
     fail(`raftkv-tui needs Node ${REQUIRED.join('.')} or newer; this is ${process.versions.node}. ${next}`);
   }
   const { spawn } = await import('node:child_process');
