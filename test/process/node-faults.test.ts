@@ -162,3 +162,21 @@ describe('rot', () => {
     await leaderOf(client, ids(3));
   });
 });
+
+it('gives a node that was paused from outside the faults that were set and healed meanwhile', async () => {
+  const { dir, driver, client, follower } = await open();
+  const { pid } = await findNodeProcess(dir, follower);
+  for (const [action, leads] of [
+    [{ type: 'isolate', nodes: [follower], forMs: null }, false],
+    [{ type: 'heal', fault: null }, true],
+  ] as const) {
+    const pids = await Promise.all(ids(3).map(async (id) => Number((await findNodeProcess(dir, id)).pid)));
+    for (const each of pids) process.kill(each, 'SIGSTOP');
+    for (const id of ids(3)) await until(async () => ((await findNodeProcess(dir, id)).state === 'paused' ? true : null));
+    await driver.act(action).finally(() => {
+      for (const each of pids) process.kill(each, 'SIGCONT');
+    });
+    await until(async () => (((await client.status(follower)).leader !== null) === leads ? true : null));
+  }
+  expect((await findNodeProcess(dir, follower)).pid).toBe(pid);
+});

@@ -34,6 +34,8 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
       node.stop().then(() => stopped.resolve(EXIT.ok), fatal);
     });
   }
+  // Commands send no faults to a paused node, and do not learn when a signal from outside resumes it.
+  process.on('SIGCONT', () => node?.readFaultPlan());
   process.on('SIGHUP', () => {
     const keep = (error: Error): void => {
       node?.noteReloadFailure(error);

@@ -52,6 +52,8 @@ export interface RunningNode {
   readonly port: number;
   /** Uses new access tokens and TLS certificates from now on; other changes of the configuration are ignored. */
   replaceCredentials(loaded: LoadedNodeConfig): void;
+  /** Applies the faults of the plan file, if the node has one. */
+  readFaultPlan(): void;
   /** Reports in the node's status that the credentials could not be read again. */
   noteReloadFailure(error: Error): void;
   /** Stops the node: fails all waiting calls, closes the port and the log, and releases the data directory. */
@@ -200,8 +202,8 @@ class NodeParts implements RunningNode {
   }
 
   async open(): Promise<void> {
-    const { accessTokens, config, tls, planFile } = this.#loaded;
-    if (planFile !== null) this.#faults.readPlan(planFile);
+    const { accessTokens, config, tls } = this.#loaded;
+    this.readFaultPlan();
     const admission = new CallAdmissionController(DEFAULT_CALL_ADMISSION_LIMITS, systemClock);
     this.#server = await startWebSocketServer({
       ...config.listen,
@@ -270,6 +272,11 @@ class NodeParts implements RunningNode {
 
   noteReloadFailure({ message }: Error): void {
     this.#failures.reloadFailure = message.slice(0, MAX_ERROR_LENGTH);
+  }
+
+  readFaultPlan(): void {
+    const { planFile } = this.#loaded;
+    if (planFile !== null) this.#faults.readPlan(planFile);
   }
 
   replaceCredentials(loaded: LoadedNodeConfig): void {

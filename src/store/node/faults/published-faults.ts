@@ -1,8 +1,9 @@
 /** Faults that an admin injects over the network: validates them, applies them, and reports them to watchers and the log. */
 import { readFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { asMillis } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
-import type { ActiveFaultRules } from '../../fault/plan.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import { RPC_METHODS } from '../../wire/methods.ts';
 import type { NodeLogger } from '../node-log.ts';
 import type { NodeEventPublisher } from '../publisher.ts';
@@ -22,6 +23,7 @@ export interface AdminNodeFaultControllerOptions {
 
 export class AdminNodeFaultController implements NodeFaultController {
   readonly #options: AdminNodeFaultControllerOptions;
+  #plan = NO_ACTIVE_FAULT_RULES;
 
   constructor(options: AdminNodeFaultControllerOptions) {
     this.#options = options;
@@ -31,6 +33,7 @@ export class AdminNodeFaultController implements NodeFaultController {
     this.#refuseUnlessEnabled();
     const { injector, log, publisher } = this.#options;
     injector.set(plan);
+    this.#plan = plan;
     const rules = { links: plan.links.length, disks: plan.disks.length, clocks: plan.clocks.length };
     publisher.fault(`rules in force: ${rules.links} for links, ${rules.disks} for disks, ${rules.clocks} for clocks`);
     log('info', 'faults', rules);
@@ -48,15 +51,14 @@ export class AdminNodeFaultController implements NodeFaultController {
     throw new RpcError('FORBIDDEN', { detail: 'fault injection is not enabled on this node' });
   }
 
-  /** Reads the injected faults from the fault plan file, so that faults that were set before a restart still apply. */
+  /** Applies the plan file, which has the faults that were set or healed while this node was down or paused. */
   readPlan(file: string): void {
     const text = existing(() => readFileSync(file, 'utf8'));
-    if (text === null) return;
-    // Content of the fault plan file. After a power failure the file may be empty or incomplete; no faults are injected then.
-    const plan: unknown = existing(() => JSON.parse(text));
+    // After a power failure the file may be empty or incomplete.
+    const plan: unknown = text === null ? NO_ACTIVE_FAULT_RULES : existing(() => JSON.parse(text));
     const checked = RPC_METHODS['fault.set'].params.safeParse({ plan });
-    if (checked.success) this.set(checked.data.plan);
-    else this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
+    if (!checked.success) this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
+    else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) this.set(checked.data.plan);
   }
 }
 
