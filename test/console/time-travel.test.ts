@@ -123,7 +123,7 @@ describe('the past in the state', () => {
     expect(back.state.status.leader).toBe('n3');
     expect(back.state.events.items.map(({ text }) => text)).toContain('meanwhile');
     expect(back.state.moment).toBeNull();
-    expect(back.effects).toEqual([{ type: 'present' }]);
+    expect(back.effects).toMatchObject([{ type: 'present' }, { type: 'load-recent' }]);
   });
 
   it('says where the recording begins, to one who looks for more', () => {

@@ -122,6 +122,9 @@ function menuKey(state: ConsoleState, overlay: Of<'menu'>, name: string | null):
     right: firsts[group + 1],
     left: firsts[group - 1],
   };
+  // If the menu stayed open, the user's next key would inject a fault.
+  if (name?.length === 1 && !(name in moves))
+    return still(showFlashMessage(closed(state), `The menu does not offer ${name} now. Nothing was done.`, 'warn'));
   return still({ ...state, overlay: { ...overlay, selected: moves[name ?? '']?.key ?? overlay.selected } });
 }
 

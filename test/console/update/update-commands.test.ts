@@ -67,3 +67,10 @@ it('shows a fault that is slow to begin, and heals after it', async () => {
   expect(await session.press('k')).not.toContain('Running');
   expect(session.cluster.acted.map(({ type }) => type)).toEqual(['isolate', 'heal']);
 });
+
+it('closes the fault menu at a letter that it does not offer', async () => {
+  const session = new ConsoleSession();
+  expect(await session.press('f', 'Q')).toContain('does not offer Q');
+  await session.press('k');
+  expect(session.cluster.acted).toEqual([]);
+});

@@ -242,7 +242,7 @@ describe('faults from keys', () => {
     const on = (node: string) =>
       press({ ...consoleState(undefined, status), nodeCursor: asNodeId(node) }, ['f', 'f']).state.overlay;
     expect(on('n2')).toMatchObject({ type: 'command', prompt: { line: { text: 'refill n2' } } });
-    expect(on('n3')).toMatchObject({ type: 'menu' });
+    expect(on('n3')).toBeNull();
   });
 
   it('offers nothing that the cluster cannot do', () => {
