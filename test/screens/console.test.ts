@@ -185,7 +185,7 @@ describe('the console on a running cluster', () => {
     const screen = open(['attach']);
     await screen.until(has('NODES 3/3', '● n'));
     await screen.press(':', has(':default n'));
-    await screen.press('ge\t', (text) => /> get .*\n.*KEY/.test(text));
+    await screen.press('ge\t', (text) => /> get *\n.*KEY/.test(text));
     await screen.press('veg\t', has('> get vegetable:carrot'));
     await screen.press('\r', has('"orange"'));
     const history = await until(() => readFile(join(cluster.home, 'raftkv-tui/history'), 'utf8').catch(() => null));
