@@ -37,3 +37,8 @@ describe('lock with a program', () => {
     expect((await cli(['lock', 'a', '--yes', '--', 'true', '--yes'])).err).toBe('');
   });
 });
+
+it('names on the command line the command that heals a fault there', async () => {
+  const { out } = await cli(['fault', 'isolate', 'n2', '--cluster', 'demo']);
+  expect(out).toMatch(/To end it: raftkv-tui fault heal \d+ --cluster demo\n$/);
+});

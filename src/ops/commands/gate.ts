@@ -5,6 +5,7 @@
 import { assert } from '../../base/assert.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type ClusterAction, type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
@@ -66,7 +67,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
   const run = async (): Promise<CommandResult> => {
     try {
       if (refusal !== null) throw refusal;
-      if (action !== null) return await runAction(driver, action);
+      if (action !== null) return await runAction(driver, action, context.clusterFlags);
       assert(spec.run !== undefined, 'a command has an action or runs');
       return await spec.run(context, args);
     } catch (error) {
@@ -94,13 +95,19 @@ function assertForced(driver: ClusterDriver, action: ClusterAction): void {
 }
 
 /** Carries out a cluster action, such as a fault or a member change. The result says in a line what was done. */
-export async function runAction(driver: ClusterDriver, action: ClusterAction): Promise<CommandResult> {
+export async function runAction(
+  driver: ClusterDriver,
+  action: ClusterAction,
+  argvFlags?: readonly string[],
+): Promise<CommandResult> {
   assertForced(driver, action);
   const done = await driver.act(action);
   const changed = action.type === 'link' && action.instead === true;
-  const end = changed
+  const atPrompt = changed
     ? `To restore the link: undo. To end the fault: heal ${done.fault}`
     : `To end it: undo, or heal ${done.fault}`;
+  const heal = ['raftkv-tui', 'fault', 'heal', String(done.fault), ...(argvFlags ?? [])].map(quoteForPosixShell);
+  const end = argvFlags === undefined ? atPrompt : `To end it: ${heal.join(' ')}`;
   const id = done.fault === null || action.type === 'undo' ? '' : `: fault ${done.fault}. ${end}`;
   return { lines: [`${pastTense(done.text)}${id}`], json: { done: done.text, fault: done.fault }, exit: 0 };
 }
