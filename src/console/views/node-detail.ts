@@ -38,11 +38,8 @@ export function renderNodeDetails(
     ...lastAnswer(state, node),
   ];
   const { status } = node;
-  const title = renderPanelTitle(
-    `NODE ${node.names?.[0] ? sanitizeUntrustedText(node.names[0], width) : node.id}`,
-    width,
-    glyphs,
-  );
+  const name = node.names?.[0] ? sanitizeUntrustedText(node.names[0], width) : node.id;
+  const title = renderPanelTitle(`NODE ${name}`, width, glyphs);
   const measured = (text: string): string => (lacksMetrics(node) ? '-' : text);
   const positions = clampLogPositionsToLeader(node, state.status);
   if (status === null || positions === null) return [title, head, process, createTableCell(' It has not answered yet.', 'dim')];
