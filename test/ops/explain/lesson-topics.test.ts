@@ -37,5 +37,5 @@ it('never takes the place of a node, and keeps errors for what is neither', asyn
   const context = contextOf(new FakeDriver(fakeClusterStatus(3)));
   expect((await runShellLine('why leader', context)).lines[0]).toBe('n1 leads term 1.');
   expect((await runShellLine('why old leader', context)).lines[0]).toContain('stale-read');
-  expect((await runShellLine('why xyzzy', context)).lines[0]).toContain('there is no node "xyzzy"');
+  expect((await runShellLine('why xyzzy', context)).lines[0]).toContain('there is no node or term "xyzzy"');
 });
