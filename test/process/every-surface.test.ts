@@ -11,7 +11,7 @@ import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../src/ops/cluster/write-gate.ts';
 import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
-import { COMMAND_REGISTRY, findCommand } from '../../src/ops/commands/registry.ts';
+import { findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
 import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
@@ -106,7 +106,7 @@ async function inVirtualTime(rows = TABLE): ReturnType<typeof runTable> {
 }
 
 it('has a row for every store command', () => {
-  const names = COMMAND_REGISTRY.filter(({ group }) => group === 'keys and values').map(({ name }) => name);
+  const names = listAvailableCommands('shell', null).flatMap(({ group, name }) => (group === 'keys and values' ? name : []));
   expect(new Set(TABLE.map(([line]) => findCommand(line.split(' ')[0] ?? '')?.name))).toEqual(new Set(names));
 });
 
