@@ -23,7 +23,7 @@ type Params = Record<string, unknown>;
 
 function isExpected(error: unknown, method: string, { deadlineMs, forward }: Params): boolean {
   if (!(error instanceof RpcError)) return false;
-  if (error.kind === 'TOO_LARGE') return method === 'kv.txn' || method === 'kv.cas';
+  if (error.kind === 'TOO_LARGE') return ['kv.txn', 'kv.cas', 'etcd.call'].includes(method);
   if (error.kind === 'NOT_LEADER') return forward === false;
   return REFUSALS.includes(error.kind) || (deadlineMs === 1 && ['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(error.kind));
 }

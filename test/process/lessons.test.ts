@@ -98,7 +98,7 @@ describe('a lesson on real nodes', () => {
   it('is given on the cluster of a console by :lesson, and leaves it whole', async () => {
     screen = new PtyScreen(['start', '1'], home, 80, 24);
     await screen.until((text) => text.includes('leads'));
-    await screen.press(':lesson cap\r', (text) => text.includes('the lesson needs 5 nodes'));
+    await screen.press(':lesson cap\r', (text) => text.includes('the lesson needs 5 voting nodes'));
     await screen.press(':lesson skip-list\r', (text) => text.includes('may inject faults'));
     // A question ignores keys in its first 200 ms.
     await pause(400);

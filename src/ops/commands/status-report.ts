@@ -140,7 +140,8 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
     ),
     ...versions.lines,
     ...faults,
-    ...problems.map(describeFinding),
+    // Only rows of the table begin with a node's name.
+    ...problems.map((problem) => `! ${describeFinding(problem)}`),
     ...(problems.length === 0 ? [] : ['doctor shows the evidence and the remedies.']),
   ];
 }
