@@ -36,7 +36,6 @@ const NEXT: Partial<Record<ErrorKind, string>> = {
 const NEXT_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or give the nodes more: quotaBytes in node.json, or memory',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
-  'etcd-endpoints': 'add other members to --endpoints; raftkv-tui attach ENDPOINT --diagnose says which step fails',
   'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
   'etcd-permission':
     'name a key or a prefix that the roles of this user cover, or use another --user; maintenance needs the role root',

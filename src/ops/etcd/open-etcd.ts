@@ -1,6 +1,5 @@
 /** Connects to an etcd cluster by the URLs of some or all of its members. */
-import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
-import { RpcError } from '../../base/errors.ts';
+import { ClusterError, errorMessageOf, NoAnswerError } from '../../base/cluster-error.ts';
 import { ClientCallDeadline } from '../../client/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { EtcdCaller } from './caller.ts';
@@ -10,6 +9,7 @@ import { classifyEtcdFailure, isRefusal } from './transport/call-error.ts';
 import { type EtcdCredentials, EtcdTransport, OTHER_CLUSTER, toHex } from './transport/transport.ts';
 
 const CONNECT_MS = 5_000;
+const ADVICE = 'Add other members to --endpoints; raftkv-tui attach ENDPOINT --diagnose says which step fails.';
 /** How long the other endpoints are awaited after the first one has answered. */
 const LATE_MS = 300;
 
@@ -54,6 +54,6 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   const refusal = [...failures.values()].filter(isRefusal).map((error) => classifyEtcdFailure(error, false).error);
   throw (
     refusal.find(({ kind }) => kind === 'UNAUTHENTICATED') ??
-    new RpcError('NO_QUORUM', { detail: `No etcd member answers: ${reasons.join('; ')}`, reason: 'etcd-endpoints' })
+    new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`)
   );
 }
