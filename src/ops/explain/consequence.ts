@@ -224,7 +224,7 @@ function withoutFormer(status: ClusterStatus, { from, to }: ClusterAction & { ty
 function ofLink(status: ClusterStatus, action: ClusterAction & { type: 'link' }): ActionConsequence {
   const before = computeConnectivity(status);
   const after = predictConnectivityAfterAction(before, status, action);
-  const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}`;
+  const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}${action.only === undefined ? '' : ` (${action.only} only)`}`;
   const effects = [
     action.drop >= 1 ? 'every message is lost' : action.drop > 0 ? `${percent(action.drop)} of messages are lost` : '',
     action.delayMs[1] > 0 ? `${spanText(action.delayMs)} ms delay` : '',

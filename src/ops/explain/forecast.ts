@@ -109,7 +109,7 @@ function noticeOf({ kind, command }: ActiveFault): LeaderLossDetectionCause {
  */
 function isUnsure({ leader }: ClusterStatus, { kind, nodes, command }: ActiveFault): boolean {
   const hits = leader !== null && nodes.includes(leader);
-  return hits && (kind === 'clock' || kind === 'disk' || (kind === 'link' && /--delay|--drop 0/.test(command)));
+  return hits && (kind === 'clock' || kind === 'disk' || (kind === 'link' && /--delay|--drop 0|--only/.test(command)));
 }
 
 /** Formats a duration in milliseconds as seconds: `2 s`, `0.5 s`. */

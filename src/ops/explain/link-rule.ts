@@ -1,9 +1,10 @@
 /** Parses the impairment of a link from the command that set it, and formats it as a command. */
 import type { NodeId } from '../../base/brand.ts';
 import { type ImpairLinkFaultAction, parseLinkFaultFlags } from '../../store/fault/link-faults.ts';
+import { cutsLink } from '../../store/fault/plan.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 
-export type LinkImpairment = Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | 'delayMs' | 'duplicate'>;
+export type LinkImpairment = Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | 'delayMs' | 'duplicate' | 'only'>;
 
 export const NO_LINK_IMPAIRMENT: LinkImpairment = { bothWays: false, drop: 0, delayMs: [0, 0], duplicate: 0 };
 
@@ -26,18 +27,19 @@ export function describeLinkFaultAfterUndo({ former }: Pick<ActiveFault, 'former
   if (former === undefined) return null;
   const rule = parseLinkImpairmentOfFault(former);
   const text =
-    rule.drop >= 1 && rule.delayMs[1] === 0 && rule.duplicate === 0 ? 'cut' : formatLinkImpairment({ ...rule, bothWays: false });
+    cutsLink(rule) && rule.delayMs[1] === 0 && rule.duplicate === 0 ? 'cut' : formatLinkImpairment({ ...rule, bothWays: false });
   if (text === '') return former.command;
   return former.until === null ? text : `${text}, until its time is up`;
 }
 
 /** Formats the impairment of a link as command flags: `--delay 20ms --drop 10%`. Empty if there is none. */
-export function formatLinkImpairment({ bothWays, drop, delayMs: [least, most], duplicate }: LinkImpairment): string {
+export function formatLinkImpairment({ bothWays, drop, delayMs: [least, most], duplicate, only }: LinkImpairment): string {
   const percent = (share: number): string => `${Math.round(share * 1_000) / 10}%`;
   const parts = [
     most > 0 ? `--delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}` : '',
     drop > 0 ? `--drop ${percent(drop)}` : '',
     duplicate > 0 ? `--duplicate ${percent(duplicate)}` : '',
   ].filter((part) => part !== '');
-  return [...parts, ...(parts.length > 0 && bothWays ? ['--both'] : [])].join(' ');
+  if (parts.length === 0) return '';
+  return [...parts, ...(only === undefined ? [] : [`--only ${only}`]), ...(bothWays ? ['--both'] : [])].join(' ');
 }

@@ -9,7 +9,7 @@ import {
   type DiskOrClockFaultEffect,
   type DiskOrClockFaultKind,
 } from './node-faults.ts';
-import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from './plan.ts';
+import { type ActiveFaultRules, cutsLink, NO_ACTIVE_FAULT_RULES } from './plan.ts';
 import {
   type EventLoopStallFaultAction,
   type LogCorruptionFaultAction,
@@ -103,7 +103,7 @@ export function buildFaultRules(action: FaultAction, all: readonly NodeId[], unt
 
 /** Returns the directed links that a fault action cuts entirely, as `from>to`. */
 export function listLinksCutByFault(action: FaultAction, all: readonly NodeId[]): readonly string[] {
-  return buildFaultRules(action, all, null).links.flatMap(({ drop, from, to }) => (drop < 1 ? [] : [`${from}>${to}`]));
+  return buildFaultRules(action, all, null).links.flatMap((rule) => (cutsLink(rule) ? [`${rule.from}>${rule.to}`] : []));
 }
 
 /** Returns the directed links that an active fault cuts, as `from>to`. They are derived from the command that set the fault. */

@@ -3,6 +3,7 @@ import { asMillis } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RaftMessage } from '../raft/messages.ts';
 import type { CancelFunction, RaftTransport, ReplicaClock } from '../replica/ports.ts';
+import { messageKindOf } from '../replica/trace.ts';
 import { DELIVER_IMMEDIATELY, type LinkFaultApplier } from './link-filter.ts';
 
 export class FaultyRaftTransport implements RaftTransport {
@@ -32,7 +33,7 @@ export class FaultyRaftTransport implements RaftTransport {
 
   send(message: RaftMessage): void {
     if (this.#closed) return;
-    const fate = this.#filter.fate(message.from, message.to);
+    const fate = this.#filter.fate(message.from, message.to, messageKindOf(message));
     if (fate === 'drop') {
       this.onDrop(message);
       return;

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../base/brand.ts';
 import { parseDurationRange } from '../../base/text/duration.ts';
+import { MESSAGE_KINDS, type MessageKind } from '../replica/trace.ts';
 import type { FaultCommandDescriptor } from './descriptor.ts';
 import {
   bridgePartitionGroups,
@@ -37,6 +38,7 @@ export interface ImpairLinkFaultAction {
   readonly drop: number;
   readonly delayMs: readonly [number, number];
   readonly duplicate: number;
+  readonly only?: MessageKind;
   readonly forMs: number | null;
   /** Whether this link fault replaces the newest one on the same link; `undo` then restores the replaced fault. */
   readonly instead?: boolean;
@@ -96,12 +98,13 @@ export const LINK_FAULTS = {
       'link leader n3 --delay 80ms..120ms --both',
       'link n2 n3 --drop 20% --duplicate 0.1 --for 1m',
       'link n2 n3 --drop 40% --instead',
+      'link leader n4 --drop 1 --only append',
     ],
     needs: 'link-faults',
     affectedNodes: ({ from, to }) => [from, to],
     formatCommand: formatLinkCommand,
-    linkRules: ({ bothWays, delayMs, drop, duplicate, from, to }, _, until) => {
-      const rule = createLinkFault(from, to, { drop, delayMs, duplicate, until });
+    linkRules: ({ bothWays, delayMs, drop, duplicate, from, only, to }, _, until) => {
+      const rule = createLinkFault(from, to, { drop, delayMs, duplicate, ...(only && { only }), until });
       return bothWays ? toBidirectionalLinkFaults(rule) : [rule];
     },
     parseCommand: parseLinkCommand,
@@ -147,12 +150,13 @@ function parseGroups(words: readonly string[], all: readonly NodeId[]): readonly
   return [...groups, all.filter((id) => !named.has(id))];
 }
 
-function formatLinkCommand({ bothWays, delayMs: [least, most], drop, duplicate, from, to }: ImpairLinkFaultAction): string {
+function formatLinkCommand({ bothWays, delayMs: [least, most], drop, duplicate, from, only, to }: ImpairLinkFaultAction): string {
   return [
     `link ${from} ${to}`,
     drop > 0 ? `--drop ${drop}` : '',
     most > 0 ? `--delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}` : '',
     duplicate > 0 ? `--duplicate ${duplicate}` : '',
+    only === undefined ? '' : `--only ${only}`,
     bothWays ? '--both' : '',
   ]
     .filter((part) => part !== '')
@@ -169,15 +173,17 @@ function parseLinkCommand(words: readonly string[], all: readonly NodeId[]): Imp
 /** Parses the flags of a `link` or `cut` command. Unreadable flags, as in recordings of other releases, have no effect. */
 export function parseLinkFaultFlags(
   words: readonly string[],
-): Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | 'delayMs' | 'duplicate'> {
+): Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | 'delayMs' | 'duplicate' | 'only'> {
   const after = (flag: string): string | undefined => (words.includes(flag) ? words[words.indexOf(flag) + 1] : undefined);
   const share = (text: string | undefined): number => Math.max(0, Math.min(1, Number(text ?? 0) || 0));
   const drop = words[0] === 'cut' ? 1 : share(after('--drop'));
+  const only = MESSAGE_KINDS.find((kind) => kind === after('--only'));
   return {
     bothWays: words.includes('--both'),
     drop,
     delayMs: parseDelay(after('--delay')),
     duplicate: share(after('--duplicate')),
+    ...(only && { only }),
   };
 }
 

@@ -2,7 +2,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ReplicaClock } from '../replica/ports.ts';
-import type { ActiveFaultRules, LinkFault } from './plan.ts';
+import type { MessageKind } from '../replica/trace.ts';
+import { type ActiveFaultRules, cutsLink, type LinkFault } from './plan.ts';
 
 /** What link faults do to one message: drop it, or deliver copies, each after its delay in milliseconds. 0 delivers at once. */
 export type MessageDeliveryDecision = 'drop' | { readonly delaysMs: readonly number[] };
@@ -44,11 +45,11 @@ export class LinkFaultApplier {
 
   /**
    * Decides what link faults do to the next message on a link. Rules apply at the sender alone: other nodes' messages are
-   * untouched.
+   * untouched. A forwarded call has no `kind`.
    */
-  fate(from: NodeId, to: NodeId): MessageDeliveryDecision {
+  fate(from: NodeId, to: NodeId, kind?: MessageKind): MessageDeliveryDecision {
     if (from !== this.#self || this.#rules.length === 0) return DELIVER_IMMEDIATELY;
-    const rules = this.#rules.filter((rule) => (rule.to === '*' || rule.to === to) && this.#isActive(rule));
+    const rules = this.#rules.filter((rule) => this.#appliesTo(rule, to) && (rule.only === undefined || rule.only === kind));
     if (rules.length === 0) return DELIVER_IMMEDIATELY;
     if (rules.some(({ drop }) => this.#happens(drop))) return 'drop';
     const copies = 1 + rules.filter(({ duplicate }) => this.#happens(duplicate)).length;
@@ -57,7 +58,11 @@ export class LinkFaultApplier {
 
   /** Whether every message from this node to `to` is dropped. */
   isCut(to: NodeId): boolean {
-    return this.#rules.some((rule) => rule.drop >= 1 && (rule.to === '*' || rule.to === to) && this.#isActive(rule));
+    return this.#rules.some((rule) => cutsLink(rule) && this.#appliesTo(rule, to));
+  }
+
+  #appliesTo(rule: LinkFault, to: NodeId): boolean {
+    return (rule.to === '*' || rule.to === to) && this.#isActive(rule);
   }
 
   #isActive({ until }: LinkFault): boolean {

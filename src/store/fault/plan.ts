@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/brand.ts';
+import type { MessageKind } from '../replica/trace.ts';
 import type { DiskOrClockFaultEffect } from './node-faults.ts';
 
 /**
@@ -17,9 +18,14 @@ export interface LinkFault {
   readonly delayMs: readonly [number, number];
   /** Probability in [0, 1] that the link fault delivers a message twice. */
   readonly duplicate: number;
+  /** Limits the rule to one kind of Raft message. Absent: all of them, and forwarded calls. */
+  readonly only?: MessageKind | undefined;
   /** When this fault rule expires, in wall-clock milliseconds since 1970; null: it applies until it is healed. */
   readonly until: number | null;
 }
+
+/** Whether a rule drops every message. */
+export const cutsLink = ({ drop, only }: Pick<LinkFault, 'drop' | 'only'>): boolean => drop >= 1 && only === undefined;
 
 /** Effect of a disk fault on a node. If several disk faults hit one node, their effects add up. */
 export type DiskFaultEffect = DiskOrClockFaultEffect<'disk'>;

@@ -9,6 +9,7 @@ import {
   type DiskOrClockFaultOption,
 } from '../fault/node-faults.ts';
 import { MAX_DISK_OR_CLOCK_FAULT_RULES, MAX_LINK_FAULT_RULES } from '../fault/plan.ts';
+import { MESSAGE_KINDS } from '../replica/trace.ts';
 import { nodeIdSchema, nonNegativeIntSchema } from './fields.ts';
 
 const nodeOrAll = z.union([nodeIdSchema, z.literal('*')]);
@@ -26,6 +27,7 @@ export const linkFaultSchema = lazyValue(() =>
     drop: probability,
     delayMs: span(),
     duplicate: probability,
+    only: z.enum(MESSAGE_KINDS).optional(),
     until,
   }),
 );
@@ -80,7 +82,7 @@ export const activeFaultRulesSchema = lazyValue(() =>
       clocks: z.array(clockFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES).default([]),
     })
     .describe(
-      '`links` holds {from, to, drop, delayMs, duplicate, until}: node ids or "*"; probabilities; [least, most] ms; ms since 1970 or null. ' +
+      '`links` holds {from, to, drop, delayMs, duplicate, only?, until}: node ids or "*"; probabilities; [least, most] ms; a kind of message; ms since 1970 or null. ' +
         `\`disks\` holds ${describeRules('disk')}. \`clocks\` holds ${describeRules('clock')}.`,
     ),
 );

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { FaultyRaftTransport } from '../../../src/store/fault/faulty-transport.ts';
 import { LinkFaultApplier } from '../../../src/store/fault/link-filter.ts';
@@ -28,6 +28,23 @@ describe('the faulty transport', () => {
     faulty.send(message(1));
     faulty.send(message(2, n3));
     expect([sent, clock.timers]).toEqual([[1], 0]);
+  });
+
+  it('applies a rule for one kind of message to no other, and keeps the link', () => {
+    const { faulty, sent, filter } = transport([createLinkFault(n1, n2, { drop: 1, only: 'vote' })]);
+    const last = { index: asLogIndex(0), term: asTerm(0) };
+    const vote = (term: number, preVote: boolean): RaftMessage => ({
+      type: 'vote-request',
+      from: n1,
+      to: n2,
+      term: asTerm(term),
+      last,
+      preVote,
+      transfer: false,
+    });
+    for (const each of [vote(1, true), vote(2, false), message(3)]) faulty.send(each);
+    expect(sent).toEqual([1, 3]);
+    expect([filter.isCut(n2), filter.fate(n1, n2)]).toEqual([false, { delaysMs: [0] }]);
   });
 
   it('delivers late what is delayed, and lets messages overtake each other', () => {

@@ -2,18 +2,22 @@ import type { LessonObservations } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, formatBilingualNameList, translateScenarioResultToChinese } from '../text.ts';
 
+const loseEntries = (from: string, ...to: string[]): string[] => to.map((each) => `link ${from} ${each} --drop 1 --only append`);
+
 /**
  * Commands that lead to state (b) of Figure 8 in the Raft paper: entry a is on n1 and n2, entry b only on n5, and both
  * leaders have crashed.
  */
-const A: readonly string[] = ['partition n1,n2 / n3 / n4 / n5', 'begin a: at n1 put lesson:x a', 'wait until n2 has 1 entry'];
+const A: readonly string[] = [
+  ...loseEntries('n1', 'n3', 'n4', 'n5'),
+  'begin a: at n1 put lesson:x a',
+  'wait until n2 has 1 entry',
+];
 const B: readonly string[] = [
   'isolate n2',
   'cut n3 n4 --both',
-  'link n5 n3 --delay 420ms',
-  'link n5 n4 --delay 420ms',
+  ...loseEntries('n5', 'n3', 'n4'),
   'kill n1',
-  'end partition',
   'wait until n5 is leader',
   'begin b: at n5 put lesson:x b',
   'wait until n5 has 2 entries',
@@ -38,16 +42,16 @@ const LOST: LessonPart = {
       type: 'explain',
       scene: 'log',
       text: bilingual(
-        'Figure 8 of the Raft paper shows the subtlest rule: a leader counts copies only for entries of its own term. The story takes five steps, (a) to (d) and an end, and the cuts and delays make each of them happen in this order on real nodes.',
-        'Raft 论文的图 8 展示了最微妙的一条规则：领导者只对自己任期的条目按副本数判断提交。故事按 (a) 到 (d) 加一个结尾展开，借助断链和延迟，让每一步都在真实节点上按这个次序发生。',
+        'Figure 8 of the Raft paper shows the subtlest rule: a leader counts copies only for entries of its own term. The story takes five steps, (a) to (d) and an end, and link faults make each of them happen in this order on real nodes.',
+        'Raft 论文的图 8 展示了最微妙的一条规则：领导者只对自己任期的条目按副本数判断提交。故事按 (a) 到 (d) 加一个结尾展开，借助链路故障，让每一步都在真实节点上按这个次序发生。',
       ),
     },
     {
       type: 'do',
       scene: 'log',
       text: bilingual(
-        '(a) n1 leads and can reach only n2. Its entry x = a comes to two disks of five.',
-        '(a) n1 是领导者，但只能联系到 n2。它的条目 x = a 到了五块磁盘中的两块。',
+        '(a) n1 leads, but its entries reach only n2. Its entry x = a is on two disks of five.',
+        '(a) n1 是领导者，但它的条目只能到达 n2。它的条目 x = a 到了五块磁盘中的两块。',
       ),
       statements: A,
     },
@@ -55,8 +59,8 @@ const LOST: LessonPart = {
       type: 'explain',
       scene: 'log',
       text: bilingual(
-        'In the log view the entry is in brackets ( ) at n1 and n2: in the log only. Next comes (b): n1 dies. n5, which knows nothing of a, is elected by n3 and n4, writes x = b, and dies before b has left it: its links are slow.',
-        '在日志视图里，n1 和 n2 的这个条目带圆括号 ( )，表示只在日志里。接下来是 (b)：n1 崩溃。对 a 一无所知的 n5 由 n3、n4 选为领导者，写入 x = b，并在 b 传出去之前崩溃，因为它的链路很慢。',
+        'In the log view the entry is in brackets ( ) at n1 and n2: in the log only. Next comes (b): n1 dies. n5, which knows nothing of a, is elected by n3 and n4, writes x = b, and dies before another node has b: its links drop entries.',
+        '在日志视图里，n1 和 n2 的这个条目带圆括号 ( )，表示只在日志里。接下来是 (b)：n1 崩溃。对 a 一无所知的 n5 由 n3、n4 选为领导者，写入 x = b，并在 b 传出去之前崩溃，因为它的链路会丢弃条目。',
       ),
     },
     {
@@ -76,7 +80,7 @@ const LOST: LessonPart = {
         '(c) n1 回来，由 n3、n4 选为领导者，把自己的日志带到 n3。还没等 n4 收到，n1 就崩溃了。',
       ),
       statements: [
-        'link n1 n4 --delay 420ms',
+        'end link n1 n3',
         'restart n1',
         'wait until n1 is leader',
         'wait until n3 has 2 entries',
@@ -233,7 +237,14 @@ const SAFE: LessonPart = {
         '(e) n1 comes back and leads. This time it lives long enough to bring the first entry of its own term to a majority. Then it dies.',
         '(e) n1 回来并当选。这一次它活得够久，把自己任期的第一个条目带到了多数派，然后崩溃。',
       ),
-      statements: ['restart n1', 'wait until n1 is leader', 'wait until n1,n3,n4 agree', 'kill n1'],
+      statements: [
+        'end link n1 n3',
+        'end link n1 n4',
+        'restart n1',
+        'wait until n1 is leader',
+        'wait until n1,n3,n4 agree',
+        'kill n1',
+      ],
     },
     {
       type: 'ask',
@@ -269,6 +280,7 @@ const SAFE: LessonPart = {
       statements: [
         'restart n5',
         'end isolate n2',
+        'end link n1 n5',
         'end cut n3 n4',
         'end link n5 n3',
         'end link n5 n4',

@@ -2,7 +2,7 @@
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import { cutsLink, type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
 import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { RaftTransport } from '../../../store/replica/ports.ts';
@@ -298,7 +298,7 @@ export class SimCluster {
   /** Whether the simulated network drops all messages from one node to another. */
   isCut(from: NodeId, to: NodeId): boolean {
     return this.#links.some(
-      (rule) => rule.drop === 1 && (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to),
+      (rule) => cutsLink(rule) && (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to),
     );
   }
 

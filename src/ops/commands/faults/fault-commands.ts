@@ -13,6 +13,7 @@ import {
   type DiskOrClockFaultCommandDescriptor,
   type DiskOrClockFaultOption,
 } from '../../../store/fault/node-faults.ts';
+import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
 import { FAULT_FLAGS, getRequiredArgument, nodeScope } from '../common-args.ts';
@@ -123,16 +124,21 @@ const link = defineFault(
         parseDurationRange,
       ),
       duplicate: flag.probability('probability that a message arrives twice'),
+      only: flag.choice('affect only this kind of message', MESSAGE_KINDS),
       instead: flag.switch('replace the fault on this link; undo restores it'),
       ...LINK_FLAGS,
     },
   },
   (context, args) => {
-    const { drop, delay, duplicate, instead } = args.flags;
+    const { drop, delay, duplicate, instead, only } = args.flags;
     if (drop === null && delay === null && duplicate === null) {
       throw new UsageError('what should happen on the link?', { next: 'add --drop 0.3, --delay 80ms..120ms or --duplicate 0.1' });
     }
-    return { ...linkAction(context, args, drop ?? 0, delay ?? [0, 0], duplicate ?? 0), ...(instead && { instead }) };
+    return {
+      ...linkAction(context, args, drop ?? 0, delay ?? [0, 0], duplicate ?? 0),
+      ...(only && { only }),
+      ...(instead && { instead }),
+    };
   },
 );
 
