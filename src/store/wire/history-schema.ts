@@ -93,7 +93,9 @@ export const watchEventSchema = lazyValue(() =>
       .array(watchId)
       .max(LIMITS.watchesPerConnection)
       .optional()
-      .describe('Further watches with the same progress and no events. Only after the header `X-Raftkv-Shared-Progress: 1`.'),
+      .describe(
+        'Further watches to which the same events and revision apply. Only after the header `X-Raftkv-Shared-Notices: 1`.',
+      ),
     ended: z
       .object({
         kind: z.enum(['COMPACTED', 'NO_QUORUM']),

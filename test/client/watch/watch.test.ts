@@ -90,7 +90,7 @@ class Node {
     const socket = {
       bufferedBytes: 0,
       toldFeatures: true,
-      sharesProgress: true,
+      sharesNotices: true,
       notify: (method: string, params: object) => {
         const { events, ended } = params as WatchNotice;
         if (this.isOld && events.length === 0 && ended === undefined) return true;

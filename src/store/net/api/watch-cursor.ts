@@ -50,6 +50,14 @@ export class WatchCursor {
     return from <= this.#unknownTo ? from : (this.#noted[this.#notedBefore(from)] ?? Math.max(from, indexed + 1));
   }
 
+  /** Whether both cursors have the same events before them. */
+  isLike(other: WatchCursor, indexed: number): boolean {
+    const isSameRange = this.#range.start === other.#range.start && this.#range.end === other.#range.end;
+    return (
+      isSameRange && this.#prevKv === other.#prevKv && this.#part === other.#part && this.next(indexed) === other.next(indexed)
+    );
+  }
+
   /** Reads the next events without moving. A revision is split only if it does not fit into a notification of its own. */
   read(history: ReadonlyRevisionHistory, indexed: number): EventBatch {
     const events: WatchEvent[] = [];

@@ -15,7 +15,7 @@ import type { NodeKvService } from './service.ts';
 import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
 type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'>;
-type Watcher = Connection & Pick<RpcSocket, 'notify' | 'toldFeatures'> & { readonly sharesProgress?: boolean };
+type Watcher = Connection & Pick<RpcSocket, 'notify' | 'toldFeatures'> & { readonly sharesNotices?: boolean };
 type Notice = RpcMethodParams<'kv.event'>;
 
 /** A watch of another protocol. It gets whole revisions and no progress, and continues without a leader. */
@@ -234,10 +234,9 @@ export class KeyWatchRegistry {
     const idle = [...mine.values()].filter(({ cursor, told }) => told < upTo && cursor.next(upTo) > upTo);
     const [first, ...others] = idle;
     if (first === undefined || others.length === 0 || this.#service.unfitness() !== null) return;
-    const { id, receiver } = first;
-    if (!('notify' in receiver) || !receiver.sharesProgress || receiver.bufferedBytes > LIMITS.fullConnectionBytes) return;
-    const notice: Notice = { watch: id, events: [], revision: asRevision(upTo), also: others.map((watch) => watch.id) };
-    if (receiver.notify('kv.event', notice)) for (const watch of idle) watch.told = upTo;
+    const { receiver } = first;
+    if ('notify' in receiver && receiver.sharesNotices && receiver.bufferedBytes <= LIMITS.fullConnectionBytes)
+      this.#tell(first, [], upTo, others);
   }
 
   *#all(): IterableIterator<Watch> {
@@ -304,9 +303,19 @@ export class KeyWatchRegistry {
     const lost = watch.takesOneEvent ? firstSharedRevision(events) : null;
     if (lost !== null) return this.#endBefore(watch, lost, events);
     const isNews = events.length > 0 || (watch.wantsProgress && next - 1 > watch.told);
-    if (isNews && !this.#tell(watch, events, next - 1)) return false;
-    this.#advance(watch, batch, history);
+    const twins = events.length > 0 && watch.receiver.sharesNotices ? this.#twinsOf(watch) : [];
+    if (isNews && !this.#tell(watch, events, next - 1, twins)) return false;
+    for (const twin of twins) this.#ready.delete(twin);
+    for (const each of [watch, ...twins]) this.#advance(each, batch, history);
     return true;
+  }
+
+  /** The other watches of the connection that wait for the same events. */
+  #twinsOf(watch: Watch): readonly Watch[] {
+    const twins: Watch[] = [];
+    for (const other of this.#watches.get(watch.connection)?.values() ?? [])
+      if (other !== watch && other.cursor.isLike(watch.cursor, this.#indexed)) twins.push(other);
+    return twins;
   }
 
   #pass(watch: Watch, follower: RangeFollower, history: ReadonlyRevisionHistory): true {
@@ -339,10 +348,11 @@ export class KeyWatchRegistry {
     return true;
   }
 
-  #tell(watch: Watch, events: WatchEvent[], upTo: number): boolean {
+  #tell(watch: Watch, events: WatchEvent[], upTo: number, others: readonly Watch[] = []): boolean {
     const notice: Notice = { watch: watch.id, events, revision: asRevision(upTo) };
+    if (others.length > 0) notice.also = others.map(({ id }) => id);
     if (!('notify' in watch.receiver && watch.receiver.notify('kv.event', notice))) return false;
-    watch.told = upTo;
+    for (const each of [watch, ...others]) each.told = upTo;
     return true;
   }
 

@@ -7,10 +7,10 @@ import { LIMITS } from '../../../base/limits.ts';
 export const CLUSTER_HEADER = 'x-raftkv-cluster';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
-const SHARED_PROGRESS = 'x-raftkv-shared-progress';
+const SHARED_NOTICES = 'x-raftkv-shared-notices';
 
 /** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
-export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}`, [SHARED_PROGRESS]: '1' } as const;
+export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}`, [SHARED_NOTICES]: '1' } as const;
 
 /**
  * Headers of a server's WebSocket upgrade response that tell the client the maximum frame size, and how many calls fit in one
@@ -34,8 +34,8 @@ export interface ConnectionFeatures {
    * JSON-RPC 2.0 batches.
    */
   readonly batchCalls: number;
-  /** Whether one notification may report the progress of several watches. */
-  readonly sharesProgress: boolean;
+  /** Whether one notification may serve several watches. */
+  readonly sharesNotices: boolean;
   /**
    * The TCP or TLS stream that carries the WebSocket, so that several frames can be sent in one system call; null if it is
    * unknown.
@@ -48,7 +48,7 @@ const NO_FEATURES: ConnectionFeatures = {
   clusterId: null,
   frameBytes: null,
   batchCalls: 1,
-  sharesProgress: false,
+  sharesNotices: false,
   stream: null,
 };
 const features = new WeakMap<WebSocket, ConnectionFeatures>();
@@ -61,7 +61,7 @@ export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, he
     clusterId: headers[CLUSTER_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
-    sharesProgress: headers[SHARED_PROGRESS] === '1',
+    sharesNotices: headers[SHARED_NOTICES] === '1',
     stream,
   });
 }

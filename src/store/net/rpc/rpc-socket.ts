@@ -87,9 +87,9 @@ export class RpcSocket {
     return connectionFeatures(this.#socket).isTold;
   }
 
-  /** Whether one notification may report the progress of several watches. */
-  get sharesProgress(): boolean {
-    return connectionFeatures(this.#socket).sharesProgress;
+  /** Whether one notification may serve several watches. */
+  get sharesNotices(): boolean {
+    return connectionFeatures(this.#socket).sharesNotices;
   }
 
   /** Number of calls that this end has made and that have no response yet. */

@@ -63,7 +63,7 @@ class Connection {
   bufferedBytes = 0;
   takes = true;
   toldFeatures = true;
-  sharesProgress = false;
+  sharesNotices = false;
   #onClose: (() => void)[] = [];
 
   notify(_method: string, params: object): boolean {
@@ -80,7 +80,9 @@ class Connection {
   }
 
   events(watch: number): Notice['events'] {
-    return this.notices.filter((notice) => notice.watch === watch).flatMap(({ events }) => events);
+    return this.notices
+      .filter((notice) => notice.watch === watch || notice.also?.includes(watch))
+      .flatMap(({ events }) => events);
   }
 }
 
@@ -142,7 +144,13 @@ describe('a watch', () => {
         let connection = new Connection();
         const heard: Notice['events'] = [];
         let upTo = Math.floor(before / 2);
-        let id = watches.open(connection, { ...what, prevKv, fromRevision: upTo + 1 }).watch;
+        const open = (): number => {
+          const params = { ...what, prevKv, fromRevision: upTo + 1 };
+          connection.sharesNotices = before % 2 === 1;
+          if (connection.sharesNotices) watches.open(connection, params);
+          return watches.open(connection, params).watch;
+        };
+        let id = open();
         const collect = (): void => {
           heard.push(...connection.events(id));
           for (const notice of connection.notices)
@@ -161,7 +169,7 @@ describe('a watch', () => {
           if (each.type === 'resume') {
             collect();
             connection = new Connection();
-            id = watches.open(connection, { ...what, prevKv, fromRevision: upTo + 1 }).watch;
+            id = open();
           }
         }
         connection.bufferedBytes = 0;
@@ -358,7 +366,7 @@ describe('a watch', () => {
     const world = new World();
     const watches = new KeyWatchRegistry(world);
     const [ours, older, full] = [new Connection(), new Connection(), new Connection()];
-    ours.sharesProgress = full.sharesProgress = true;
+    ours.sharesNotices = full.sharesNotices = true;
     full.bufferedBytes = LIMITS.fullConnectionBytes + 1;
     for (const connection of [ours, older, full])
       for (const key of ['quiet', 'noisy', 'calm', 'still']) watches.open(connection, { key });
@@ -374,6 +382,29 @@ describe('a watch', () => {
     expect(seen(older)).toEqual(['2: 1', '1: 0', '3: 0', '4: 0']);
     expect(seen(full)).toEqual(['1,3,4: 0', '2: 1']);
     for (const connection of [ours, older, full]) connection.close();
+  });
+
+  it('shares its events with the watches of its connection that have the same range, options and position', () => {
+    vi.useFakeTimers();
+    const world = new World();
+    const watches = new KeyWatchRegistry(world);
+    const [ours, older] = [new Connection(), new Connection()];
+    ours.sharesNotices = true;
+    world.put('k');
+    const same = { key: 'k' };
+    for (const connection of [ours, older])
+      for (const params of [same, { key: 'k', prevKv: true }, { prefix: 'k' }, { key: 'k', fromRevision: 1 }, same])
+        watches.open(connection, params);
+    for (const value of ['a', 'b']) {
+      world.put('k', value);
+      world.turn();
+    }
+    const ids = [1, 2, 3, 4, 5];
+    expect(ids.map((id) => ours.events(id))).toEqual(ids.map((id) => older.events(id)));
+    const receivers = ours.notices.map(({ watch, also = [] }) => `${[watch, ...also].sort()}`);
+    expect(receivers.sort()).toEqual(['1,4,5', '1,5', '2', '2', '3', '3', '4']);
+    expect(older.notices).toHaveLength(10);
+    for (const connection of [ours, older]) connection.close();
   });
 
   it('gets a revision that is larger than the history, and costs nothing if it is for other keys', () => {

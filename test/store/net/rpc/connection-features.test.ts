@@ -44,7 +44,7 @@ describe('a program of release c33900a', () => {
 
 it('shares progress only with a client that asks for it', () => {
   const all = [CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '32' }];
-  expect(all.map((headers) => connectionFeatures(connectionWith(headers)).sharesProgress)).toEqual([true, false]);
+  expect(all.map((headers) => connectionFeatures(connectionWith(headers)).sharesNotices)).toEqual([true, false]);
 });
 
 describe('batches', () => {
