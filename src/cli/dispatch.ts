@@ -117,7 +117,7 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
   if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
     const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
-      next: `by url work: ${others.map(argvName).join(', ')}`,
+      next: `use a command that accepts it: ${others.map(argvName).join(', ')}`,
     });
   }
   if (urls.length > 0) return;

@@ -75,7 +75,7 @@ describe('a cluster elsewhere', () => {
     const run = await cli([...path.split(' '), ...words, ...ELSEWHERE, '--yes'], {}, opened);
     expect([run.exit, opened]).toEqual([2, []]);
     expect(run.err).toContain(`${path} cannot be used with --url`);
-    for (const name of BY_URL) expect(run.err).toMatch(new RegExp(`by url work: .*\\b${name}\\b`));
+    for (const name of BY_URL) expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
   });
 
   it('is reached by all others', async () => {
