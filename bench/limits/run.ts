@@ -1,10 +1,11 @@
 /**
  * The costliest legal requests on three nodes: the longest turn of any node's event loop, and the elections.
  * Exits with 1 after an election or a turn of over 100 ms.
- * Run with: npm run bench:limits -- [--busy] [GROUP...]
+ * Run with: npm run bench:limits -- [--busy] [--row TEXT] [GROUP...]
  *
  *   GROUP    values, reads, deletes, history or snapshot; default: all
  *   --busy   for a machine that has other work: judges the processor time of turns, with an election timeout of 5 s
+ *   --row    measures only the rows whose name contains TEXT; the other rows of a group run too, since they write its data
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -19,7 +20,10 @@ import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 
 const MAX_TURN_MS = 100;
-const { values: flags, positionals } = argumentsOf(import.meta.filename, { busy: { type: 'boolean', default: false } });
+const { values: flags, positionals } = argumentsOf(import.meta.filename, {
+  busy: { type: 'boolean', default: false },
+  row: { type: 'string', default: '' },
+});
 const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-limits-');
 const turnsFile = join(home, 'turns');
@@ -33,6 +37,10 @@ const RANDOM = randomBytes(LIMITS.valueBytes);
 const longKey = (at: number): string => String((at * 7_919) % 10_000).padStart(LIMITS.keyBytes, 'k');
 
 async function measure(cluster: RawCluster, name: string, run: () => Promise<unknown>): Promise<void> {
+  if (!name.includes(flags.row)) {
+    await run();
+    return;
+  }
   const term = async (): Promise<number> => Math.max(...(await cluster.settle()).map((status) => status.term));
   const before = await term();
   writeFileSync(turnsFile, '');
