@@ -12,6 +12,15 @@ const FIRST_ESCAPE = 0xdc80;
 const LAST_ESCAPE = 0xdcff;
 const ESCAPE_BASE = 0xdc00;
 const REPLACEMENT = 0xfffd;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+/** What each byte outside of a longer sequence counts toward `maxJsonBytes`. */
+const SINGLE_JSON_BYTES = new Uint8Array(256)
+  .fill(6, 0, 0x20)
+  .fill(1, 0x20, 0x80)
+  .fill(2, 0x80)
+  .with(QUOTE, 2)
+  .with(BACKSLASH, 2);
 
 /** Whether the string represents bytes that are not valid UTF-8. */
 export function isNonUtf8ByteText(text: string): boolean {
@@ -36,15 +45,21 @@ const jsonEscapes = lazyValue(() => {
   return { words: new DataView(padded.buffer, padded.byteOffset, padded.length), lengths };
 });
 
-/** The UTF-8 of `JSON.stringify(bytesToText(bytes))`. JSON.stringify itself takes 100 ms for a million lone surrogates. */
-export function bytesToJson(bytes: Uint8Array): Buffer {
+/** The room that `writeBytesAsJson` needs. */
+export const maxJsonBytesOf = (bytes: Uint8Array): number => 6 * bytes.length + 2;
+
+/**
+ * Writes the UTF-8 of `JSON.stringify(bytesToText(bytes))` and returns its end. JSON.stringify itself takes 100 ms for a million
+ * lone surrogates.
+ */
+export function writeBytesAsJson(bytes: Uint8Array, json: Uint8Array, offset: number): number {
   const { words, lengths } = jsonEscapes();
-  const json = Buffer.allocUnsafe(6 * bytes.length + 2);
   const view = new DataView(json.buffer, json.byteOffset, json.length);
-  let end = json.write('"');
+  let end = offset;
+  json[end++] = QUOTE;
   for (let at = 0; at < bytes.length; ) {
-    const length = sequenceLength(bytes, at);
-    if (length > 1) {
+    const length = multiByteLength(bytes, at);
+    if (length > 0) {
       for (let i = 0; i < length; i += 1) json[end++] = bytes[at++] ?? 0;
     } else {
       const byte = bytes[at++] ?? 0;
@@ -53,8 +68,29 @@ export function bytesToJson(bytes: Uint8Array): Buffer {
       end += lengths[byte] ?? 0;
     }
   }
-  json.write('"', end);
-  return json.subarray(0, end + 1);
+  json[end] = QUOTE;
+  return end + 1;
+}
+
+export interface ByteTextSize {
+  /** The length of the string. */
+  readonly units: number;
+  /** Its `maxJsonStringBytes` (store/kv/range.ts), in which a lone surrogate counts as two bytes. */
+  readonly maxJsonBytes: number;
+}
+
+/** Measures `bytesToText(bytes)` without creating it. */
+export function measureByteText(bytes: Uint8Array): ByteTextSize {
+  let units = 0;
+  let maxJsonBytes = 0;
+  for (let at = 0; at < bytes.length; ) {
+    const first = bytes[at] ?? 0;
+    const length = multiByteLength(bytes, at);
+    units += length === 4 ? 2 : 1;
+    maxJsonBytes += length === 0 ? (SINGLE_JSON_BYTES[first] ?? 0) : length;
+    at += length === 0 ? 1 : length;
+  }
+  return { units, maxJsonBytes };
 }
 
 function viewOf(bytes: Uint8Array): Buffer {
@@ -68,8 +104,7 @@ function decodeWithEscapes(bytes: Uint8Array): string {
   let end = 0;
   for (let at = 0; at < bytes.length; end += 2) {
     const first = bytes[at] ?? 0;
-    // Random bytes defeat branch prediction, so one test covers all that begin no sequence: a lead and a continuation byte.
-    const length = ((first & 0xc0) << 8) + ((bytes[at + 1] ?? 0) & 0xc0) === 0xc080 ? sequenceLength(bytes, at) : 0;
+    const length = multiByteLength(bytes, at);
     let code = length === 0 ? first + (first >> 7) * ESCAPE_BASE : codePointOf(bytes, at, length);
     if (code > 0xffff) {
       view.setUint16(end, 0xd800 + ((code - 0x10000) >>> 10), true);
@@ -80,6 +115,12 @@ function decodeWithEscapes(bytes: Uint8Array): string {
     at += length === 0 ? 1 : length;
   }
   return units.toString('utf16le', 0, end);
+}
+
+/** Like `sequenceLength`, but 0 for ASCII. */
+function multiByteLength(bytes: Uint8Array, at: number): number {
+  // Random bytes defeat branch prediction, so one test covers all that begin no sequence: a lead and a continuation byte.
+  return (((bytes[at] ?? 0) & 0xc0) << 8) + ((bytes[at + 1] ?? 0) & 0xc0) === 0xc080 ? sequenceLength(bytes, at) : 0;
 }
 
 /** Length in bytes of the valid UTF-8 sequence at `at`; 0 if there is none (Unicode, table 3-7). */

@@ -4,7 +4,7 @@ import { MAX_JSON_BYTES_PER_UNIT } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KeyValue, RangeQuery, RangeResult } from './commands.ts';
 import { compareKeys, prefixRangeEnd } from './key-order.ts';
-import { bytesOf, isBinary, storedValue } from './memory/value-bytes.ts';
+import { bytesOf, isBinary, type StoredValue, storedValue } from './memory/value-bytes.ts';
 import type { ReadonlySkipList } from './skip-list.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
@@ -110,6 +110,11 @@ export function maxJsonStringBytes(text: string): number {
     else bytes += unit < 0x800 || (unit & 0xf800) === 0xd800 ? 1 : 2;
   }
   return bytes;
+}
+
+/** `maxJsonStringBytes` of a value's text. A binary value is not decoded. */
+export function maxJsonValueBytes(value: StoredValue): number {
+  return typeof value === 'string' || value.isText ? maxJsonStringBytes(value.toString()) : value.size.maxJsonBytes;
 }
 
 /** Fills in the defaults of a query. */

@@ -23,7 +23,7 @@
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
-import { bytesToJson, bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';
+import { bytesToText, isUtf8, maxJsonBytesOf, textToBytes, writeBytesAsJson } from '../../base/byte-text.ts';
 import { type KvCommandReply, replaceValue } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
@@ -119,12 +119,20 @@ export class SnapshotChunkEncoder {
   }
 
   reply(sequence: number, reply: KvCommandReply): void {
-    const parts = replyJson(reply);
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    this.#begin(REPLY, sequence, bytes);
+    const parts = replyParts(reply);
+    const maxBytes = parts.reduce(
+      (sum, part) => sum + (typeof part === 'string' ? Buffer.byteLength(part) : maxJsonBytesOf(part)),
+      0,
+    );
+    this.#begin(REPLY, sequence, maxBytes);
     this.#count(sequence);
-    this.#end = this.#bytes.writeUInt32LE(bytes, this.#end);
-    for (const part of parts) this.#end += part.copy(this.#bytes, this.#end);
+    const textAt = this.#end + 4;
+    this.#end = textAt;
+    for (const part of parts) {
+      if (typeof part === 'string') this.#end += this.#bytes.write(part, this.#end);
+      else this.#end = writeBytesAsJson(part, this.#bytes, this.#end);
+    }
+    this.#bytes.writeUInt32LE(this.#end - textAt, textAt - 4);
   }
 
   transactions(userCompactedBelow: number): void {
@@ -169,18 +177,18 @@ export class SnapshotChunkEncoder {
 /** Stands for a binary value. No other text of a reply has a lone surrogate. */
 const PLACEHOLDER = '\ud800';
 
-/** The bytes of `JSON.stringify(reply)`, in parts. */
-function replyJson(reply: KvCommandReply): readonly Buffer[] {
+/** `JSON.stringify(reply)` in parts: JSON text, and between it the binary values, which are not encoded yet. */
+function replyParts(reply: KvCommandReply): readonly (string | Buffer)[] {
   const values: Buffer[] = [];
   const text = JSON.stringify(
     mapValues(reply, (value) => {
       if (!isBinary(value)) return value.toString();
-      values.push(bytesToJson(bytesOf(value)));
+      values.push(bytesOf(value));
       return PLACEHOLDER;
     }),
   );
-  if (values.length === 0) return [Buffer.from(text)];
-  return text.split(JSON.stringify(PLACEHOLDER)).flatMap((part, at) => [Buffer.from(part), ...values.slice(at, at + 1)]);
+  if (values.length === 0) return [text];
+  return text.split(JSON.stringify(PLACEHOLDER)).flatMap((part, at) => [part, ...values.slice(at, at + 1)]);
 }
 
 function mapValues(reply: KvCommandReply, map: (value: StoredValue) => string): KvCommandReply {

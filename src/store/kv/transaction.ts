@@ -25,6 +25,7 @@ import {
   isInRange,
   type KeyRangeBounds,
   maxJsonStringBytes,
+  maxJsonValueBytes,
   maxRangeRows,
   type RankSpan,
   ranksOf,
@@ -43,7 +44,7 @@ interface ReadBudget {
 const BUDGETS: Readonly<Record<(TransactionCommand | EtcdTransactionCommand)['type'], ReadBudget>> = {
   transaction: {
     rows: LIMITS.transactionRows,
-    bytesOf: (kv) => maxJsonStringBytes(kv.key) + maxJsonStringBytes(storedValue(kv).toString()),
+    bytesOf: (kv) => maxJsonStringBytes(kv.key) + maxJsonValueBytes(storedValue(kv)),
   },
   'etcd-transaction': {
     rows: LIMITS.etcdTransactionRows,

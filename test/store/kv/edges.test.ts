@@ -1,14 +1,23 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
-import { bytesToJson, bytesToText } from '../../../src/base/byte-text.ts';
+import { bytesToText, maxJsonBytesOf, measureByteText, writeBytesAsJson } from '../../../src/base/byte-text.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { MAX_COPIED_BYTES, storedValue, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
+import { maxJsonStringBytes } from '../../../src/store/kv/range.ts';
 import { estimateReplyUtf16Units } from '../../../src/store/kv/sessions.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 
 const BINARY = '\udcff';
+const anyBytes = fc
+  .array(
+    fc.oneof(
+      fc.uint8Array(),
+      fc.string({ unit: 'binary' }).map((text) => Buffer.from(text)),
+    ),
+  )
+  .map((parts) => Buffer.concat(parts));
 
 describe('a snapshot', () => {
   it.each([2 ** 48 - 2, 2 ** 48, Number.MAX_SAFE_INTEGER - 10])('carries ids, revisions and sequences from %d on', (large) => {
@@ -45,16 +54,33 @@ describe('a snapshot', () => {
   });
 
   it('writes binary values as JSON.stringify does', () => {
-    const part = fc.oneof(
-      fc.uint8Array(),
-      fc.string({ unit: 'binary' }).map((text) => Buffer.from(text)),
-    );
     fc.assert(
-      fc.property(fc.array(part), (parts) => {
-        const bytes = Buffer.concat(parts);
-        expect(bytesToJson(bytes).toString()).toBe(JSON.stringify(bytesToText(bytes)));
+      fc.property(anyBytes, (bytes) => {
+        const json = Buffer.alloc(3 + maxJsonBytesOf(bytes));
+        expect(json.toString('utf8', 3, writeBytesAsJson(bytes, json, 3))).toBe(JSON.stringify(bytesToText(bytes)));
       }),
     );
+  });
+});
+
+describe('a binary value', () => {
+  it('is measured as its text is', () => {
+    const check = (bytes: Uint8Array): void => {
+      const text = bytesToText(bytes);
+      expect(measureByteText(bytes)).toEqual({ units: text.length, maxJsonBytes: maxJsonStringBytes(text) });
+    };
+    for (let byte = 0; byte < 256; byte += 1) check(Uint8Array.of(byte));
+    fc.assert(fc.property(anyBytes, check));
+  });
+
+  it('is not decoded for a transaction that reads it', () => {
+    const store = new AppliedStore();
+    store.apply({ type: 'open-session' });
+    store.put(['a'], BINARY.repeat(10_000));
+    using decode = vi.spyOn(ValueBytes.prototype, 'toString');
+    const request = { session: 1, sequence: 1, acknowledged: 0 };
+    expect(store.transact({ success: [{ type: 'range', query: ALL_KEYS }], request }).type).toBe('transaction');
+    expect(decode).not.toHaveBeenCalled();
   });
 });
 
@@ -85,7 +111,7 @@ describe.each([
     expect(storedValue(machine.getAt('a', asRevision(1)) ?? { value: '' })).toBe(stored);
   });
 
-  it('is decoded once for all swaps that fail on it, and their replies survive a restart', () => {
+  it('is decoded at most once for all swaps that fail on it, and their replies survive a restart', () => {
     const store = new AppliedStore();
     const current = `€${unit.repeat(10_000)}`;
     store.apply({ type: 'open-session' });
@@ -94,7 +120,7 @@ describe.each([
       store.apply({ type: 'cas', key: 'a', expect: '', value: '', request: { session: 1, sequence, acknowledged: 0 } });
     using decode = vi.spyOn(ValueBytes.prototype, 'toString');
     expect([1, 2, 3].map(swap).map(estimateReplyUtf16Units)).toEqual([10_001, 10_001, 10_001]);
-    expect(decode).toHaveBeenCalledTimes(1);
+    expect(decode).toHaveBeenCalledTimes(unit === BINARY ? 0 : 1);
     store.put(['a'], '');
     store.restart();
     expect(JSON.stringify(swap(2))).toBe(JSON.stringify({ type: 'cas', swapped: false, current, revision: 1 }));

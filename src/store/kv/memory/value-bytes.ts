@@ -3,7 +3,14 @@
  * `value` of such a key is a getter that decodes it on first use. Code that needs no text calls `storedValue`, and does not
  * spread the object.
  */
-import { bytesToText, isNonUtf8ByteText, isUtf8, textToBytes } from '../../../base/byte-text.ts';
+import {
+  type ByteTextSize,
+  bytesToText,
+  isNonUtf8ByteText,
+  isUtf8,
+  measureByteText,
+  textToBytes,
+} from '../../../base/byte-text.ts';
 
 /** A larger value is shared, a smaller one copied. So a revision copies at most `changesPerRevision` times this much. */
 export const MAX_COPIED_BYTES = 2_048;
@@ -16,6 +23,7 @@ export class ValueBytes {
   /** Upper bound of the UTF-16 units of the text. */
   readonly length: number;
   #units: number | null = null;
+  #size: ByteTextSize | null = null;
 
   /** `bytes` must not change afterwards. */
   constructor(bytes: Buffer, isText: boolean = isUtf8(bytes), length: number = bytes.length) {
@@ -26,9 +34,14 @@ export class ValueBytes {
     this.length = length;
   }
 
+  get size(): ByteTextSize {
+    this.#size ??= measureByteText(this.bytes);
+    return this.#size;
+  }
+
   /** The exact length of the text. */
   get units(): number {
-    return this.#units ?? this.toString().length;
+    return this.isText ? (this.#units ?? this.toString().length) : this.size.units;
   }
 
   toString(): string {
