@@ -63,6 +63,11 @@ export type ReadonlyRevisionHistory = Omit<RevisionHistory, 'add' | 'addEmptyFir
  */
 const FORGOTTEN_AT_ONCE = 1_024;
 
+/** One write packs at most this many times `loose` changes. Later writes pack the rest of a large revision. */
+const PACKED_PER_LOOSE = 8;
+/** Changes that a `ForwardScan` passes for each step back, which costs about as much. */
+const SCANNED_PER_STEP = 16;
+
 /** A hold ends once this much is written during it, in UTF-16 units. Replaced values do not count: they were in memory before. */
 const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
 const UNITS_PER_HELD_CHANGE = 256;
@@ -73,6 +78,17 @@ interface RevisionKeys {
   /** The index of each key's change. */
   readonly which: ReadonlyMap<string, number>;
   sorted: readonly string[] | null;
+}
+
+/**
+ * A pass over the changes after one revision, shared by the keys of a page. It advances while they follow their changes back, and
+ * ends those searches early. So a page costs the lesser of the later versions of its keys and all later changes.
+ */
+interface ForwardScan {
+  at: number;
+  which: number;
+  /** The first change of each passed key that has an earlier version. */
+  readonly found: Map<string, readonly [at: number, which: number]>;
 }
 
 /** The key changes of one revision as objects: the change itself if there is only one, else an array. */
@@ -89,6 +105,8 @@ export class RevisionHistory {
   readonly #packed = new PackedKeyChanges();
   readonly #loose: LooseRevision[] = [];
   #looseChanges = 0;
+  /** Changes of the oldest loose revision that are at the end of `#packed` already. They are read from there once all are. */
+  #partlyPacked = 0;
   /** Those packed revisions of the history that have more than one key change. */
   readonly #packedMulti = new MultiChangeRevisionIndex();
   /** The history has all key changes after this revision in memory. */
@@ -258,9 +276,13 @@ export class RevisionHistory {
    * `now` is its present version.
    */
   at(key: string, now: KeyValue | null, at: Revision, keysOnly = false): KeyValue | null {
-    const change = this.#firstChangeAfter(at, key, now, keysOnly);
-    const kv = change === null ? now : change.previous;
-    return keysOnly && kv !== null ? replaceValue(kv, '') : kv;
+    return versionBefore(this.#firstChangeAfter(at, key, now, keysOnly), now, keysOnly);
+  }
+
+  /** Like `at`, for many keys. The returned function is valid until the history changes. */
+  readerAt(at: Revision, keysOnly: boolean): (key: string, now: KeyValue | null) => KeyValue | null {
+    const scan: ForwardScan = { at: at + 1, which: 0, found: new Map() };
+    return (key, now) => versionBefore(this.#firstChangeAfter(at, key, now, keysOnly, scan), now, keysOnly);
   }
 
   /** Iterates over the known versions of a key before a revision, newest first. `now` is the key's present version. */
@@ -294,14 +316,30 @@ export class RevisionHistory {
   }
 
   /** Follows the changes of one key back to `after`, and decodes only the last of them. */
-  #firstChangeAfter(after: number, key: string, now: KeyValue | null, keysOnly: boolean): KeyChange | null {
+  #firstChangeAfter(after: number, key: string, now: KeyValue | null, keysOnly: boolean, scan?: ForwardScan): KeyChange | null {
     let at: number | null = now?.modRevision ?? this.deletionOf(key);
     if (at === null || at <= after) return null;
     for (;;) {
+      const found = scan?.found.get(key);
+      if (found !== undefined) return this.changeOf(...found, keysOnly);
       const which = this.#whichOf(at, key);
       const earlier = this.#earlierOf(at, which);
       if (earlier === null || earlier <= after) return this.changeOf(at, which, keysOnly);
       at = earlier;
+      if (scan !== undefined) this.#advance(scan, after);
+    }
+  }
+
+  #advance(scan: ForwardScan, after: number): void {
+    for (let left = SCANNED_PER_STEP; left > 0 && scan.at <= this.#newest; ) {
+      const { at } = scan;
+      const count = this.countOf(at);
+      for (; left > 0 && scan.which < count; left -= 1, scan.which += 1) {
+        if ((this.#earlierOf(at, scan.which) ?? at) <= after) scan.found.set(this.#keyOf(at, scan.which), [at, scan.which]);
+      }
+      if (scan.which < count) return;
+      scan.at += 1;
+      scan.which = 0;
     }
   }
 
@@ -362,18 +400,25 @@ export class RevisionHistory {
 
   #packAllBut(most: number): void {
     let revisions = 0;
+    const end = this.#packed.length + PACKED_PER_LOOSE * Math.max(1, most);
     for (let loose = this.#loose[0]; loose !== undefined && this.#looseChanges > most; loose = this.#loose[revisions]) {
+      if (this.#packed.length === end) break;
+      if (!isSeveral(loose)) this.#packed.push(loose);
+      else if (!this.#packSome(loose, end - this.#packed.length)) break;
       this.#looseChanges -= isSeveral(loose) ? loose.length : 1;
       revisions += 1;
     }
-    for (const loose of this.#loose.splice(0, revisions)) {
-      if (isSeveral(loose)) {
-        this.#packedMulti.add(loose[0]?.revision ?? 0, loose.length);
-        for (const change of loose) this.#packed.push(change);
-      } else {
-        this.#packed.push(loose);
-      }
-    }
+    this.#loose.splice(0, revisions);
+  }
+
+  /** Packs up to `most` further changes of the oldest loose revision. Returns whether it is complete. */
+  #packSome(changes: readonly KeyChange[], most: number): boolean {
+    for (const change of changes.slice(this.#partlyPacked, this.#partlyPacked + most)) this.#packed.push(change);
+    this.#partlyPacked += most;
+    if (this.#partlyPacked < changes.length) return false;
+    this.#partlyPacked = 0;
+    this.#packedMulti.add(changes[0]?.revision ?? 0, changes.length);
+    return true;
   }
 
   #forgetCompacted(): void {
@@ -386,7 +431,8 @@ export class RevisionHistory {
     const at = asRevision(this.#floor + 1);
     const count = this.#countOf(at);
     const place = this.#looseAt(at) === undefined ? this.#packedPlaceOf(at) : null;
-    for (let which = 0; which < count; which += 1) {
+    if (at === this.#newest) this.#units = 0;
+    for (let which = 0; which < count && this.#units > 0; which += 1) {
       this.#units -= place === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(place + which);
     }
     this.#changes -= count;
@@ -404,7 +450,7 @@ export class RevisionHistory {
   #forgetOldest(): void {
     const oldest = asRevision(this.#base + 1);
     assert(oldest <= this.#newest, 'what is kept can be forgotten', () => [oldest, this.#newest]);
-    if (this.#packed.length === 0) this.#forgetLoose(oldest);
+    if (this.#packed.length === this.#partlyPacked) this.#forgetLoose(oldest);
     else this.#forgetPacked(oldest);
     if (this.#indexes.size > 0) this.#indexes.delete(oldest);
     this.#base = oldest;
@@ -414,6 +460,7 @@ export class RevisionHistory {
     const loose = this.#loose.shift();
     const changes = loose === undefined || isSeveral(loose) ? (loose ?? []) : [loose];
     this.#looseChanges -= changes.length;
+    for (; this.#partlyPacked > 0; this.#partlyPacked -= 1) this.#packed.dropFirst();
     for (const change of changes) {
       if (change.type === 'delete') this.#forgetDeletion(change.key, oldest);
     }
@@ -430,6 +477,12 @@ export class RevisionHistory {
   #forgetDeletion(key: string, revision: Revision): void {
     if (this.#deletions.size > 0 && this.#deletions.get(key) === revision) this.#deletions.delete(key);
   }
+}
+
+/** The version of a key before its first later change. Without such a change it is the present one. */
+function versionBefore(change: KeyChange | null, now: KeyValue | null, keysOnly: boolean): KeyValue | null {
+  const kv = change === null ? now : change.previous;
+  return keysOnly && kv !== null ? replaceValue(kv, '') : kv;
 }
 
 /** The revision of the same key's change before this one; null if none is known. */

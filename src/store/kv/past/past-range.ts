@@ -59,13 +59,14 @@ export function readRangeAtRevision(
     query.reverse,
   );
   const maxRows = maxRangeRows(count, query, limits);
+  const readPast = history.readerAt(at, query.keysOnly);
   const rows: KeyValue[] = [];
   for (let misses = 0; rows.length < maxRows; ) {
     const found = scan.next();
     if (found === null) break;
     const { key, wasDeleted } = found;
     const isNewer = !wasDeleted && (versions.get(key, true)?.createRevision ?? 0) > at;
-    const kv = isNewer ? null : history.at(key, versions.get(key, query.keysOnly), at, query.keysOnly);
+    const kv = isNewer ? null : readPast(key, versions.get(key, query.keysOnly));
     if (kv !== null) rows.push(kv);
     misses = kv === null ? misses + 1 : 0;
     if (isNewer || (misses > 0 && misses % MAX_MISSES === 0)) scan.skipGap(pastRank);

@@ -32,6 +32,16 @@ describe('a page at an old revision', () => {
     );
   });
 
+  it('does not follow each of its keys through all later versions', () => {
+    const store = new AppliedStore();
+    store.put(keysOf(0, 100), 'old');
+    const page = store.machine.range(ALL_KEYS);
+    for (let round = 0; round < 100; round += 1) store.put(keysOf(0, 100), 'new');
+    using steps = vi.spyOn(PackedKeyChanges.prototype, 'earlierAt');
+    expect(store.machine.rangeAt(ALL_KEYS, page.revision)).toEqual(page);
+    expect(steps.mock.calls.length).toBeLessThan(1_000);
+  });
+
   it.each([false, true])('does not visit the changes of other keys (reverse: %s)', (reverse) => {
     const store = new AppliedStore();
     store.put(['!', 'z'], 'old');
