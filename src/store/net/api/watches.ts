@@ -59,6 +59,8 @@ const TIMES: KeyWatchServerTimings = { tickMs: 50, leaderlessMs: 3_000 };
 const PROGRESS_MS = 1_000;
 /** A watch ends when it has needed compacted revisions for this long. */
 const MAX_HOLD_MS = 10_000;
+/** Applying a larger revision uses up a turn of the event loop, so its events are sent from the next turn on. */
+const MAX_CHANGES_FED_AT_ONCE = 1_024;
 
 export class KeyWatchRegistry {
   readonly #service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'unfitness'>;
@@ -181,7 +183,7 @@ export class KeyWatchRegistry {
     history.hold(history.newest);
     this.#progress = { time: performance.now(), revision: history.newest };
     this.#leaderSeenAt = performance.now();
-    this.#stopListening = this.#service.onChange(() => this.#feedAll());
+    this.#stopListening = this.#service.onChange(() => this.#changed());
     this.#timer = setInterval(() => this.#tick(), this.#times.tickMs);
   }
 
@@ -191,6 +193,12 @@ export class KeyWatchRegistry {
     this.#stopListening = null;
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#timer = null;
+  }
+
+  #changed(): void {
+    const history = this.#service.changes();
+    if (history.countOf(history.newest) > MAX_CHANGES_FED_AT_ONCE) this.#soon();
+    else this.#feedAll();
   }
 
   #soon(): void {

@@ -463,6 +463,20 @@ describe('a watch', () => {
     expect(watches.count).toBe(0);
   });
 
+  it('gets a large revision from the turn after the one that applied it', async () => {
+    const world = new World(10_000);
+    for (let at = 0; at < 2_000; at += 1) world.put(`${at}`);
+    const watches = new KeyWatchRegistry(world);
+    const connection = new Connection();
+    const { watch } = watches.open(connection, { key: '7' });
+    await new Promise(setImmediate);
+    world.apply({ type: 'transaction', compares: [], success: [{ type: 'delete', start: '', end: null }], failure: [], request });
+    world.turn();
+    expect(connection.events(watch)).toEqual([]);
+    await vi.waitFor(() => expect(connection.events(watch)).toMatchObject([{ type: 'delete', key: '7' }]));
+    connection.close();
+  });
+
   it('that was ended hears nothing more', () => {
     const world = new World();
     const watches = new KeyWatchRegistry(world);
