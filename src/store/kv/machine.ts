@@ -6,7 +6,7 @@
 import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClockTime } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { decodeKvCommand } from './command-text.ts';
+import { canChangeManyKeys, decodeKvCommand } from './command-text.ts';
 import {
   type EtcdTransactionCommand,
   type KeyValue,
@@ -88,6 +88,19 @@ export function createEmptyStateMachineParts(limits: ClientSessionLimits = LIMIT
   };
 }
 
+/** What `prepare` has computed for the next command. */
+interface PreparedCommand {
+  readonly data: string;
+  readonly command: KvCommand | null;
+  readonly evaluated: EvaluatedTransaction | KvCommandRefusalReason | null;
+  /** The keys that the command changes, in the order of the changes. */
+  readonly keys: readonly string[];
+  keysRead: number;
+}
+
+/** One call of `prepare` reads this many keys, which takes a few milliseconds. A command with no more keys needs no second call. */
+const PREPARED_KEYS_PER_STEP = 1_024;
+
 const NO_CHANGES: readonly KeyChange[] = [];
 const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
 
@@ -101,6 +114,7 @@ export class KvStateMachine {
   #usesEtcd: boolean;
   #revision: Revision;
   #history: RevisionHistory;
+  #prepared: PreparedCommand | null = null;
 
   /** Creates the key-value state machine: empty, or with the state that was restored from a snapshot (snapshot.ts). */
   constructor(restored: KvStateMachineParts = createEmptyStateMachineParts()) {
@@ -171,12 +185,45 @@ export class KvStateMachine {
   }
 
   /**
+   * Does a step of the reading that the next command needs, and returns true once none is left. A command is applied at once, but
+   * one that deletes thousands of keys can so spread half of its work over earlier turns of the event loop. This changes no state,
+   * and `apply` has the same result without it.
+   */
+  prepare(data: string): boolean {
+    if (this.size <= PREPARED_KEYS_PER_STEP || !canChangeManyKeys(data)) return true;
+    if (this.#prepared?.data !== data) {
+      this.#prepared = this.#beginPreparing(data);
+      return this.#prepared.keys.length <= PREPARED_KEYS_PER_STEP;
+    }
+    const { keys, keysRead } = this.#prepared;
+    if (keysRead >= keys.length) return true;
+    this.#prepared.keysRead += PREPARED_KEYS_PER_STEP;
+    this.#versions.readAhead(keys.slice(keysRead, this.#prepared.keysRead));
+    return false;
+  }
+
+  #beginPreparing(data: string): PreparedCommand {
+    const command = decodeKvCommand(data);
+    const evaluated = command !== null && 'compares' in command ? this.#evaluate(command) : null;
+    const changed = evaluated === null || typeof evaluated === 'string' ? [] : evaluated.changed.keys();
+    const keys = command?.type === 'revoke-lease' ? this.#keysOfLease(command.lease) : [...changed];
+    return { data, command, evaluated, keys, keysRead: 0 };
+  }
+
+  /**
    * Applies the command of the log entry at `index`. An invalid command changes nothing and gets the reply
    * 'session-expired', which means an unknown outcome. Only a bug could write such a command to the log. It does not
    * fail an assertion, because that would stop all replicas, again after each restart.
    */
   apply(index: LogIndex, data: string, time: WallClockTime = asWallClockTime(0)): AppliedCommandResult {
-    const command = decodeKvCommand(data);
+    if (this.#prepared?.data !== data) this.#prepared = null;
+    const result = this.#apply(index, this.#prepared?.command ?? decodeKvCommand(data), time);
+    this.#prepared = null;
+    this.#versions.dropReadAhead();
+    return result;
+  }
+
+  #apply(index: LogIndex, command: KvCommand | null, time: WallClockTime): AppliedCommandResult {
     if (command === null) return UNREADABLE;
     if (command.type === 'open-session') return { reply: this.#sessions.open(index), changes: NO_CHANGES };
     if (this.#userCompactedBelow === null && needsTransactionFeature(command)) this.#setCompactedBelow(asRevision(0));
@@ -369,7 +416,7 @@ export class KvStateMachine {
   }
 
   #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
-    const evaluated = this.#evaluate(command);
+    const evaluated = this.#prepared?.evaluated ?? this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
     const { changed, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
@@ -382,11 +429,15 @@ export class KvStateMachine {
     return { reply: { type: 'transaction', succeeded, revision: this.#revision, results, ...branches }, changes };
   }
 
+  /** The keys are sorted, because a lease can have them in another order on each replica, while its changes must have the same. */
+  #keysOfLease(id: number): readonly string[] {
+    const lease = this.leases.get(id);
+    return lease === undefined ? [] : this.#versions.inOrder(lease.keys);
+  }
+
   #revoke(id: number, origin: KeyChangeOrigin): AppliedCommandResult {
     const lease = this.leases.get(id);
-    // The lease's keys are sorted, because the lease can have them in another order on each replica, while the changes must have
-    // the same order.
-    const keys = lease === undefined ? [] : this.#versions.inOrder(lease.keys);
+    const keys = this.#prepared?.keys ?? this.#keysOfLease(id);
     this.#leases.compact(this.#history.heldAfter);
     this.#leases.remove(id, this.#next);
     const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));

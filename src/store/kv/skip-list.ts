@@ -119,7 +119,9 @@ export class SkipList<T extends object> {
 
   /** Deletes a key from the skip list. Returns its payload, or null if the key was absent. */
   delete(key: string): T | null {
-    const place = this.#locate(key);
+    // After a deletion `#path` leads to the next key, so the keys of a range need one search.
+    const next = this.next(this.#path[0] ?? SKIP_LIST_HEAD);
+    const place = next !== NONE && this.keyAt(next) === key ? next : this.#locate(key);
     if (place === NONE) return null;
     const payload = this.payloadAt(place);
     this.#unlink(place);

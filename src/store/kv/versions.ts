@@ -158,6 +158,18 @@ export class VersionedKeyStore {
     return slot === null ? null : this.#values.get(slot, this.#newest.keyInSlot(slot), keysOnly);
   }
 
+  /** Reads keys that are about to be deleted, which is much of the cost of deleting them. */
+  readAhead(keys: readonly string[]): void {
+    for (const key of keys) {
+      const slot = this.#find(key);
+      if (slot !== null) this.#values.readAhead(slot, this.#newest.keyInSlot(slot));
+    }
+  }
+
+  dropReadAhead(): void {
+    this.#values.dropReadAhead();
+  }
+
   /** Reads at most `limit` of the keys with the ranks [from, to). */
   slice(from: number, to: number, limit: number, { reverse, keysOnly }: Pick<RangeQuery, 'reverse' | 'keysOnly'>): KeyValue[] {
     const list = this.#newest;

@@ -74,7 +74,7 @@ export class ReplicaAppliedState {
    * entries that Raft itself appended.
    */
   applySome(onApplied: (entry: LogEntry, reply: KvCommandReply | null) => void): void {
-    this.#backlog.slice(this.#entriesPerTurn, this.#options.clock, (entry) => {
+    const apply = (entry: LogEntry): void => {
       assert(entry.index === this.#index + 1, 'entries are applied one by one, in order', () => ({
         applied: this.#index,
         entry: entry.index,
@@ -83,9 +83,12 @@ export class ReplicaAppliedState {
       const reply = entry.kind === 'command' ? this.#machine.apply(entry.index, entry.data, entry.time).reply : null;
       this.#checkpoints.applied(entry.index, this.hash);
       onApplied(entry, reply);
-    });
+    };
+    this.#backlog.slice(this.#entriesPerTurn, this.#options.clock, apply, this.#prepare);
     this.progress.applied(this.#index);
   }
+
+  readonly #prepare = ({ kind, data }: LogEntry): boolean => kind !== 'command' || this.#machine.prepare(data);
 
   /** Replaces this replica's whole state at once by that of a snapshot, so that no reader sees parts of both. */
   install({ last }: StoredSnapshot, machine: KvStateMachine): void {

@@ -35,6 +35,22 @@ describe('a backlog', () => {
     );
   });
 
+  it('stops before an entry that needs another turn of preparation', () => {
+    const backlog = new UnappliedEntryQueue();
+    const noop = { term: asTerm(1), time: asWallClockTime(0), kind: 'noop', data: '' } as const;
+    backlog.push([1, 2, 3].map((index) => ({ ...noop, index: asLogIndex(index) })));
+    const applied: number[] = [];
+    for (const unprepared of [2, 2, 0]) {
+      backlog.slice(
+        500,
+        { now: () => asMillis(0) },
+        ({ index }) => applied.push(index),
+        ({ index }) => index !== unprepared,
+      );
+      expect(applied).toEqual(unprepared === 2 ? [1] : [1, 2, 3]);
+    }
+  });
+
   it('is taken in slices that end after ten milliseconds, or so many entries', () => {
     const backlog = new UnappliedEntryQueue();
     const noop = { term: asTerm(1), time: asWallClockTime(0), kind: 'noop', data: '' } as const;

@@ -48,6 +48,8 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
   #where: Int32Array = new Int32Array(2 * FIRST_SLOTS);
   readonly #sum: StateHashSum;
   readonly #shared = new Map<number, ValueBytes>();
+  /** Keys that were read ahead of their deletion, by slot. */
+  readonly #ahead = new Map<number, KeyValue>();
   #valueBytes = 0;
 
   /**
@@ -70,6 +72,8 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
 
   /** With `keysOnly` the value is not read, and is empty in the result. */
   get(slot: number, key: string, keysOnly = false): KeyValue {
+    const known = this.#ahead.size === 0 || keysOnly ? undefined : this.#ahead.get(slot);
+    if (known !== undefined) return known;
     const { bytes, view } = this.#page(slot);
     const at = this.#offset(slot);
     const size = view.getUint32(at + BYTES_AT, true);
@@ -81,6 +85,15 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
       view.getFloat64(at + VERSION_AT, true),
       leaseIn(view, at, size),
     );
+  }
+
+  /** Copies a key out of its block, so that `get` need not. The copy is kept until the key changes, or `dropReadAhead`. */
+  readAhead(slot: number, key: string): void {
+    this.#ahead.set(slot, this.get(slot, key));
+  }
+
+  dropReadAhead(): void {
+    if (this.#ahead.size > 0) this.#ahead.clear();
   }
 
   set(slot: number, kv: KeyValue): void {
@@ -196,6 +209,7 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     const at = this.#offset(slot);
     const valueBytes = view.getUint32(at + BYTES_AT, true) & SIZE_BITS;
     if (valueBytes > MAX_COPIED_BYTES) this.#shared.delete(slot);
+    if (this.#ahead.size > 0) this.#ahead.delete(slot);
     this.#valueBytes -= valueBytes;
     this.#sum.minus(view.getInt32(at + LOW_AT, true), view.getInt32(at + HIGH_AT, true));
   }
@@ -233,9 +247,11 @@ function valueAfter(at: number, size: number): number {
 function copyValue(bytes: Buffer, at: number, size: number): StoredValue {
   const from = valueAfter(at, size);
   const end = from + (size & SIZE_BITS);
-  return (size & IS_BINARY) === 0
-    ? bytes.toString('utf8', from, end)
-    : new ValueBytes(Buffer.from(bytes.subarray(from, end)), false);
+  if ((size & IS_BINARY) === 0) return bytes.toString('utf8', from, end);
+  // `Buffer.from` takes several times as long to copy from a SharedArrayBuffer.
+  const copy = Buffer.allocUnsafe(end - from);
+  bytes.copy(copy, 0, from, end);
+  return new ValueBytes(copy, false);
 }
 
 function leaseIn(view: DataView, at: number, size: number): number {
