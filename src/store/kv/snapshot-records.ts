@@ -24,6 +24,7 @@
  */
 import { isAscii } from '../../base/ascii.ts';
 import { bytesToText, isUtf8, maxJsonBytesOf, textToBytes, writeBytesAsJson } from '../../base/byte-text.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { type KvCommandReply, replaceValue } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
@@ -118,7 +119,8 @@ export class SnapshotChunkEncoder {
     this.#count(forgotten);
   }
 
-  reply(sequence: number, reply: KvCommandReply): void {
+  /** Pauses between large binary values. The record must be complete before anything else is written or taken. */
+  *reply(sequence: number, reply: KvCommandReply): Iterator<void> {
     const parts = replyParts(reply);
     const maxBytes = parts.reduce(
       (sum, part) => sum + (typeof part === 'string' ? Buffer.byteLength(part) : maxJsonBytesOf(part)),
@@ -128,9 +130,18 @@ export class SnapshotChunkEncoder {
     this.#count(sequence);
     const textAt = this.#end + 4;
     this.#end = textAt;
+    let pausedAt = textAt;
     for (const part of parts) {
-      if (typeof part === 'string') this.#end += this.#bytes.write(part, this.#end);
-      else this.#end = writeBytesAsJson(part, this.#bytes, this.#end);
+      if (typeof part === 'string') {
+        this.#end += this.#bytes.write(part, this.#end);
+        continue;
+      }
+      // What is left of a reply is not worth a turn if it is small.
+      if (Math.min(this.#end - pausedAt, textAt + maxBytes - this.#end) > LIMITS.turnBytes) {
+        pausedAt = this.#end;
+        yield;
+      }
+      this.#end = writeBytesAsJson(part, this.#bytes, this.#end);
     }
     this.#bytes.writeUInt32LE(this.#end - textAt, textAt - 4);
   }

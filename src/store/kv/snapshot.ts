@@ -53,6 +53,8 @@ class PinnedCut implements SnapshotChunkSource {
   #sessionsDone = false;
   /** The replies of the current session that are not written yet, last first. They may fill many chunks. */
   #replies: ClientSessionRecord['replies'][number][] = [];
+  /** The writing of a large reply that has paused. */
+  #unfinished: Iterator<void> | null = null;
   /** The key at which the snapshot's scan of the store continues; null after the last key. */
   #from: string | null = '';
   readonly #userCompactedBelow: Revision | null;
@@ -77,9 +79,13 @@ class PinnedCut implements SnapshotChunkSource {
   }
 
   next(): Buffer | null {
+    if (this.#unfinished !== null) {
+      if (this.#unfinished.next().done === true) this.#unfinished = null;
+      return NOT_YET;
+    }
     while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) {
       this.#takeSession();
-      // A large reply is encoded in one turn, and framed in the next.
+      // A large reply is encoded in turns of its own, and framed in the next.
       if (this.#writer.size > LIMITS.turnBytes) return NOT_YET;
     }
     while (this.#writer.size < this.#chunkBytes && this.#from !== null) {
@@ -103,8 +109,9 @@ class PinnedCut implements SnapshotChunkSource {
       this.#replies = value.replies.toReversed();
     }
     for (let reply = this.#replies.pop(); reply !== undefined; reply = this.#replies.pop()) {
-      this.#writer.reply(...reply);
-      if (this.#writer.size > MAX_SESSION_CHUNK_BYTES) return;
+      const writing = this.#writer.reply(...reply);
+      if (writing.next().done !== true) this.#unfinished = writing;
+      if (this.#unfinished !== null || this.#writer.size > MAX_SESSION_CHUNK_BYTES) return;
     }
   }
 

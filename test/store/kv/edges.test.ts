@@ -7,6 +7,7 @@ import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { MAX_COPIED_BYTES, storedValue, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
 import { maxJsonStringBytes } from '../../../src/store/kv/range.ts';
 import { estimateReplyUtf16Units } from '../../../src/store/kv/sessions.ts';
+import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 
 const BINARY = '\udcff';
@@ -51,6 +52,15 @@ describe('a snapshot', () => {
     store.put(['a', 'b'], '');
     expect(store.restart()).toBeLessThanOrEqual(LIMITS.snapshotFrameBytes);
     expect([read(1), read(2)]).toEqual(replies);
+  });
+
+  it('encodes the large binary values of one reply in different turns', () => {
+    const store = new AppliedStore();
+    store.apply({ type: 'open-session' });
+    store.put(['a', 'b', 'c'], BINARY.repeat(200_000));
+    store.transact({ success: [{ type: 'range', query: ALL_KEYS }], request: { session: 1, sequence: 1, acknowledged: 0 } });
+    using source = createSnapshotChunkSource(store.machine, LIMITS.snapshotChunkBytes);
+    expect([1, 2, 3, 4].map(() => source.next()?.length === 0)).toEqual([true, true, true, false]);
   });
 
   it('writes binary values as JSON.stringify does', () => {
