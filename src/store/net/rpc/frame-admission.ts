@@ -1,5 +1,6 @@
 /** Decides whether the frames of one connection are served at once or wait, and pauses the WebSocket for backpressure. */
 import type { WebSocket } from 'ws';
+import { LIMITS } from '../../../base/limits.ts';
 import type { CallAdmissionController } from './call-admission.ts';
 import type { ConnectionAdmissionQueue } from './connection-queue.ts';
 
@@ -42,7 +43,9 @@ export class ConnectionFrameAdmission {
   }
 
   receive(frame: Buffer): void {
-    if (this.#queue === null || this.#queue.admits()) this.#handlers.serve(frame);
+    // A large frame always waits for the next turn of admission. Served here, it would share a turn of the event loop with the
+    // replication of its write, and with a second frame.
+    if (this.#queue === null || (frame.length <= LIMITS.turnBytes && this.#queue.admits())) this.#handlers.serve(frame);
     else this.#queue.hold(frame);
   }
 

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import type { WebSocket } from 'ws';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { CallAdmissionController, type CallAdmissionLimits } from '../../../../src/store/net/rpc/call-admission.ts';
 import type { ConnectionAdmissionQueue } from '../../../../src/store/net/rpc/connection-queue.ts';
+import { ConnectionFrameAdmission } from '../../../../src/store/net/rpc/frame-admission.ts';
 
 const BOUNDS: CallAdmissionLimits = {
   ...{ calls: [20, 100], targetMs: 100, reservedCalls: 2, turnFrames: 10, turnMs: 10, maxWaitMs: 50, refusalShare: 0.1 },
@@ -314,4 +316,18 @@ it('a large frame is the last that is started in its turn', () => {
   expect(queue.admits()).toBe(false);
   world.turn();
   expect(queue.admits()).toBe(true);
+});
+
+it('serves a large frame in the next turn, and keeps the order of its connection', () => {
+  const world = new World();
+  const served: number[] = [];
+  const socket = { isPaused: false, pause: () => {}, resume: () => {} } as WebSocket;
+  const admission = new ConnectionFrameAdmission(socket, { calls: 10, bytes: 1e9 }, world.controller, {
+    serve: (frame) => served.push(frame.length),
+    refuse: () => {},
+  });
+  for (const bytes of [1, LIMITS.turnBytes + 1, 2]) admission.receive(Buffer.alloc(bytes));
+  expect(served).toEqual([1]);
+  world.turn();
+  expect(served).toEqual([1, LIMITS.turnBytes + 1, 2]);
 });
