@@ -87,7 +87,7 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     );
   }
 
-  /** Copies a key out of its block, so that `get` need not. The copy is kept until the key changes, or `dropReadAhead`. */
+  /** Copies a key out of its block, so that `get` need not. The copy is kept until the slot is written, or `dropReadAhead`. */
   readAhead(slot: number, key: string): void {
     this.#ahead.set(slot, this.get(slot, key));
   }
@@ -171,6 +171,7 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
    */
   #renew(slot: number, valueBytes: number, lease: number): OffHeapMemoryPage {
     if (2 * slot >= this.#where.length) this.#grow(slot);
+    if (this.#ahead.size > 0) this.#ahead.delete(slot);
     const row = offHeapBlockSizeClass(
       VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes),
     );
@@ -209,7 +210,6 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     const at = this.#offset(slot);
     const valueBytes = view.getUint32(at + BYTES_AT, true) & SIZE_BITS;
     if (valueBytes > MAX_COPIED_BYTES) this.#shared.delete(slot);
-    if (this.#ahead.size > 0) this.#ahead.delete(slot);
     this.#valueBytes -= valueBytes;
     this.#sum.minus(view.getInt32(at + LOW_AT, true), view.getInt32(at + HIGH_AT, true));
   }
