@@ -37,7 +37,8 @@ export class PeerSocket {
     const { peer, pingMs, log } = options;
     this.#socket = socket;
     this.#options = options;
-    this.#writer = new WebSocketFrameWriter(socket);
+    // One acknowledgement can free a follower's whole window, which takes too long to send in one turn.
+    this.#writer = new WebSocketFrameWriter(socket, LIMITS.turnBytes);
     socket.on('message', (data, isBinary) => {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());

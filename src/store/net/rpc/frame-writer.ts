@@ -31,11 +31,14 @@ export function flushQueuedWebSocketFrames(): void {
 export class WebSocketFrameWriter {
   readonly #socket: WebSocket;
   readonly #features: ConnectionFeatures;
+  readonly #turnUnits: number;
   #batches: Batch[] = [];
   #units = 0;
 
-  constructor(socket: WebSocket) {
+  /** Once a flush has sent `turnUnits`, the remaining frames wait for the next turn of the event loop. */
+  constructor(socket: WebSocket, turnUnits: number = Number.POSITIVE_INFINITY) {
     this.#socket = socket;
+    this.#turnUnits = turnUnits;
     this.#features = connectionFeatures(socket);
   }
 
@@ -74,9 +77,7 @@ export class WebSocketFrameWriter {
   }
 
   flush(): void {
-    const batches = this.#batches;
-    this.#batches = [];
-    this.#units = 0;
+    const batches = this.#takeBatches();
     const { stream } = this.#features;
     stream?.cork();
     for (const { texts } of batches) {
@@ -85,6 +86,16 @@ export class WebSocketFrameWriter {
       this.#socket.send(texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`);
     }
     stream?.uncork();
+  }
+
+  #takeBatches(): readonly Batch[] {
+    const batches = this.#batches;
+    let count = 0;
+    for (let units = 0; count < batches.length && units < this.#turnUnits; count += 1) units += batches[count]?.units ?? 0;
+    this.#batches = batches.splice(count);
+    this.#units = this.#batches.reduce((sum, { units }) => sum + units, 0);
+    if (this.#batches.length > 0) setImmediate(() => this.flush());
+    return batches;
   }
 
   #hasRoom({ texts, units }: Batch, text: string): boolean {

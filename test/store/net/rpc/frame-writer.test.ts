@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import type { WebSocket } from 'ws';
+import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../../../../src/store/net/rpc/frame-writer.ts';
+
+it('sends frames beyond the size of a turn in later turns, in order, and counts them as buffered', async () => {
+  const sent: string[] = [];
+  const socket = { readyState: 1, OPEN: 1, bufferedAmount: 0, send: (text: string) => void sent.push(text) } as WebSocket;
+  const writer = new WebSocketFrameWriter(socket, 4);
+  for (const text of ['aa', 'bbb', 'ccccc', 'd']) writer.write(text);
+  flushQueuedWebSocketFrames();
+  expect([sent, writer.bufferedBytes]).toEqual([['aa', 'bbb'], 6]);
+  writer.write('e');
+  await new Promise(setImmediate);
+  expect(sent).toEqual(['aa', 'bbb', 'ccccc']);
+  await new Promise(setImmediate);
+  expect([sent.slice(3), writer.bufferedBytes]).toEqual([['d', 'e'], 0]);
+});
