@@ -7,10 +7,13 @@ import { findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { canReadKeysAtShownMoment } from '../state/key-moment.ts';
 import type { ConsoleUpdateResult } from '../state/messages.ts';
+import { isUnderSteadyLoad } from '../state/rate.ts';
 import type { ConsoleState } from '../state/state.ts';
 import type { KeySource, RecentKeysPage, RecentKeysRequest } from './recent-keys-state.ts';
 
 const RELOAD_MS = 500;
+/** Under steady load the console draws once a second. */
+const STEADY_RELOAD_MS = 1_000;
 const POLLED_RELOAD_MS = 5_000;
 const RETRY_MS = 1_000;
 const ANY_KEY = 'revision';
@@ -47,7 +50,8 @@ export function recentKeysDueInMs(state: ConsoleState): number | null {
   const isSame = source.progress === recent.source.progress;
   if (recent.loading !== null || (isSame && recent.problem === null)) return null;
   if ((state.moment !== null || state.debug !== null) && !isSame) return 0;
-  const reloadMs = status.polling !== undefined && !traffic.isRunning ? POLLED_RELOAD_MS : RELOAD_MS;
+  const watchedMs = status.polling !== undefined ? POLLED_RELOAD_MS : isUnderSteadyLoad(state) ? STEADY_RELOAD_MS : RELOAD_MS;
+  const reloadMs = traffic.isRunning ? RELOAD_MS : watchedMs;
   return Math.max(0, (recent.loadedAt ?? 0) + Math.max(reloadMs, recent.pauseMs) - state.now);
 }
 

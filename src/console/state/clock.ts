@@ -5,6 +5,7 @@ import { recentKeysDueInMs } from '../keys/recent-keys.ts';
 import { isConsoleShowingLeaseTimes } from '../leases/lease-state.ts';
 import { SAMPLE_MS } from '../traffic/traffic-generator.ts';
 import { computeElectionTimerProgress } from '../views/timer.ts';
+import { isUnderSteadyLoad } from './rate.ts';
 import type { ConsoleState } from './state.ts';
 
 const SECOND_MS = 1_000;
@@ -35,7 +36,7 @@ export function nextRedrawDelayMs(state: ConsoleState): number | null {
     overlay?.type === 'node' && status.nodes.some((node) => node.state !== 'up') ? SECOND_MS : null,
     view === 'keys' && keysWait(state) ? SECOND_MS : null,
     isConsoleShowingLeaseTimes(state) ? SECOND_MS : null,
-    recentKeysDueInMs(state),
+    isUnderSteadyLoad(state) ? null : recentKeysDueInMs(state),
     state.traffic.isRunning ? SAMPLE_MS : null,
     silentIn(state),
   ].filter((wait) => wait !== null);

@@ -5,12 +5,15 @@
 import { LIMITS } from '../../base/limits.ts';
 import type { ClusterDriver, ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { isConsoleViewTimeDependent, nextRedrawDelayMs } from './clock.ts';
+import { isUnderSteadyLoad } from './rate.ts';
 import { classifyStatusChange } from './status-change.ts';
 import type { ConsoleStateStore } from './store.ts';
 
 const FRAME_MS = 100;
-/** Minimum interval in milliseconds between frames of the console while only counters change, as under constant load. */
+/** Minimum interval between frames while only counters change. */
 const RUNNING_MS = 250;
+/** Under steady load the status is taken and recorded at this interval, and every second one is drawn. */
+const STEADY_MS = 500;
 /** For this many milliseconds after an event, the console draws at its normal interval, even if only counters change. */
 const LIVELY_MS = 5_000;
 /** Interval in milliseconds between updates of the console while only measurements change. */
@@ -100,17 +103,25 @@ export function startConsoleDataFeed(
   const clock = startClock(store, clockwork, intervalMs);
   let flushedAt = Number.NEGATIVE_INFINITY;
   let flushed: ClusterStatus | null = null;
-  let happenedAt = clockwork.now();
+  let livelyUntil = Number.NEGATIVE_INFINITY;
+  let hasNews = true;
   let drawnAt = Number.NEGATIVE_INFINITY;
 
+  const isLively = (): boolean => clockwork.now() < livelyUntil;
+  const isWorthDrawing = (status: ClusterStatus, ageMs: number): boolean => {
+    const motion = classifyStatusChange(flushed, status);
+    if (hasNews || motion === 'turns') return true;
+    if (motion === 'still') return ageMs >= DRAW_QUIET_MS || isConsoleViewTimeDependent(store.state);
+    return isLively() || !isUnderSteadyLoad(store.state) || ageMs >= 1.5 * STEADY_MS;
+  };
   const flush = (): void => {
     const now = clockwork.now();
     const { events, dropped } = waiting.take();
     const [status, checks, wall] = [driver.status(), driver.checks(), clockwork.wall()];
-    const isQuiet = events.length === 0 && happenedAt < flushedAt && classifyStatusChange(flushed, status) === 'still';
-    const isDrawn = !isQuiet || now - drawnAt >= DRAW_QUIET_MS || isConsoleViewTimeDependent(store.state);
+    const isDrawn = isWorthDrawing(status, now - drawnAt);
     flushedAt = now;
     flushed = status;
+    hasNews = false;
     record(status, events, now, wall, checks);
     const message = { type: 'data', status, ownsNodes: driver.ownsNodes, checks, events, dropped, now, wall } as const;
     if (isDrawn) {
@@ -122,12 +133,12 @@ export function startConsoleDataFeed(
   };
   const next = alarm(clockwork, flush);
   const soon = (): void => {
-    happenedAt = clockwork.now();
+    hasNews = true;
     next.by(flushedAt + intervalMs());
   };
   const atLeisure = (): void => {
-    const isLively = clockwork.now() - happenedAt < LIVELY_MS;
-    next.by(flushedAt + (isLively ? intervalMs() : runningInterval(intervalMs())));
+    if (isLively()) next.by(flushedAt + intervalMs());
+    else next.by(flushedAt + (isUnderSteadyLoad(store.state) ? STEADY_MS : runningInterval(intervalMs())));
   };
   const observe = (): void => {
     const motion = classifyStatusChange(flushed, driver.status());
@@ -137,6 +148,9 @@ export function startConsoleDataFeed(
   };
   const take = (event: ClusterEvent): void => {
     waiting.add(event);
+    // Nodes repeat their past events to a new console.
+    const ageMs = Math.max(0, clockwork.wall() - event.time);
+    livelyUntil = Math.max(livelyUntil, clockwork.now() - ageMs + LIVELY_MS);
     soon();
   };
   const stops = [driver.onStatus(observe), driver.onChecks(soon), driver.onEvent(take), clock.stop];

@@ -5,6 +5,12 @@ import type { ConsoleState } from './state.ts';
 /** Milliseconds over which the commit rate is averaged. For polled nodes it spans several polls, also slowed ones. */
 const WINDOW_MS = { subscribed: 2_000, polled: 10_000 };
 
+const STEADY_PER_SECOND = 10;
+
+/** Whether commits are so frequent that frames follow each other anyway, and other news can wait for the next one. */
+export const isUnderSteadyLoad = ({ rate, moment }: ConsoleState): boolean =>
+  rate.perSecond >= STEADY_PER_SECOND && moment === null;
+
 export function updateConsoleCommitRate(state: ConsoleState): ConsoleState {
   const commit = highestReportedCommitIndex(state);
   const { samples } = state.rate;

@@ -4,7 +4,7 @@ import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { parseKeyPresses } from '../input/key-input.ts';
 import type { TerminalSize } from '../state/screen.ts';
 import type { ConsoleStateStore } from '../state/store.ts';
-import { Box, type Key, Text, useApp, useCursor, useInput, usePaste, useWindowSize } from './ink.ts';
+import { Box, type Key, Text, Transform, useApp, useCursor, useInput, usePaste, useWindowSize } from './ink.ts';
 
 export interface ConsoleAppProps {
   readonly store: ConsoleStateStore;
@@ -19,7 +19,25 @@ export interface MountedConsoleApp {
   readonly suspend: (during: () => Promise<void>) => Promise<void>;
 }
 
-const Row = memo(({ line }: { readonly line: string }): ReactElement => <Text wrap="truncate">{line || ' '}</Text>);
+interface RowProps {
+  readonly line: string;
+  readonly columns: number;
+}
+
+/**
+ * Ink measures and parses the content of every `Text` in every frame, and then parses the result again. A row already has its
+ * size, so Ink lays out blanks, and gets the row as their transform. That halves the cost of a frame.
+ */
+const Row = memo(
+  ({ line, columns }: RowProps): ReactElement => (
+    <Transform transform={() => line} accessibilityLabel={line}>
+      <Text>{' '.repeat(columns)}</Text>
+    </Transform>
+  ),
+);
+
+/** For the frame after the terminal has become narrower, whose rows still have the former width. */
+const TruncatedRow = ({ line }: RowProps): ReactElement => <Text wrap="truncate">{line || ' '}</Text>;
 
 export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps): ReactElement {
   const { columns, rows } = useWindowSize();
@@ -31,11 +49,12 @@ export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps
   useInput((input: string, key: Key) => onKeys(parseKeyPresses(input, key)));
   usePaste((text: string) => onKeys([{ type: 'paste', text }]));
   setCursorPosition(screen.cursor ?? undefined);
+  const Line = store.state.size.columns > columns ? TruncatedRow : Row;
   return (
     <Box width={columns} flexDirection="column">
       {screen.lines.slice(0, rows).map((line, y) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a row is its place on the screen
-        <Row key={y} line={line} />
+        <Line key={y} line={line} columns={columns} />
       ))}
     </Box>
   );

@@ -1,3 +1,15 @@
 /** The only module that imports Ink, so that the renderer can be replaced here. */
 // biome-ignore lint/performance/noBarrelFile: this file is a door on purpose
-export { Box, type Key, type RenderOptions, render, Text, useApp, useCursor, useInput, usePaste, useWindowSize } from 'ink';
+export {
+  Box,
+  type Key,
+  type RenderOptions,
+  render,
+  Text,
+  Transform,
+  useApp,
+  useCursor,
+  useInput,
+  usePaste,
+  useWindowSize,
+} from 'ink';

@@ -32,6 +32,7 @@ import { loadLeaseOverview } from '../leases/load-leases.ts';
 import type { ConsoleClockAndTimers } from '../state/feed.ts';
 import { createReadClientAtPastMoment, markConsoleOutputAsPastMoment } from '../state/key-moment.ts';
 import type { ConsoleEffect, ConsoleKeyPageRequest, ConsoleKeyPageResult, ConsoleUpdateMessage } from '../state/messages.ts';
+import { isUnderSteadyLoad } from '../state/rate.ts';
 import type { ClusterRecordingNavigator, RecordingNavigationStep } from '../state/recording-navigator.ts';
 import type { ConsoleState } from '../state/state.ts';
 import { TrafficGenerator } from '../traffic/traffic-generator.ts';
@@ -75,8 +76,6 @@ const MAX_ROWS = 256;
 const MAX_SHOWN = 200;
 /** etcd counts all remaining keys for each page, so a long search would load it heavily. */
 const MAX_SEARCHED_KEYS = { own: 1_000_000, polled: 20_000 };
-/** From this many commits per second on, frames follow each other anyway. */
-const STEADY_RATE = 10;
 
 export class ConsoleEffectRunner {
   readonly traffic: TrafficGenerator;
@@ -352,8 +351,7 @@ export class ConsoleEffectRunner {
 
   async #loadRecent({ id, request }: ConsoleEffect & { type: 'load-recent' }): Promise<void> {
     const page = await loadRecentKeys(this.#world.driver.kv, request);
-    const { rate, moment } = this.#world.state();
-    this.#world[rate.perSecond >= STEADY_RATE && moment === null ? 'take' : 'dispatch']({ type: 'recent-keys', id, page });
+    this.#world[isUnderSteadyLoad(this.#world.state()) ? 'take' : 'dispatch']({ type: 'recent-keys', id, page });
   }
 
   async #loadKeys(request: ConsoleKeyPageRequest): Promise<void> {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { asMillis, asTerm } from '../../../src/base/brand.ts';
+import { asLogIndex, asMillis, asRevision, asTerm } from '../../../src/base/brand.ts';
+import { NO_RECENT_KEYS } from '../../../src/console/keys/recent-keys-state.ts';
 import {
   type ConsoleClockAndTimers,
   computeConsoleFrameIntervalMs,
@@ -52,7 +53,8 @@ function bench(status = fakeClusterStatus(3)) {
   const draw = (state: ConsoleState): RenderedConsoleScreen => {
     drawn += 1;
     if (state.status !== status) statuses += 1;
-    return { lines: [JSON.stringify([state.status.term, state.events.items.length, state.flash])], cursor: null };
+    const shown = [state.status.term, state.status.nodes[0]?.status?.commitIndex, state.events.items.length, state.flash];
+    return { lines: [JSON.stringify(shown)], cursor: null };
   };
   const store = new ConsoleStateStore(consoleState(undefined, status), draw, () => {});
   let painted = 0;
@@ -137,6 +139,33 @@ describe('the feed', () => {
     const shown = counts().drawn;
     repeat(5);
     expect(counts().drawn - shown).toBe(5);
+  });
+
+  it('draws once a second under steady load, and ten times after a new event', () => {
+    const { driver, clockwork, store, counts } = bench();
+    let index = asLogIndex(3);
+    const framesIn = (seconds: number): number => {
+      const before = counts().drawn;
+      for (let i = 0; i < 10 * seconds; i += 1) {
+        index = asLogIndex(index + 100);
+        const grown = { lastIndex: index, commitIndex: index, revision: asRevision(index) };
+        const seen = { seenAt: clockwork.now() };
+        driver.setClusterStatus(['n1', 'n2', 'n3'].reduce((status, id) => withNode(status, id, seen, grown), driver.status()));
+        clockwork.pass(100);
+        const { loading } = store.state.recent;
+        if (loading !== null) store.take({ type: 'recent-keys', id: loading, page: NO_RECENT_KEYS });
+      }
+      return counts().drawn - before;
+    };
+    driver.emit({ text: 'from before the console was opened', time: FAKE_NOW - 60_000 });
+    framesIn(1);
+    expect(framesIn(10)).toBe(10);
+    driver.emit({ text: 'new', time: clockwork.wall() });
+    expect(framesIn(2)).toBeGreaterThanOrEqual(20);
+    framesIn(4);
+    expect(framesIn(10)).toBe(10);
+    clockwork.pass(1_600);
+    expect(store.screen().lines[0]).toContain(String(index));
   });
 
   it('bounds what waits and counts what it drops', () => {

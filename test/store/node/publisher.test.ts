@@ -83,6 +83,17 @@ describe('the publisher', () => {
     publisher.stop();
   });
 
+  it('sends five statuses a second from the start to the first watcher of a node under load', () => {
+    const { publisher, events, change, statuses } = watch(fakeStatus(n1));
+    publisher.subscribe(['status'], (event) => events.push(event));
+    for (let i = 0; i < 20; i += 1) {
+      change({ commitIndex: asLogIndex(10 + i) });
+      vi.advanceTimersByTime(100);
+    }
+    expect(statuses()).toBe(11);
+    publisher.stop();
+  });
+
   it('repeats an unchanged status once a second, so that silence means loss', () => {
     const { publisher, events, statuses } = watch(fakeStatus(n1));
     publisher.subscribe(['status'], (event) => events.push(event));
