@@ -19,7 +19,7 @@ import { type Move, STEP } from './moves.ts';
 
 export class DebugRun {
   readonly world: SimulatedScenarioEnvironment;
-  readonly log = new MessageLog();
+  log = new MessageLog();
   readonly #words = new RaftEventFormatter();
   #begun: { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } | null = null;
   readonly events: ClusterEvent[] = [];
@@ -97,6 +97,14 @@ export class DebugRun {
     this.movedAt = this.world.now;
     this.waitedMs = 0;
     return true;
+  }
+
+  /** Plays moves again without tracing them, since tracing takes a third of the time. `log` is the trace that they gave before. */
+  async replayUntraced(moves: readonly Move[], log: MessageLog): Promise<void> {
+    this.world.flights.isCountingOnly = true;
+    for (const move of moves) await this.play(move);
+    this.world.flights.isCountingOnly = false;
+    this.log = log.copy();
   }
 
   get #scenario(): { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } {

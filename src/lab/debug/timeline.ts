@@ -1,6 +1,7 @@
 /** The moves of a session, and the position in them. Moves that were taken back stay until the user takes another way. */
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { UsageError } from '../../base/usage-error.ts';
+import type { MessageLog } from '../../ops/cluster/trace/message-log.ts';
 import { DebugRun } from './debug-run.ts';
 import { formatMoves, formatWait, type Move, STEP, type StatementMove } from './moves.ts';
 import { SpareRuns } from './spare-runs.ts';
@@ -9,6 +10,11 @@ import { SpareRuns } from './spare-runs.ts';
 const SLICE_STEPS = 500;
 /** Covers the rounding of a sum of times. */
 const EPSILON_MS = 1e-6;
+
+/** A replay takes the trace from the newest copy before its goal, and traces only the steps after that. */
+const TRACE_COPY_STEPS = 500;
+/** Each copy keeps a few thousand rows in memory. */
+const TRACE_COPIES = 16;
 
 /** What is known of a position without going there. */
 export interface Mark {
@@ -21,6 +27,8 @@ export class Timeline {
   readonly #spares: SpareRuns;
   readonly #moves: Move[] = [];
   readonly #marks: Mark[];
+  /** Oldest first; none is beyond the position. */
+  #traces: { readonly step: number; readonly log: MessageLog }[] = [];
   #run: DebugRun;
   rewinds = 0;
 
@@ -77,7 +85,14 @@ export class Timeline {
     const found = this.#marks.findLastIndex((mark, step) => step < this.#run.step && isGoal(mark, step));
     const step = Math.max(0, found);
     const run = await this.#spares.take(step);
-    for (const move of this.#moves.slice(run.step, step)) await run.play(move);
+    // The last move is always traced, since that tells whether it has news.
+    this.#traces = this.#traces.filter((trace) => trace.step < step);
+    const trace = this.#traces.at(-1);
+    if (trace !== undefined && trace.step > run.step) await run.replayUntraced(this.#moves.slice(run.step, trace.step), trace.log);
+    for (const move of this.#moves.slice(run.step, step)) {
+      await run.play(move);
+      this.#copyTrace(run);
+    }
     this.#run = run;
     this.rewinds += 1;
   }
@@ -107,6 +122,12 @@ export class Timeline {
     const { step, movedAt, hasNews } = this.#run;
     this.#moves[step - 1] = move;
     this.#marks[step] = { timeMs: movedAt, hasNews };
+    this.#copyTrace(this.#run);
+  }
+
+  #copyTrace({ step, log }: DebugRun): void {
+    if (step % TRACE_COPY_STEPS !== 0 || step <= (this.#traces.at(-1)?.step ?? 0)) return;
+    if (this.#traces.push({ step, log: log.copy() }) > TRACE_COPIES) this.#traces.shift();
   }
 
   #unbroken(): DebugRun {

@@ -67,6 +67,7 @@ const stateOf = ({ run }: Timeline): unknown => ({
   hash: run.world.hash(),
   status: run.world.driver.status(),
   rows: run.log.trace.rows,
+  flights: run.world.flights.list(),
   events: run.events,
 });
 
@@ -83,6 +84,31 @@ describe('a timeline', () => {
       expect(stateOf(timeline)).toEqual(before);
     });
     await fc.assert(property, { numRuns: RUNS });
+  });
+
+  it('has the same trace when a replay continues a copy of it, whatever is in flight then', async () => {
+    const property = fc.asyncProperty(fc.array(input, { minLength: 8, maxLength: 16 }), async (inputs) => {
+      const timeline = await play([(each) => forwardTo(each, 480), ...inputs]);
+      await forwardTo(timeline, Math.max(520, timeline.run.step + 1));
+      const before = stateOf(timeline);
+      await timeline.forward();
+      await backTo(timeline, timeline.run.step - 1);
+      expect(stateOf(timeline)).toEqual(before);
+    });
+    await fc.assert(property, { numRuns: searchSize(20) });
+  });
+
+  it('does not trace the early steps again, and drops the copies of a way that was left', async () => {
+    const timeline = await Timeline.open('cluster 3 led by n1');
+    await forwardTo(timeline, 600);
+    const [first] = timeline.run.log.trace.rows;
+    await backTo(timeline, 599);
+    expect(timeline.run.log.trace.rows[0]).toBe(first);
+    await backTo(timeline, 499);
+    await timeline.act('say another way');
+    await forwardTo(timeline, 600);
+    await backTo(timeline, 599);
+    expect(timeline.run.log.trace.rows).toContainEqual(expect.objectContaining({ text: 'another way' }));
   });
 
   it('saves a scenario that ends with the same hash, played or opened again', async () => {

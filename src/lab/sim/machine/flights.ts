@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { Flight, FlightVerb } from '../../../ops/cluster/trace/debugger.ts';
-import { MessageTracer } from '../../../store/node/trace/tracer.ts';
+import { MessageTracer, traceMessage } from '../../../store/node/trace/tracer.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
 import type { DropReason, MessageObserver, SentRecord, TraceRecord } from '../../../store/replica/trace.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
@@ -18,13 +18,19 @@ export interface Route {
 interface Tracked {
   readonly id: number;
   readonly message: RaftMessage;
-  readonly sent: SentRecord;
+  readonly sentAt: number;
+  /** Null until it is needed, if the message was only counted. */
+  sent: SentRecord | null;
   /** Null while a link fault delays the message in its sender. */
   route: Route | null;
   arrivesAt: number | null;
   /** `arrived`: it waits for the receiver's next turn. */
   state: 'flying' | 'held' | 'arrived' | 'over';
 }
+
+/** The receiver's object names its flight. A second entry in a WeakMap for each message would cost a tenth of a replay. */
+const FLIGHT = Symbol('flight');
+type ReceivedMessage = RaftMessage & { readonly [FLIGHT]?: Tracked };
 
 export interface SimFlightsOptions {
   readonly queue: VirtualTimeQueue;
@@ -37,34 +43,37 @@ export interface SimFlightsOptions {
 export class SimFlights {
   readonly #options: SimFlightsOptions;
   readonly #open = new Map<number, Tracked>();
-  /** By the sender's object, and after the arrival by the receiver's. */
+  /** By the sender's object. */
   readonly #byMessage = new WeakMap<RaftMessage, Tracked>();
   #nextId = 1;
   /** Number of trace records so far. */
   records = 0;
+  /** While true, records outside of elections are counted and not built. Nodes and messages behave the same. */
+  isCountingOnly = false;
 
   constructor(options: SimFlightsOptions) {
     this.#options = options;
   }
 
   list(): readonly Flight[] {
-    return [...this.#open.values()].flatMap(({ id, sent, state, arrivesAt }) => {
+    return [...this.#open.values()].flatMap((tracked) => {
+      const { id, sentAt, state, arrivesAt } = tracked;
       const isHeld = state === 'held';
       return state === 'arrived'
         ? []
-        : { id, message: sent.message, sentAt: sent.time, arrivesAt: isHeld ? null : arrivesAt, isHeld };
+        : { id, message: sentRecordOf(tracked).message, sentAt, arrivesAt: isHeld ? null : arrivesAt, isHeld };
     });
   }
 
   /** For one process of a node. */
   createTracer(node: NodeId): MessageObserver {
     let sending: RaftMessage | null = null;
-    return new MessageTracer(node, {
+    const tracer = new MessageTracer(node, {
       now: () => this.#options.queue.now,
-      wants: () => true,
+      wants: () => !this.isCountingOnly,
       idOf: (message) => {
         sending = message.from === node ? message : null;
-        return sending === null ? this.#byMessage.get(message)?.id : this.#nextId;
+        return sending === null ? this.#find(message)?.id : this.#nextId;
       },
       add: (record) => {
         if (record.type === 'sent' && sending !== null) this.#byMessage.set(sending, this.#track(sending, record));
@@ -72,6 +81,17 @@ export class SimFlights {
         this.#record(record);
       },
     });
+    return {
+      sent: (message) => {
+        const { records } = this;
+        tracer.sent(message);
+        if (this.records > records) return;
+        this.#byMessage.set(message, this.#track(message, null));
+        this.records += 1;
+      },
+      receiving: (message, status) => tracer.receiving(message, status) ?? (() => this.#countReceived(message)),
+      happened: (event) => tracer.happened(event),
+    };
   }
 
   /** Takes a message that enters the network. */
@@ -83,7 +103,7 @@ export class SimFlights {
   }
 
   lost(message: RaftMessage, reason: DropReason): void {
-    const tracked = this.#byMessage.get(message);
+    const tracked = this.#find(message);
     if (tracked !== undefined) this.#drop(tracked, reason);
   }
 
@@ -108,15 +128,26 @@ export class SimFlights {
     else if (tracked.route !== null) this.#schedule(this.#copy(tracked), tracked.route, this.#options.latency());
   }
 
-  #track(message: RaftMessage, sent: SentRecord): Tracked {
-    const tracked: Tracked = { id: this.#nextId++, message, sent, route: null, arrivesAt: null, state: 'flying' };
+  #find(message: ReceivedMessage): Tracked | undefined {
+    return message[FLIGHT] ?? this.#byMessage.get(message);
+  }
+
+  #countReceived(message: RaftMessage): void {
+    this.#open.delete(this.#find(message)?.id ?? 0);
+    this.records += 1;
+  }
+
+  #track(message: RaftMessage, sent: SentRecord | null): Tracked {
+    const sentAt = this.#options.queue.now;
+    const tracked: Tracked = { id: this.#nextId++, message, sentAt, sent, route: null, arrivesAt: null, state: 'flying' };
     this.#open.set(tracked.id, tracked);
     return tracked;
   }
 
-  #copy({ message, sent }: Tracked): Tracked {
-    const copy = this.#track(message, { ...sent, time: this.#options.queue.now, message: { ...sent.message, id: this.#nextId } });
-    this.#record(copy.sent);
+  #copy(original: Tracked): Tracked {
+    const sent = sentRecordOf(original);
+    const copy = this.#track(original.message, { ...sent, time: this.#options.queue.now, message: { ...sent.message, id: this.#nextId } });
+    this.#record(sentRecordOf(copy));
     return copy;
   }
 
@@ -135,19 +166,23 @@ export class SimFlights {
     }
     tracked.state = 'arrived';
     // Copies of a message may share one decoded object.
-    const received = { ...tracked.route.decode() };
-    this.#byMessage.set(received, tracked);
+    const received: ReceivedMessage = { [FLIGHT]: tracked, ...tracked.route.decode() };
     tracked.route.deliver(received);
   }
 
   #drop(tracked: Tracked, reason: DropReason): void {
     if (!this.#open.delete(tracked.id)) return;
     tracked.state = 'over';
-    this.#record({ ...tracked.sent, type: 'dropped', time: this.#options.queue.now, reason });
+    this.#record({ ...sentRecordOf(tracked), type: 'dropped', time: this.#options.queue.now, reason });
   }
 
   #record(record: TraceRecord): void {
     this.records += 1;
     this.#options.onRecord(record);
   }
+}
+
+function sentRecordOf(tracked: Tracked): SentRecord {
+  tracked.sent ??= { type: 'sent', time: tracked.sentAt, message: traceMessage(tracked.message, tracked.id), isElection: false };
+  return tracked.sent;
 }

@@ -58,7 +58,7 @@ type MessageRecord = Exclude<TraceRecord, RoleRecord>;
 export class MessageLog {
   #rows: TraceRow[] = [];
   /** Rows that lack one of their two records, by content. */
-  readonly #open = new Map<string | number, MessageRow[]>();
+  readonly #open = new Map<string | number, readonly MessageRow[]>();
   /** For each end of a link, the index that its last append reply matched. A reply that repeats it is routine. */
   readonly #matched = new Map<string, unknown>();
   readonly #problems = new Map<NodeId, string>();
@@ -72,6 +72,19 @@ export class MessageLog {
     const omitted = Math.max(0, this.#omitted - this.#receivedOnly);
     this.#trace ??= { rows: [...this.#rows], omitted, problems: new Map(this.#problems) };
     return this.#trace;
+  }
+
+  /** An independent log with the same content. */
+  copy(): MessageLog {
+    const log = new MessageLog();
+    log.#rows = [...this.#rows];
+    for (const [key, rows] of this.#open) log.#open.set(key, rows);
+    for (const [name, index] of this.#matched) log.#matched.set(name, index);
+    for (const [node, problem] of this.#problems) log.#problems.set(node, problem);
+    log.#nextId = this.#nextId;
+    log.#omitted = this.#omitted;
+    log.#receivedOnly = this.#receivedOnly;
+    return log;
   }
 
   /** Returns the record's row. The records of one node must come in their order. */
