@@ -10,7 +10,7 @@ import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { ShellCommandHistory } from '../../src/ops/shell/line-history.ts';
 import { consoleState, keys } from '../support/console-state.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakeClusterStatus } from '../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, withNode } from '../support/fake-picture.ts';
 
 /** A reducer with real effects over a fake store; `settle` waits until nothing is asked any more. */
 class Bench {
@@ -164,6 +164,26 @@ describe('the list of keys', () => {
     expect(bench.asked).toBe(before + 1);
     expect(bench.state.keys.total).toBe(51);
     expect(bench.cursorKey).toBe('key:000002');
+  });
+
+  it('returns to a deleted key that is created again, unless the cursor was moved', async () => {
+    const bench = new Bench(5);
+    const change = async (write: () => unknown): Promise<string | undefined> => {
+      await write();
+      const status = withNode(fakeClusterStatus(3), 'n1', {}, { revision: asRevision(1_000) });
+      bench.send({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, wall: FAKE_NOW, now: bench.state.now + 1_500 });
+      await bench.settle();
+      return bench.cursorKey;
+    };
+    const remove = () => bench.driver.kv.delete('key:000002');
+    const create = () => bench.driver.kv.set('key:000002', 'again');
+    await bench.press('4', 'j', 'j');
+    expect(await change(remove)).toBe('key:000003');
+    expect(await change(() => {})).toBe('key:000003');
+    expect(await change(create)).toBe('key:000002');
+    await change(remove);
+    await bench.press('j');
+    expect(await change(create)).toBe('key:000004');
   });
 
   it('asks nothing while another view is open', async () => {

@@ -124,6 +124,8 @@ export interface ConsoleKeyListState {
   readonly cursor: number;
   /** Position in the key list to which the cursor moves once the keys there are loaded; null if it need not move. */
   readonly wish: number | null;
+  /** The key that was deleted under the cursor. The cursor returns to it if it is created again before the user moves. */
+  readonly deletedKey: string | null;
   readonly revision: number;
   /** Past store revision that the key list shows; null shows the newest. */
   readonly at: number | null;
@@ -251,6 +253,7 @@ export const EMPTY_CONSOLE_KEY_LIST: ConsoleKeyListState = {
   total: 0,
   cursor: 0,
   wish: null,
+  deletedKey: null,
   revision: 0,
   at: null,
   loadedAt: null,

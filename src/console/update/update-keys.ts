@@ -28,12 +28,12 @@ export function moveKeyListCursor(state: ConsoleState, to: number): ConsoleState
   const last = keys.first + keys.rows.length - 1;
   const target = Math.max(0, Math.min(keys.total - 1, to));
   const cursor = Math.max(0, keys.first, Math.min(last, target));
-  return { ...state, keys: { ...keys, cursor, wish: cursor === target ? null : target } };
+  return { ...state, keys: { ...keys, cursor, wish: cursor === target ? null : target, deletedKey: null } };
 }
 
 export function moveConsoleCursorToFirstKey(state: ConsoleState): ConsoleState {
   const { keys } = state;
-  if (keys.first === 0) return { ...state, keys: { ...keys, cursor: 0, wish: null } };
+  if (keys.first === 0) return { ...state, keys: { ...keys, cursor: 0, wish: null, deletedKey: null } };
   return { ...state, keys: { ...EMPTY_CONSOLE_KEY_LIST, prefix: keys.prefix, total: keys.total, at: keys.at } };
 }
 
@@ -41,7 +41,7 @@ export function moveConsoleCursorToLastKey(state: ConsoleState): ConsoleUpdateRe
   const { keys } = state;
   if (keys.first + keys.rows.length >= keys.total) return { state: moveKeyListCursor(state, keys.total - 1), effects: [] };
   return request(
-    { ...state, keys: { ...keys, cursor: Math.max(0, keys.total - 1), wish: null } },
+    { ...state, keys: { ...keys, cursor: Math.max(0, keys.total - 1), wish: null, deletedKey: null } },
     'end',
     prefixRangeEnd(keys.prefix) ?? '',
     pageRows(state),
@@ -129,8 +129,7 @@ export function applyKeyPageToConsoleState(
   if (!page.ok) return { ...state, keys: { ...keys, loading: null, loadedAt: state.now, problem: page.problem } };
   const { kvs, count, revision } = page.result;
   const placed = place(keys, wanted.kind, kvs, count);
-  const anchor = keys.rows[keys.cursor - keys.first]?.key;
-  const found = wanted.kind === 'around' && anchor !== undefined ? placed.rows.findIndex(({ key }) => key === anchor) : -1;
+  const { found, deletedKey } = wanted.kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
   const wanting = found >= 0 ? placed.first + found : (keys.wish ?? keys.cursor);
   const cursor = Math.max(0, placed.first, Math.min(wanting, placed.first + placed.rows.length - 1, placed.total - 1));
   const isOnTheWay = keys.wish !== null && keys.wish !== cursor && keys.wish < placed.total && page.result.kvs.length > 0;
@@ -143,7 +142,19 @@ export function applyKeyPageToConsoleState(
     loading: null,
     problem: null,
   };
-  return { ...state, keys: { ...keys, ...placed, ...fresh, cursor, wish } };
+  return { ...state, keys: { ...keys, ...placed, ...fresh, cursor, wish, deletedKey } };
+}
+
+/** Finds the cursor's key in reloaded rows; `found` is -1 if it is gone. */
+function followKey(
+  { rows, cursor, first, deletedKey }: ConsoleKeyListState,
+  reloaded: ConsoleKeyListState['rows'],
+): { readonly found: number; readonly deletedKey: string | null } {
+  const recreated = reloaded.findIndex(({ key }) => key === deletedKey);
+  if (recreated >= 0) return { found: recreated, deletedKey: null };
+  const anchor = rows[cursor - first]?.key ?? null;
+  const found = reloaded.findIndex(({ key }) => key === anchor);
+  return { found, deletedKey: found < 0 ? anchor : deletedKey };
 }
 
 type Placed = Pick<ConsoleKeyListState, 'rows' | 'first' | 'total'>;
