@@ -12,14 +12,14 @@ import type { KeyEdit } from './key-edit.ts';
 import { isInlineValue } from './update-edit.ts';
 
 export function renderEditPanel(
-  { key, base, line, stage, notice }: KeyEdit,
+  { key, purpose, base, line, stage, notice }: KeyEdit,
   { width, height }: ConsoleViewArea,
   glyphs: TerminalGlyphs,
 ): readonly TerminalRow[] {
   const about =
     base === null ? 'does not exist' : `rev ${base.modRevision}${base.lease === undefined ? '' : `  keeps lease ${base.lease}`}`;
   const title = renderPanelTitle(
-    `${stage === 'conflict' ? 'CONFLICT' : 'EDIT'} ${sanitizeUntrustedText(key, width)}`,
+    `${stage === 'conflict' ? 'CONFLICT' : purpose.toUpperCase()} ${sanitizeUntrustedText(key, width)}`,
     width,
     glyphs,
     [createTextSpan(about, 'dim')],

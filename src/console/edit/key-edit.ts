@@ -7,6 +7,7 @@ import type { KeyValue } from '../../store/kv/commands.ts';
 
 export interface KeyEdit {
   readonly key: string;
+  readonly purpose: 'edit' | 'restore';
   /** The version that the edit replaces; null if the key must not exist. */
   readonly base: KeyValue | null;
   /** The new value. */

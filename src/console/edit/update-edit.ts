@@ -31,8 +31,8 @@ function show(state: ConsoleState, edit: KeyEdit, stage: KeyEdit['stage'], notic
   return { ...state, flash: null, overlay: { ...edit, type: 'edit', stage, notice, since: state.now } };
 }
 
-function createEdit(key: string, base: KeyValue | null, value: string): KeyEdit {
-  return { key, base, line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, value), stage: 'typing', notice: '', since: 0 };
+function createEdit(purpose: KeyEdit['purpose'], { key, value }: KeyValue, base: KeyValue | null): KeyEdit {
+  return { key, purpose, base, line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, value), stage: 'typing', notice: '', since: 0 };
 }
 
 function refuseReadOnly(state: ConsoleState): Result | null {
@@ -47,13 +47,13 @@ export function beginEdit(state: ConsoleState, kv: KeyValue, inEditor: boolean):
     return still(showFlashMessage(state, 'This is an object of Kubernetes: change it with kubectl edit.', 'warn'));
   if (isNonUtf8ByteText(kv.value))
     return still(showFlashMessage(state, 'This value is not text. In a terminal: raftkv-tui put KEY - < FILE', 'warn'));
-  const edit = createEdit(kv.key, kv, kv.value);
+  const edit = createEdit('edit', kv, kv);
   return inEditor || !isInlineValue(kv.value) ? openEditor(state, edit) : still(show(state, edit, 'typing'));
 }
 
 export function beginRestore(state: ConsoleState, current: KeyValue | null, old: KeyValue): Result {
   const notice = `Enter writes the value of rev ${old.modRevision} as a new version.`;
-  return refuseReadOnly(state) ?? still(show(state, createEdit(old.key, current, old.value), 'confirm', notice));
+  return refuseReadOnly(state) ?? still(show(state, createEdit('restore', old, current), 'confirm', notice));
 }
 
 function openEditor(state: ConsoleState, edit: KeyEdit): Result {
@@ -104,7 +104,10 @@ export function applySaveOutcome(
   const found = outcome.type === 'conflict' && outcome.current?.value === value ? outcome.current.modRevision : null;
   const revision = outcome.type === 'saved' ? outcome.revision : found;
   if (outcome.type === 'saved' || revision !== null)
-    return recordConsoleChange(showFlashMessage(closed, `Saved ${name}   rev ${revision}`, 'info'), `edit ${name}`);
+    return recordConsoleChange(
+      showFlashMessage(closed, `Saved ${name}   rev ${revision}`, 'info'),
+      `${edit?.purpose ?? 'edit'} ${name}`,
+    );
   const problem = outcome.type === 'failed' ? outcome.problem : describeConflict(outcome.current);
   if (edit === null) return still(showFlashMessage(state, `${name}: ${problem}`, 'error'));
   if (outcome.type === 'failed') return still(show(state, edit, 'failed', problem));

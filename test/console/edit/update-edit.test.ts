@@ -93,6 +93,7 @@ describe('an edit', () => {
     );
     session.store.versions.set('setting', versions);
     expect(await session.press('enter', 'j', 'r')).toContain('+ original');
+    expect(session.text).toContain('RESTORE setting');
     expect(stored(session)?.value).toBe('newer');
     await session.press('enter');
     expect(stored(session)).toMatchObject({ value: 'original', modRevision: 3 });
