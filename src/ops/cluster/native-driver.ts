@@ -326,20 +326,20 @@ export class RaftkvClusterDriver implements ClusterDriver {
   async #transfer(admin: ClusterClient, to: NodeId): Promise<ClusterActionResult> {
     const leader = await this.#findLeader();
     if (leader === to) throw new ClusterError(`${to} is already the leader.`);
-    if (!(await this.#runs(to))) throw new ClusterError(`${to} is not running: it cannot become leader.`);
+    await this.#requireUp(to, 'become leader');
     await admin.admin(leader, 'cluster.transferLeadership', { to }, { retry: false });
     return { text: `asked ${leader} to transfer leadership to ${to}`, fault: null };
   }
 
   async #campaign(admin: ClusterClient, node: NodeId): Promise<ClusterActionResult> {
-    if (!(await this.#runs(node))) throw new ClusterError(`${node} is not running: it cannot start an election.`);
+    await this.#requireUp(node, 'start an election');
     await admin.admin(node, 'cluster.campaign', {}, { retry: false });
     return { text: `asked ${node} to start an election`, fault: null };
   }
 
-  async #runs(node: NodeId): Promise<boolean> {
-    if (this.#local !== null) return (await findNodeProcess(this.#local.dir, node)).state === 'up';
-    return this.#keeper.node(node)?.state === 'up';
+  async #requireUp(node: NodeId, purpose: string): Promise<void> {
+    const state = (this.#local === null ? this.#keeper.node(node) : await findNodeProcess(this.#local.dir, node))?.state;
+    if (state !== 'up') throw new ClusterError(`${node} is ${state === 'paused' ? state : 'not running'}: it cannot ${purpose}.`);
   }
 
   async #findLeader(): Promise<NodeId> {

@@ -105,13 +105,28 @@ function ofLosing(
   nodes: readonly NodeId[],
 ): ActionConsequence {
   const before = computeConnectivity(status);
-  const idle = nodes.filter((id) => !before.running.has(id));
-  if (idle.length === nodes.length) return { level: 0, text: `${list(idle)} ${idle.length === 1 ? 'is' : 'are'} not running` };
+  if (nodes.every((id) => !before.running.has(id))) return { level: 0, text: describeIdleNodes(status, before, nodes) };
   const after = predictConnectivityAfterAction(before, status, action);
   const { text, stops } = compare(status, before, after);
   const election = stops ? '' : `${formatElectionForecast(forecastConnectivityChangeImpact(status, after, noticeOf(action)))}, `;
   const leads = status.leader !== null && nodes.includes(status.leader) ? `${status.leader} leads: ${election}` : '';
   return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${lasting(action.forMs)}` };
+}
+
+/** Why a node does not count for a quorum. */
+function describeIdleState({ nodes }: ClusterStatus, id: NodeId): string {
+  const node = nodes.find((each) => each.id === id);
+  if (node?.unknown !== undefined) return 'not reachable';
+  if (node?.state === 'up') return 'unable to replicate';
+  return node?.state === 'paused' ? 'paused' : 'not running';
+}
+
+/** An action still affects a node that has a process, but it does not change the quorum. */
+function describeIdleNodes(status: ClusterStatus, links: ClusterConnectivity, nodes: readonly NodeId[]): string {
+  const groups = Map.groupBy(nodes, (id) => describeIdleState(status, id));
+  const states = [...groups].map(([state, ids]) => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'} ${state}`);
+  const areDown = groups.size === 1 && groups.has('not running');
+  return [...states, ...(areDown ? [] : [compare(status, links, links).text])].join('; ');
 }
 
 function ofRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill' }): ActionConsequence {
@@ -293,13 +308,14 @@ function ofTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
   if (status.leader === null) return { level: 0, text: 'there is no leader now' };
   if (!listVoters(status).includes(to)) return { level: 0, text: `${to} is a learner: it cannot become leader` };
   if (status.leader === to) return { level: 0, text: `${to} is already the leader` };
-  if (!computeConnectivity(status).running.has(to)) return { level: 0, text: `${to} is not running: it cannot become leader` };
+  if (!computeConnectivity(status).running.has(to))
+    return { level: 0, text: `${to} is ${describeIdleState(status, to)}: it cannot become leader` };
   return { level: 0, text: `${to} becomes leader as soon as its log is up to date; writes wait until then` };
 }
 
 function ofCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
   if (!computeConnectivity(status).running.has(node))
-    return { level: 0, text: `${node} is not running: it cannot start an election` };
+    return { level: 0, text: `${node} is ${describeIdleState(status, node)}: it cannot start an election` };
   if (!listVoters(status).includes(node)) return { level: 0, text: `${node} is a learner: it cannot start an election` };
   if (status.leader === node) return { level: 0, text: `${node} is already the leader` };
   if (status.leader === null) return { level: 0, text: `${node} asks for pre-votes, then for votes` };

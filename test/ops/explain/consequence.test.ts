@@ -46,6 +46,27 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     '1 of 5 left, no quorum: writes stay stopped',
   ],
   ['a dead one', clusterStatusOf(3, { states: down('n2') }), kill('n2'), 0, 'n2 is not running'],
+  [
+    'a paused one',
+    clusterStatusOf(3, { states: { n2: 'paused' } }),
+    kill('n2'),
+    0,
+    'n2 is paused; 2 of 3 left, quorum 2, none to spare',
+  ],
+  [
+    'a paused and a dead one',
+    clusterStatusOf(5, { states: { n2: 'paused', n3: 'down' } }),
+    kill('n2,n3'),
+    0,
+    'n2 is paused; n3 is not running; 3 of 5 left, quorum 3, none to spare',
+  ],
+  [
+    'a transfer to a paused one',
+    clusterStatusOf(3, { states: { n2: 'paused' } }),
+    { type: 'transfer', to: asNodeId('n2') },
+    0,
+    'n2 is paused: it cannot become leader',
+  ],
   ['the only one', clusterStatusOf(1), kill('n1'), 1, 'n1 leads: 0 of 1 left, no quorum: writes stop'],
   ['for a while', clusterStatusOf(5), { type: 'pause', nodes: ids('n2'), forMs: 10_000 }, 0, '4 of 5 left, quorum 3, for 10s'],
   [
