@@ -4,9 +4,9 @@ import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 
-const won = (ageMs: number, node: string): ClusterEvent => ({
+const won = (ageMs: number, node: string, term: number): ClusterEvent => ({
   ...{ seq: ageMs, time: FAKE_NOW - ageMs, node: asNodeId(node), kind: 'role', severity: 'info', text: '', fault: null },
-  raft: { type: 'role', role: 'leader', term: asTerm(2), leader: asNodeId(node), reason: 'n1 was silent' },
+  raft: { type: 'role', role: 'leader', term: asTerm(term), leader: asNodeId(node), reason: 'n1 was silent' },
 });
 
 const day = 86_400_000;
@@ -88,17 +88,24 @@ describe('the doctor', () => {
   });
 
   it('says why a leader changed again and again', () => {
-    const events = [won(400_000, 'n1'), won(200_000, 'n2'), won(1_000, 'n1')];
+    const events = [won(900_000, 'n2', 1), won(400_000, 'n1', 2), won(200_000, 'n2', 3), won(1_000, 'n1', 4)];
     expect(examine(fakeClusterStatus(3), events)).toMatchObject([
       {
         kind: 'leader-flaps',
         text: expect.stringContaining('3 times'),
-        evidence: expect.arrayContaining(['n2 won term 2: n1 was silent.']),
+        evidence: expect.arrayContaining(['n2 won term 3: n1 was silent.']),
       },
     ]);
-    expect(examine(fakeClusterStatus(3), events.slice(1))).toEqual([]);
-    const transfer = { ...won(1_100, 'n2'), raft: { type: 'transfer', to: asNodeId('n1'), state: 'sent' } } as const;
+    expect(examine(fakeClusterStatus(3), events.slice(0, -1))).toEqual([]);
+    const transfer = { ...won(1_100, 'n2', 3), raft: { type: 'transfer', to: asNodeId('n1'), state: 'sent' } } as const;
     expect(examine(fakeClusterStatus(3), [...events, transfer])).toEqual([]);
+  });
+
+  it('does not count the first election, whatever its term', () => {
+    const events = [won(400_000, 'n1', 2), won(200_000, 'n2', 3), won(1_000, 'n1', 4)];
+    expect(examine(fakeClusterStatus(3), events)).toEqual([]);
+    const polled = { ...fakeClusterStatus(3), polling: { requestsPerSecond: 1, isSlowedDown: false } };
+    expect(examine(polled, events)).toMatchObject([{ kind: 'leader-flaps' }]);
   });
 
   it('calls a disk dangerous whose syncs come near the election timeout', () => {

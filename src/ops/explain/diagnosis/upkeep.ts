@@ -51,14 +51,17 @@ function findBusyNodes(context: DiagnosisContext, nodes: readonly ReportingNode[
 }
 
 /** The first election and transfers are not counted. */
-function findFlappingLeader({ events, wall }: DiagnosisContext): readonly Finding[] {
+function findFlappingLeader({ status, events, wall }: DiagnosisContext): readonly Finding[] {
   const transfers = events.filter((event) => isRaftEventOfType(event, 'transfer'));
   const wasTransferred = (to: string, at: number): boolean =>
     transfers.some(({ raft, time }) => raft.to === to && Math.abs(at - time) < TRANSFER_MS);
-  const wins = events
-    .filter((event) => isRaftEventOfType(event, 'role'))
+  const roles = events.filter((event) => isRaftEventOfType(event, 'role'));
+  // The first election may take several terms. On etcd, only a change of the leader is a Raft event.
+  const ledTerms = roles.flatMap(({ raft }) => (raft.leader === null ? [] : raft.term));
+  const firstTerm = status.polling === undefined ? Math.min(...ledTerms) : 1;
+  const wins = roles
     .filter(({ raft, time }) => raft.role === 'leader' && wall - time < FLAP_WINDOW_MS)
-    .filter(({ node, raft, time }) => raft.term > 1 && !wasTransferred(node, time));
+    .filter(({ node, raft, time }) => raft.term > firstTerm && !wasTransferred(node, time));
   if (wins.length < FLAPPING_LEADERS) return [];
   const nodes = [...new Set(wins.map(({ node }) => node))];
   const text = `The leader changed ${wins.length} times in the last ten minutes.`;
