@@ -286,7 +286,7 @@ export const UTF8_GLYPHS: TerminalGlyphs = {
 export const ASCII_GLYPHS: TerminalGlyphs = {
   leader: '*',
   follower: 'o',
-  candidate: '?',
+  candidate: 'c',
   learner: 'L',
   down: 'x',
   paused: 'z',

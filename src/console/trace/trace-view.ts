@@ -68,7 +68,13 @@ function renderDiagram(state: ConsoleState, { width, height }: ConsoleViewArea, 
     wrapTextByWord(text, width - 2, glyphs.ellipsis).map((part) => createTextRow(` ${part}`, style));
   const title = renderPanelTitle('MESSAGES', width, glyphs, remarkOf(state));
   if (chosen === undefined && problem !== null) return [title, ...sentences(problem, 'warn')];
-  const head = [title, ...(problem === null ? [] : sentences(problem, 'warn').slice(0, 1)), ...renderLaneHeads(lanes)];
+  const scenario = state.debug?.title ? sentences(state.debug.title, 'title').slice(0, height < 12 ? 1 : 2) : [];
+  const head = [
+    title,
+    ...scenario,
+    ...(problem === null ? [] : sentences(problem, 'warn').slice(0, 1)),
+    ...renderLaneHeads(lanes),
+  ];
   const foot = height < 12 ? 0 : EXPLANATION_ROWS;
   const long = foot === 0 ? null : longNarrationOf(state);
   const narration = long === null ? [] : sentences(long, 'bold').slice(0, NARRATION_ROWS);

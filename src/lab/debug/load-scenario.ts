@@ -10,9 +10,10 @@ import { Timeline } from './timeline.ts';
 const ANSWER_MS = 600_000;
 
 /** Returns a timeline at its beginning. Throws a UsageError that names the line which cannot be played. */
-export async function loadScenario({ blocks, file }: ScenarioScript): Promise<Timeline> {
+export async function loadScenario({ blocks, file, title }: ScenarioScript): Promise<Timeline> {
   const sentences = blocks.flatMap((block) => block.sentences);
   const timeline = await Timeline.open(sentences.find(({ statement }) => statement.type === 'cluster')?.text ?? '');
+  timeline.title = title;
   for (const sentence of sentences) {
     await load(timeline, sentence).catch((error: unknown) => {
       if (timeline.run.violation === null) throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);

@@ -54,7 +54,7 @@ export class DebugSession implements ClusterDebugger {
   }
 
   status(): DebuggerStatus {
-    const { run, moves, rewinds } = this.timeline;
+    const { run, moves, rewinds, title } = this.timeline;
     const waiting = [...this.#pending].findLast(({ at }) => at === run.step - 1);
     return {
       timeMs: run.world.now,
@@ -64,6 +64,7 @@ export class DebugSession implements ClusterDebugger {
       isRunning: this.#isRunning,
       speed: this.#speed,
       flights: run.world.flights.list(),
+      title,
       narration: waiting === undefined ? run.narration : `Sent ${waiting.line}. Its answer comes when time passes.`,
       violation: run.violation?.message ?? null,
     };

@@ -31,6 +31,8 @@ export class Timeline {
   #traces: { readonly step: number; readonly log: MessageLog }[] = [];
   #run: DebugRun;
   rewinds = 0;
+  /** Of the scenario that the moves were loaded from. */
+  title = '';
 
   private constructor(cluster: string, run: DebugRun) {
     this.#cluster = cluster;
@@ -88,7 +90,8 @@ export class Timeline {
     // The last move is always traced, since that tells whether it has news.
     this.#traces = this.#traces.filter((trace) => trace.step < step);
     const trace = this.#traces.at(-1);
-    if (trace !== undefined && trace.step > run.step) await run.replayUntraced(this.#moves.slice(run.step, trace.step), trace.log);
+    if (trace !== undefined && trace.step > run.step)
+      await run.replayUntraced(this.#moves.slice(run.step, trace.step), trace.log);
     for (const move of this.#moves.slice(run.step, step)) {
       await run.play(move);
       this.#copyTrace(run);

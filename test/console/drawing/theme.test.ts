@@ -3,7 +3,13 @@ import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { createTextSpan, measureRowWidth } from '../../../src/console/drawing/rows.ts';
-import { renderRowAsAnsi, selectTerminalTheme, type TerminalTheme } from '../../../src/console/drawing/theme.ts';
+import {
+  ASCII_GLYPHS,
+  renderRowAsAnsi,
+  selectTerminalTheme,
+  type TerminalTheme,
+  UTF8_GLYPHS,
+} from '../../../src/console/drawing/theme.ts';
 
 type Colour = readonly [number, number, number];
 
@@ -111,4 +117,9 @@ describe.each(['dark', 'light'] as const)('the palette for colour-blind eyes on 
       for (const other of seen.slice(i + 1))
         expect(Math.hypot(...one.map((part, k) => part - (other[k] ?? 0)))).toBeGreaterThan(25);
   });
+});
+
+it.each([UTF8_GLYPHS, ASCII_GLYPHS])('draws each role and state of a node with a glyph of its own', (glyphs) => {
+  const { leader, follower, candidate, learner, down, paused, unknown } = glyphs;
+  expect(new Set([leader, follower, candidate, learner, down, paused, unknown]).size).toBe(7);
 });

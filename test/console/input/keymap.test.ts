@@ -14,6 +14,7 @@ const PAUSED = {
   lastStep: 0,
   rewinds: 0,
   isRunning: false,
+  title: '',
   speed: 1,
   flights: [],
   narration: null,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ConsoleOptions } from '../../../src/console/terminal/options.ts';
 import { DebugDriver } from '../../../src/lab/debug/debug-driver.ts';
+import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { Timeline } from '../../../src/lab/debug/timeline.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
@@ -17,8 +18,8 @@ const stepOf = (text: string): string => /step [\d,/]+/.exec(text)?.[0] ?? '';
 const golden = (text: string, name: string): void =>
   expectGolden(text, join(import.meta.dirname, `../goldens/${name}.golden.txt`));
 
-async function open(cluster: string, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
-  const session = new DebugSession(await Timeline.open(`cluster ${cluster}`));
+async function open(cluster: string | Timeline, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
+  const session = new DebugSession(typeof cluster === 'string' ? await Timeline.open(`cluster ${cluster}`) : cluster);
   const clockwork = Object.assign(new StandingClock(), { wall: () => session.timeline.run.world.now });
   const bench = new ConsoleBench(new DebugDriver(session), columns, rows, { clockwork, ...options });
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
@@ -29,7 +30,7 @@ async function open(cluster: string, columns = 80, rows = 24, options: Partial<C
     await session.close();
     rmSync(folder, { recursive: true });
   });
-  await bench.output.until(has('step 0 PAUSED'));
+  await bench.output.until(has('step 0', 'PAUSED'));
   const type = (keys: string, ...parts: readonly string[]): Promise<string> => bench.type(keys, has(...parts));
   /** Keys that make a move. */
   const move = (keys: string): Promise<string> => {
@@ -68,6 +69,13 @@ async function open(cluster: string, columns = 80, rows = 24, options: Partial<C
 }
 
 describe('the debugger', () => {
+  it('shows the title of a scenario', async () => {
+    const script = parseScenarioScript('lost.txt', '# A leader is lost.\ncluster 3 led by n1\nsay It begins.\nkill n1\n');
+    const { bench, move } = await open(await loadScenario(script));
+    expect(bench.output.text).toContain('A leader is lost.');
+    expect(await move('.')).toContain('A leader is lost.');
+  });
+
   it('splits a vote', async () => {
     const { on, flight, filter, move, until, type, replay } = await open('3');
     await on(2, 'fk');

@@ -129,7 +129,7 @@ export class SimFlights {
   }
 
   #find(message: ReceivedMessage): Tracked | undefined {
-    return message[FLIGHT] ?? this.#byMessage.get(message);
+    return this.#byMessage.get(message) ?? message[FLIGHT];
   }
 
   #countReceived(message: RaftMessage): void {
@@ -146,7 +146,11 @@ export class SimFlights {
 
   #copy(original: Tracked): Tracked {
     const sent = sentRecordOf(original);
-    const copy = this.#track(original.message, { ...sent, time: this.#options.queue.now, message: { ...sent.message, id: this.#nextId } });
+    const copy = this.#track(original.message, {
+      ...sent,
+      time: this.#options.queue.now,
+      message: { ...sent.message, id: this.#nextId },
+    });
     this.#record(sentRecordOf(copy));
     return copy;
   }

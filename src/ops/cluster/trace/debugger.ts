@@ -30,6 +30,8 @@ export interface DebuggerStatus {
   readonly speed: number;
   /** In the order of their sending. */
   readonly flights: readonly Flight[];
+  /** Of the loaded scenario; empty without one. */
+  readonly title: string;
   /** The newest text of the scenario. */
   readonly narration: string | null;
   /** A violated invariant. Time stops at it. */
