@@ -25,7 +25,11 @@ export const RPC_ERRORS = {
     message: 'The session has forgotten this sequence; whether it was applied is no longer known.',
   },
   MEMBERSHIP_REFUSED: { code: -32012, outcome: 'definite', message: 'The members cannot be changed like this.' },
-  LEASE_NOT_FOUND: { code: -32013, outcome: 'definite', message: 'There is no such lease: it has ended, or was never granted.' },
+  LEASE_NOT_FOUND: {
+    code: -32013,
+    outcome: 'definite',
+    message: 'There is no such lease: it has expired, was revoked, or was never granted.',
+  },
   UPGRADE_NEEDED: {
     code: -32014,
     outcome: 'definite',

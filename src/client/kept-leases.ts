@@ -148,7 +148,7 @@ export class LeaseRenewer {
       );
       leases.forEach((lease, at) => {
         if (left[at] !== null) lease.renewed(sentAt);
-        else if (this.#leases.delete(lease)) lease.end(`lease ${lease.id} has ended in the store`);
+        else if (this.#leases.delete(lease)) lease.end(`lease ${lease.id} has expired or was revoked`);
       });
     } catch {
       // A failed renewal is retried after a short pause. A lease that expires before that ends without another call.

@@ -109,7 +109,7 @@ export async function describeServerTlsCertificate(
   const { subjectaltname = 'no names', valid_to } = socket.getPeerCertificate();
   socket.destroy();
   const days = Math.floor((Date.parse(valid_to) - Date.now()) / DAY_MS);
-  return `the certificate is trusted, names ${subjectaltname} and ends in ${days} days`;
+  return `the certificate is trusted, names ${subjectaltname} and expires in ${days} days`;
 }
 
 async function presentToken({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {

@@ -37,7 +37,7 @@ export function predictEtcdDatabaseAction(status: ClusterStatus, action: Databas
 function ofCompaction({ nodes }: ClusterStatus, revision: number | null): EtcdDatabaseActionConsequence {
   const newest = Math.max(0, ...nodes.map(({ status }) => status?.revision ?? 0));
   const below = revision === null ? `${newest} (the newest)` : String(revision);
-  const harm = 'cannot be read any longer, and watches that are behind it end';
+  const harm = 'cannot be read any longer, and watches that still need them are cancelled';
   return { level: 1, text: `revisions before ${below} ${harm}; all keys stay as they are`, harm };
 }
 

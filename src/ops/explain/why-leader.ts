@@ -109,7 +109,7 @@ function attempts(context: ExplanationContext): readonly string[] {
   const standing = context.status.nodes.filter(
     ({ state, status }) => state === 'up' && (status?.role === 'candidate' || status?.role === 'pre-candidate'),
   );
-  if (standing.length === 0) return ['The first node whose election timeout ends will start an election.'];
+  if (standing.length === 0) return ['The first node whose election timeout expires will start an election.'];
   return standing.flatMap(({ id, status }) => [
     `${id} ${status?.role === 'candidate' ? `is a candidate in term ${status.term}` : `asks for pre-votes for term ${(status?.term ?? 0) + 1}`}.`,
     ...explainVoteRefusals(findVoteRepliesToCandidate(context, id)),

@@ -67,7 +67,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
 }
 
 function notesOf(leased: number, oversized: number): readonly string[] {
-  const leases = `${formatCountWithNoun(leased, 'key')} will end with a lease; the export has no leases, and after an import such keys stay`;
+  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; the export has no leases, and after an import such keys stay`;
   const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
   return [...(leased === 0 ? [] : [leases]), ...(oversized === 0 ? [] : [sizes])];
 }

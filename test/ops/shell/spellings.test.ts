@@ -41,7 +41,7 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['del t --from-key', ['(integer) 1']],
     [
       'lease timetolive 7',
-      ['(error) There is no such lease: it has ended, or was never granted.', '  lease ls lists the leases'],
+      ['(error) There is no such lease: it has expired, was revoked, or was never granted.', '  lease ls lists the leases'],
     ],
     ['elect scheduler -l', []],
   ])('understands %s', async (line, lines) => {

@@ -110,14 +110,21 @@ async function grantLease(store: KvClient, ttlMs: number, context: CommandContex
     raw: `${lease.id}\n`,
     json: { lease: lease.id, ttlMs: lease.ttlMs },
     exit: 0,
-    trailer: `ends in ${formatDuration(lease.ttlMs)}, unless it is kept alive: lease keep-alive ${lease.id}`,
+    trailer: `expires in ${formatDuration(lease.ttlMs)}, unless it is kept alive: lease keep-alive ${lease.id}`,
   };
 }
 
 async function revokeLease(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {
   const { deleted, revoked } = await store.revokeLease(id, callOptions(context, args));
   const json = { revoked, deleted };
-  if (!revoked) return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: 'no such lease: it has ended, or was never granted' };
+  if (!revoked)
+    return {
+      lines: ['(nil)'],
+      raw: '',
+      json,
+      exit: 3,
+      trailer: 'no such lease: it has expired, was revoked, or was never granted',
+    };
   return { lines: ['OK'], json, exit: 0, trailer: `${formatCountWithNoun(deleted, 'key')} deleted` };
 }
 
@@ -185,7 +192,8 @@ async function keepLeaseAlive(store: KvClient, id: number, context: CommandConte
     let waitMs = RETRY_MS;
     try {
       const [ttlMs = null] = await store.keepLeasesAlive([id], options);
-      if (ttlMs === null) throw new RpcError('LEASE_NOT_FOUND', { detail: `Lease ${id} has ended, or was never granted` });
+      if (ttlMs === null)
+        throw new RpcError('LEASE_NOT_FOUND', { detail: `Lease ${id} has expired, was revoked, or was never granted` });
       const line = `lease ${id} has ${formatDuration(ttlMs)} again`;
       if (args.flags.once) return { lines: [line], raw: `${ttlMs}\n`, json: json(ttlMs), exit: 0 };
       await emit?.({ lines: [line], raw: `${id}\t${ttlMs}\n`, json: json(ttlMs) });
@@ -200,5 +208,5 @@ async function keepLeaseAlive(store: KvClient, id: number, context: CommandConte
     await pause(waitMs, signal);
     if (signal.aborted) break;
   }
-  return { lines: [], raw: '', json: null, exit: 0, trailer: `lease ${id} ends after its time` };
+  return { lines: [], raw: '', json: null, exit: 0, trailer: `lease ${id} expires after its TTL` };
 }

@@ -52,7 +52,7 @@ describe('lock', () => {
         void cluster.kv.revokeLease(100);
       });
     const result = await runShellLine('lock jobs --ttl 1s -- work', contextOf(cluster, { runExternalProgram }));
-    expect(result).toMatchObject({ exit: 4, lines: ['(error) lease 100 has ended in the store'] });
+    expect(result).toMatchObject({ exit: 4, lines: ['(error) lease 100 has expired or was revoked'] });
   });
 
   it('does not call a name taken when the cluster gave no answer', async () => {
