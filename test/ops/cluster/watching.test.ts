@@ -136,6 +136,17 @@ describe('events in words', () => {
     expect(words.describe(n1, 0, follow, 3)).toMatchObject({ severity: 'info' });
   });
 
+  it('say once that a node is a learner', () => {
+    const words = new RaftEventFormatter();
+    const learn = (leader: typeof n1 | null, reason: string) =>
+      words.describe(n2, 0, { type: 'role', role: 'learner', term: asTerm(1), leader, reason }, 3)?.text;
+    expect([learn(null, 'n2 waits until it is added'), learn(null, 'n2 waits for a leader'), learn(n1, 'n1 leads')]).toEqual([
+      'is a learner, without a vote, in term 1',
+      undefined,
+      'follows n1 in term 1, as a learner',
+    ]);
+  });
+
   it('do not credit a new process with the votes of the old one', () => {
     const words = new RaftEventFormatter();
     words.describe(n1, 0, election(8, false), 3);
