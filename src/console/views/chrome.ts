@@ -227,7 +227,9 @@ export function renderConsoleStatusLine(
 
 /** The longest form of the cluster's health that fits, and the key that lists the problems if there is room. */
 function healthRow(state: ConsoleState, health: HealthSummary, width: number, glyphs: TerminalGlyphs): TerminalRow {
-  const count = listConsoleProblems(state).filter(({ kind }) => kind !== 'faults').length;
+  const problems = listConsoleProblems(state);
+  // The header already counts faults that have no other effect.
+  const count = problems.every(({ kind }) => kind === 'faults') ? 0 : problems.length;
   const key =
     count === 0
       ? []

@@ -6,6 +6,7 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
   clampLogPositionsToLeader,
+  countLaggingEntries,
   findLeaderNode,
   findLogDivergence,
   type LogMatrixCell,
@@ -176,7 +177,7 @@ function remarkText(node: ObservedNode, status: ClusterStatus, width: number, gl
   const leader = findLeaderNode(status);
   if (node.status === null) return node.seenAt === null ? 'no data yet' : 'no answer';
   if (lacksSnapshot(node, status)) return 'needs the snapshot';
-  const lag = Math.max(0, (leader?.status?.commitIndex ?? 0) - node.status.lastIndex);
+  const lag = countLaggingEntries(node, status);
   const behind = lag > 0 ? formatCountWithNoun(lag, 'entry', 'entries') : '';
   if (node.unknown !== undefined) return 'unknown';
   if (node.state !== 'up') return behind === '' ? node.state : `${node.state}, ${behind} behind`;

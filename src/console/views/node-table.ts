@@ -6,9 +6,9 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { isOutdated, isServing } from '../../ops/explain/connectivity.ts';
 import {
   clampLogPositionsToLeader,
+  countLaggingEntries,
   doesClusterReportLogEntries,
   findLeaderNode,
-  knownDurableIndex,
   lacksMetrics,
   lacksSnapshot,
 } from '../../ops/explain/log-cells.ts';
@@ -159,12 +159,10 @@ function nameCell(node: ObservedNode, state: ConsoleState, glyphs: TerminalGlyph
 function lagOf(node: ObservedNode, status: ClusterStatus): TerminalRow {
   const leader = findLeaderNode(status);
   if (leader === null || leader.status === null || node.id === leader.id) return createTableCell('-', 'dim');
-  // Index up to which the node's log matches the leader's, if the node does not respond: the leader's number is then newer than
-  // the node's last status.
   const match = node.state === 'up' ? 0 : (leader.status.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0);
   if ((node.status === null && match === 0) || isOutdated(node)) return createTableCell('-', 'dim');
   if (match === 0 && lacksSnapshot(node, status)) return createTableCell('all', 'warn');
-  const lag = Math.max(0, leader.status.commitIndex - Math.max(match, knownDurableIndex(node, status)));
+  const lag = countLaggingEntries(node, status);
   const text = doesClusterReportLogEntries(status) ? formatLag(lag) : formatWithCommas(lag);
   return createTableCell(text, lag === 0 ? 'plain' : 'warn');
 }

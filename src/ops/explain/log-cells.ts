@@ -116,6 +116,16 @@ export function knownDurableIndex(node: ObservedNode, cluster: ClusterStatus): n
   return Math.max(Math.min(status.lastIndex, status.durableIndex), match ?? 0);
 }
 
+/** Number of committed entries that a node does not have on disk; 0 without a leader. */
+export function countLaggingEntries(node: ObservedNode, cluster: ClusterStatus): number {
+  const leader = findLeaderNode(cluster)?.status;
+  if (leader == null) return 0;
+  // A node that does not report may have acknowledged entries after its last status.
+  const isReporting = node.state === 'up' && node.status !== null && node.unknown === undefined && node.silence === undefined;
+  const match = isReporting ? 0 : (leader.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0);
+  return Math.max(0, leader.commitIndex - Math.max(match, knownDurableIndex(node, cluster)));
+}
+
 /** Whether an empty node waits for its first snapshot. Its lag is not a count of entries: a restored log does not begin at 1. */
 export function lacksSnapshot(node: ObservedNode, cluster: ClusterStatus): boolean {
   return knownDurableIndex(node, cluster) === 0 && (findLeaderNode(cluster)?.status?.compactedIndex ?? 0) > 0;

@@ -14,7 +14,7 @@ import {
   formatFaultList,
   isRaftEventOfType,
 } from './explanation-context.ts';
-import { findLeaderNode, findLogDivergence, knownDurableIndex, lacksSnapshot } from './log-cells.ts';
+import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from './log-cells.ts';
 import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainLeadership } from './why-leader.ts';
 import { explainBlockedLink, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
@@ -48,7 +48,7 @@ function repairLines({ id }: ObservedNode, { repairing, waitsFor }: MemberStatus
 function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped: string): readonly string[] {
   const leader = findLeaderNode(status);
   const matchIndex = leader?.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
-  const behind = (leader?.status?.lastIndex ?? 0) - Math.max(matchIndex, node.status?.lastIndex ?? 0);
+  const behind = countLaggingEntries(node, status);
   // Describes the log entries that a stopped node lacks. If it has not reported since this console started, it may already have
   // most of them on disk, so their number is left out.
   const missed =
@@ -97,7 +97,7 @@ function whyStanding(context: ExplanationContext, node: ObservedNode, status: Me
 }
 
 const reasonOf = (reason: string | undefined): string =>
-  reason === undefined || reason === '' ? 'its election timeout ended' : formatElectionReason(reason);
+  reason === undefined || reason === '' ? 'its election timeout expired' : formatElectionReason(reason);
 
 function ordinal(count: number): string {
   const last = count % 10;
@@ -122,7 +122,7 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
   const follows = `${node.id} follows ${leader.id} in term ${status.term}${from}.`;
   // The leader tells no progress if it cannot be asked, or is a member of etcd without pages.
   if (!leader.status?.peers.length) return [follows];
-  const lag = leader.status.commitIndex - knownDurableIndex(node, cluster);
+  const lag = countLaggingEntries(node, cluster);
   if (lag <= 0)
     return [
       follows,

@@ -6,6 +6,7 @@ import { isPeerSilent } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { addressOf, isEtcd, isLocal, onMachines, startNodes } from './remedies.ts';
 import { isReporting, observeConnectivity, reportOn } from './reports.ts';
@@ -81,10 +82,9 @@ function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[]
   return facts.length === 0 ? [] : [`${node.id} ${facts.join(', and ')}.`];
 }
 
-function describeMissingEntries({ leader, nodes }: ClusterStatus, { id }: ObservedNode): readonly string[] {
-  const status = nodes.find((node) => node.id === leader)?.status;
-  const matchIndex = status?.peers.find((peer) => peer.id === id)?.matchIndex ?? 0;
-  const lag = (status?.commitIndex ?? 0) - matchIndex;
+function describeMissingEntries(cluster: ClusterStatus, node: ObservedNode): readonly string[] {
+  const matchIndex = findLeaderNode(cluster)?.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
+  const lag = countLaggingEntries(node, cluster);
   return matchIndex === 0 || lag <= 0 ? [] : [`It lacks ${formatCountWithNoun(lag, 'entry', 'entries')}.`];
 }
 

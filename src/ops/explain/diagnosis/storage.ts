@@ -4,7 +4,7 @@ import { isFork } from '../../../store/replica/divergence.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isOutdated } from '../connectivity.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
-import { findLeaderNode, findLogDivergence, knownDurableIndex, lacksSnapshot } from '../log-cells.ts';
+import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
 import { onMachines } from './remedies.ts';
 import { isDiskStalled, isReporting, type ReportingNode } from './reports.ts';
 
@@ -141,8 +141,7 @@ function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
   const leader = findLeaderNode(cluster)?.status;
   if (leader == null || leader.id === node.id || isOutdated(node)) return null;
   const { id } = node;
-  // The match index is 0 until the node has answered this leader.
-  const lag = leader.commitIndex - (leader.peers.find((peer) => peer.id === id)?.matchIndex || knownDurableIndex(node, cluster));
+  const lag = countLaggingEntries(node, cluster);
   if (lag <= NOTED_LAG_ENTRIES) return null;
   const text = lacksSnapshot(node, cluster)
     ? `${id} has no data yet: it lacks the snapshot.`
