@@ -12,8 +12,13 @@ import type { ConsoleStateStore } from './store.ts';
 const FRAME_MS = 100;
 /** Minimum interval between frames while only counters change. */
 const RUNNING_MS = 250;
-/** Under steady load the status is taken and recorded at this interval, and every second one is drawn. */
-const STEADY_MS = 500;
+/**
+ * Minimum interval at which the status is taken and recorded under steady load; every second one is drawn. It is a little shorter
+ * than the interval of busy nodes, so that the console keeps in step with them.
+ */
+const STEADY_MS = 450;
+/** Busy nodes send their statuses within this time of each other. */
+const STATUS_SPREAD_MS = 110;
 /** For this many milliseconds after an event, the console draws at its normal interval, even if only counters change. */
 const LIVELY_MS = 5_000;
 /** Interval in milliseconds between updates of the console while only measurements change. */
@@ -138,7 +143,8 @@ export function startConsoleDataFeed(
   };
   const atLeisure = (): void => {
     if (isLively()) next.by(flushedAt + intervalMs());
-    else next.by(flushedAt + (isUnderSteadyLoad(store.state) ? STEADY_MS : runningInterval(intervalMs())));
+    else if (isUnderSteadyLoad(store.state)) next.by(Math.max(flushedAt + STEADY_MS, clockwork.now() + STATUS_SPREAD_MS));
+    else next.by(flushedAt + runningInterval(intervalMs()));
   };
   const observe = (): void => {
     const motion = classifyStatusChange(flushed, driver.status());

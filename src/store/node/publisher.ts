@@ -8,6 +8,16 @@ const STATUS_EVERY_MS = 100;
  */
 const RUNNING_EVERY_MS = 200;
 /**
+ * The same under heavy load. The status is then sent when the wall clock passes a multiple of this interval, so that the statuses
+ * of all nodes describe nearly the same moment.
+ */
+const BUSY_EVERY_MS = 500;
+/**
+ * Entries applied since the last status that mean heavy load. At `most`, the status does not wait for the clock: it holds only the
+ * newest hashes of the state, and watchers compare all of them.
+ */
+const BUSY_ENTRIES = { least: 100, most: 768 };
+/**
  * Milliseconds after an event for which a node sends its status at the shortest interval, so that consoles show effects
  * immediately.
  */
@@ -41,6 +51,7 @@ export class NodeEventPublisher {
   #timer: NodeJS.Timeout | null = null;
   #lastPrint: Print = { standing: '', positions: '' };
   #lastSent = 0;
+  #sent = { appliedIndex: 0, period: 0 };
   #happened = Number.NEGATIVE_INFINITY;
 
   constructor(node: NodeId, status: () => MemberStatus) {
@@ -113,6 +124,11 @@ export class NodeEventPublisher {
     const pause = print.positions === positions ? REPEAT_EVERY_MS : isLively ? 0 : RUNNING_EVERY_MS;
     // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire early.
     if (print.standing === standing && now - this.#lastSent + STATUS_EVERY_MS / 2 < pause) return;
+    const period = Math.floor(Date.now() / BUSY_EVERY_MS);
+    const applied = status.appliedIndex - this.#sent.appliedIndex;
+    const isBusy = !isLively && applied >= BUSY_ENTRIES.least && applied < BUSY_ENTRIES.most;
+    if (isBusy && period === this.#sent.period) return;
+    this.#sent = { appliedIndex: status.appliedIndex, period };
     this.#lastPrint = print;
     this.#lastSent = now;
     this.#send(this.#statusEvent(status));

@@ -159,11 +159,11 @@ describe('the feed', () => {
     };
     driver.emit({ text: 'from before the console was opened', time: FAKE_NOW - 60_000 });
     framesIn(1);
-    expect(framesIn(10)).toBe(10);
+    expect(framesIn(9)).toBe(10);
     driver.emit({ text: 'new', time: clockwork.wall() });
     expect(framesIn(2)).toBeGreaterThanOrEqual(20);
     framesIn(4);
-    expect(framesIn(10)).toBe(10);
+    expect(framesIn(9)).toBe(10);
     clockwork.pass(1_600);
     expect(store.screen().lines[0]).toContain(String(index));
   });

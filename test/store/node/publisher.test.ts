@@ -94,6 +94,30 @@ describe('the publisher', () => {
     publisher.stop();
   });
 
+  it.each([
+    [100, 20],
+    [1_000, 8],
+    [4_000, 20],
+  ])('at %i entries a second sends %i statuses in four seconds, and a new leader at once', (perSecond, count) => {
+    const { publisher, events, change, statuses } = watch(fakeStatus(n1));
+    publisher.subscribe(['status'], (event) => events.push(event));
+    let index = asLogIndex(10);
+    const run = (tenths: number): number => {
+      const before = statuses();
+      for (let i = 0; i < tenths; i += 1) {
+        index = asLogIndex(index + perSecond / 10);
+        change({ appliedIndex: index });
+        vi.advanceTimersByTime(100);
+      }
+      return statuses() - before;
+    };
+    run(20);
+    expect(run(40)).toBe(count);
+    change({ leader: asNodeId('n2') });
+    expect(run(3)).toBe(3);
+    publisher.stop();
+  });
+
   it('repeats an unchanged status once a second, so that silence means loss', () => {
     const { publisher, events, statuses } = watch(fakeStatus(n1));
     publisher.subscribe(['status'], (event) => events.push(event));
