@@ -115,7 +115,8 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     );
     const events = await watch(
       cluster,
-      times(100, () => ({ key: 'watched' })),
+      // Watches of the same range would share one notification.
+      times(100, (at) => ({ start: 'watched', end: `watched${at}` })),
     );
     await measure(cluster, 'a put of 1 MiB with 100 watches', () => Promise.all([client.put('watched', TEXT), events(100)]));
     await measure(cluster, 'a delete of 100 MiB', () => client.deleteRange({ prefix: 'file/' }));
