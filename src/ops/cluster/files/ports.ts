@@ -1,7 +1,7 @@
 /** TCP ports on 127.0.0.1 for the nodes of a local cluster. */
 
 import { randomInt } from 'node:crypto';
-import { createServer, type Server } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 
@@ -11,8 +11,23 @@ const HOST = '127.0.0.1';
 export async function findFreePorts(count: number): Promise<readonly number[]> {
   const servers = await Promise.all(Array.from({ length: count }, () => listen(0)));
   const ports = servers.map(portOf);
-  await Promise.all(servers.map(closed));
+  await Promise.all(servers.map((server) => leaveInTimeWait(server).then(() => closed(server))));
   return ports;
+}
+
+/**
+ * Closes one connection from the server's end, which leaves its port in TIME_WAIT. For about a minute the system then gives the
+ * port to no program that asks for any free one, while a node that names it can listen.
+ */
+function leaveInTimeWait(server: Server): Promise<void> {
+  server.on('connection', (socket) => socket.destroy());
+  // After an error the port is only unprotected.
+  return new Promise((resolve) =>
+    connect(portOf(server), HOST)
+      .on('error', () => {})
+      .on('close', () => resolve())
+      .resume(),
+  );
 }
 
 /** Below the ports that the system hands out by itself. */

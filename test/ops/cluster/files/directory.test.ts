@@ -215,4 +215,10 @@ describe('ports', () => {
     expect(new Set(ports).size).toBe(9);
     expect(await Promise.all(ports.map(isPortFree))).toEqual(ports.map(() => true));
   });
+
+  it.runIf(process.platform === 'linux')('are not given to another caller before their nodes listen', async () => {
+    const found: number[] = [];
+    for (let caller = 0; caller < 60; caller += 1) found.push(...(await findFreePorts(10)));
+    expect(new Set(found).size).toBe(found.length);
+  });
 });
