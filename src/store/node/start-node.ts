@@ -93,19 +93,20 @@ export async function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: No
   const memory = new MemoryLimitMonitor(countNodesHere(loaded.config));
   const { opened, recovered } = await openNodeStorage(loaded, hooks.acceptLoss ?? false, log, memory.fileBytes);
   logDamageFoundInStorage(log, recovered);
+  let node: NodeParts | null = null;
   try {
     if (hooks.isNewCluster === true) {
       refuseNewClusterFlagWithData(loaded, recovered);
       writeFirstStartConfirmedFile(opened.faults.disk, loaded.dataDir, log);
     }
-    const node = new NodeParts(loaded, { opened, recovered, memory }, log, hooks, startedAt);
+    node = new NodeParts(loaded, { opened, recovered, memory }, log, hooks, startedAt);
     await node.open();
     const { entries, hardState, snapshot, tornBytes } = recovered;
     const from = snapshot?.snapshot.last.index ?? 0;
     log('info', 'serving', { port: node.port, snapshot: from, entries: entries.length, term: hardState.term, tornBytes });
     return node;
   } catch (error) {
-    await closeNodeStorage(opened);
+    await (node === null ? closeNodeStorage(opened) : node.stop());
     throw error;
   }
 }
@@ -263,10 +264,7 @@ class NodeParts implements RunningNode {
       log: this.#wireLog,
       onBug: this.#onBug,
     });
-    await etcd.listen().catch(async (error) => {
-      await this.#server?.close();
-      throw error;
-    });
+    await etcd.listen();
     this.#etcd = etcd;
   }
 

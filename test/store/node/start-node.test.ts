@@ -1,5 +1,6 @@
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -214,6 +215,16 @@ describe('the pages on the port of a node', () => {
     const answer = await page(node, '/health', { origin: 'http://elsewhere.example' });
     expect([answer.status, await answer.text()]).toEqual([403, 'pages of another origin are not welcome here\n']);
   });
+});
+
+// The check for leaks fails this file if the first attempt leaves its timers running.
+it('closes all its parts if its port is taken, and starts once it is free', async () => {
+  const file = await configFile(false);
+  const taken = createServer().listen((await loadNodeConfig(file)).config.listen);
+  await once(taken, 'listening');
+  await expect(start(file)).rejects.toMatchObject({ code: 'EADDRINUSE' });
+  await once(taken.close(), 'close');
+  expect(await (await dial(await start(file))).request('node.status', {})).toMatchObject({ id: 'n1' });
 });
 
 describe('three nodes of a cluster that is confirmed as new', () => {
