@@ -5,7 +5,7 @@
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { startOurs } from './etcd/contenders.ts';
-import { measureInTurn, prefill, type Trial } from './etcd/measure.ts';
+import { measureInTurn, prepare, type Trial } from './etcd/measure.ts';
 import { formatSamples, printMarkdown, tableHead, tableRow } from './samples.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
@@ -23,9 +23,9 @@ const READS: readonly (readonly [string, Pick<Trial, 'mix' | 'clients' | 'readFr
 
 const cleanup = new Cleanup();
 try {
-  const store = await startOurs(cleanup.home('raftkv-reads-'), 3);
+  const store = await startOurs(cleanup.home('raftkv-reads-'), 3, { leaseReads: true });
   cleanup.add(() => store.stop());
-  await prefill(store);
+  await prepare(store);
   const trials = READS.map(([, read]) => ({ store, connections: read.clients, ...read }));
   const measured = await measureInTurn(trials, Number(values.rounds), Number(values.seconds));
   printMarkdown(tableHead(['read', 'clients', 'reads/s (range)', 'leader µs', 'follower µs']));

@@ -21,7 +21,7 @@ import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing, etcdVersion } from './etcd-cluster.ts';
 import { fanOut, type Load, putsBesideIdleWatches, randomPuts, renewals } from './loads.ts';
-import { type Measured, measureInTurn, prefill } from './measure.ts';
+import { type Measured, measureInTurn, prepare } from './measure.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   nodes: { type: 'string', default: '3,5' },
@@ -73,9 +73,9 @@ try {
 }
 
 async function compareAt(nodes: number): Promise<void> {
-  const stores = await Promise.all([startOurs(home, nodes, values['etcd-api']), startEtcd(home, nodes, cleanup)]);
+  const stores = await Promise.all([startOurs(home, nodes, { etcdApi: values['etcd-api'] }), startEtcd(home, nodes, cleanup)]);
   try {
-    await Promise.all(stores.map(prefill));
+    for (const store of stores) await prepare(store);
     for (const { name, clients } of wanted) {
       for await (const row of compare(stores, name, clients)) {
         rows.push({ nodes, ...row });

@@ -23,9 +23,15 @@ export interface Contender extends Measurable {
 }
 
 /** With `etcdApi`, `open` returns the client that etcd gets. */
-export async function startOurs(home: string, nodes: number, etcdApi = false): Promise<Contender> {
+export async function startOurs(home: string, nodes: number, { etcdApi = false, leaseReads = false } = {}): Promise<Contender> {
   const name = `ours-${nodes}`;
-  const { dir, file } = await startCluster({ home, name, count: nodes, ...(etcdApi && { etcdApi: { noLogin: true } }) });
+  const { dir, file } = await startCluster({
+    home,
+    name,
+    count: nodes,
+    leaseReads,
+    ...(etcdApi && { etcdApi: { noLogin: true } }),
+  });
   const token = await readAccessToken(dir, 'client');
   const open = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   const watcher = open();

@@ -46,6 +46,10 @@ export interface Measured {
 type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', number>>;
 
 const KEYS = 10_000;
+const PREPARATION = [
+  ['put', 8],
+  ['get', 3],
+] as const;
 /** The first round also compiles the code. */
 const WARM_UP_SECONDS = { first: 1, later: 0.2 };
 
@@ -74,10 +78,15 @@ export async function measureInTurn(trials: readonly Trial[], rounds: number, se
   }
 }
 
-/** Writes the keys that reads need. */
-export async function prefill(store: Measurable): Promise<void> {
+/**
+ * Writes the keys that reads need, and warms the store up. V8 optimises code after thousands of calls, which one client would
+ * make only in the course of its rounds.
+ */
+export async function prepare(store: Measurable): Promise<void> {
   const target = await store.open();
   await prefillBenchmarkKeys(target, defaultOptions(), () => {});
+  for (const [mix, seconds] of PREPARATION)
+    await runBenchmarkLoad([target], { ...defaultOptions(), mix, seconds, clients: 3 }, {});
   target.close();
 }
 

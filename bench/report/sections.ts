@@ -22,20 +22,20 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   const millions = keys / 1e6;
   const etcd = (only: string): string => `bench:etcd --nodes 3 ${timing} --only ${only}`;
   return {
-    throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 12 + 14 * load }],
+    throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 34 + 14 * load }],
     overload: [
       { command: `bench:overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds },
     ],
-    limit: [{ command: etcd('limit'), seconds: 12 + 7 * load }],
-    loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 20 + 14 * load }],
-    watches: [{ command: etcd('fan-out,idle-watches'), seconds: 12 + 6 * load + 8 * rounds }],
+    limit: [{ command: etcd('limit'), seconds: 34 + 7 * load }],
+    loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 42 + 14 * load }],
+    watches: [{ command: etcd('fan-out,idle-watches'), seconds: 34 + 6 * load + 8 * rounds }],
     outages: [
       { command: `bench:etcd-outages --only launch,kill,pause ${trials}`, seconds: 10 + 15 * rounds },
       { command: `bench:figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },
       { command: `bench:figures idle --nodes 5 --seconds ${rounds * seconds}`, seconds: 6 + rounds * seconds },
     ],
     counts: [{ command: 'bench:counts --operations 2000', seconds: 8 }],
-    reads: [{ command: `bench:reads ${timing}`, seconds: 5 + 6 * load }],
+    reads: [{ command: `bench:reads ${timing}`, seconds: 16 + 6 * load }],
     console: [{ command: `bench:console ${trials} --seconds ${rounds * seconds}`, seconds: 35 + rounds * (1 + 3 * seconds) }],
     components: [
       { command: 'bench:wire --calls 5000', times: rounds, seconds: 10 },
