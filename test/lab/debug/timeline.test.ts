@@ -68,7 +68,7 @@ const stateOf = ({ run }: Timeline): unknown => ({
   status: run.world.driver.status(),
   rows: run.log.trace.rows,
   flights: run.world.flights.list(),
-  events: run.events,
+  events: [...run.events],
 });
 
 describe('a timeline', () => {
