@@ -51,11 +51,12 @@ export class EventBuffer {
   }
 }
 
+/** Copies the versions, since one notification may serve several watches. */
 export function toWatchEvent(event: WatchNotice['events'][number]): WatchEvent {
   const { prevKv, revision, type } = event;
-  const [key, kv] = event.type === 'put' ? [event.kv.key, decodeWireKeyValue(event.kv)] : [event.key, null];
+  const [key, kv] = event.type === 'put' ? [event.kv.key, decodeWireKeyValue({ ...event.kv })] : [event.key, null];
   const change = { type, key, revision, kv };
-  return prevKv === undefined ? change : { ...change, previous: decodeWireKeyValue(prevKv) };
+  return prevKv === undefined ? change : { ...change, previous: decodeWireKeyValue(prevKv && { ...prevKv }) };
 }
 
 function unitsOf({ kv, previous }: WatchEvent): number {

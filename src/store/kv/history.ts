@@ -87,7 +87,7 @@ interface RevisionKeys {
 interface ForwardScan {
   at: number;
   which: number;
-  /** The first change of each passed key that has an earlier version. */
+  /** For each scanned key that existed at that revision, the position of its first later change. */
   readonly found: Map<string, readonly [at: number, which: number]>;
 }
 

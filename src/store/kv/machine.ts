@@ -186,7 +186,7 @@ export class KvStateMachine {
 
   /**
    * Does a step of the reading that the next command needs, and returns true once none is left. A command is applied at once, but
-   * one that deletes thousands of keys can so spread half of its work over earlier turns of the event loop. This changes no state,
+   * one that deletes thousands of keys can do half of its work in earlier turns of the event loop. This changes no state,
    * and `apply` has the same result without it.
    */
   prepare(data: string): boolean {
