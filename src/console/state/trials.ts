@@ -1,6 +1,6 @@
 /** Observes the effects of each injected fault, to compare them with the forecast made before it. Pure. */
 import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { type FaultForecast, forecastFault } from '../../ops/explain/forecast.ts';
+import { canForecastWith, type FaultForecast, forecastFault } from '../../ops/explain/forecast.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
 /** Milliseconds for which the effects of an injected fault are observed: later events have other causes. */
@@ -117,6 +117,7 @@ function begin(
     const before = statuses.findLast(({ at }) => at <= fault.since)?.status;
     if (before === undefined || before.faults.some(({ id }) => id === fault.id)) return [];
     const others = status.faults.filter(({ id }) => id < fault.id);
+    if (!canForecastWith([...others, fault])) return [];
     const forecast = forecastFault({ ...before, faults: others }, fault);
     return [
       {

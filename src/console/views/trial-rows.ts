@@ -49,7 +49,7 @@ export function renderFaultExperiment(
   const trial = findFaultExperiment(state, fault);
   const title = renderPanelTitle(`FAULT ${fault.id}`, width, glyphs, [renderFaultExperimentVerdict(state, fault, glyphs)]);
   if (trial === null)
-    return [title, createTableCell(' This fault is older than this console, so there is no prediction.', 'dim')];
+    return [title, createTableCell(' No prediction: the fault is older than this console, or --only was in use.', 'dim')];
   return [title, ...told(displayedFaultExperimentOutcome(state, trial), width, glyphs)];
 }
 

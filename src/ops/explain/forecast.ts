@@ -17,6 +17,7 @@ import {
   maxVotersReachableByLeader,
   predictConnectivityAfterFault,
 } from './connectivity.ts';
+import { parseLinkImpairmentOfFault } from './link-rule.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from './log-cells.ts';
 
 /** How followers detect that the leader is lost: its connections close, its heartbeats stop, or its disk hangs. */
@@ -55,6 +56,10 @@ const ETCD_WITHIN_MS = 5_000;
  * of different times.
  */
 const CLOSE_ENTRIES = 1_000;
+
+/** Forecasts know links as working or cut, and a fault for one kind of message makes a link neither. */
+export const canForecastWith = (faults: readonly ActiveFault[]): boolean =>
+  faults.every((fault) => parseLinkImpairmentOfFault(fault).only === undefined);
 
 /** Predicts the outcome of an active fault from the cluster status just before it was injected. */
 export function forecastFault(before: ClusterStatus, fault: ActiveFault): FaultForecast {
@@ -109,7 +114,7 @@ function noticeOf({ kind, command }: ActiveFault): LeaderLossDetectionCause {
  */
 function isUnsure({ leader }: ClusterStatus, { kind, nodes, command }: ActiveFault): boolean {
   const hits = leader !== null && nodes.includes(leader);
-  return hits && (kind === 'clock' || kind === 'disk' || (kind === 'link' && /--delay|--drop 0|--only/.test(command)));
+  return hits && (kind === 'clock' || kind === 'disk' || (kind === 'link' && /--delay|--drop 0/.test(command)));
 }
 
 /** Formats a duration in milliseconds as seconds: `2 s`, `0.5 s`. */

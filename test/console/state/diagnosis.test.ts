@@ -26,6 +26,11 @@ describe('the standing diagnosis', () => {
     });
   });
 
+  it('does not say that all nodes follow while one knows no leader', () => {
+    const { text } = summarize(withNode(fakeClusterStatus(5), 'n3', {}, { leader: null }));
+    expect(text).toMatch(/^n1 leads; n3 has no leader\. /);
+  });
+
   it('names the nodes without which writes stop', () => {
     expect(summarize(down(fakeClusterStatus(5), 'n4', 'n5'))).toEqual({
       severity: 'warn',

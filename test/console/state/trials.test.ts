@@ -269,3 +269,12 @@ describe('the console', () => {
     expect(state.live?.events.at(-1)?.text).toContain('kill n1: result as predicted');
   });
 });
+
+it('predicts nothing while a link fault affects only one kind of message', () => {
+  const predicted = (...faults: readonly ActiveFault[]): number => {
+    const before = updateFaultExperiments(EMPTY_FAULT_EXPERIMENT_HISTORY, at(1, faults.slice(0, -1)), FAKE_NOW - 100);
+    return updateFaultExperiments(before, at(1, faults), FAKE_NOW + 100).list.length;
+  };
+  const [only, kill] = [set('link n1 n2 --drop 1 --only append'), set('kill n3', { id: 2 })];
+  expect([predicted(kill), predicted(only), predicted(only, kill)]).toEqual([1, 0, 0]);
+});

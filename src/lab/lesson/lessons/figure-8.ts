@@ -192,7 +192,7 @@ const LOST: LessonPart = {
     {
       type: 'do',
       scene: 'log',
-      text: bilingual('All heals, and the answers to both clients are looked at.', '恢复全部故障，看看两个客户端得到的答复。'),
+      text: bilingual('Heal all faults, and read the answers to both clients.', '恢复全部故障，看看两个客户端得到的答复。'),
       statements: ['heal', 'wait until all agree', 'finish a', 'finish b', 'get lesson:x'],
     },
     {
@@ -251,7 +251,7 @@ const SAFE: LessonPart = {
       id: 'wins',
       scene: 'log',
       text: bilingual(
-        'n5 comes back with its b, and all links are whole. Can it win this time?',
+        'n5 comes back with its b, and all links work. Can it win this time?',
         'n5 带着 b 回来，链路全部正常。这一次它能当选吗？',
       ),
       choices: [
@@ -300,7 +300,7 @@ const SAFE: LessonPart = {
         return {
           choice: led.node === 'n5' ? 'yes' : 'no',
           text: bilingual(
-            `${led.node} leads term ${led.term}, and x is ${x}. When n1 had an entry of its own term on a majority, it was committed, and a with it, since a log is committed up to a place. That is why each new leader begins its term with an empty entry.`,
+            `${led.node} leads term ${led.term}, and x is ${x}. When n1 had an entry of its own term on a majority, it was committed, and a with it, since a log is committed up to an index. That is why each new leader begins its term with an empty entry.`,
             `${led.node} 成为任期 ${led.term} 的领导者，x 是 ${x}。n1 自己任期的条目到达多数派时就提交了，排在它前面的 a 也随之提交，因为日志总是提交到某个位置为止。所以每个新领导者上任时都先写一个空条目。`,
           ),
         };

@@ -45,7 +45,7 @@ export function summarizeHealth(
   if (first === undefined)
     return {
       severity: 'info',
-      texts: [cluster.nodes.length === 1 ? margin.text : `All nodes follow ${findNamedLeader(cluster)}. ${margin.text}`],
+      texts: [cluster.nodes.length === 1 ? margin.text : `${describeLeadership(cluster)} ${margin.text}`],
     };
   const line = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join(' ');
   const [one, other] = [describeFinding(first), second?.severity === 'warn' ? describeFinding(second) : ''];
@@ -53,6 +53,14 @@ export function summarizeHealth(
     severity: first.severity,
     texts: [line(one, other, margin.text), line(one, margin.text), line(one, margin.short), line(first.text, margin.short)],
   };
+}
+
+/** A node can lose its leader for moments that are too short for a finding. */
+function describeLeadership(cluster: ClusterStatus): string {
+  const leader = findNamedLeader(cluster);
+  const leaderless = cluster.nodes.filter(({ status }) => status?.leader === null).map(({ id }) => id);
+  if (leaderless.length === 0) return `All nodes follow ${leader}.`;
+  return `${leader} leads; ${list(leaderless)} ${leaderless.length === 1 ? 'has' : 'have'} no leader.`;
 }
 
 /** How many more nodes may fail; negative without a quorum. Null if that depends on nodes whose state is unknown. */
