@@ -247,7 +247,7 @@ class Attempts {
         return this.#pause();
       case 'wait':
         if (error.kind === 'STORAGE_FULL') this.#call.onFull?.();
-        return this.#pause(error.data.retryAfterMs);
+        return this.#pauseAfterRefusal(error);
       case 'unknown':
         this.#maybeApplied = true;
         return this.#askAround(endpoint);
@@ -337,6 +337,13 @@ class Attempts {
     // A call that any node can answer continues with the next node, and pauses only after all were tried.
     if (this.#call.to === 'anyone' || this.#call.to === 'each-in-turn') return;
     if (this.#tried.size > 1 || this.#call.to !== 'leader') await this.#pause();
+  }
+
+  /** No retry starts just before the deadline: if it stayed unanswered, a definite refusal would become an unknown outcome. */
+  async #pauseAfterRefusal({ data }: RpcError): Promise<void> {
+    const { deadline } = this.#call;
+    await this.#pause(data.retryAfterMs);
+    if (deadline.remainingMs < this.#pauseMs) await deadline.sleep(deadline.remainingMs);
   }
 
   async #pause(atLeastMs = 0): Promise<void> {

@@ -1,0 +1,22 @@
+import { afterEach, expect, it, vi } from 'vitest';
+import { RpcError } from '../../src/base/errors.ts';
+import { RetryingCallExecutor } from '../../src/client/caller.ts';
+import { ClientCallDeadline } from '../../src/client/deadline.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+it.each(['STORAGE_FULL', 'OVERLOADED'] as const)('reports %s, although its retries last until the deadline', async (kind) => {
+  vi.useFakeTimers();
+  const request = vi.fn(() => new Promise((_, reject) => setTimeout(reject, 40, new RpcError(kind))));
+  const pool = { closed: false, current: () => ({ request }) };
+  const finder = { target: { id: 'n1', url: '' }, troubles: [], isRelay: () => false };
+  const executor = new RetryingCallExecutor(pool as never, finder as never);
+  const kinds = Array.from({ length: 200 }, (_, at) =>
+    executor
+      .run({ method: 'kv.put', params: {}, changes: true, to: 'leader', deadline: new ClientCallDeadline(800 + at) })
+      .catch((error: RpcError) => error.kind),
+  );
+  await vi.runAllTimersAsync();
+  expect(new Set(await Promise.all(kinds))).toEqual(new Set([kind]));
+  expect(request.mock.calls.length).toBeGreaterThan(5 * kinds.length);
+});
