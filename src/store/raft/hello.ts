@@ -165,12 +165,23 @@ export class MemberHelloExchange {
     if (this.#incarnation === null) return;
     const { answers, asks, disk, features, from, incarnation, round } = hello;
     this.#questions.set(from, { incarnation, round, disk });
-    if (this.#known.get(from)?.join() !== features.join()) this.#known = new Map(this.#known).set(from, features);
+    this.#noteFeatures(from, features);
     this.#silent.delete(from);
     if (answers?.incarnation === this.#incarnation) this.#answered.set(from, hello);
     // The hello comes from a new process of the member, so the answers of its former process are void.
     else if (this.#answered.get(from)?.incarnation !== incarnation) this.#forget(from);
     if (asks) this.#send(from);
+  }
+
+  /** A changed report may be a late one of a former process. The answer to a new round comes from the process that runs. */
+  #noteFeatures(member: NodeId, features: readonly string[]): void {
+    const known = this.#known.get(member);
+    if (known?.join() === features.join()) return;
+    this.#known = new Map(this.#known).set(member, features);
+    if (known === undefined) return;
+    this.#round += 1;
+    this.#waitMs = this.#state.heartbeatMs;
+    this.#nextAt = this.#state.now;
   }
 
   #lacks(member: NodeId): boolean {

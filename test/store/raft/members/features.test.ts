@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { MembershipChange, MembershipChangeStartResult } from '../../../../src/store/raft/members/change.ts';
 import { MEMBER_CHANGE_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE } from '../../../../src/store/raft/members/features.ts';
-import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
+import type { MemberHello, RaftMessage } from '../../../../src/store/raft/messages.ts';
 import { CoreCluster, ELECTION_MS } from '../../../support/core-cluster.ts';
 
 const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')] as const;
@@ -12,6 +12,7 @@ class MixedCluster {
   readonly cluster = new CoreCluster({ ids: [N1, N2, N3], hellos: true });
   /** Null: a node of release c33900a, which sends no hello. */
   featuresOfN3: readonly string[] | null;
+  readonly hellosOfN3: MemberHello[] = [];
 
   constructor(featuresOfN3: readonly string[] | null) {
     this.featuresOfN3 = featuresOfN3;
@@ -48,6 +49,7 @@ class MixedCluster {
   #passes(message: RaftMessage): boolean {
     if (message.type !== 'hello' || message.from !== N3) return true;
     if (this.featuresOfN3 !== null) Object.assign(message, { features: this.featuresOfN3 });
+    this.hellosOfN3.push(message);
     return this.featuresOfN3 !== null;
   }
 }
@@ -83,6 +85,26 @@ describe('a feature', () => {
     const mixed = new MixedCluster([TRANSACTIONS_RAFT_FEATURE]);
     mixed.cluster.step(N1, { type: 'members-told', peer: N3, list: null });
     expect([...mixed.cluster.core(N1).knownFeatures.keys()]).toEqual([N2]);
+  });
+
+  it.each([
+    ['an update', [MEMBER_CHANGE_RAFT_FEATURE], [TRANSACTIONS_RAFT_FEATURE], null],
+    ['a downgrade', [TRANSACTIONS_RAFT_FEATURE], [MEMBER_CHANGE_RAFT_FEATURE], { id: N3, isOlder: true }],
+  ])('is that of the running process when hellos from before %s arrive late', (_, before, after, lacking) => {
+    const mixed = new MixedCluster(before);
+    const late = mixed.hellosOfN3.filter(({ answers, to }) => to === N1 && answers !== null).slice(-1);
+    expect(late).toHaveLength(1);
+    mixed.cluster.crash(N3);
+    mixed.featuresOfN3 = after;
+    mixed.cluster.start(N3);
+    mixed.run(ELECTION_MS);
+    // The first answers to the renewed question are lost.
+    mixed.featuresOfN3 = null;
+    for (const message of [...late, ...late]) mixed.cluster.step(N1, { type: 'message', message });
+    mixed.run(100);
+    mixed.featuresOfN3 = after;
+    mixed.run(2 * ELECTION_MS);
+    expect(mixed.lacking).toEqual(lacking);
   });
 
   it('is not known of a member that has told nothing yet', () => {
