@@ -113,11 +113,12 @@ export const LIMITS = {
    */
   leaderGoneMaxMs: 60,
   /**
-   * If only the commit index has changed, the leader waits up to this many milliseconds to send it to followers together with new
-   * entries. This is long enough for the next batch of a busy leader, and short enough that followers are never visibly stale. 0:
-   * it is sent at once.
+   * A busy leader holds back the commit index, and the entries for followers beyond a majority, for up to this many
+   * milliseconds. This is long enough to fill a batch, and short enough that followers are never visibly stale. 0: nothing waits.
    */
-  commitNotifyDelayMs: 5,
+  sendDelayMs: 5,
+  /** A leader is busy after this many writes in close succession. The few writes of one command stay below. */
+  busyWrites: 16,
   /**
    * To confirm a read, the leader first asks just enough followers for a majority. If they do not respond within this
    * many milliseconds, it asks all followers.

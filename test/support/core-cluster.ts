@@ -148,7 +148,7 @@ export class CoreCluster {
     };
     this.#random = createSeededRandom(seed);
     // Told at once, so that a story needs no pauses; the storms vary it.
-    this.#limits = { commitNotifyDelayMs: 0, ...limits };
+    this.#limits = { sendDelayMs: 0, ...limits };
     this.#leaseMs = leaseMs ?? null;
     this.#electionMsOf = rest.electionMsOf ?? (() => ELECTION_MS);
     this.quickDisks = quickDisks;

@@ -55,7 +55,8 @@ export class CoreStorm {
       appendEntries: this.#random.integer(1, 4),
       inflightAppends: this.#random.integer(1, 5),
       uncommittedEntries: 20,
-      commitNotifyDelayMs: this.#random.integer(0, 2) * 5,
+      sendDelayMs: this.#random.integer(0, 2) * 5,
+      busyWrites: 1,
     };
     this.cluster = new CoreCluster({
       ids,

@@ -175,7 +175,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     storm: pick<SimOptions['storm']>([null, null, null, 'echo', 'short-reigns', 'short-reigns']),
     ailment: drawAilment(random, seed),
     lastCrash: random.next() < 0.4,
-    limits: { ...pick(REPLICATION_LIMITS), looseEntries: drawLooseEntries(seed), ...drawCatchUp(seed) },
+    limits: { ...pick(REPLICATION_LIMITS), looseEntries: drawLooseEntries(seed), ...drawCatchUp(seed), ...drawPacing(seed) },
     applySlice: pick([512, 512, 1, 5]),
     snapshotEntries: pick([20, 40, 90, 200, 400, NEVER]),
     logTail: pick([0, 3, 20, 60]),
@@ -292,6 +292,11 @@ function drawReadsAnywhere(seed: number): number {
  */
 function drawLooseEntries(seed: number): number {
   return [0, 5, LIMITS.looseEntries][createSeededRandom(seed).fork('loose entries').integer(0, 3)] ?? 0;
+}
+
+/** Simulated clients seldom keep a leader busy, so in half of the seeds two overlapping writes are enough. */
+function drawPacing(seed: number): SimOptions['limits'] {
+  return createSeededRandom(seed).fork('pacing').next() < 0.5 ? { busyWrites: 1 } : {};
 }
 
 /**

@@ -7,7 +7,8 @@ import type { KnownFeatures } from './members/features.ts';
 import type { HardState, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
 
 type LimitName =
-  | 'commitNotifyDelayMs'
+  | 'sendDelayMs'
+  | 'busyWrites'
   | 'readPatienceMs'
   | 'leaderGoneMaxMs'
   | 'appendBytes'

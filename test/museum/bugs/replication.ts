@@ -350,7 +350,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         file: 'store/raft/roles/leader.ts',
         find: 'while (canSendEntries(this.#state, progress)) {',
         replace:
-          'const isBusy = (each: PeerReplicationTracker): boolean => each !== progress && each.status(now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
+          'const isBusy = (each: PeerReplicationTracker): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
       },
     ],
     caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/, seed: 3 },

@@ -57,7 +57,7 @@ class Member {
       random: createSeededRandom(1),
       heartbeatMs: 50,
       electionMs: 500,
-      limits: { commitNotifyDelayMs: 0, snapshotPieceBytes: 300, inflightPieces: 2, ...parts.limits },
+      limits: { sendDelayMs: 0, snapshotPieceBytes: 300, inflightPieces: 2, ...parts.limits },
     });
     this.collect();
   }

@@ -7,7 +7,7 @@ const CASES: readonly (readonly [statements: string, verdicts: readonly string[]
   ['timeout n2; wait 10ms', ['pre-vote leader-is-alive', 'pre-vote-reply counted', 'pre-vote-reply lost']],
   ['put x 1; wait 60ms', ['append appended', 'append-reply committed', 'append-reply matched', 'heartbeat log-matches']],
   [
-    'isolate n3; put x 1; kill n1; heal 1; timeout n3; wait until n2,n3 agree',
+    'isolate n3; put x 1; kill n1; wait 10ms; heal 1; timeout n3; wait until n2,n3 agree',
     ['pre-vote log-behind', 'vote granted', 'vote-reply won'],
   ],
   ['let n2 lead', ['timeout-now accepted']],

@@ -239,7 +239,7 @@ export class EtcdApi {
     const { revision } = parseRpcResult('kv.range', forwarded);
     while (this.#service.store().revision < revision) {
       if (performance.now() > until) throw etcdError('timedOut');
-      await pause(LIMITS.commitNotifyDelayMs);
+      await pause(LIMITS.sendDelayMs);
     }
   }
 

@@ -23,7 +23,7 @@ import type {
   ReadIndexTicket,
 } from '../messages.ts';
 import { highestQuorumValue, quorumMatchIndex } from '../quorum.ts';
-import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
+import type { RaftState } from '../state.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
 import { LeaderFollowerTable } from './follower-table.ts';
 import { LeaderReadConfirmer } from './leader-reads.ts';
@@ -31,6 +31,7 @@ import { LeaderLease } from './lease.ts';
 import { MembershipChanger } from './membership-changer.ts';
 import type { PeerReplicationTracker } from './progress.ts';
 import { RaftRoleHandler } from './role-handler.ts';
+import { SendPacer } from './send-pacer.ts';
 import { canSendEntries, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
 import { LeadershipTransfer } from './transfer.ts';
 
@@ -41,14 +42,13 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   readonly #lease: LeaderLease;
   readonly #transfer: LeadershipTransfer;
   readonly #followers: LeaderFollowerTable;
+  readonly #pacer: SendPacer;
   readonly #changer: MembershipChanger;
   #heartbeatAt: Millis;
   #quorumCheckAt: Millis;
   #heartbeatDue = false;
   /** Whether this leader is removed from the cluster: the configuration without it is committed. */
   #hasLeft = false;
-  /** Time at which followers are sent the commit index in a message of its own, unless an append request carries it earlier. */
-  #commitNotifyAt: Millis = asMillis(0);
   /** Size of the data in log entries that are not committed yet, in UTF-16 units. It is limited. */
   #uncommittedBytes: number;
 
@@ -59,6 +59,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     this.#transfer = new LeadershipTransfer(state, () => this.#lease.giveUp());
     this.#followers = new LeaderFollowerTable(state, () => this.#lease.onVotersChanged());
     this.#reads = new LeaderReadConfirmer(state, this.#lease, () => this.#followers.byId);
+    this.#pacer = new SendPacer(state);
     this.#changer = this.#createChanger();
     this.#heartbeatAt = asMillis(state.now + state.heartbeatMs);
     this.#quorumCheckAt = asMillis(state.now + state.electionMs);
@@ -77,9 +78,8 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     const { durability } = this.#state;
     const own = Math.min(durability.stalledFrom, durability.hopelessFrom, this.#reads.deadline, this.#transfer.deadline);
     const hasPeers = this.#followers.byId.size > 0;
-    const commitNotifyAt = this.#commitNotifyAt > this.#state.now ? this.#commitNotifyAt : NO_DEADLINE_MS;
     return asMillis(
-      hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, commitNotifyAt, this.#reads.pollDeadline) : own,
+      hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, this.#pacer.deadline, this.#reads.pollDeadline) : own,
     );
   }
 
@@ -98,6 +98,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
       log.lastIndex - commitIndex >= limits.uncommittedEntries ||
       (this.#uncommittedBytes > 0 && this.#uncommittedBytes + data.length > limits.uncommittedBytes);
     if (isFull) return { ok: false, reason: 'backlog-full', leader: id };
+    this.#pacer.proposed();
     return { ok: true, at: this.#append({ kind: 'command', data, time }) };
   }
 
@@ -234,21 +235,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     if (this.#hasLeft) this.#heartbeatDue = true;
     this.#followers.followMembership();
     this.#reads.startRound(this.#heartbeatDue);
-    const { commitIndex, now } = this.#state;
-    const isCommitNotifyDue = now >= this.#commitNotifyAt;
-    let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
-    for (const progress of this.#followers.byId.values()) {
-      let sent = false;
-      sendSnapshotPieces(this.#state, progress);
-      while (canSendEntries(this.#state, progress)) {
-        // Followers usually need the same log entries, so one copy serves all.
-        if (shared === null || shared.from !== progress.nextIndex) shared = nextAppendBatch(this.#state, progress);
-        this.#sendAppend(progress, shared.entries, shared.bytes);
-        sent = true;
-      }
-      const owed = isCommitNotifyDue && progress.lacksCommit(commitIndex);
-      if (!sent && (this.#heartbeatDue || owed || this.#reads.owesRound(progress))) this.#sendAppend(progress, [], 0);
-    }
+    this.#sendAppends();
     this.#reads.sent();
     if (this.#heartbeatDue) this.#transfer.remind();
     this.#heartbeatDue = false;
@@ -260,6 +247,29 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     this.#reads.abandon();
     this.#state.timer.restart(this.#state.now);
     this.#state.suspectLeader();
+  }
+
+  #sendAppends(): void {
+    const followers = this.#followers.byId;
+    const mayHold = this.#pacer.isHolding && !this.#heartbeatDue && this.#transfer.target === null;
+    let hasHeld = false;
+    let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
+    for (const progress of followers.values()) {
+      sendSnapshotPieces(this.#state, progress);
+      const isAsked = this.#heartbeatDue || this.#reads.owesRound(progress);
+      const hasEntries = canSendEntries(this.#state, progress);
+      if (!isAsked && !hasEntries && !progress.lacksCommit(this.#state.commitIndex)) continue;
+      if (mayHold && !isAsked && (!hasEntries || this.#pacer.isSpare(progress, followers))) hasHeld = true;
+      else if (!hasEntries) this.#sendAppend(progress, [], 0);
+      else {
+        while (canSendEntries(this.#state, progress)) {
+          // Followers usually need the same log entries, so one copy serves all.
+          if (shared === null || shared.from !== progress.nextIndex) shared = nextAppendBatch(this.#state, progress);
+          this.#sendAppend(progress, shared.entries, shared.bytes);
+        }
+      }
+    }
+    this.#pacer.sent(hasHeld);
   }
 
   #append({ kind, data, time }: Pick<LogEntry, 'kind' | 'data' | 'time'>): LogEntryId {
@@ -284,9 +294,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     if (reached > commitIndex) state.verdict = 'older-entry';
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
     state.verdict = 'committed';
-    // The next append request usually tells followers the new commit index soon enough. A message of its own would cost as much,
-    // so it is delayed.
-    if (state.now >= this.#commitNotifyAt) this.#commitNotifyAt = asMillis(state.now + state.limits.commitNotifyDelayMs);
+    this.#pacer.committed();
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
       this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
     assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);

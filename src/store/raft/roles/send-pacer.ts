@@ -1,0 +1,72 @@
+/**
+ * Decides when a leader sends what no client waits for: the commit index, and entries for followers beyond a majority. While
+ * writes follow each other closely, these wait for a few milliseconds and share a message. Otherwise they are sent at once.
+ */
+import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
+import type { PeerReplicationTracker } from './progress.ts';
+
+/** A write that arrives this soon after a commit shows that the next commit index will not have to travel alone. */
+const BUSY_GAP_MS = 1;
+
+export class SendPacer {
+  readonly #state: RaftState;
+  #committedAt = Number.NEGATIVE_INFINITY;
+  /** Writes that closely followed another one, since the last pause of `sendDelayMs`. */
+  #closeWrites = 0;
+  #isBusy = false;
+  /** When everything that waits is sent. */
+  #dueAt: Millis = NO_DEADLINE_MS;
+
+  constructor(state: RaftState) {
+    this.#state = state;
+  }
+
+  get deadline(): Millis {
+    return this.#dueAt;
+  }
+
+  /** Whether something may wait in this turn. */
+  get isHolding(): boolean {
+    return this.#isBusy && this.#state.now < this.#dueAt && this.#state.limits.sendDelayMs > 0;
+  }
+
+  /** Called before a client's entry is appended. */
+  proposed(): void {
+    const { commitIndex, limits, log, now } = this.#state;
+    const gapMs = commitIndex < log.lastIndex ? 0 : now - this.#committedAt;
+    if (gapMs < BUSY_GAP_MS) this.#closeWrites += 1;
+    else if (gapMs >= limits.sendDelayMs) this.#closeWrites = 0;
+    this.#isBusy = gapMs < BUSY_GAP_MS && this.#closeWrites >= limits.busyWrites;
+  }
+
+  committed(): void {
+    this.#committedAt = this.#state.now;
+  }
+
+  /** Called after the messages of a turn. `hasHeld`: something was not sent. */
+  sent(hasHeld: boolean): void {
+    const { limits, now } = this.#state;
+    if (!hasHeld) this.#dueAt = NO_DEADLINE_MS;
+    else if (this.#dueAt === NO_DEADLINE_MS) this.#dueAt = asMillis(now + limits.sendDelayMs);
+  }
+
+  /**
+   * Whether other voters are ahead of this follower and form a majority with the leader. If one of them stalls, this follower
+   * overtakes it with its next batch.
+   */
+  isSpare(follower: PeerReplicationTracker, followers: ReadonlyMap<NodeId, PeerReplicationTracker>): boolean {
+    const { outgoing, voters } = this.#state.membership.current;
+    if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id)) return false;
+    let ahead = 0;
+    let winsTie = true;
+    for (const other of followers.values()) {
+      if (other === follower) winsTie = false;
+      else if (other.state === 'replicate' && voters.includes(other.id)) {
+        const lead = other.matchIndex - follower.matchIndex;
+        if (lead > 0 || (lead === 0 && winsTie) || !voters.includes(follower.id)) ahead += 1;
+      }
+    }
+    return ahead >= voters.length >> 1;
+  }
+}

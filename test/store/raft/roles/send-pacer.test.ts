@@ -1,0 +1,108 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId, type NodeId } from '../../../../src/base/brand.ts';
+import { LIMITS } from '../../../../src/base/limits.ts';
+import type { AppendRequest } from '../../../../src/store/raft/messages.ts';
+import { CoreCluster } from '../../../support/core-cluster.ts';
+
+const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')] as const;
+const { busyWrites, sendDelayMs } = LIMITS;
+
+/** `n1` leads. Messages take no time. */
+class Led {
+  readonly cluster: CoreCluster;
+  stalled: NodeId | null = null;
+
+  constructor(size: number, writes = 0) {
+    const ids = Array.from({ length: size }, (_, at) => asNodeId(`n${at + 1}`));
+    this.cluster = new CoreCluster({ ids, limits: { sendDelayMs } }).startAll(true);
+    this.cluster.step(N1, { type: 'campaign' });
+    this.deliver();
+    for (let count = 0; count < writes; count += 1) this.write();
+    this.wait(writes > 0 ? 0 : sendDelayMs);
+  }
+
+  deliver(): AppendRequest[] {
+    const appends: AppendRequest[] = [];
+    for (let message = this.cluster.wire[0]; message !== undefined; message = this.cluster.wire[0]) {
+      if (message.type === 'append-request') appends.push(message);
+      if (message.to === this.stalled) this.cluster.drop(message);
+      else this.cluster.deliver(message);
+      for (const { id } of this.cluster.up()) this.cluster.persist(id);
+    }
+    return appends;
+  }
+
+  /** Returns the appends as `receiver+entries`. */
+  write(): string[] {
+    this.cluster.propose(N1, 'x');
+    return this.deliver().map(({ entries, to }) => `${to}+${entries.length}`);
+  }
+
+  wait(ms: number): string[] {
+    this.cluster.advance(ms);
+    this.cluster.tick(N1);
+    return this.deliver().map(({ entries, to }) => `${to}+${entries.length}`);
+  }
+
+  get uncommitted(): number {
+    const { commitIndex, lastIndex } = this.cluster.status(N1);
+    return lastIndex - commitIndex;
+  }
+}
+
+describe('a leader that is not busy', () => {
+  it('sends entries and the commit index to all at once', () => {
+    const led = new Led(3);
+    for (let count = 0; count < busyWrites; count += 1) expect(led.write()).toEqual(['n2+1', 'n3+1', 'n2+0', 'n3+0']);
+  });
+
+  it('starts to count again after a pause', () => {
+    const led = new Led(3, busyWrites);
+    led.wait(sendDelayMs);
+    led.write();
+    expect(led.write()).toEqual(['n2+1', 'n3+1', 'n2+0', 'n3+0']);
+  });
+});
+
+describe('a busy leader', () => {
+  it.each([
+    [2, ['n2+1']],
+    [3, ['n2+1']],
+    [4, ['n2+1', 'n3+1']],
+    [5, ['n2+1', 'n3+1']],
+  ])('of %i voters commits with as few appends as make a majority', (size, appends) => {
+    const led = new Led(size, busyWrites);
+    expect([led.write(), led.uncommitted]).toEqual([appends, 0]);
+  });
+
+  it('sends the other follower one batch, and all the commit index, at its deadline', () => {
+    const led = new Led(3, busyWrites + 2);
+    expect(led.cluster.core(N1).deadline).toBe(led.cluster.now + sendDelayMs);
+    expect(led.wait(sendDelayMs - 1)).toEqual([]);
+    expect(led.wait(1)).toEqual(['n2+0', 'n3+3']);
+    expect(led.cluster.status(N3).commitIndex).toBe(led.cluster.status(N1).lastIndex);
+  });
+
+  it('waits once for a follower that stalls, and then prefers the other one', () => {
+    const led = new Led(3, busyWrites);
+    led.stalled = N2;
+    expect([led.write(), led.uncommitted]).toEqual([['n2+1'], 1]);
+    led.wait(sendDelayMs);
+    expect([led.write(), led.uncommitted]).toEqual([['n3+1'], 0]);
+  });
+
+  it('does not wait for a follower whose connection has closed', () => {
+    const led = new Led(3, busyWrites);
+    led.cluster.crash(N2);
+    led.cluster.step(N1, { type: 'peer-closed', peer: N2 });
+    led.write();
+    expect(led.uncommitted).toBe(0);
+  });
+
+  it('holds nothing back from the target of a transfer', () => {
+    const led = new Led(3, busyWrites + 2);
+    led.cluster.step(N1, { type: 'transfer-leadership', to: N3 });
+    led.deliver();
+    expect(led.cluster.leader()).toBe(N3);
+  });
+});
