@@ -18,6 +18,7 @@ import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycl
 import { RawCluster } from '../../test/support/raw-cluster.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
+import { tableHead, tableRow } from '../samples.ts';
 
 const MAX_TURN_MS = 100;
 const { values: flags, positionals } = argumentsOf(import.meta.filename, {
@@ -49,10 +50,13 @@ async function measure(cluster: RawCluster, name: string, run: () => Promise<unk
   const tookMs = performance.now() - startedAt;
   const elections = (await term()) - before;
   await pause(20);
-  const turns = readFileSync(turnsFile, 'utf8').split('\n');
-  const longest = (column: number): number => Math.max(...turns.map((line) => Number(line.split(' ')[column] ?? 0)));
-  if (elections > 0 || longest(flags.busy ? 1 : 0) > MAX_TURN_MS) process.exitCode = 1;
-  console.log(`| ${name} | ${[tookMs, longest(0), longest(1), elections].map(Math.round).join(' | ')} |`);
+  const turns = readFileSync(turnsFile, 'utf8')
+    .split('\n')
+    .map((line) => line.split(' ').map(Number));
+  const [longestMs = 0, , waitMs = 0] = turns.reduce((a, b) => ((b[0] ?? 0) > (a[0] ?? 0) ? b : a));
+  const processorMs = Math.max(...turns.map((turn) => turn[1] ?? 0));
+  if (elections > 0 || (flags.busy ? processorMs : longestMs) > MAX_TURN_MS) process.exitCode = 1;
+  console.log(tableRow([name, ...[tookMs, longestMs, waitMs, processorMs, elections].map((each) => each.toFixed(0))]));
 }
 
 async function fill(cluster: RawCluster, count: number, put: (at: number) => object): Promise<void> {
@@ -163,7 +167,8 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
 };
 
 try {
-  console.log('| request | took, ms | longest turn, ms | most processor time in a turn, ms | elections |\n|---|---|---|---|---|');
+  const columns = ['took, ms', 'longest turn, ms', 'of which waiting for a core', 'most processor time in a turn, ms'];
+  console.log(tableHead(['request', ...columns, 'elections']));
   for (const name of positionals.length > 0 ? positionals : Object.keys(GROUPS)) {
     const group = GROUPS[name];
     if (group === undefined) throw new Error(`There is no group ${name}; see --help.`);

@@ -1,18 +1,24 @@
 import { performance } from 'node:perf_hooks';
 import { asMillis, asWallClockTime } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { ReplicaClock } from '../replica/ports.ts';
 
-/** Callbacks that wait for the next turn of the event loop. One setImmediate runs them all. */
+/** Callbacks that wait for the next turn of the event loop. One setImmediate runs them all, unless they take long. */
 let due: (() => void)[] = [];
 
+/** Each stage of a large write takes tens of milliseconds. After one, timers and sockets are served before the next. */
 function runDue(): void {
-  const now = due;
+  const callbacks = due;
+  const until = performance.now() + LIMITS.turnMs;
   due = [];
-  for (const run of now) run();
-}
-
-function turn(): void {
-  runDue();
+  for (const [at, run] of callbacks.entries()) {
+    if (at > 0 && performance.now() > until) {
+      if (due.length === 0) setImmediate(runDue);
+      due = [...callbacks.slice(at), ...due];
+      return;
+    }
+    run();
+  }
 }
 
 /** The machine's own clock and timers: monotonic time for the node's decisions, wall-clock time for people. */
@@ -26,6 +32,6 @@ export const systemClock: ReplicaClock = {
   // Runs a callback after the poll phase of the event loop, in which all received data is read. The callback can thus handle all
   // of that data together.
   soon: (run) => {
-    if (due.push(run) === 1) setImmediate(turn);
+    if (due.push(run) === 1) setImmediate(runDue);
   },
 };

@@ -1,0 +1,26 @@
+import { performance } from 'node:perf_hooks';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { systemClock } from '../../../src/store/node/real-clock.ts';
+
+it.each([
+  [0, ['a', 'b', 'next turn', 'c']],
+  [LIMITS.turnMs + 1, ['a', 'next turn', 'b', 'c']],
+])('callbacks after one that took %i ms run in the order %j', async (tookMs, order) => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const seen: string[] = [];
+  await new Promise<void>((resolve) => {
+    systemClock.soon(() => {
+      seen.push('a');
+      now.mockReturnValue(tookMs);
+      setImmediate(() => seen.push('next turn'));
+      systemClock.soon(() => {
+        seen.push('c');
+        resolve();
+      });
+    });
+    systemClock.soon(() => seen.push('b'));
+  });
+  expect(seen).toEqual(order);
+});
