@@ -16,7 +16,7 @@ export class SendPacer {
   #closeWrites = 0;
   #isBusy = false;
   /** When everything that waits is sent. */
-  #dueAt: Millis = NO_DEADLINE_MS;
+  #dueAt: Millis = asMillis(NO_DEADLINE_MS);
 
   constructor(state: RaftState) {
     this.#state = state;
@@ -47,7 +47,7 @@ export class SendPacer {
   /** Called after the messages of a turn. `hasHeld`: something was not sent. */
   sent(hasHeld: boolean): void {
     const { limits, now } = this.#state;
-    if (!hasHeld) this.#dueAt = NO_DEADLINE_MS;
+    if (!hasHeld) this.#dueAt = asMillis(NO_DEADLINE_MS);
     else if (this.#dueAt === NO_DEADLINE_MS) this.#dueAt = asMillis(now + limits.sendDelayMs);
   }
 
