@@ -34,6 +34,6 @@ export const EDGE_BUGS: readonly Bug[] = [
     title: 'A value of zeros is accepted, though its JSON fits into no frame between nodes',
     source: 'release 0.2.0',
     edits: [{ file: 'store/wire/raft-frames.ts', find: 'return fits ?', replace: 'return fits || roomBytes > 0 ?' }],
-    caught: { by: 'simulation', breaks: /fits into a frame/, seed: 40 },
+    caught: { by: 'simulation', breaks: /fits into a frame/, seed: 136 },
   },
 ];

@@ -72,7 +72,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
       });`,
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on the disk|^one vote per term/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on the disk|^one vote per term/, seed: 3 },
   },
   {
     name: 'term-adopted-not-written',
@@ -88,7 +88,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^entries are on the disk|^a vote is on the disk|^\/data|the recovered term covers/,
-      seed: 2,
+      seed: 3,
     },
   },
   {
@@ -296,7 +296,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'if (a.since >= 0) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^one leader per term|^a new leader holds everything committed before/, seed: 132 },
+    caught: { by: 'simulation', breaks: /^one leader per term|^a new leader holds everything committed before/, seed: 20 },
   },
   {
     name: 'transfer-without-end',

@@ -161,7 +161,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return asLogIndex(0);',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 26 },
+    caught: { by: 'simulation', breaks: LOST, seed: 15 },
   },
   {
     name: 'empty-disk-spare-of-three',

@@ -104,7 +104,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^the same index and term|holds everything committed|^all commit the same|^terms/,
-      seed: 4,
+      seed: 3,
     },
   },
   {
@@ -268,7 +268,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
     edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 10 },
+    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 8 },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',
@@ -281,7 +281,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never falls/, seed: 10 },
+    caught: { by: 'simulation', breaks: /^matchIndex never falls/, seed: 8 },
   },
   {
     name: 'round-of-an-old-reign-answered',
@@ -353,7 +353,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
           'const isBusy = (each: PeerReplicationTracker): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/, seed: 6 },
   },
   {
     name: 'hung-disk-leads-on',

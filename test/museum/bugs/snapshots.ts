@@ -35,7 +35,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (state.log.lastIndex >= last.index) {',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 29 },
+    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 10 },
   },
   {
     name: 'snapshot-boot-keeps-tail',
@@ -121,7 +121,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a snapshot|another than the one that was announced|^the same applied/,
-      seed: 3,
+      seed: 11,
     },
   },
   {

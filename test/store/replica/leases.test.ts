@@ -69,6 +69,7 @@ describe('a lease of a cluster', () => {
     const world = cluster();
     const lease = leaseWithKey(world);
     const old = world.elect();
+    world.until('all to have the key', () => holders(world, lease) === 3);
     world.isolate(old);
     for (const { id, replica } of world.members) if (id !== old) replica?.peerClosed(old);
     world.until('another leader', () => world.leader() !== old);
