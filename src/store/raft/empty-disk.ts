@@ -7,7 +7,7 @@ import type { RaftDiskDurabilityTracker } from './durability.ts';
 import type { ElectionTimer } from './election-timer.ts';
 import type { MemberHelloExchange } from './hello.ts';
 import { BEFORE_FIRST_LOG_ENTRY, isLogAtLeastAsUpToDate, type RaftLog } from './log/log.ts';
-import type { MembershipHistory } from './log/membership.ts';
+import type { MembershipHistory, ReportedConfiguration } from './log/membership.ts';
 import type { MemberHello } from './messages.ts';
 import { containsVoterMajority, isVoter, listMemberIds, minMajorityOverlap, tallyVotes } from './quorum.ts';
 import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
@@ -27,7 +27,7 @@ export interface EmptyDiskMemberState {
   readonly origin: LogEntryId;
   readonly membership: MembershipHistory;
   readonly timer: ElectionTimer;
-  assumeMembers(told: NonNullable<MemberHello['members']>): void;
+  assumeMembers(reported: ReportedConfiguration): void;
   beginRepair(highest: Term): void;
   tellRole(role: 'follower', reason: string): void;
 }
@@ -51,8 +51,8 @@ export class EmptyDiskVoteRecovery {
   #comparedRound = 0;
   /** Processes of the voters that answered in the hello round in which their logs were last compared. */
   #comparedProcesses = '';
-  /** The newest member configuration that other members have sent to this node. */
-  #told: MemberHello['members'] = null;
+  /** The member configuration in the most up-to-date log of the members that have sent one. */
+  #told: ReportedConfiguration | null = null;
 
   /**
    * Begins the decision whether this node may vote. `isConfirmed`: it need not ask the other members, for example because its
@@ -130,10 +130,7 @@ export class EmptyDiskVoteRecovery {
   decide(hello: MemberHello): void {
     if (!this.hasQuestions) return;
     const { hellos, timer, now } = this.#state;
-    if (hello.members !== null) {
-      if (hello.members.since > (this.#told?.since ?? 0)) this.#told = hello.members;
-      this.#state.assumeMembers(hello.members);
-    }
+    this.#noteMembers(hello);
     if (!this.#isConfirmed && !this.#state.isVoter) {
       // A learner that never had a vote gave no promise with a former disk, so it need not ask the other members.
       if (hello.isFirstStart && hellos.of(hello.from) === hello) this.#isConfirmed = true;
@@ -153,6 +150,15 @@ export class EmptyDiskVoteRecovery {
     }
     if (this.#isConfirmed) timer.restart(now);
     else this.#tellReason();
+  }
+
+  /** An index alone does not order configurations: an abandoned one of an older term may have the higher one. */
+  #noteMembers({ lastTerm, members }: MemberHello): void {
+    if (members === null) return;
+    const told = this.#told;
+    if (told !== null && (lastTerm - told.lastTerm || members.since - told.since) <= 0) return;
+    this.#told = { ...members, lastTerm };
+    this.#state.assumeMembers(this.#told);
   }
 
   onPersisted(): void {
@@ -210,8 +216,10 @@ export class EmptyDiskVoteRecovery {
   }
 
   get #newestConfiguration(): MembershipConfiguration {
-    const { membership } = this.#state;
-    return this.#told !== null && this.#told.since > membership.since ? this.#told.configuration : membership.current;
+    const { log, membership } = this.#state;
+    const told = this.#told;
+    const isNewer = told !== null && (told.lastTerm - log.last.term || told.since - membership.since) > 0;
+    return isNewer ? told.configuration : membership.current;
   }
 
   get #others(): readonly NodeId[] {

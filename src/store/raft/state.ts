@@ -9,10 +9,10 @@ import { EmptyDiskVoteRecovery } from './empty-disk.ts';
 import { MemberHelloExchange } from './hello.ts';
 import { LeaderContact } from './leader-contact.ts';
 import { BEFORE_FIRST_LOG_ENTRY, RaftLog } from './log/log.ts';
-import { MembershipHistory } from './log/membership.ts';
+import { MembershipHistory, type ReportedConfiguration } from './log/membership.ts';
 import { hasRecoveredCommittedEntries } from './log-repair.ts';
 import { PeerVoterLists, type VoterList } from './member-list.ts';
-import type { MemberHello, RaftDiskDataState, RaftRole } from './messages.ts';
+import type { RaftDiskDataState, RaftRole } from './messages.ts';
 import type { RaftCoreLimits, RaftCoreOptions } from './options.ts';
 import { RaftOutputBuffer } from './outbox.ts';
 import { ReplacedProposalTracker } from './replaced-proposals.ts';
@@ -271,8 +271,8 @@ export class RaftState {
    * Adopts the member configuration that another member has sent to this node with an empty disk: its own configuration file may
    * be out of date.
    */
-  assumeMembers({ configuration, since }: NonNullable<MemberHello['members']>): void {
-    if (since > this.membership.since && !this.hasEntries) this.membership.assume(configuration, since);
+  assumeMembers(reported: ReportedConfiguration): void {
+    if (!this.hasEntries) this.membership.assume(reported);
     this.hellos.followMembers();
   }
 

@@ -92,7 +92,7 @@ describe('the history of configurations', () => {
     expect([A, B, null].map((led) => history().isProven(asLogIndex(2), led))).toEqual([true, false, false]);
     expect(history().isProven(asLogIndex(3), null)).toBe(true);
     const told = history();
-    told.assume(configuration('a', 'c'), asLogIndex(7));
+    told.assume({ configuration: configuration('a', 'c'), since: asLogIndex(7), lastTerm: asTerm(1) });
     expect([told.members, told.isProven(asLogIndex(2), A)]).toEqual([['a', 'c'], false]);
   });
 

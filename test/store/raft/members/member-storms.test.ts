@@ -36,7 +36,7 @@ describe('members that change in any weather', () => {
   it.each(searchCases([3, 4], [3]))(
     'may lose a minority of the disks, from %i nodes on',
     (size) => {
-      const total = storms(size, 60, 'minority');
+      const total = storms(size, size < 4 ? 60 : 80, 'minority');
       expect(total.changes).toBeGreaterThan(120);
       expect(total.wipes).toBeGreaterThan(100);
     },

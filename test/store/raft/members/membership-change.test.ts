@@ -229,3 +229,44 @@ describe('a change of the members', () => {
     expect(members.change(remove(N3))).toMatchObject({ ok: true });
   });
 });
+
+describe('a node with an empty disk that hears of a change which is never committed', () => {
+  const [N6, N7] = [asNodeId('n6'), asNodeId('n7')];
+
+  /** Only `n1` has the change, after `entries` other entries. It exchanges nothing but hellos. `n2` leads. */
+  function abandoned(entries: number, change: MembershipChange): Members {
+    const members = new Members(N1, N2, N3, N4, N5);
+    for (const id of [N6, N7]) members.cluster.createNode(id);
+    members.cluster.accepts = ({ from, to, type }) => type === 'hello' || (from !== N1 && to !== N1);
+    for (let count = 0; count < entries; count += 1) members.cluster.propose(N1, 'lost');
+    expect(members.change(change, true)).toMatchObject({ ok: true });
+    members.run(3_000);
+    members.lead(N2);
+    return members;
+  }
+
+  function replaceDisk(members: Members): void {
+    members.cluster.wipe(N5);
+    members.cluster.start(N5);
+    members.run(3_000);
+  }
+
+  it.each([
+    ['adds a node', 0, add(N7)],
+    ['adds a node, beyond the end of the log', 20, add(N7)],
+    ['removes a voter', 0, remove(N4)],
+  ])('follows its log again if the change %s', (_, entries, change) => {
+    const members = abandoned(entries, change);
+    replaceDisk(members);
+    expect(members.configurationOf(N5)).toEqual({ voters: [N1, N2, N3, N4, N5], outgoing: [], learners: [] });
+  });
+
+  it('waits for the members of the most up-to-date log, not for those of the highest index', () => {
+    const members = abandoned(20, add(N7));
+    members.change(add(N6));
+    members.run(2_000);
+    members.cluster.crash(N6);
+    replaceDisk(members);
+    expect(members.cluster.status(N5).waitsFor).toBe('n5 has an empty disk and waits for n6 to answer');
+  });
+});
