@@ -10,6 +10,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
+import { errorMessageOf } from '../src/base/cluster-error.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { replaceSection } from './report/page.ts';
@@ -79,7 +80,11 @@ for (const [name, value] of Object.entries(settings)) if (!(value > 0)) refuse(`
 for (const name of names) console.log(`${name.padEnd(12)}${minutesOf(runsOf(name)).padStart(5)} min`);
 console.log(`${'all'.padEnd(12)}${minutesOf(names.flatMap(runsOf)).padStart(5)} min, estimated`);
 // Fails before the first measurement if the page cannot take a section.
-for (const name of names) replaceSection(readFileSync(values.page, 'utf8'), name, '');
+try {
+  for (const name of names) replaceSection(readFileSync(values.page, 'utf8'), name, '');
+} catch (error) {
+  refuse(`--page needs a copy of docs/performance.md. ${errorMessageOf(error)}`);
+}
 const [load = 0] = loadavg();
 if (load > availableParallelism() / 2) console.error(`The machine is not idle: its load is ${load.toFixed(1)}.`);
 

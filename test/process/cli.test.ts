@@ -216,6 +216,10 @@ describe('a cluster on the command line', () => {
       latencyMs: { p50: expect.any(Number) },
       errors: {},
     });
+    const unsaved = await run(['bench', '--out', join(home.path, 'absent', 'a.json')]);
+    expect(unsaved).toMatchObject({ exit: 2, err: expect.stringContaining('cannot be written') });
+    const tooLarge = await run(['bench', '--mix', 'txn', '--value-size', '800000', '--keys', '2', '--seconds', '1']);
+    expect(tooLarge).toMatchObject({ exit: 2, err: expect.stringContaining('two values') });
   });
 
   it('runs without a terminal: events as JSON lines until it is interrupted, then no node is left', async () => {

@@ -10,7 +10,7 @@ export function readBenchmarkBaseline(file: string): BenchmarkResult {
   try {
     return BenchmarkResult.parse(JSON.parse(editedText(readFileSync(file))));
   } catch {
-    throw new UsageError(`${file} is no measurement`, { next: 'save one with bench --out FILE' });
+    throw new UsageError(`${file} is not a measurement`, { next: 'save one with bench --out FILE' });
   }
 }
 

@@ -101,7 +101,7 @@ export async function runBenchmarkLoad(
         await run(kv);
         tally.succeeded(due, performance.now());
       } catch (error) {
-        tally.failed(due, error);
+        if (!signal.aborted) tally.failed(due, performance.now(), error);
       }
       watcher.progress?.(performance.now() - startsAt, tally.operations);
     }

@@ -1,9 +1,10 @@
 /** Prints the results of a benchmark: numbers, the distribution of latencies, and charts over time. */
 
+import { escapeForTerminal } from '../../base/safe.ts';
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { renderProgressBar } from '../../base/text/progress-bar.ts';
-import { formatWithCommas } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { type BenchmarkResult, LATENCY_PERCENTILES } from './result.ts';
 import type { BenchmarkMeasurements, BenchmarkTimeSlice } from './tally.ts';
 
@@ -13,7 +14,7 @@ const LABEL_CELLS = 9;
 
 export function formatBenchmarkReport(
   result: BenchmarkResult,
-  { latency, slices }: BenchmarkMeasurements,
+  { latency, slices, slowestFailure }: BenchmarkMeasurements,
   ascii: boolean,
 ): readonly string[] {
   const { clients, connections, errors, latencyMs, mix, rate, readFrom, seconds, throughput, valueSize } = result;
@@ -23,7 +24,7 @@ export function formatBenchmarkReport(
   const most = Math.max(1, ...shape.map(({ count }) => count));
   const failed = Object.entries(errors).map(([kind, count]) => `  ${kind} ${formatWithCommas(count)}`);
   return [
-    `${mix}: ${clients} clients, ${connections} connections, ${valueSize} B values, ${pace}${where}`,
+    `${mix}: ${formatCountWithNoun(clients, 'client')}, ${formatCountWithNoun(connections, 'connection')}, ${valueSize} B values, ${pace}${where}`,
     `${formatWithCommas(result.operations)} operations in ${seconds.toFixed(1)} s: ${formatWithCommas(throughput)}/s`,
     '',
     ...alignTextColumns(
@@ -43,7 +44,14 @@ export function formatBenchmarkReport(
     '',
     ...usageLines(result),
     ...(failed.length === 0 ? ['no errors'] : ['errors', ...failed]),
+    ...failureLines(slowestFailure),
   ];
+}
+
+function failureLines(slowest: BenchmarkMeasurements['slowestFailure']): readonly string[] {
+  if (slowest === null) return [];
+  const took = formatWithCommas(Math.round(slowest.tookMs));
+  return [`The latencies leave them out. The slowest failed after ${took} ms: ${escapeForTerminal(slowest.message)}`];
 }
 
 /** Report lines about delays that the benchmark program itself caused, and about operations that it never sent. */

@@ -1,4 +1,5 @@
 /** Records the latencies and errors of a benchmark, in total and over time. */
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 
@@ -27,6 +28,8 @@ export interface BenchmarkMeasurements {
   /** Delay caused by the load generator: milliseconds from when an operation was due and a client was free until it was sent. */
   readonly lateness: LatencyHistogram;
   readonly errors: ReadonlyMap<ErrorKind | 'OTHER', number>;
+  /** Failed operations are not in `latency`. */
+  readonly slowestFailure: { readonly tookMs: number; readonly message: string } | null;
   readonly slices: readonly BenchmarkTimeSlice[];
 }
 
@@ -42,6 +45,7 @@ export class BenchmarkRecorder {
   readonly #lateness = new LatencyHistogram();
   readonly #errors = new Map<ErrorKind | 'OTHER', number>();
   readonly #slices = Array.from({ length: BENCHMARK_SLICE_COUNT }, () => new LatencyHistogram());
+  #slowestFailure: BenchmarkMeasurements['slowestFailure'] = null;
   #operations = 0;
   #completed = 0;
   #neverSent = 0;
@@ -78,8 +82,11 @@ export class BenchmarkRecorder {
     this.#latency.record(now - due);
   }
 
-  failed(due: number, error: unknown): void {
-    if (due < this.#measureFrom) return;
+  /** An operation of the warm-up counts if it fails later: it may have blocked its client for the whole run. */
+  failed(due: number, now: number, error: unknown): void {
+    if (now < this.#measureFrom) return;
+    if (now - due > (this.#slowestFailure?.tookMs ?? -1))
+      this.#slowestFailure = { tookMs: now - due, message: errorMessageOf(error) };
     const kind = error instanceof RpcError ? error.kind : 'OTHER';
     this.#errors.set(kind, (this.#errors.get(kind) ?? 0) + 1);
   }
@@ -106,6 +113,7 @@ export class BenchmarkRecorder {
       neverSent: this.#neverSent,
       lateness: this.#lateness,
       errors: this.#errors,
+      slowestFailure: this.#slowestFailure,
       slices: this.#slices.map((slice) => ({ perSecond: slice.count * perSecond, p99Ms: slice.percentile(0.99) })),
     };
   }

@@ -1,6 +1,9 @@
 /** `bench`: reads the options, runs the benchmark and prints its report. */
 
-import { writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { LIMITS } from '../../base/limits.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
@@ -27,6 +30,8 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation<'benc
   try {
     const { connections, compare: baselineFile, out, warmUp, valueSize, ...rest } = flags;
     const load = { ...rest, warmUpSeconds: warmUp, valueBytes: valueSize, signal: interrupt.signal };
+    if (out !== null) checkWritable(out);
+    checkValueSize(load);
     const baseline = baselineFile === null ? null : readBenchmarkBaseline(baselineFile);
     const first = await io.open(globals, { watch: false });
     drivers.push(first);
@@ -49,6 +54,24 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation<'benc
     interrupt.done();
     await Promise.all(drivers.map((driver) => driver.close()));
   }
+}
+
+function checkWritable(file: string): void {
+  const refusal = new UsageError(`${file} cannot be written`, {
+    next: 'give --out a file in a folder that exists and is writable',
+  });
+  try {
+    accessSync(existsSync(file) ? file : `${dirname(file)}/`, constants.W_OK);
+  } catch {
+    throw refusal;
+  }
+  if (statSync(file, { throwIfNoEntry: false })?.isDirectory()) throw refusal;
+}
+
+function checkValueSize({ mix, valueBytes }: BenchmarkOptions): void {
+  const most = (LIMITS.recordBytes - LIMITS.keyBytes) / 2;
+  if (mix === 'txn' && valueBytes > most)
+    throw new UsageError('two values of this size do not fit into one transaction', { next: `--value-size ${most} at most` });
 }
 
 async function measure(

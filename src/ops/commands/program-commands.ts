@@ -350,7 +350,12 @@ export const PROGRAM_COMMANDS = [
     group: 'data',
     summary: 'Measure throughput, latency and the load on each node.',
     flags: {
-      mix: flag.choice('get is linearizable, range reads 100 keys, mixed is half put and half get', BENCH_MIXES).default('put'),
+      mix: flag
+        .choice(
+          'get is linearizable, lease is a get unless nodes have --lease-reads, range reads 100 keys, mixed is half put and half get',
+          BENCH_MIXES,
+        )
+        .default('put'),
       clients: flag.integer('concurrent operations', 1, 4_096).default(16),
       connections: flag.integer('connections for these operations', 1, 64).default(1),
       readFrom: flag.choice('linearizable reads from the leader, or from all nodes in turn', ['leader', 'any']).default('leader'),
@@ -358,7 +363,7 @@ export const PROGRAM_COMMANDS = [
       seconds: flag.integer('duration of the measurement', 1, 3_600).default(10),
       warmUp: flag.integer('seconds of warm-up before it', 0, 600).default(1),
       valueSize: flag.integer('bytes in each value', 0, LIMITS.valueBytes).default(100),
-      keys: flag.integer('number of different keys', 1, 1e7).default(10_000),
+      keys: flag.integer('number of keys under bench:, which it overwrites and leaves behind', 1, 1e7).default(10_000),
       out: flag.file('save the measurement as JSON'),
       compare: flag.file('compare with a saved measurement, which must have the same load'),
     },

@@ -37,6 +37,25 @@ async function measured(target: BenchmarkTarget, given: BenchmarkOptions) {
   return running;
 }
 
+describe('failed operations', () => {
+  const failing = (afterMs: number): BenchmarkTarget => ({
+    ...store(() => 0),
+    put: () => new Promise((_, reject) => setTimeout(reject, afterMs, new RpcError('NO_QUORUM'))),
+  });
+
+  it('count with their cause and duration, also if they began in the warm-up', async () => {
+    const { errors, slowestFailure } = await measured(failing(10_000), options({ rate: null, warmUpSeconds: 1 }));
+    expect([...errors]).toEqual([['NO_QUORUM', 1]]);
+    expect(slowestFailure).toEqual({ tookMs: 10_000, message: new RpcError('NO_QUORUM').message });
+  });
+
+  it('do not count if an interrupt has ended them', async () => {
+    const interrupt = new AbortController();
+    setTimeout(() => interrupt.abort(), 50);
+    expect((await measured(failing(50), options({ rate: null, signal: interrupt.signal }))).errors.size).toBe(0);
+  });
+});
+
 describe('an open loop', () => {
   it('counts a stall for all that were due in it, not for the one call that met it', async () => {
     const stalling = store((call) => (call === 100 ? 1_000 : 1));

@@ -51,11 +51,11 @@ describe('--compare', () => {
     );
   });
 
-  it.each(['{}', 'no json', '{"mix":"put"}'])('refuses a file that is no measurement: %s', (text) => {
+  it.each(['{}', 'no json', '{"mix":"put"}'])('refuses a file that is not a measurement: %s', (text) => {
     const file = join(folder, 'other.json');
     writeFileSync(file, text);
-    expect(() => readBenchmarkBaseline(file)).toThrow('is no measurement');
-    expect(() => readBenchmarkBaseline(join(folder, 'absent.json'))).toThrow('is no measurement');
+    expect(() => readBenchmarkBaseline(file)).toThrow('is not a measurement');
+    expect(() => readBenchmarkBaseline(join(folder, 'absent.json'))).toThrow('is not a measurement');
   });
 
   it('gives ratios, the processor time by role', () => {
@@ -83,6 +83,15 @@ describe('the report', () => {
     expect(text).toContain('3 were due and never sent');
     expect(text).toContain('the roles changed');
     expect(measured.latency.count).toBe(4);
+  });
+
+  it('says how long failed operations took, which the latencies leave out', () => {
+    const tally = new BenchmarkRecorder(0, 1_000);
+    tally.failed(10, 9_010, new Error('no majority'));
+    expect(formatBenchmarkReport(resultWith({ errors: { OTHER: 1 } }), tally.result(9_010), true).slice(-2)).toEqual([
+      '  OTHER 1',
+      'The latencies leave them out. The slowest failed after 9,000 ms: no majority',
+    ]);
   });
 
   it('draws values over time from nought upwards', () => {
