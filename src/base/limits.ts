@@ -21,6 +21,10 @@ export const LIMITS = {
 
   // The limits from this line on apply to stored data, sessions, transactions and watches.
   keyBytes: 1_024,
+  /** The bound just after a key or prefix takes one byte more. */
+  rangeBoundBytes: 1_024 + 1,
+  /** A claim's key is the name, a slash and a lease id of up to 14 hexadecimal digits. Longer names fit only beside small ids. */
+  lockNameBytes: 1_024 - 15,
   valueBytes: VALUE_BYTES,
   rangeRows: 1_000,
   rangeBytes: 1_048_576,

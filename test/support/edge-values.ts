@@ -10,7 +10,7 @@ const NUMBERS = [0, 1, 2 ** 32, 2 ** 48 - 1, 2 ** 48];
 /** The least and the most bytes in JSON, and the last character. */
 const CHARACTERS = ['x', '\0', '\u{10ffff}'];
 const NODE_ID_BYTES = 32;
-const SIZES = [LIMITS.valueBytes, LIMITS.keyBytes, NODE_ID_BYTES];
+const SIZES = [LIMITS.valueBytes, LIMITS.rangeBoundBytes, LIMITS.keyBytes, NODE_ID_BYTES];
 const ATTEMPTS = 500;
 
 const accepts = (schema: Schema, value: unknown): boolean => z.safeParse(schema, value).success;

@@ -3,7 +3,9 @@
  * to this lease. The oldest claim owns the name. Clients of all releases share this layout, so it cannot move away from the
  * user's keys. A claim waits only for the one before it, so a release wakes one process.
  */
+
 import { isTransient, RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { pause } from '../../base/wait.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { type KeptLease, LeaseLostError } from '../kept-leases.ts';
@@ -38,7 +40,11 @@ export async function putClaim(
   const key = claimKey(name, lease.id);
   const read = { range: { prefix: key, limit: 1, keysOnly: true } };
   const request = { compare: [{ key, exists: false }], success: [{ put: key, value, lease }, read], failure: [read] };
-  const stored = (await kv.transaction(request, { signal })).results.at(-1)?.kvs?.[0];
+  const explain = (error: unknown): never => {
+    if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE' || Buffer.byteLength(key) <= LIMITS.keyBytes) throw error;
+    throw new RpcError('TOO_LARGE', { detail: `the name of a lock or election may take ${LIMITS.lockNameBytes} bytes` });
+  };
+  const stored = (await kv.transaction(request, { signal }).catch(explain)).results.at(-1)?.kvs?.[0];
   return stored?.lease === lease.id ? stored : null;
 }
 

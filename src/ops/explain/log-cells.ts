@@ -100,8 +100,9 @@ function acknowledged(
 ): LogMatrixCell | null {
   if (leader === null || !followsLeader(node, leader)) return null;
   const match = leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
-  const term = index <= match ? termAt(leader, index, loaded) : null;
-  return term === null ? null : { state: 'logged', term };
+  if (index > match) return null;
+  const term = termAt(leader, index, loaded);
+  return term === null ? { state: 'unknown', term: 0 } : { state: 'logged', term };
 }
 
 /** Highest log index known to be on a node's disk, by its own status or its leader's; 0 if unknown. */

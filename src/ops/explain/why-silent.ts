@@ -53,5 +53,5 @@ export function explainReplicationLag(context: ExplanationContext, leader: Obser
     return `its disk is slow: an fsync takes up to ${Math.round(node.status?.sync.p99Ms ?? 0)} ms`;
   const peer = leader.status?.peers.find(({ id }) => id === node.id);
   if (peer?.state === 'probe') return `${leader.id} is still searching for the last entry that both logs have`;
-  return `${leader.id} has sent it and waits for the answer`;
+  return `${leader.id} waits for its acknowledgement`;
 }

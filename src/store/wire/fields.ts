@@ -55,8 +55,8 @@ export const kvKeySchema = createBoundedTextSchema(LIMITS.keyBytes)
   .min(1, 'is empty')
   .describe(`Well-formed Unicode, 1 to ${LIMITS.keyBytes} bytes of UTF-8.`);
 /** Schema for a bound of a key range: like a key, but may be empty, which sorts before all keys. */
-export const keyRangeBoundSchema = createBoundedTextSchema(LIMITS.keyBytes).describe(
-  `Well-formed Unicode, up to ${LIMITS.keyBytes} bytes of UTF-8; keys are ordered by their UTF-8 bytes.`,
+export const keyRangeBoundSchema = createBoundedTextSchema(LIMITS.rangeBoundBytes).describe(
+  `Well-formed Unicode, up to ${LIMITS.rangeBoundBytes} bytes of UTF-8; keys are ordered by their UTF-8 bytes.`,
 );
 export const kvValueSchema = createBoundedTextSchema(LIMITS.valueBytes).describe(
   `Well-formed Unicode, up to ${LIMITS.valueBytes} bytes of UTF-8.`,

@@ -69,7 +69,7 @@ const rangeOperation = lazyValue(() =>
 const operationsSchema = lazyValue(() =>
   z
     .array(z.discriminatedUnion('type', [putOperation(), deleteOperation(), rangeOperation()]))
-    .max(LIMITS.transactionOperations)
+    .max(LIMITS.transactionOperations, `a branch has at most ${LIMITS.transactionOperations} operations`)
     .default([]),
 );
 
@@ -92,7 +92,7 @@ export const TRANSACTION_METHOD_SPECS = {
       writeParamsSchema({
         compare: z
           .array(comparisonSchema())
-          .max(LIMITS.transactionComparisons)
+          .max(LIMITS.transactionComparisons, `a transaction has at most ${LIMITS.transactionComparisons} comparisons`)
           .default([])
           .describe(
             '`target` is `value`, with `value` or `base64`, or one of `version`, `create-revision`, `mod-revision` and `lease`, with a number as `operand`. ' +

@@ -23,10 +23,7 @@ export const VIEW_METHOD_SPECS = {
     params: () =>
       z.strictObject({
         revision: revisionSchema.describe('That of the view.'),
-        start: z
-          .string()
-          .max(LIMITS.keyBytes + 1)
-          .describe('Empty, or `next` of the page before.'),
+        start: z.string().max(LIMITS.rangeBoundBytes).describe('Empty, or `next` of the page before.'),
       }),
     result: () => z.object({ kvs: z.array(keyValueSchema()), next: z.string().nullable() }),
     role: 'client',

@@ -4,7 +4,7 @@ import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
-import { clampLogPositionsToLeader } from '../../../src/ops/explain/log-cells.ts';
+import { clampLogPositionsToLeader, logMatrixCellAt } from '../../../src/ops/explain/log-cells.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { fakeClusterStatus, fakeLog, withNode } from '../../support/fake-picture.ts';
 
@@ -33,6 +33,16 @@ it('never shows a follower ahead of its leader', () => {
     }
   }
   expect(formatClusterStatus(later).join('\n')).not.toContain('903');
+});
+
+it('does not show an entry as absent that the leader knows to be on the follower', () => {
+  const cluster = fakeClusterStatus(3, [1, 1, 1], 3);
+  const peers = (cluster.nodes[0]?.status?.peers ?? []).map((peer) => ({ ...peer, matchIndex: asLogIndex(900) }));
+  const log = fakeLog(Array(903).fill(1), 900);
+  const status = withNode(cluster, 'n1', {}, { ...log, peers });
+  const [, node] = status.nodes;
+  const states = [500, 901].map((index) => node && logMatrixCellAt(node, index, { status, loaded: new Map() }).state);
+  expect(states).toEqual(['unknown', 'absent']);
 });
 
 it('leaves the log of a node that does not follow as it is', () => {

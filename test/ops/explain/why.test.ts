@@ -150,7 +150,7 @@ describe('why a node', () => {
     const slow = withNode(behind, 'n2', {}, { sync: { p50Ms: 90, p99Ms: 240, maxMs: 300, count: 9 } });
     const peers = [fakePeer('n2', 20, { state: 'probe' }), fakePeer('n3', 40)];
     const cases: readonly (readonly [ClusterStatus, string])[] = [
-      [behind, 'It lacks 20 committed entries: n1 has sent it and waits for the answer.'],
+      [behind, 'It lacks 20 committed entries: n1 waits for its acknowledgement.'],
       [slow, 'its disk is slow: an fsync takes up to 240 ms'],
       [withNode(behind, 'n1', {}, { peers }), 'n1 is still searching for the last entry that both logs have'],
       [{ ...behind, faults: [fakeFault(4, 'link n1 n2 --delay 80ms..120ms --both')] }, 'its link to n1 is impaired: link n1 n2'],

@@ -146,7 +146,7 @@ async function removeLocalMember(
     admin.replaceMembers(next.nodes);
     const kept = `${clusterFilePaths.node(dir, node)}-removed`;
     await rename(clusterFilePaths.node(dir, node), kept);
-    return { text: `${node} is no member and has stopped; its data are kept in ${kept} until you delete them`, fault: null };
+    return { text: `${node} is not a member and has stopped; its data are kept in ${kept} until you delete them`, fault: null };
   });
 }
 

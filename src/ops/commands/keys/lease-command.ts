@@ -142,6 +142,7 @@ async function showLease(store: KvClient, id: number, context: CommandContext, a
     raw: withKeys ? keys.map((key) => `${formatTsvRow([key])}\n`).join('') : `${Math.floor(lease.remainingMs)}\n`,
     json: leaseToJson(lease),
     exit: 0,
+    ...(hidden > 0 && { notice: `the first ${keys.length} of ${lease.keyCount} keys: a response takes no more` }),
   };
 }
 

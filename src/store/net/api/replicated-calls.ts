@@ -142,7 +142,7 @@ function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError 
       return new RpcError('INVALID_PARAMS', { detail: 'a transaction may change each key only once' });
     case 'too-many-changes':
       return new RpcError('TOO_LARGE', {
-        detail: `a revision may change ${LIMITS.changesPerRevision} keys, and a lease may have as many`,
+        detail: `this write would change over ${LIMITS.changesPerRevision} keys, or leave a lease with more: use several writes or leases`,
       });
     case 'reads-too-large':
       return new RpcError('TOO_LARGE', {

@@ -76,7 +76,7 @@ export function findFrameSizeProblem(socket: WebSocket, bytes: number): string |
   const most = frameBytes ?? LIMITS.untoldFrameBytes;
   if (bytes <= most) return null;
   const reader = frameBytes === null ? 'this node, of an older release, takes' : 'a node takes';
-  return `The call takes ${bytes} bytes as JSON, where a control character takes 6; ${reader} ${most}.`;
+  return `The call takes ${bytes} bytes as JSON, where a control character takes 6; ${reader} ${most}. One write may have ${LIMITS.recordBytes} bytes of keys and values.`;
 }
 
 function countIn(header: string | string[] | undefined): number | null {

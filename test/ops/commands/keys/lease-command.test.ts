@@ -31,6 +31,17 @@ describe('lease', () => {
     expect((await run('put k v --lease 100'))[0]).toBe(3);
   });
 
+  it('says so when the node lists only some keys of a lease, also in a pipe', async () => {
+    const cluster = fakeCluster();
+    cluster.kv.leaseTimeToLive = async (id) => ({ id, ttlMs: 9_000, remainingMs: 9_000, keyCount: 3, keys: ['a'] });
+    const { notice, raw } = await runShellLine('lease ttl 100 --keys', contextOf(cluster));
+    expect([raw, notice]).toEqual(['a\n', 'the first 1 of 3 keys: a response takes no more']);
+  });
+
+  it('quotes a time to live that is too long as it was typed', async () => {
+    expect((await runShellLine('lease grant 366d', contextOf(fakeCluster()))).lines.join()).toContain('"366d" is too long');
+  });
+
   it('puts a key with a lease of its own, and leaves none behind when the key is refused', async () => {
     const cluster = fakeCluster();
     const context = contextOf(cluster);
