@@ -6,15 +6,14 @@ import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { PeerReplicationTracker } from './progress.ts';
 
-/** A write that arrives this soon after a commit shows that the next commit index will not have to travel alone. */
-const BUSY_GAP_MS = 1;
-
 export class SendPacer {
   readonly #state: RaftState;
   #committedAt = Number.NEGATIVE_INFINITY;
-  /** Writes that closely followed another one, since the last pause of `sendDelayMs`. */
+  /**
+   * Writes since the last pause of `sendDelayMs`. A client that waits for what is held back causes such a pause, so it is delayed
+   * at most once in `busyWrites` writes.
+   */
   #closeWrites = 0;
-  #isBusy = false;
   /** When everything that waits is sent. */
   #dueAt: Millis = asMillis(NO_DEADLINE_MS);
 
@@ -28,16 +27,15 @@ export class SendPacer {
 
   /** Whether something may wait in this turn. */
   get isHolding(): boolean {
-    return this.#isBusy && this.#state.now < this.#dueAt && this.#state.limits.sendDelayMs > 0;
+    const { limits, now } = this.#state;
+    return this.#closeWrites >= limits.busyWrites && now < this.#dueAt && limits.sendDelayMs > 0;
   }
 
   /** Called before a client's entry is appended. */
   proposed(): void {
     const { commitIndex, limits, log, now } = this.#state;
     const gapMs = commitIndex < log.lastIndex ? 0 : now - this.#committedAt;
-    if (gapMs < BUSY_GAP_MS) this.#closeWrites += 1;
-    else if (gapMs >= limits.sendDelayMs) this.#closeWrites = 0;
-    this.#isBusy = gapMs < BUSY_GAP_MS && this.#closeWrites >= limits.busyWrites;
+    this.#closeWrites = gapMs < limits.sendDelayMs ? this.#closeWrites + 1 : 0;
   }
 
   committed(): void {

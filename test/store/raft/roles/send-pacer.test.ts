@@ -83,6 +83,12 @@ describe('a busy leader', () => {
     expect(led.cluster.status(N3).commitIndex).toBe(led.cluster.status(N1).lastIndex);
   });
 
+  it('stays busy beside a client that needs a moment for its next write', () => {
+    const led = new Led(3, busyWrites);
+    led.wait(sendDelayMs - 1);
+    expect(led.write()).toEqual(['n2+1']);
+  });
+
   it('waits once for a follower that stalls, and then prefers the other one', () => {
     const led = new Led(3, busyWrites);
     led.stalled = N2;
