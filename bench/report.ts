@@ -50,12 +50,13 @@ function describe({ command, times = 1 }: Run): string {
 /** Null if the benchmark failed. */
 async function runOnce(command: string): Promise<readonly Result[] | null> {
   const [script = '', ...args] = command.split(' ');
+  let closed: Promise<unknown[]> | null = null;
+  // Ctrl-C reaches the benchmark too, and a second signal would end it before it has stopped its clusters.
+  cleanup.add(() => closed);
   const child = fork(join(ROOT, scripts[script]?.split(' ').at(-1) ?? script), args);
   const results: Result[] = [];
   child.on('message', (result: Result) => results.push(result));
-  const closed = once(child, 'close');
-  // Ctrl-C reaches the benchmark too, and a second signal would end it before it has stopped its clusters.
-  cleanup.add(() => closed);
+  closed = once(child, 'close');
   const [code] = await closed;
   if (code !== 0) process.exitCode = 1;
   return code === 0 || code === BROKEN_BOUND_EXIT_CODE ? results : null;
