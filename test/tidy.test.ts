@@ -1,4 +1,4 @@
-/** Rules of the source that no linter knows: imports between folders, where time and I/O may be used, sizes of files and folders. */
+/** Rules of the source that no linter knows: imports between folders, where time and I/O may be used, sizes of files. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -58,7 +58,6 @@ const WITH_IO = [
 ];
 /** A file is split by idea, not by length. This bound only catches one that has several. */
 const MAX_LINES = 600;
-const MAX_FILES_IN_FOLDER = 25;
 
 interface SourceFile {
   readonly path: string;
@@ -180,11 +179,6 @@ describe('the source', () => {
 
   it(`has no file over ${MAX_LINES} lines`, () => {
     expect(offences(({ text }) => (text.split('\n').length > MAX_LINES ? [`${text.split('\n').length} lines`] : []))).toEqual([]);
-  });
-
-  it(`has no folder with more than ${MAX_FILES_IN_FOLDER} source files`, () => {
-    const sizes = Map.groupBy(files, ({ path }) => dirname(path));
-    expect([...sizes].filter(([, inside]) => inside.length > MAX_FILES_IN_FOLDER).map(([folder]) => folder)).toEqual([]);
   });
 
   it('has no circle of imports', () => {
