@@ -223,6 +223,7 @@ class Attempts {
     }
     this.#last = outcome.error;
     if (outcome.type === 'unreachable') {
+      this.#finder.dialFailed(endpoint);
       if (authErrorKindOf(outcome.error) !== null) this.#refusedBy.add(endpoint);
       // A single node that rejects the client's token may be another program on an old port. If all nodes reject it, the token is
       // wrong.

@@ -236,6 +236,7 @@ export class ClusterClient extends KvClient {
     this.#renewer.close();
     this.#sendRevocations(this.#locks.close());
     this.#watches.close();
+    this.#finder.close();
     this.#pool.close();
   }
 

@@ -33,6 +33,11 @@ export class LeaderFinder {
   #given: ReadonlySet<NodeEndpoint>;
   /** Endpoints that the client could not reach at its last attempt. */
   readonly #unreachable = new Set<NodeEndpoint>();
+  /**
+   * The address that the cluster announces for a member which the client knows at another one. The client turns to it only when
+   * the known address fails, since the nodes may use addresses that this client cannot reach.
+   */
+  readonly #announced = new Map<string, { readonly url: string; readonly from: NodeEndpoint }>();
   /** Node that receives the next call for the leader: the known leader or a first guess. Null if the leader is unknown. */
   #target: NodeEndpoint | null;
   /**
@@ -42,6 +47,7 @@ export class LeaderFinder {
   #relay: { readonly endpoint: NodeEndpoint; readonly until: number } | null = null;
   #survey: Promise<LeaderSurveyResult> | null = null;
   #learnedAt = performance.now();
+  #idleTimer: NodeJS.Timeout | undefined;
   #troubles: readonly string[] = [];
 
   constructor(pool: NodeConnectionPool, endpoints: readonly NodeEndpoint[]) {
@@ -63,6 +69,7 @@ export class LeaderFinder {
     );
     this.#endpoints.splice(0, this.#endpoints.length, ...present);
     this.#given = new Set(present);
+    this.#announced.clear();
     if (this.#target !== null && !present.includes(this.#target)) this.lost(this.#target);
   }
 
@@ -70,14 +77,18 @@ export class LeaderFinder {
   get target(): NodeEndpoint | null {
     const now = performance.now();
     if (this.#relay !== null && now > this.#relay.until) this.lost(this.#relay.endpoint);
-    if (now - this.#learnedAt > LEARN_EVERY_MS) this.#learnFromTarget();
+    if (now - this.#learnedAt > LEARN_EVERY_MS) this.#learnFrom([this.#target]);
     return this.#target;
   }
 
-  /** Asks the leader for the members, however recent the last list is. */
+  /** Asks the leader, or else any connected node, for the members, however recent the last list is. */
   refreshMembers(): void {
     this.#learnedAt = Number.NEGATIVE_INFINITY;
-    this.#learnFromTarget();
+    this.#learnFrom([this.#target, ...this.#endpoints]);
+  }
+
+  close(): void {
+    clearTimeout(this.#idleTimer);
   }
 
   /** Reasons why the client's last search found no leader; empty if it found one. */
@@ -117,6 +128,22 @@ export class LeaderFinder {
     if (this.isRelay(endpoint)) this.#relay = null;
   }
 
+  /** Called when no connection to `endpoint` could be opened. The next call to that member goes to another of its addresses. */
+  dialFailed(endpoint: NodeEndpoint): void {
+    this.#adoptAnnounced(endpoint.id);
+    if (!this.#endpoints.some((each) => each !== endpoint && each.id === endpoint.id && each.id !== null)) return;
+    this.#unreachable.delete(endpoint);
+    this.#unreachable.add(endpoint);
+  }
+
+  /** Returns a member's newest address that is not known to fail, or else the one that failed first. */
+  #named(id: string | null): NodeEndpoint | undefined {
+    const all = this.#endpoints.filter((each) => id !== null && each.id === id);
+    const usable = all.filter((each) => !this.#unreachable.has(each));
+    if (usable.length === 0) return [...this.#unreachable].find((each) => all.includes(each));
+    return usable.findLast((each) => this.#pool.current(each) !== null) ?? usable.at(-1);
+  }
+
   /**
    * Follows the leader hint of node `from`: the client's next calls go to the named leader, or through `from` if the leader
    * cannot be reached. The token is sent to the hinted address, so a hint must not lead from TLS to plain text, nor from this
@@ -136,7 +163,7 @@ export class LeaderFinder {
    * in the hint.
    */
   #endpointOf({ leader, url }: LeaderHint, from: NodeEndpoint): NodeEndpoint | null {
-    const named = this.#endpoints.find((each) => leader !== null && each.id === leader);
+    const named = this.#named(leader);
     if (named !== undefined && !this.#unreachable.has(named)) return named;
     const there = this.#endpoints.find((each) => url !== null && sameUrl(each.url, url)) ?? this.#adopt(url, from);
     return there === null || this.#unreachable.has(there) ? (named ?? there) : there;
@@ -155,7 +182,7 @@ export class LeaderFinder {
    * Returns the endpoint of the node with this id. The client asks all nodes if it does not know the id. Null if no node has it.
    */
   async byId(id: string, deadline: ClientCallDeadline): Promise<NodeEndpoint | null> {
-    const find = (): NodeEndpoint | null => this.#endpoints.find((each) => each.id === id) ?? null;
+    const find = (): NodeEndpoint | null => this.#named(id) ?? null;
     if (find() === null && this.#endpoints.some((each) => each.id === null)) await deadline.within(this.#ask());
     return find();
   }
@@ -167,12 +194,17 @@ export class LeaderFinder {
    */
   async learnMembers(from: NodeEndpoint, connection: NodeConnection): Promise<void> {
     const now = performance.now();
+    this.#unreachable.delete(from);
+    // A client that makes no calls must hear of moves too. The timer is not renewed once no connection is open.
+    clearTimeout(this.#idleTimer);
+    if (!this.#pool.closed) this.#idleTimer = setTimeout(() => this.refreshMembers(), LEARN_EVERY_MS).unref();
     if (this.#endpoints.every(({ id }) => id !== null) && now - this.#learnedAt <= LEARN_EVERY_MS) return;
     this.#learnedAt = now;
     try {
       const { self, members } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
       from.id = self;
       this.#dropFormer(members);
+      for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
       for (const member of members) this.#learnMember(member, from);
     } catch {
       // A failed request for the member list is harmless: leader hints and surveys also find the leader, as long as one of the
@@ -184,29 +216,37 @@ export class LeaderFinder {
   #dropFormer(members: readonly { readonly id: string; readonly url: string }[]): void {
     for (const endpoint of [...this.#endpoints]) {
       const isUsed = this.#given.has(endpoint) || endpoint === this.#target || this.#pool.current(endpoint) !== null;
-      if (isUsed || members.some(({ id, url }) => id === endpoint.id || sameUrl(url, endpoint.url))) continue;
+      if (isUsed || members.some(({ url }) => sameUrl(url, endpoint.url))) continue;
+      // A member may still listen at its old address after the new one was announced.
+      const isMoving = members.some(({ id }) => id === endpoint.id) && this.#named(endpoint.id) === endpoint;
+      if (isMoving) continue;
       this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1);
       this.#unreachable.delete(endpoint);
     }
   }
 
-  #learnFromTarget(): void {
-    const connection = this.#target === null ? null : this.#pool.current(this.#target);
-    if (this.#target !== null && connection !== null) void this.learnMembers(this.#target, connection);
+  #learnFrom(candidates: readonly (NodeEndpoint | null)[]): void {
+    for (const endpoint of candidates) {
+      const connection = endpoint && this.#pool.current(endpoint);
+      if (endpoint !== null && connection !== null) return void this.learnMembers(endpoint, connection);
+    }
   }
 
-  /**
-   * Records a member's address for the client. A known address that works is kept, since the nodes may use one that this client
-   * cannot reach.
-   */
   #learnMember({ id, url }: { readonly id: string; readonly url: string }, from: NodeEndpoint): void {
-    const known = this.#endpoints.find((each) => each.id === id);
-    if (known !== undefined && (sameUrl(known.url, url) || !this.#unreachable.has(known))) return;
+    if (this.#endpoints.some((each) => each.id === id && sameUrl(each.url, url))) return;
+    this.#announced.set(id, { url, from });
+    const known = this.#named(id);
+    if (known === undefined || this.#unreachable.has(known)) this.#adoptAnnounced(id);
+  }
+
+  #adoptAnnounced(id: string | null): void {
+    const announced = id === null ? undefined : this.#announced.get(id);
+    if (id === null || announced === undefined) return;
+    this.#announced.delete(id);
+    const { from, url } = announced;
     const there = this.#endpoints.find((each) => sameUrl(each.url, url)) ?? this.#adopt(url, from);
-    if (there === null) return;
-    // The member has moved to another address, so the endpoint with the old address loses its id.
-    if (known !== undefined) known.id = null;
-    there.id = id;
+    // An open connection has shown which node listens there.
+    if (there !== null && (there.id === null || this.#pool.current(there) === null)) there.id = id;
   }
 
   #adopt(url: string | null, from: NodeEndpoint): NodeEndpoint | null {
@@ -250,6 +290,8 @@ export class LeaderFinder {
     const { failed, follower, leader } = survey;
     this.#unreachable.clear();
     for (const endpoint of failed) this.#unreachable.add(endpoint);
+    // Without a leader, a node that answers may be a leftover copy on the member's old machine.
+    for (const { id } of leader === null ? [...this.#endpoints] : failed) this.#adoptAnnounced(id);
     this.#troubles = leader === null ? survey.troubles : [];
     if (leader !== null) this.#target = leader;
     else if (follower !== null) this.#followNamed(follower.leader, follower.endpoint);

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import type { NodeConnection } from '../../src/client/connection.ts';
 import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
@@ -42,6 +42,7 @@ describe('LeaderFinder', () => {
     });
     const endpoints = ['n1', 'n2', 'n3'].map((id) => ({ url: urlOf(id), id: null }));
     const finder: LeaderFinder = new LeaderFinder(pool, endpoints);
+    onTestFinished(() => finder.close());
     if (finder.target !== null) finder.lost(finder.target);
     const leader = await finder.locate(new ClientCallDeadline(5_000));
     expect(leader?.url).toBe(urlOf('n2'));
@@ -71,6 +72,7 @@ describe('members that have changed', () => {
       pool,
       present.map((id) => ({ url: urlOf(id), id: null })),
     );
+    onTestFinished(() => finder.close());
     const clock = vi.spyOn(performance, 'now');
     if (finder.target !== null) finder.lost(finder.target);
     expect((await finder.locate(new ClientCallDeadline(5_000)))?.id).toBe('n3');
@@ -82,5 +84,83 @@ describe('members that have changed', () => {
     present = ['n4', 'n5'];
     if (leader !== null) finder.lost(leader);
     expect((await finder.locate(new ClientCallDeadline(5_000)))?.id).toBe('n5');
+  });
+});
+
+describe('members that have moved', () => {
+  const movedUrl = (id: string): string => `ws://127.0.0.1:800${id.slice(1)}/`;
+
+  /** A client of n1 to n3 that has heard from the leader n1 that the followers will move. */
+  async function announceMoves(announce: (finder: LeaderFinder) => unknown = (finder) => finder.refreshMembers()) {
+    const ids = ['n1', 'n2', 'n3'];
+    const world = { leader: 'n1', listening: new Set(ids.map(urlOf)), announced: ids.map(urlOf), dialled: new Set<string>() };
+    const pool: NodeConnectionPool = new NodeConnectionPool({
+      dial: async ({ url }) => {
+        world.dialled.add(url);
+        if (!world.listening.has(url)) throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
+        const self = `n${url.at(-2)}`;
+        return {
+          get open() {
+            return world.listening.has(url);
+          },
+          close: () => {},
+          request: async (method) => {
+            if (method === 'cluster.members') return { self, members: ids.map((id, at) => ({ id, url: world.announced[at] })) };
+            const isLeftover = world.listening.has(movedUrl(self)) && url !== movedUrl(self);
+            return { id: self, role: self === world.leader && !isLeftover ? 'leader' : 'follower', term: 1, leader: null };
+          },
+        };
+      },
+      ...{ token: 'token', ca: null, dialTimeoutMs: 1_000, onNotification: () => {}, onClose: () => {} },
+      onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
+    });
+    const finder: LeaderFinder = new LeaderFinder(
+      pool,
+      ids.map((id) => ({ url: urlOf(id), id: null })),
+    );
+    onTestFinished(() => finder.close());
+    const locate = async (): Promise<string | undefined> => {
+      if (finder.target !== null) finder.lost(finder.target);
+      return (await finder.locate(new ClientCallDeadline(1_000)))?.url;
+    };
+    expect(await locate()).toBe(urlOf('n1'));
+    world.announced = [urlOf('n1'), movedUrl('n2'), movedUrl('n3')];
+    await announce(finder);
+    await new Promise(setImmediate);
+    return { world, finder, locate };
+  }
+
+  it.each([
+    ['are switched off', []],
+    ['still answer', [urlOf('n2'), urlOf('n3')]],
+  ])('are found after the leader has stopped, when their old machines %s', async (_, leftovers) => {
+    const { world, locate } = await announceMoves();
+    Object.assign(world, { leader: 'n2', listening: new Set([movedUrl('n2'), movedUrl('n3'), ...leftovers]) });
+    expect(await locate()).toBe(movedUrl('n2'));
+  });
+
+  it('are found by a client that made no call during the move', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const { world, locate } = await announceMoves(() => vi.advanceTimersByTimeAsync(6_000)).finally(() => vi.useRealTimers());
+    Object.assign(world, { leader: 'n2', listening: new Set([movedUrl('n2'), movedUrl('n3')]) });
+    expect(await locate()).toBe(movedUrl('n2'));
+  });
+
+  it('are not dialled at the announced address while the known one works', async () => {
+    const { world, locate } = await announceMoves();
+    expect(await locate()).toBe(urlOf('n1'));
+    expect([...world.dialled].sort()).toEqual(['n1', 'n2', 'n3'].map(urlOf));
+  });
+
+  it('are called by name at each of their addresses in turn', async () => {
+    const { finder } = await announceMoves();
+    const urls: string[] = [];
+    for (let attempt = 0; attempt < 4; attempt++) {
+      const endpoint = await finder.byId('n2', new ClientCallDeadline(1_000));
+      if (endpoint === null) break;
+      urls.push(endpoint.url);
+      finder.dialFailed(endpoint);
+    }
+    expect(urls).toEqual([urlOf('n2'), movedUrl('n2'), urlOf('n2'), movedUrl('n2')]);
   });
 });

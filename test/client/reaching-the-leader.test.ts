@@ -64,6 +64,7 @@ describe('a client with the url of one node', () => {
       given.id = null;
       await finder.learnMembers(given, await pool.connect(given));
     }
+    finder.close();
     expect(finder.endpoints.map(({ id }) => id)).toEqual(['n1', 'n60']);
   });
 
