@@ -136,4 +136,24 @@ export interface PeerConnectionStatus {
   readonly silentMs?: number | undefined;
   /** Why the last connection to the peer failed or ended; absent while one is open. */
   readonly failure?: string | undefined;
+  /** A process with the peer's name that this node has refused in the last seconds. */
+  readonly refusedCopy?: RefusedCopy | undefined;
+  /** Set while the peer reports that its disk is full. */
+  readonly isFull?: boolean | undefined;
+}
+
+/** Where a process of a member runs. Clones have the same `url`. */
+export interface ProcessAddress {
+  /** The address in its own node.json. */
+  readonly url: string;
+  /** The IP address from which it connected. */
+  readonly ip: string;
+}
+
+export interface RefusedCopy {
+  /** `second`: another process of the member is connected. `older`: this node has seen a newer state of the member's disk. */
+  readonly kind: 'second' | 'older';
+  readonly copy: ProcessAddress;
+  /** Where the member's current disk is, or was last seen. */
+  readonly member: ProcessAddress;
 }

@@ -2,6 +2,7 @@ import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '..
 import type { RaftEvent, RaftStatus } from '../raft/messages.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import type { StateDivergence } from './divergence.ts';
+import type { HaltStatus } from './halt.ts';
 import type { PeerConnectionStatus } from './ports.ts';
 
 /** An entry of a node's log for display. `text` is a short form of the command, unescaped and possibly truncated. */
@@ -57,6 +58,10 @@ export interface MemberStatus extends RaftStatus {
   readonly checkpoints: readonly StateHashCheckpoint[];
   /** A difference between this node's state and that of others; absent if none is known, and from older nodes and recordings. */
   readonly divergence?: StateDivergence | undefined;
+  /** Set once the node has stopped serving, acknowledging and voting because of its disk. It keeps its data. */
+  readonly halted?: HaltStatus | undefined;
+  /** Set if this process found its disk outdated, moved the data to `keptIn`, and started again with an empty one. */
+  readonly outdatedDisk?: { readonly keptIn: string } | undefined;
   readonly links: readonly PeerConnectionStatus[];
   readonly queues: { readonly proposals: number; readonly reads: number; readonly unsynced: number };
   readonly loopDelay: { readonly p99Ms: number; readonly maxMs: number };
@@ -102,7 +107,16 @@ export function problemSignature(status: MemberStatus): string {
   return JSON.stringify([
     [Math.floor(commitWaitMs / 1_000), Math.floor(diskWaitMs / 1_000)],
     [fullDisk?.dir, shortage?.refusesWrites, snapshotFailure?.count, status.certificateEndsAt, status.reloadFailure],
-    links.map((link) => [link.peer, link.connected, isPeerSilent(link), link.failure, link.refusal]),
+    links.map((link) => [
+      link.peer,
+      link.connected,
+      isPeerSilent(link),
+      link.failure,
+      link.refusal,
+      link.refusedCopy,
+      link.isFull,
+    ]),
+    [status.halted?.cause, status.outdatedDisk],
   ]);
 }
 

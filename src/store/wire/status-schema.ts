@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { lazyValue } from '../../base/once.ts';
 import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
+import { HALT_CAUSES } from '../replica/halt.ts';
 import type { NodeEvent } from '../replica/status.ts';
 import {
   finiteNumberSchema,
@@ -30,6 +31,18 @@ const peerProgress = lazyValue(() =>
   }),
 );
 
+const processAddress = () => z.object({ url: shortTextSchema, ip: shortTextSchema });
+
+export const haltSchema = lazyValue(() =>
+  z.object({
+    cause: z.enum(HALT_CAUSES),
+    file: shortTextSchema.optional(),
+    peer: nodeIdSchema.optional(),
+    address: shortTextSchema.optional(),
+    index: logIndexSchema.optional(),
+  }),
+);
+
 const linkStatus = lazyValue(() =>
   z.object({
     peer: nodeIdSchema,
@@ -39,6 +52,11 @@ const linkStatus = lazyValue(() =>
     refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
     silentMs: nonNegativeIntSchema.optional().describe('Time since the peer was last heard. Idle peers ping each second.'),
     failure: shortTextSchema.optional().describe('Why the last connection to the peer failed or ended.'),
+    refusedCopy: z
+      .object({ kind: z.enum(['second', 'older']), copy: processAddress(), member: processAddress() })
+      .optional()
+      .describe("A second or older copy of the peer that was refused in the last seconds, and where the member's disk is."),
+    isFull: z.boolean().optional().describe('Only while the peer reports that its disk is full.'),
   }),
 );
 
@@ -66,6 +84,14 @@ const roomFields = () => ({
 });
 
 const problemFields = () => ({
+  halted: haltSchema()
+    .extend({ detail: shortTextSchema })
+    .optional()
+    .describe('Only once the node has stopped serving, acknowledging and voting because of its disk. `detail` has the remedy.'),
+  outdatedDisk: z
+    .object({ keptIn: shortTextSchema })
+    .optional()
+    .describe('Only if this process found its disk outdated and started again with an empty one: the folder of the old data.'),
   diskWaitMs: nonNegativeIntSchema
     .optional()
     .describe('Only from 1,000 on: how long a write to the log has waited for the disk.'),

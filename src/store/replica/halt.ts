@@ -1,0 +1,51 @@
+/** Why a node has stopped taking part in its cluster although its process runs. */
+import type { LogIndex, NodeId } from '../../base/brand.ts';
+
+export const HALT_CAUSES = ['files-removed', 'files-replaced', 'older-disk', 'second-copy', 'log-conflict'] as const;
+
+export interface Halt {
+  readonly cause: (typeof HALT_CAUSES)[number];
+  /** The file that was removed or replaced. */
+  readonly file?: string | undefined;
+  /** The member that refused this disk, or the leader whose log conflicts with it. */
+  readonly peer?: NodeId | undefined;
+  /** Where `peer` last saw the member's current disk, if that is not this node's address. */
+  readonly address?: string | undefined;
+  /** This node's commit index when it found the conflict. */
+  readonly index?: LogIndex | undefined;
+}
+
+export interface HaltStatus extends Halt {
+  /** The cause and the remedy, in whole sentences. */
+  readonly detail: string;
+}
+
+/** Describes why the node `id` does not serve, and what to do. */
+export function describeHalt(id: string, { cause, file, peer, address, index }: Halt): string {
+  const backup = `raftkv-tui backup FILE --from ${id}`;
+  const elsewhere = address === undefined ? '' : ` at ${address}`;
+  switch (cause) {
+    case 'files-removed':
+    case 'files-replaced':
+      return (
+        `${id} does not serve: ${file} was ${cause === 'files-removed' ? 'removed' : 'replaced'} while it ran. ` +
+        `Its data are still in memory. Save them with ${backup} before you restart it.`
+      );
+    case 'older-disk':
+      return (
+        `${id} does not serve: ${peer} has seen a newer state of its disk${elsewhere}, so this one was restored or is an old copy. ` +
+        `If it is a leftover, stop it and delete its folder. At the address of ${id}, it refills itself once the other members run.`
+      );
+    case 'second-copy':
+      return (
+        `${id} does not serve: ${peer} is connected to another copy of ${id}${elsewhere}. Stop one of the two and delete its folder. ` +
+        `At the address of ${id}, this one refills itself once the other has stopped.`
+      );
+    case 'log-conflict':
+      return (
+        `${id} does not serve: the leader ${peer} lacks entries that ${id} has committed up to entry ${index}, so other disks have lost ` +
+        `acknowledged writes. Its data are intact. Save them with ${backup}. Then raftkv-tui refill ${id} shows what only ${id} has, ` +
+        'and fills it again from the leader.'
+      );
+  }
+}
