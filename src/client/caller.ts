@@ -32,7 +32,7 @@ export interface ClientCall {
    * them.
    */
   readonly bare?: boolean;
-  /** True if the call fails at once when the node cannot be reached, instead of being retried. */
+  /** True if the call is not retried when the node cannot be reached, or when the outcome of a change is unknown. */
   readonly once?: boolean;
   /** Called when an attempt is refused for lack of room. The call continues until its deadline. */
   readonly onFull?: (() => void) | undefined;
@@ -250,6 +250,7 @@ class Attempts {
         if (error.kind === 'STORAGE_FULL') this.#call.onFull?.();
         return this.#pauseAfterRefusal(error);
       case 'unknown':
+        if (this.#call.once && this.#call.changes) throw error;
         this.#maybeApplied = true;
         return this.#askAround(endpoint);
     }

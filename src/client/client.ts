@@ -228,7 +228,8 @@ export class ClusterClient extends KvClient {
     params: object,
     options: NodeCallOptions = {},
   ): Promise<AdminRpcMethodResults[M]> {
-    return (await this.#call(method, params, { ...options, node })) as AdminRpcMethodResults[M];
+    const changes = method !== 'cluster.members';
+    return (await this.#ask(method, params, 'node', { ...options, node }, changes)) as AdminRpcMethodResults[M];
   }
 
   /** Releases the locks and closes all connections. Calls in flight reject with an error that tells what is known of their outcome. */
@@ -272,9 +273,10 @@ export class ClusterClient extends KvClient {
     params: object,
     route: Route,
     options: RouteOptions,
+    changes = false,
   ): Promise<RpcMethodResult<M>> {
     if (route !== 'node') parseRpcParams(method, params);
-    const call = { method, params, deadline: this.#deadline(options), changes: false, ...this.#target(route, params, options) };
+    const call = { method, params, deadline: this.#deadline(options), changes, ...this.#target(route, params, options) };
     return parseRpcResult(method, await this.#caller.run(call));
   }
 

@@ -103,8 +103,8 @@ export interface ReadOptions extends CallOptions {
 }
 
 /**
- * Options of a call to one node. `retry: false` fails at once when the node cannot be reached; the default tries until the
- * deadline.
+ * Options of a call to one node. `retry: false` fails at once when the node cannot be reached, and never repeats a change whose
+ * outcome is unknown. The default tries until the deadline.
  */
 export interface NodeCallOptions extends CallOptions {
   readonly retry?: boolean;

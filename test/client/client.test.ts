@@ -495,6 +495,25 @@ describe('one node', () => {
     expect(store.calls.filter(({ method }) => method === 'node.log')).toEqual([]);
   });
 
+  it.each([
+    ['the node says so', { type: 'error', kind: 'UNKNOWN_OUTCOME' }],
+    ['the connection closes', { type: 'die', applied: true }],
+    ['no answer comes', { type: 'hang', applied: true }],
+  ] as const)('reports an unknown outcome of an administration call if %s', async (_, first) => {
+    for (const retry of [false, true]) {
+      const { nodes, dial } = fakeCluster(1);
+      let attempts = 0;
+      at(nodes, 0).script = ({ method }) => {
+        if (method !== 'cluster.removeMember') return { type: 'serve' };
+        attempts += 1;
+        return attempts === 1 ? first : NOT_LEADER;
+      };
+      const call = clientOf(nodes, dial).admin(asNodeId('n1'), 'cluster.removeMember', { id: 'n2' }, { retry, deadlineMs: 400 });
+      expect(await failure(call)).toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+      if (!retry) expect(attempts).toBe(1);
+    }
+  });
+
   it('sends events to its subscriber, and says when it is gone', async () => {
     const { nodes, dial } = fakeCluster(2);
     const client = clientOf(nodes, dial);

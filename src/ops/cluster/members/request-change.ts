@@ -72,7 +72,7 @@ export async function requestMembershipChange(
         throw new ClusterError(`${leader.id} leads and runs release 0.1.0, which cannot change members: update it first.`);
       if (!wasDone && error.data.reason !== undefined && error.data.reason === REFUSAL_WHEN_DONE[method]) return;
       if (!mayPass(error)) throw error;
-      mayBeDone ||= isUncertain(error);
+      mayBeDone ||= error.kind === 'UNKNOWN_OUTCOME';
       if (isLast) throw mayBeDone ? unknownOutcome() : error;
     }
     await sleep(RETRY_MS);
@@ -89,12 +89,6 @@ function mayPass({ data, kind }: RpcError): boolean {
   if (kind === 'MEMBERSHIP_REFUSED') return data.reason === 'change-under-way';
   return kind === 'NOT_LEADER' || kind === 'SHUTTING_DOWN' || kind === 'NO_QUORUM' || kind === 'UNKNOWN_OUTCOME';
 }
-
-/**
- * True if a leader may have received the membership change although no response came. This includes NO_QUORUM, which the client
- * also reports for a node that stops responding.
- */
-const isUncertain = ({ kind }: RpcError): boolean => kind === 'UNKNOWN_OUTCOME' || kind === 'NO_QUORUM';
 
 function isChangeDone(method: MembershipRpcMethod, id: string, { configuration }: MemberStatus): boolean {
   const names: readonly string[] = method === 'cluster.promoteMember' ? configuration.voters : listMemberIds(configuration);
