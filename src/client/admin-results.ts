@@ -2,7 +2,7 @@
  * Result types of the client's administration methods. Written out by hand: types inferred from schemas would add the schema
  * library to the published client types.
  */
-import type { ClusterMember, MemberAddress, MembershipChangeReply } from '../store/net/api/service.ts';
+import type { ClusterMember, CredentialFingerprint, MemberAddress, MembershipChangeReply } from '../store/net/api/service.ts';
 
 export interface ListedMember extends MemberAddress {
   /** The member's role: voter or learner. Absent from nodes of release 0.1.0. */
@@ -10,6 +10,7 @@ export interface ListedMember extends MemberAddress {
 }
 
 export interface AdminRpcMethodResults {
+  readonly 'node.credentials': { readonly credentials: readonly CredentialFingerprint[] };
   readonly 'fault.set': { readonly rules: number };
   readonly 'fault.clear': object;
   readonly 'fault.stall': object;

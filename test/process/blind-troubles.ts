@@ -285,6 +285,13 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
     /^replace .* then send SIGHUP/,
     (site, ids, text) => ids.map((id) => copyAndReload(site, id, text.match(/\w+\.(?:token|crt|key)/g) ?? [])),
   ],
+  [
+    /^replace .* then restart/,
+    async (site, ids, text) => {
+      for (const id of ids) copyFiles(site, id, text.match(/\w+\.(?:json|crt|key)/g) ?? []);
+      for (const id of ids) await site.restart(id);
+    },
+  ],
   [/^correct that file/, (site, ids) => ids.map((id) => copyAndReload(site, id, ['admin.token']))],
   [
     /^correct the node.json/,
@@ -309,8 +316,12 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
   ],
 ];
 
-function copyAndReload(site: Site, id: string, files: readonly string[]): void {
+function copyFiles(site: Site, id: string, files: readonly string[]): void {
   for (const file of files) copyFileSync(join(site.root, 'prod', id, file), site.path(id, file));
+}
+
+function copyAndReload(site: Site, id: string, files: readonly string[]): void {
+  copyFiles(site, id, files);
   site.signal(id, 'SIGHUP');
 }
 

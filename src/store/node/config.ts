@@ -2,6 +2,8 @@ import { z } from 'zod';
 import { asNodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { MembershipConfiguration } from '../raft/stored-state.ts';
+import type { ClusterSettings } from '../replica/status.ts';
+import { clusterSettingsSchema } from '../wire/status-schema.ts';
 import { LOG_LEVELS } from './quiet-log.ts';
 
 const ClusterId = z.string().regex(/^[0-9a-f]{32}$/);
@@ -136,6 +138,10 @@ export const NodeConfig = z.strictObject({
     ),
 });
 export type NodeConfig = z.infer<typeof NodeConfig>;
+
+/** The part of a node's configuration that all members should share. */
+export const clusterSettingsOf = (config: NodeConfig): ClusterSettings =>
+  clusterSettingsSchema().parse(config, { jitless: true });
 
 /** Returns the cluster membership with which a new node starts. It applies until the node's log contains another one. */
 export function initialMembershipConfiguration({

@@ -1,5 +1,8 @@
 /** Access tokens and TLS certificates of a node, which can be replaced while it runs. */
 import { X509Certificate } from 'node:crypto';
+import type { CredentialFingerprint } from '../net/api/service.ts';
+import type { TlsCredentials } from '../net/server.ts';
+import { fingerprintAuthorities, fingerprintTokens, parseCertificates } from './fingerprints.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import type { NodeLogger } from './node-log.ts';
 
@@ -7,7 +10,7 @@ const DAY_MS = 86_400_000;
 /** Number of days before a TLS certificate expires from which the node logs a warning once a day. */
 const EXPIRY_WARNING_DAYS = 30;
 
-type Credentials = Pick<LoadedNodeConfig, 'accessTokens' | 'tls' | 'tokens'>;
+type Credentials = Pick<LoadedNodeConfig, 'accessTokens' | 'etcdTls' | 'tls' | 'tokens'>;
 
 export class NodeCredentials {
   readonly #log: NodeLogger;
@@ -31,7 +34,18 @@ export class NodeCredentials {
     return tls === null ? null : new X509Certificate(tls.cert).validToDate.getTime();
   }
 
+  get fingerprints(): readonly CredentialFingerprint[] {
+    const { accessTokens, etcdTls, tls } = this.#current;
+    return [
+      ...fingerprintTokens(accessTokens),
+      ...fingerprintAuthorities(tls?.ca ?? ''),
+      ...fingerprintAuthorities(etcdTls?.ca ?? '', 'etcd-authority'),
+    ];
+  }
+
+  /** Throws, and keeps the present credentials, if the new ones would cut this node off from its cluster. */
   replace(credentials: Credentials): void {
+    if (this.#current.tls !== null) assertSameAuthority(this.#current.tls, credentials.tls);
     this.#current = credentials;
     this.#log('info', 'tokens and certificates read again', { tokens: credentials.accessTokens.length });
     this.#warn();
@@ -51,4 +65,15 @@ export class NodeCredentials {
       endsAt: new Date(endsAt).toISOString(),
     });
   }
+}
+
+/** An authority can still be replaced in steps, through a file that holds both the old and the new one. */
+function assertSameAuthority(old: TlsCredentials, fresh: TlsCredentials | null): void {
+  if (fresh === null) throw new Error('tls is missing from node.json; turning it off needs a restart');
+  const [trusted, authorities] = [parseCertificates(old.ca), parseCertificates(fresh.ca)];
+  if (!authorities.some(({ publicKey }) => trusted.some((each) => each.publicKey.equals(publicKey))))
+    throw new Error("tls.caFile has none of the authorities that this node trusts; use this cluster's ca.crt");
+  const chain = parseCertificates(fresh.cert);
+  if (!chain.some((certificate) => authorities.some(({ publicKey }) => certificate.verify(publicKey))))
+    throw new Error("tls.certFile is not signed by an authority in tls.caFile; use this node's node.crt and node.key");
 }

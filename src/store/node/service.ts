@@ -1,6 +1,7 @@
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { sameUrl } from '../../base/same-url.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../fault/plan.ts';
 import type { KvCommand } from '../kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../kv/history.ts';
@@ -41,7 +42,7 @@ export interface NodeFaultController {
 }
 
 /** Failures that the node survives, and reports until the next attempt succeeds. */
-export type NodeFailures = Pick<MemberStatus, 'reloadFailure' | 'snapshotFailure'>;
+export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'reloadFailure' | 'snapshotFailure'>;
 
 export interface ReplicaRequestServiceOptions {
   readonly id: NodeId;
@@ -74,7 +75,7 @@ export function collectMemberStatus(parts: ReplicaRequestServiceOptions): Member
     ...replicaStatus(replica),
     version: parts.version,
     cluster: parts.cluster,
-    links: parts.links(),
+    links: parts.links().map((link) => withMove(link, replica.members.recordedUrl(link.peer))),
     loopDelay: parts.loop.delay(),
     sync: parts.logStore.syncTimes(),
     memoryBytes: process.memoryUsage.rss(),
@@ -88,6 +89,10 @@ export function collectMemberStatus(parts: ReplicaRequestServiceOptions): Member
     wallTime: Date.now(),
     uptimeMs: asMillis(Math.round(performance.now() - parts.startedAt)),
   };
+}
+
+function withMove(link: PeerConnectionStatus, recorded: string | undefined): PeerConnectionStatus {
+  return link.url === undefined || recorded === undefined || sameUrl(link.url, recorded) ? link : { ...link, movesTo: recorded };
 }
 
 /** The part of a node's status that needs no real machine. */

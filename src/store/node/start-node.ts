@@ -25,7 +25,7 @@ import { KvReplica } from '../replica/replica.ts';
 import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
 import type { MemberStatus, StorageLimitWarning } from '../replica/status.ts';
 import { AddressKeeper } from './address-keeper.ts';
-import { initialMembershipConfiguration } from './config.ts';
+import { clusterSettingsOf, initialMembershipConfiguration } from './config.ts';
 import { NodeCredentials } from './credentials.ts';
 import { readDivergenceFile, writeDivergenceFile } from './data/divergence-file.ts';
 import { encodeFeatures, readFeatures } from './data/features-file.ts';
@@ -38,6 +38,7 @@ import { LazyMetrics } from './lazy-metrics.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import { MemoryLimitMonitor } from './memory-limits.ts';
 import { createNodeLogger, type NodeLogger } from './node-log.ts';
+import { OpenFileMonitor } from './open-files.ts';
 import { PeerConnectionMembershipUpdater } from './peer-membership.ts';
 import { NodeEventPublisher } from './publisher.ts';
 import { createRepeatSuppressingLogger } from './quiet-log.ts';
@@ -50,7 +51,7 @@ import { TracePublisher } from './trace/trace-publisher.ts';
 export interface RunningNode {
   readonly id: NodeId;
   readonly port: number;
-  /** Uses new access tokens and TLS certificates from now on; other changes of the configuration are ignored. */
+  /** Uses new access tokens and TLS certificates from now on, and ignores other changes. Throws for a foreign authority. */
   replaceCredentials(loaded: LoadedNodeConfig): void;
   /** Applies the faults of the plan file, if the node has one. */
   readFaultPlan(): void;
@@ -129,6 +130,7 @@ class NodeParts implements RunningNode {
   readonly #publisher: NodeEventPublisher;
   readonly #trace: TracePublisher;
   readonly #loop = new EventLoopDelayMonitor();
+  readonly #openFiles: OpenFileMonitor;
   readonly #faults: AdminNodeFaultController;
   readonly #forwarder: LeaderForwarder;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
@@ -161,6 +163,7 @@ class NodeParts implements RunningNode {
     this.#log = log;
     this.#hooks = hooks;
     this.#credentials = new NodeCredentials(loaded, log);
+    this.#openFiles = new OpenFileMonitor(log);
     this.#trace = new TracePublisher(this.id, createTraceClock());
     this.#peers = this.#createPeers(random);
     this.#membership = new PeerConnectionMembershipUpdater(loaded, this.#peers, log);
@@ -181,9 +184,10 @@ class NodeParts implements RunningNode {
       growth: this.#growth,
       startedAt,
       certificateEndsAt: () => this.#credentials.certificateEndsAt,
-      failures: () => this.#failures,
+      failures: () => (this.#openFiles.isExhausted ? { ...this.#failures, isOutOfFiles: true } : this.#failures),
     };
-    this.#readStatus = () => ({ ...collectMemberStatus(parts), ...(this.#etcd && { etcdApi: this.#etcd.status() }) });
+    const settings = clusterSettingsOf(config);
+    this.#readStatus = () => ({ ...collectMemberStatus(parts), settings, ...(this.#etcd && { etcdApi: this.#etcd.status() }) });
     this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
     this.#forwarder = this.#createForwarder();
     this.#faults = new AdminNodeFaultController({
@@ -195,7 +199,8 @@ class NodeParts implements RunningNode {
     const service = new ReplicaRequestService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
     const shared = { pace: new ReadPacer().run, watches: new KeyWatchRegistry(service), forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
-    this.#handlers = this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, trace: this.#trace }));
+    const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
+    this.#handlers = this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, trace: this.#trace }));
   }
 
   get port(): number {
@@ -278,8 +283,8 @@ class NodeParts implements RunningNode {
   }
 
   replaceCredentials(loaded: LoadedNodeConfig): void {
-    delete this.#failures.reloadFailure;
     this.#credentials.replace(loaded);
+    delete this.#failures.reloadFailure;
     this.#server?.replaceCredentials(loaded.accessTokens, loaded.tls);
     this.#etcd?.replaceCredentials(loaded.etcdTls ?? loaded.tls);
   }
@@ -291,6 +296,7 @@ class NodeParts implements RunningNode {
     this.#publisher.stop();
     this.#trace.stop();
     this.#loop.stop();
+    this.#openFiles.stop();
     this.#forwarder.close();
     this.#peers.close();
     await Promise.all([this.#server?.close(), this.#etcd?.close()]);
@@ -374,6 +380,7 @@ class NodeParts implements RunningNode {
       onPeerClosed: (peer) => this.#replica.peerClosed(peer),
       isCut: (peer) => this.#opened.faults.links.isCut(peer),
       onRoundTrip: (peer, ms) => this.#metrics.loaded?.observeRoundTrip(peer, ms),
+      isOutOfFiles: () => this.#openFiles.isExhausted,
       onDialFailed: (peer) => this.#metrics.loaded?.countPeerFailure(peer),
     });
   }

@@ -349,6 +349,8 @@ export interface PeerReplicationStatus {
   readonly nextIndex: LogIndex;
   readonly inflight: number;
   readonly heardAgoMs: Millis | null;
+  /** Set while the peer gets a snapshot. */
+  readonly snapshot?: { readonly receivedBytes: number; readonly totalBytes: number } | undefined;
 }
 
 export interface RaftStatus {

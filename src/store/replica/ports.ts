@@ -130,6 +130,12 @@ export interface PeerConnectionStatus {
   readonly connected: boolean;
   readonly rttMs: number | null;
   readonly queuedBytes: number;
+  /** The URL of the open connection; absent without one, and from nodes before release 0.4.0. */
+  readonly url?: string | undefined;
+  /** The peer's address in the log, if the open connection goes to another one. */
+  readonly movesTo?: string | undefined;
+  /** Set while the peer reports that it has no file descriptor left. */
+  readonly isOutOfFiles?: boolean | undefined;
   /** Why the peer refuses this node's connection; absent if it does not refuse it. */
   readonly refusal?: string | undefined;
   /** Time since the peer was last heard, or since this node knows of it. Idle peers ping each second. Absent from older nodes. */

@@ -44,6 +44,17 @@ export interface EtcdApiStatus {
   readonly calls: Readonly<Record<string, number>>;
 }
 
+/** The settings in a node's node.json that all members should share. One that is absent has its default. */
+export interface ClusterSettings {
+  readonly heartbeatMs?: number | undefined;
+  readonly electionMs?: number | undefined;
+  readonly leaseReads?: boolean | undefined;
+  readonly snapshotEntries?: number | undefined;
+  readonly historyChanges?: number | undefined;
+  readonly quotaBytes?: number | undefined;
+  readonly etcdApi?: { readonly port?: number | undefined; readonly noLogin?: boolean | undefined } | undefined;
+}
+
 /** The answer to `node.status`: everything one member knows of itself. Times are milliseconds, sizes bytes. */
 export interface MemberStatus extends RaftStatus {
   readonly cluster: string;
@@ -83,6 +94,10 @@ export interface MemberStatus extends RaftStatus {
   readonly quotaBytes?: number | undefined;
   /** The storage limit that the node is near or beyond; absent if there is none. */
   readonly shortage?: StorageLimitWarning | undefined;
+  /** Absent from nodes before release 0.4.0. */
+  readonly settings?: ClusterSettings | undefined;
+  /** Set while the process has no file descriptor left. */
+  readonly isOutOfFiles?: boolean | undefined;
   /** Absent unless the node serves etcd's API. */
   readonly etcdApi?: EtcdApiStatus | undefined;
   /** How long the oldest unfinished write to the log has waited for the disk; absent below a second. */
@@ -105,6 +120,7 @@ export const isPeerSilent = ({ silentMs = 0 }: PeerConnectionStatus): boolean =>
 export function problemSignature(status: MemberStatus): string {
   const { commitWaitMs = 0, diskWaitMs = 0, fullDisk, links, shortage, snapshotFailure } = status;
   return JSON.stringify([
+    [status.isOutOfFiles, links.map((link) => [link.isOutOfFiles, link.movesTo])],
     [Math.floor(commitWaitMs / 1_000), Math.floor(diskWaitMs / 1_000)],
     [fullDisk?.dir, shortage?.refusesWrites, snapshotFailure?.count, status.certificateEndsAt, status.reloadFailure],
     links.map((link) => [

@@ -237,6 +237,24 @@ export const RPC_METHODS = {
     summary: 'Returns what this node knows about itself and its peers.',
     errors: [],
   }),
+  'node.credentials': defineRpcMethodWithLazySchemas({
+    params: noParams,
+    result: () =>
+      z.object({
+        credentials: z.array(
+          z.object({
+            kind: z.enum(['client', 'admin', 'peer', 'authority', 'etcd-authority']),
+            name: z.string(),
+            fingerprint: z
+              .string()
+              .describe("The first 12 digits of the SHA-256 of the token, or of the authority's public key."),
+          }),
+        ),
+      }),
+    role: 'admin',
+    summary: 'Lists the tokens that this node accepts and the authorities that it trusts, by name and fingerprint.',
+    errors: [],
+  }),
   'node.log': defineRpcMethodWithLazySchemas({
     params: () => z.strictObject({ from: logIndexSchema, limit: positiveIntSchema.max(256) }),
     result: () => z.object({ rows: z.array(raftLogRowSchema()).max(256) }),

@@ -27,6 +27,10 @@ const peerProgress = lazyValue(() =>
     matchIndex: logIndexSchema,
     nextIndex: logIndexSchema,
     inflight: nonNegativeIntSchema,
+    snapshot: z
+      .object({ receivedBytes: nonNegativeIntSchema, totalBytes: nonNegativeIntSchema })
+      .optional()
+      .describe('Only while the peer gets a snapshot.'),
     heardAgoMs: millisecondsSchema.nullable(),
   }),
 );
@@ -49,6 +53,9 @@ const linkStatus = lazyValue(() =>
     connected: z.boolean(),
     rttMs: finiteNumberSchema.nullable(),
     queuedBytes: nonNegativeIntSchema,
+    url: shortTextSchema.optional().describe('The URL of the open connection.'),
+    movesTo: shortTextSchema.optional().describe("The peer's address in the log, if the open connection goes to another one."),
+    isOutOfFiles: z.boolean().optional().describe('Only while the peer reports that it has no file descriptor left.'),
     refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
     silentMs: nonNegativeIntSchema.optional().describe('Time since the peer was last heard. Idle peers ping each second.'),
     failure: shortTextSchema.optional().describe('Why the last connection to the peer failed or ended.'),
@@ -84,6 +91,7 @@ const roomFields = () => ({
 });
 
 const problemFields = () => ({
+  isOutOfFiles: z.boolean().optional().describe('Only while the process has no file descriptor left.'),
   halted: haltSchema()
     .extend({ detail: shortTextSchema })
     .optional()
@@ -118,6 +126,24 @@ const etcdApiStatus = () =>
     watches: nonNegativeIntSchema,
     calls: z.record(shortTextSchema, nonNegativeIntSchema).describe('Since the start, by method.'),
   });
+
+/** Schema of the settings that all members should share. */
+export const clusterSettingsSchema = lazyValue(() =>
+  z.object({
+    heartbeatMs: z.int().optional(),
+    electionMs: z.int().optional(),
+    leaseReads: z.boolean().optional(),
+    snapshotEntries: z.int().optional(),
+    historyChanges: z.int().optional(),
+    quotaBytes: z.int().optional(),
+    etcdApi: z.object({ port: z.int().optional(), noLogin: z.boolean().optional() }).optional(),
+  }),
+);
+
+const configFields = () => ({
+  etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
+  settings: clusterSettingsSchema().optional().describe('Those of node.json that all members should share.'),
+});
 
 /** Schema of a node's status: everything that a member knows of itself. Times are milliseconds, sizes bytes. */
 export const memberStatusSchema = lazyValue(() =>
@@ -167,7 +193,7 @@ export const memberStatusSchema = lazyValue(() =>
       .object({ userMs: finiteNumberSchema, systemMs: finiteNumberSchema })
       .optional()
       .describe('Processor time that the process has used since its start.'),
-    etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
+    ...configFields(),
     ...roomFields(),
     ...problemFields(),
     ...clocks,

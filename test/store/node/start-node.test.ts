@@ -170,6 +170,28 @@ describe('tokens that are replaced', () => {
   });
 });
 
+describe('what a node reports for comparison with others', () => {
+  it('has its shared settings, and no others', async () => {
+    const node = await start(await configFile(false, { electionMs: 700, historyChanges: 9, logLevel: 'warn' }));
+    const { settings } = (await (await dial(node)).request('node.status', {})) as { readonly settings: unknown };
+    expect(settings).toEqual({ electionMs: 700, historyChanges: 9 });
+  });
+
+  it('has its tokens by name and fingerprint, and only for an admin', async () => {
+    writeFileSync(join(folder, 'client.token'), `${tokenOf('client')} billing`);
+    const node = await start(await configFile(false));
+    await expect((await dial(node)).request('node.credentials', {})).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+    const fingerprint = expect.stringMatching(/^[0-9a-f]{12}$/);
+    expect(await (await dial(node, tokenOf('admin'))).request('node.credentials', {})).toEqual({
+      credentials: [
+        { kind: 'client', name: 'billing', fingerprint },
+        { kind: 'admin', name: 'admin', fingerprint },
+        { kind: 'peer', name: 'peer', fingerprint },
+      ],
+    });
+  });
+});
+
 describe('the pages on the port of a node', () => {
   const page = (node: RunningNode, path: string, headers: Record<string, string> = {}) =>
     fetch(`http://127.0.0.1:${node.port}${path}`, { headers });

@@ -9,20 +9,13 @@ import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
 import type { AccessTokenRole } from './directory.ts';
 import { EtcdApiSettings, parseJsonFileOrThrow } from './file-schemas.ts';
 import { readPrivateFile } from './private-files.ts';
 
 /** Settings that all nodes of a cluster share; each has a default. */
-const SharedNodeSettings = z.strictObject({
-  heartbeatMs: z.int().optional(),
-  electionMs: z.int().optional(),
-  leaseReads: z.boolean().optional(),
-  snapshotEntries: z.int().optional(),
-  historyChanges: z.int().optional(),
-  quotaBytes: z.int().optional(),
-  etcdApi: EtcdApiSettings.optional(),
-});
+const SharedNodeSettings = z.strictObject({ ...clusterSettingsSchema().shape, etcdApi: EtcdApiSettings.optional() });
 export type SharedNodeSettings = z.infer<typeof SharedNodeSettings>;
 
 /** `access.json`: the members' URLs, which the operator's commands use, and the settings for new nodes. */

@@ -84,7 +84,9 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
       return { ...finding, nodes: [], text, remedy: [byHand('use the ca.crt of this cluster')] };
     }
     const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority.`;
-    const remedy = isEtcd(cluster) ? renewCertificates(cluster, nodes) : [replaceFiles(cluster, nodes, CERTIFICATE_FILES)];
+    const remedy = isEtcd(cluster)
+      ? renewCertificates(cluster, nodes)
+      : [replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart')];
     return { ...finding, nodes, text, remedy };
   });
 }

@@ -33,12 +33,17 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
   return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}${how}`);
 }
 
-/** Copies files from the operator's folder over those of running nodes, and makes the nodes read them. */
-export function replaceFiles(cluster: ClusterStatus, ids: readonly string[], files: readonly string[]): RemedyStep {
+/** Copies files from the operator's folder over those of running nodes, and makes the nodes read them. Another authority needs a restart. */
+export function replaceFiles(
+  cluster: ClusterStatus,
+  ids: readonly string[],
+  files: readonly string[],
+  then: 'send SIGHUP to' | 'restart' = 'send SIGHUP to',
+): RemedyStep {
   const folders = ids.map((id) => `${cluster.operatorDir ?? "the operator's folder"}/${id}`);
   const source = cluster.operatorDir === undefined ? "the operator's folder" : joinWithConjunction(folders);
   const text = `replace ${joinWithConjunction(files)} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
-  return onMachines(cluster, ids, `${text}, then send SIGHUP to ${joinWithConjunction(ids)}`);
+  return onMachines(cluster, ids, `${text}, then ${then} ${joinWithConjunction(ids)}`);
 }
 
 export const CERTIFICATE_FILES = ['ca.crt', 'node.crt', 'node.key'];

@@ -22,7 +22,7 @@ import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCallRunner } from './replicated-calls.ts';
-import type { NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
+import type { CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
 import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
@@ -40,6 +40,8 @@ export interface PublicRpcHandlerDependencies {
   readonly pace?: PaceRead;
   /** Default: the trace is empty. */
   readonly trace?: TraceService;
+  /** Default: the node reports none. */
+  readonly credentials?: () => readonly CredentialFingerprint[];
   /** Default: a registry of its own. */
   readonly watches?: KeyWatchRegistry;
 }
@@ -74,6 +76,7 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
     },
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
+    'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])] }),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),
     ...createTraceHandlers(options.trace),

@@ -111,6 +111,13 @@ export interface NodeKvService {
   members(): readonly ClusterMember[];
 }
 
+/** A token that a node accepts, or a certificate authority that it trusts. */
+export interface CredentialFingerprint {
+  readonly kind: 'client' | 'admin' | 'peer' | 'authority' | 'etcd-authority';
+  readonly name: string;
+  readonly fingerprint: string;
+}
+
 export interface NodeAdminService {
   /** Replaces this node's plan of injected faults. Throws FORBIDDEN if fault injection is off. */
   setFaults(plan: ActiveFaultRules): void;

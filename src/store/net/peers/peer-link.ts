@@ -107,6 +107,10 @@ export class OutboundPeerLink {
     return this.#socket?.rttMs ?? null;
   }
 
+  get pingText(): string {
+    return this.#socket?.pingText ?? '';
+  }
+
   get queuedBytes(): number {
     return this.#socket?.bufferedBytes ?? 0;
   }

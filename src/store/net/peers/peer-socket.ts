@@ -8,7 +8,7 @@ import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-w
 import { ConnectionLivenessMonitor, type ConnectionLivenessOptions } from '../rpc/liveness.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 
-export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCut' | 'onRoundTrip'> {
+export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCut' | 'onRoundTrip' | 'pingText'> {
   readonly self: NodeId;
   readonly peer: NodeId;
   readonly pingMs: number;
@@ -32,6 +32,7 @@ export class PeerSocket {
   /** The last message sent to the peer, if it was an append reply. While it is still unsent, a newer reply may replace it. */
   #lastReply: AppendReply | null = null;
   #whyAborted: string | null = null;
+  #pingText = '';
 
   constructor(socket: WebSocket, options: PeerSocketOptions) {
     const { peer, pingMs, log } = options;
@@ -49,19 +50,28 @@ export class PeerSocket {
       this.#liveness.stop();
       options.onClose(this.#whyAborted ?? 'the connection was closed');
     });
-    socket.on('ping', () => options.onHeard?.());
+    socket.on('ping', (data) => {
+      this.#pingText = data.toString();
+      options.onHeard?.();
+    });
     this.#liveness = new ConnectionLivenessMonitor(socket, {
       everyMs: pingMs,
       measures: true,
       paused: () => false,
       onDead: (why) => this.#abort(why),
       isCut: options.isCut,
+      pingText: options.pingText,
       onRoundTrip: options.onRoundTrip,
     });
   }
 
   get isOpen(): boolean {
     return this.#socket.readyState === this.#socket.OPEN;
+  }
+
+  /** The text of the peer's latest ping. */
+  get pingText(): string {
+    return this.#pingText;
   }
 
   /** Bytes for the peer that were written but that the operating system has not yet accepted. */

@@ -55,9 +55,12 @@ export interface PeerTransportOptions {
   readonly isCut?: (peer: NodeId) => boolean;
   readonly onRoundTrip?: (peer: NodeId, ms: number) => void;
   readonly onDialFailed?: (peer: NodeId) => void;
+  readonly isOutOfFiles?: () => boolean;
 }
 
 const PING_MS = 1_000;
+/** The text in the pings of a node without file descriptors. Older releases ignore the text of a ping. */
+const OUT_OF_FILES = 'out-of-files';
 
 interface Peer {
   readonly link: OutboundPeerLink;
@@ -161,6 +164,7 @@ export class PeerTransport implements RaftTransport {
       pingMs,
       log,
       onMessage,
+      pingText: () => (this.#options.isOutOfFiles?.() === true ? OUT_OF_FILES : ''),
       onHeard: () => {
         peer.heardAt = performance.now();
       },
@@ -188,6 +192,8 @@ export class PeerTransport implements RaftTransport {
       rttMs: link.rttMs,
       queuedBytes: link.queuedBytes,
       silentMs: Math.round(performance.now() - heardAt),
+      ...(link.openUrl === null ? {} : { url: link.openUrl }),
+      ...(link.pingText === OUT_OF_FILES ? { isOutOfFiles: true } : {}),
       ...(link.failure === null ? {} : { failure: link.failure }),
       ...(link.refusal === null ? {} : { refusal: link.refusal }),
     }));

@@ -24,6 +24,8 @@ export interface ConnectionLivenessOptions {
   readonly onDead: (why: string) => void;
   /** Whether the link drops everything that this end sends, as under an injected fault. Pings then wait until it is healed. */
   readonly isCut?: (() => boolean) | undefined;
+  /** Returns the text that the next ping carries. Default: none. */
+  readonly pingText?: (() => string) | undefined;
   readonly onRoundTrip?: ((ms: number) => void) | undefined;
 }
 
@@ -88,7 +90,7 @@ export class ConnectionLivenessMonitor {
       return;
     }
     this.#sentAt ??= performance.now();
-    this.#socket.ping();
+    this.#socket.ping(this.#options.pingText?.());
   }
 
   #pong(): void {

@@ -85,7 +85,9 @@ export class PeerReplicationTracker {
     const inflight = this.#state === 'replicate' ? this.#inflight.length : Number(this.#probing);
     const heardAgoMs = asMillis(Math.max(0, now - this.heardAt));
     const { id, state, matchIndex, nextIndex } = this;
-    return { id, state, matchIndex, nextIndex, inflight, heardAgoMs };
+    const status = { id, state, matchIndex, nextIndex, inflight, heardAgoMs };
+    if (this.#sending === null) return status;
+    return { ...status, snapshot: { receivedBytes: this.#sending.acknowledged, totalBytes: this.#sending.snapshot.sizeBytes } };
   }
 
   maySendEntries(appends: number, bytes: number): boolean {
