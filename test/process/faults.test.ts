@@ -172,7 +172,7 @@ describe('a driver that watches', () => {
       return found !== null && found !== leader ? found : null;
     });
     await until(
-      () => events.find(({ node, text }) => node === next && /^won term \d+ with 2 of 3 in \d+ ms$/.test(text)) ?? null,
+      () => events.find(({ node, text }) => node === next && /^won term \d+ with 2 of 3 votes in \d+ ms$/.test(text)) ?? null,
     );
     expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `kill ${leader}`, fault: killed.fault }));
     expect(events).toContainEqual(

@@ -1,6 +1,6 @@
 /** Computes what each node has at an index of its log, from the node statuses and separately loaded entries. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
 /**
@@ -54,7 +54,8 @@ export function followsLeader({ state, status }: ObservedNode, leader: ObservedN
  * State of one node's log at one index.
  * - `committed`: the node knows that the entry is committed.
  * - `logged`: the entry is only in its log.
- * - `doomed`: the entry conflicts with the leader's log and will be truncated (Raft §5.3).
+ * - `doomed`: the entry conflicts with a committed one, so it can never be committed. A conflict with an uncommitted entry of
+ *   the leader does not count: either of the two may still be committed (Raft §5.4.2, figure 8).
  * - `absent`: the log ends before the index.
  * - `compacted`: the log starts after the index.
  * - `unknown`: not loaded.
@@ -67,42 +68,132 @@ export interface LogMatrixCell {
   readonly term: number;
 }
 
-export function logMatrixCellAt(
-  node: ObservedNode,
-  index: number,
-  { status: cluster, loaded }: ClusterStatusWithLogEntries,
-): LogMatrixCell {
+export function logMatrixCellAt(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell {
   const { status } = node;
   if (status === null) return { state: 'unknown', term: 0 };
-  const leader = findLeaderNode(cluster);
-  if (index > status.lastIndex) return acknowledged(node, index, leader, loaded) ?? { state: 'absent', term: 0 };
+  if (index > status.lastIndex) return acknowledged(node, index, logs) ?? { state: 'absent', term: 0 };
   if (index <= status.compactedIndex) return { state: 'compacted', term: 0 };
-  const at = termAt(node, index, loaded) ?? agreedTerm(cluster, index, status, loaded);
-  if (at === null) return { state: 'unknown', term: 0 };
-  if (index <= status.commitIndex) return { state: 'committed', term: at };
-  return { state: isDoomed(node, index, at, leader, loaded) ? 'doomed' : 'logged', term: at };
+  const term = termAt(node, index, logs);
+  if (index <= status.commitIndex) return term === 0 ? { state: 'unknown', term } : { state: 'committed', term };
+  if (index >= knowledgeOf(logs).of(node).doomedFrom) return { state: 'doomed', term };
+  return { state: term === 0 ? 'unknown' : 'logged', term };
 }
 
 export interface ClusterStatusWithLogEntries {
   readonly status: ClusterStatus;
   /** Log entries that were requested from the nodes separately, because node statuses contain only the newest ones. */
   readonly loaded: ReadonlyMap<NodeId, readonly LogRow[]>;
+  /** Committed entries on both sides of earlier changes of term. */
+  readonly history?: readonly EntryId[];
+}
+
+export interface EntryId {
+  readonly index: number;
+  readonly term: number;
+}
+
+/** The entries from `first` to `last` are known to have this term: terms never decrease along a log. */
+interface TermSpan {
+  readonly term: number;
+  readonly first: number;
+  readonly last: number;
+}
+
+interface NodeKnowledge {
+  readonly spans: readonly TermSpan[];
+  /** The first entry that is known to conflict with a committed one. All later ones conflict too (Log Matching, Raft §5.3). */
+  readonly doomedFrom: number;
+}
+
+interface Knowledge extends Pick<ClusterStatusWithLogEntries, 'loaded' | 'history'> {
+  of(node: ObservedNode): NodeKnowledge;
+}
+
+const KNOWLEDGE = new WeakMap<ClusterStatus, Knowledge>();
+
+/** What follows from all statuses and loaded entries together. Committed entries are equal on all nodes (Raft §5.4.3). */
+function knowledgeOf({ status: cluster, loaded, history }: ClusterStatusWithLogEntries): Knowledge {
+  const cached = KNOWLEDGE.get(cluster);
+  if (cached?.history === history && cached !== undefined && (cached.loaded === loaded || cached.loaded.size + loaded.size === 0))
+    return cached;
+  const reported = new Map(cluster.nodes.map((node) => [node.id, reportedSpans(node, loaded.get(node.id) ?? [])]));
+  const committed = joinSpans([
+    ...(history ?? []).map(spanOf),
+    ...cluster.nodes.flatMap(({ id, status }) => upTo(reported.get(id) ?? [], status?.commitIndex ?? 0)),
+  ]);
+  const nodes = new Map<NodeId, NodeKnowledge>();
+  const of = ({ id, status }: ObservedNode): NodeKnowledge => {
+    const commit = status?.commitIndex ?? 0;
+    const known =
+      nodes.get(id) ?? knowledgeOfNode(joinSpans([...upTo(committed, commit), ...(reported.get(id) ?? [])]), committed);
+    nodes.set(id, known);
+    return known;
+  };
+  const knowledge = { loaded, ...(history && { history }), of };
+  KNOWLEDGE.set(cluster, knowledge);
+  return knowledge;
+}
+
+function knowledgeOfNode(spans: readonly TermSpan[], committed: readonly TermSpan[]): NodeKnowledge {
+  const conflicts = spans.flatMap(({ term, first, last }) =>
+    committed.flatMap((other) => {
+      if (other.term > term) return other.first <= last ? Math.max(first, other.first) : [];
+      return other.term < term && other.last >= first ? first : [];
+    }),
+  );
+  return { spans, doomedFrom: Math.min(...conflicts) };
+}
+
+function reportedSpans({ status }: ObservedNode, rows: readonly LogRow[]): readonly TermSpan[] {
+  if (status === null) return [];
+  const { first, terms } = status.tail;
+  const older = rows.filter(({ index, term }) => index < first && term <= (terms[0] ?? term));
+  return joinSpans([...older.map(spanOf), ...terms.map((term, i) => spanOf({ index: first + i, term }))]);
+}
+
+const spanOf = ({ index, term }: EntryId): TermSpan => ({ term, first: term === 1 ? 1 : index, last: index });
+
+const upTo = (spans: readonly TermSpan[], end: number): readonly TermSpan[] =>
+  spans.filter(({ first }) => first <= end).map((span) => ({ ...span, last: Math.min(span.last, end) }));
+
+/** One span for each term, in the order of the log. */
+function joinSpans(spans: readonly TermSpan[]): readonly TermSpan[] {
+  const byTerm = new Map<number, TermSpan>();
+  for (const { term, first, last } of spans) {
+    const other = byTerm.get(term) ?? { first, last };
+    byTerm.set(term, { term, first: Math.min(first, other.first), last: Math.max(last, other.last) });
+  }
+  return [...byTerm.values()].sort((a, b) => a.term - b.term);
+}
+
+/** 0 if unknown. */
+function termAt(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): number {
+  const { spans } = knowledgeOf(logs).of(node);
+  return spans.findLast(({ first, last }) => first <= index && index <= last)?.term ?? 0;
+}
+
+/** The indexes at which a cell of some node may differ from the one before it, in ascending order. */
+export function listLogBorders(logs: ClusterStatusWithLogEntries): readonly number[] {
+  const borders = logs.status.nodes.flatMap((node) => {
+    if (node.status === null) return [];
+    const { compactedIndex, commitIndex, lastIndex, peers } = node.status;
+    const { spans, doomedFrom } = knowledgeOf(logs).of(node);
+    const ends = [compactedIndex, commitIndex, lastIndex, doomedFrom - 1, ...peers.map(({ matchIndex }) => matchIndex)];
+    return [...ends, ...spans.flatMap(({ first, last }) => [first - 1, last])].map((end) => end + 1);
+  });
+  return [...new Set([1, ...borders])].filter(Number.isFinite).sort((a, b) => a - b);
 }
 
 /**
  * Returns the log cell of an entry that the leader knows to be on a follower's disk, even if the follower's own status is older.
  */
-function acknowledged(
-  node: ObservedNode,
-  index: number,
-  leader: ObservedNode | null,
-  loaded: ClusterStatusWithLogEntries['loaded'],
-): LogMatrixCell | null {
+function acknowledged(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell | null {
+  const leader = findLeaderNode(logs.status);
   if (leader === null || !followsLeader(node, leader)) return null;
   const match = leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
   if (index > match) return null;
-  const term = termAt(leader, index, loaded);
-  return term === null ? { state: 'unknown', term: 0 } : { state: 'logged', term };
+  const term = termAt(leader, index, logs);
+  return { state: term === 0 ? 'unknown' : 'logged', term };
 }
 
 /** Highest log index known to be on a node's disk, by its own status or its leader's; 0 if unknown. */
@@ -146,39 +237,6 @@ export function findNodesWithLogEntry(
   };
 }
 
-function termAt({ id, status }: ObservedNode, index: number, loaded: ClusterStatusWithLogEntries['loaded']): number | null {
-  if (status === null) return null;
-  const inTail = status.tail.terms[index - status.tail.first];
-  if (inTail !== undefined && index >= status.tail.first) return inTail;
-  const rows = loaded.get(id) ?? [];
-  const before = rows[placeAtOrBefore(rows, index)];
-  // Terms never decrease along a log, so the entries between two of one term have that term.
-  const after = rows[placeAtOrBefore(rows, index) + 1]?.term ?? (index < status.tail.first ? status.tail.terms[0] : undefined);
-  return before !== undefined && (before.index === index || before.term === after) ? before.term : null;
-}
-
-/**
- * Returns the term of a committed log entry from any node that has it: committed entries are equal on all nodes (State Machine
- * Safety, Raft §5.4.3).
- */
-function agreedTerm(
-  { nodes }: ClusterStatus,
-  index: number,
-  status: MemberStatus,
-  loaded: ClusterStatusWithLogEntries['loaded'],
-): number | null {
-  if (index > status.commitIndex) return null;
-  for (const other of nodes) {
-    const term = index <= (other.status?.commitIndex ?? 0) ? termAt(other, index, loaded) : null;
-    if (term !== null) return term;
-  }
-  // An earlier committed entry of another node may have the term with which this node's newest entries begin.
-  const [after] = index < status.tail.first ? status.tail.terms : [];
-  const hasSameTerm = (other: ObservedNode): boolean =>
-    other.status !== null && other.status.commitIndex < index && termAt(other, other.status.commitIndex, loaded) === after;
-  return after !== undefined && nodes.some(hasSameTerm) ? after : null;
-}
-
 /** `rows` are sorted by index, and may have gaps. */
 export function findLogRow(rows: readonly LogRow[] | undefined, index: number): LogRow | null {
   const found = rows?.[placeAtOrBefore(rows, index)];
@@ -195,57 +253,29 @@ function placeAtOrBefore(rows: readonly LogRow[], index: number): number {
   return low - 1;
 }
 
-/**
- * Whether a node's log entry conflicts with the leader's log and will be truncated. An entry of the leader's own term beyond the
- * leader's last reported index is only newer than that report.
- */
-function isDoomed(
-  node: ObservedNode,
-  index: number,
-  at: number,
-  leader: ObservedNode | null,
-  loaded: ClusterStatusWithLogEntries['loaded'],
-): boolean {
-  if (leader?.status == null || leader.id === node.id || leader.state !== 'up') return false;
-  if (index > leader.status.lastIndex) return at < leader.status.term;
-  const led = termAt(leader, index, loaded);
-  if (led !== null) return led !== at;
-  return (findFirstConflict(node, leader, loaded) ?? Number.POSITIVE_INFINITY) <= index;
-}
-
-/** The first entry of a node that is known to conflict with the leader's log. All later ones conflict too (Log Matching, Raft §5.3). */
-function findFirstConflict(
-  node: ObservedNode,
-  leader: ObservedNode,
-  loaded: ClusterStatusWithLogEntries['loaded'],
-): number | null {
-  const { status } = node;
-  if (status === null || leader.status === null || leader.state !== 'up' || status.lastTerm >= leader.status.term) return null;
-  const tail = status.tail.terms.map((term, i) => ({ index: status.tail.first + i, term }));
-  const { lastIndex } = leader.status;
-  const conflicts = ({ index, term }: { readonly index: number; readonly term: number }): boolean =>
-    index > status.commitIndex && (index > lastIndex || (termAt(leader, index, loaded) ?? term) !== term);
-  const older = loaded.get(node.id)?.find((row) => row.index < status.tail.first && conflicts(row));
-  return (older ?? tail.find(conflicts))?.index ?? null;
+/** The command of an entry, from any node: entries with the same index and term are equal (Log Matching, Raft §5.3). */
+export function findLoadedEntry(
+  { loaded }: Pick<ClusterStatusWithLogEntries, 'loaded'>,
+  { index, term }: EntryId,
+): LogRow | null {
+  return [...loaded.values()].map((rows) => findLogRow(rows, index)).find((row) => row?.term === term) ?? null;
 }
 
 export function findLeaderNode(status: ClusterStatus): ObservedNode | null {
   return status.nodes.find((node) => node.id === status.leader) ?? null;
 }
 
-/**
- * Finds the first index at which a node's log conflicts with the leader's, and the number of entries to be truncated;
- * null without a conflict.
- */
+/** Finds the entries of a node that conflict with committed ones; null if none is known to. */
 export function findLogDivergence(
   node: ObservedNode,
-  cluster: ClusterStatus,
+  status: ClusterStatus,
   loaded: ClusterStatusWithLogEntries['loaded'] = new Map(),
 ): { readonly from: number; readonly count: number; readonly terms: readonly number[] } | null {
-  const { status } = node;
-  const leader = findLeaderNode(cluster);
-  const from = leader === null || leader === node ? null : findFirstConflict(node, leader, loaded);
-  if (status === null || from === null) return null;
-  const terms = [termAt(node, from, loaded) ?? [], status.tail.terms.slice(Math.max(0, from - status.tail.first))].flat();
-  return { from, count: status.lastIndex - from + 1, terms: [...new Set(terms)] };
+  const { spans, doomedFrom: from } = knowledgeOf({ status, loaded }).of(node);
+  if (node.status === null || from > node.status.lastIndex || from <= node.status.commitIndex) return null;
+  return {
+    from,
+    count: node.status.lastIndex - from + 1,
+    terms: spans.filter(({ last }) => last >= from).map(({ term }) => term),
+  };
 }

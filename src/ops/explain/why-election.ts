@@ -13,16 +13,15 @@ import {
   isRaftEventOfType,
 } from './explanation-context.ts';
 
-/** Explains each reason for which a node refuses its vote, with references to Raft. */
+/** Why a node refused its vote, as the rest of a sentence that begins with `it` or `each`. */
 export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, string>> = {
-  'older-term': 'it has seen a newer term, so the request is out of date (Raft §5.1)',
-  'leader-is-alive':
-    'it gets heartbeats from a leader, so it grants no pre-vote: one bad link does not replace a working leader (dissertation §9.6)',
-  'lease-may-hold': 'a leader may still hold a lease that relies on this vote (dissertation §6.4.1)',
-  'already-voted': 'it voted for another candidate in this term (Raft §5.2)',
-  repairing: 'its log lost entries, so it has no vote until they are restored (docs/decisions/0005-repair.md)',
-  'log-behind': "the candidate's log is behind its own: such a leader could lose committed entries (Raft §5.4.1)",
-  'storage-stalled': 'its disk does not respond, so it cannot save a vote',
+  'older-term': 'had seen a newer term, so the request was out of date (Raft §5.1)',
+  'leader-is-alive': 'was hearing a leader, and one bad link must not replace a working leader (dissertation §9.6)',
+  'lease-may-hold': 'knew of a leader whose lease might still depend on its vote (dissertation §6.4.1)',
+  'already-voted': 'had already voted in this term (Raft §5.2)',
+  repairing: 'had lost log entries, and has no vote until they are restored (docs/decisions/0005-repair.md)',
+  'log-behind': 'had a newer log than the candidate, which as leader could lose committed entries (Raft §5.4.1)',
+  'storage-stalled': 'had a stalled disk, and could not save a vote',
 };
 
 /**
@@ -111,7 +110,7 @@ export function explainVoteRefusals(votes: readonly ClusterEventOfRaftType<'vote
   }
   return [...byReason].map(
     ([reason, nodes]) =>
-      `${joinWithConjunction([...nodes])} ${nodes.size === 1 ? 'refuses' : 'refuse'}: ${VOTE_REFUSAL_EXPLANATIONS[reason]}.`,
+      `${joinWithConjunction([...nodes])} refused: ${nodes.size === 1 ? 'it' : 'each'} ${VOTE_REFUSAL_EXPLANATIONS[reason]}.`,
   );
 }
 

@@ -14,6 +14,8 @@ import {
 } from './log-cells.ts';
 import { explainReplicationLag } from './why-silent.ts';
 
+export const DOOMED = 'It conflicts with committed entries and will be deleted.';
+
 export function explainLogEntry(context: ExplanationContext, index: number): readonly string[] {
   const { status: cluster } = context;
   const newest = Math.max(newestVisibleLogIndex(cluster), ...cluster.nodes.map(({ status }) => status?.lastIndex ?? 0));
@@ -25,15 +27,11 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   if (judge === null || own === null || own.state === 'absent')
     return [
       `Entry ${index} is not in the log of ${judge?.id ?? 'any node that is known'}.`,
-      ...otherEntries(cluster, at, leader),
+      ...describeOtherEntries(cluster, at, 0),
     ];
   if (own.state === 'compacted') return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
   if (own.term === 0) return agedLines(cluster, index);
-  const { disks, writing } = findNodesWithLogEntry(
-    cluster,
-    index,
-    (node) => at(node).term === own.term && at(node).state !== 'doomed',
-  );
+  const { disks, writing } = findNodesWithLogEntry(cluster, index, (node) => at(node).term === own.term);
   const needed = majority(listVoters(cluster).length);
   const where = `on ${joinWithConjunction(disks)}`;
   const voterCopies = listVoters(cluster).filter((id) => disks.includes(id)).length;
@@ -46,12 +44,19 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   const verdict = committed
     ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(cluster).length} are enough.`
     : `${name} is not committed: ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
-  const waits = committed ? [] : [explainPendingCommit(cluster, leader, index, own.term, enough)];
+  const fate = own.state === 'doomed' ? DOOMED : explainPendingCommit(cluster, leader, index, own.term, enough);
+  const waits = committed ? [] : [fate];
   const unwritten =
     writing.length === 0
       ? []
       : [`${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} still writing it to disk.`];
-  return [verdict, ...unwritten, ...waits, ...lacking(context, leader, index, at), ...otherEntries(cluster, at, leader)];
+  return [
+    verdict,
+    ...unwritten,
+    ...waits,
+    ...lacking(context, leader, index, at),
+    ...describeOtherEntries(cluster, at, own.term),
+  ];
 }
 
 /**
@@ -66,7 +71,11 @@ function agedLines({ nodes }: ClusterStatus, index: number): readonly string[] {
 }
 
 function findBestInformedNode({ nodes }: ClusterStatus, index: number): ObservedNode | null {
-  return nodes.find(({ status }) => (status?.lastIndex ?? 0) >= index) ?? null;
+  return (
+    nodes.find(({ status }) => (status?.commitIndex ?? 0) >= index) ??
+    nodes.find(({ status }) => (status?.lastIndex ?? 0) >= index) ??
+    null
+  );
 }
 
 /**
@@ -83,7 +92,7 @@ export function explainPendingCommit(
   if (leader?.status == null) return 'There is no leader, so nothing can be committed now.';
   if (term < leader.status.term)
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
-  if (enough) return 'It will be committed in a moment.';
+  if (enough) return `It is committed as soon as ${leader.id} has the replies.`;
   const missing = leader.status.peers.filter(({ matchIndex }) => matchIndex < index).map(({ id }) => String(id));
   const down = status.nodes
     .filter(({ id, state }) => missing.includes(id) && state !== 'up')
@@ -105,15 +114,21 @@ function lacking(
     .map((node) => `${node.id} does not have it: ${explainReplicationLag(context, leader, node)}.`);
 }
 
-function otherEntries(
-  status: ClusterStatus,
+/** Describes the entries at an index whose term is not `term`. Only a conflict with a committed entry decides their fate. */
+export function describeOtherEntries(
+  { nodes }: ClusterStatus,
   at: (node: ObservedNode) => LogMatrixCell,
-  leader: ObservedNode | null,
+  term: number,
 ): readonly string[] {
-  return status.nodes
-    .filter((node) => at(node).state === 'doomed')
-    .map(
-      (node) =>
-        `${node.id} has another entry here, of term ${at(node).term}: it will be deleted once ${leader?.id ?? 'a leader'} reaches ${node.id}.`,
-    );
+  const others = nodes.filter((node) => at(node).term !== 0 && at(node).term !== term);
+  return [...Map.groupBy(others, (node) => at(node).term)].map(([other, holders]) => {
+    const states = holders.map((node) => at(node).state);
+    const fate = states.includes('committed')
+      ? 'It is committed.'
+      : states.includes('doomed')
+        ? DOOMED
+        : 'It may still be committed, or be replaced.';
+    const names = joinWithConjunction(holders.map(({ id }) => id));
+    return `${names} ${holders.length === 1 ? 'has' : 'have'} another entry here, of term ${other}. ${fate}`;
+  });
 }

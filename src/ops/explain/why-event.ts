@@ -14,7 +14,7 @@ export function explainClusterEventCause(whole: ExplanationContext, event: Clust
   if (isRaftEventOfType(event, 'role') && event.raft.role === 'leader')
     return explainElectionWin(context, event.node, event.raft.term);
   if (isRaftEventOfType(event, 'vote-received') && event.raft.refusal !== null)
-    return [`${event.raft.from} refuses: ${VOTE_REFUSAL_EXPLANATIONS[event.raft.refusal]}.`];
+    return [`${event.raft.from} refused: it ${VOTE_REFUSAL_EXPLANATIONS[event.raft.refusal]}.`];
   if (isRaftEventOfType(event, 'election')) {
     const leader = findLeaderNode(context.status);
     const blocked = leader === null || leader.id === event.node ? null : explainBlockedLink(context, leader.id, event.node);

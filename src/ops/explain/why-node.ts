@@ -30,7 +30,9 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   // The finding about its data says more than its role.
   if (node.status.divergence?.stopped === true) return [];
   if (context.status.leader === id) return explainLeadership(context);
-  const lines = whyRole(context, node, node.status);
+  const isLearner = node.status.role === 'learner';
+  const learner = isLearner ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`] : [];
+  const lines = [...learner, ...whyRole(context, node, node.status)];
   const told = lines.join(' ');
   const rest = activeFaultsOnNode(context.status, id).filter(({ command }) => !told.includes(command));
   const others = rest.length === 0 ? [] : [`Other faults on it: ${formatFaultList(rest)}.`];
@@ -109,7 +111,10 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
   const { status: cluster } = context;
   const leader = findLeaderNode(cluster);
   if (status.leader === null || leader === null) {
-    const left = status.election === null ? null : Math.max(0, status.election.timeoutMs - status.election.elapsedMs);
+    const left =
+      status.election === null || status.role === 'learner'
+        ? null
+        : Math.max(0, status.election.timeoutMs - status.election.elapsedMs);
     const soon = left === null ? '' : ` Without a heartbeat it asks for pre-votes in ${Math.round(left)} ms.`;
     return [`${node.id} is in term ${status.term} and has no leader.${soon}`];
   }
@@ -146,6 +151,6 @@ function divergenceLines({ status }: ExplanationContext, node: ObservedNode): re
   if (gone === null) return [];
   const them = gone.count === 1 ? `Entry ${gone.from}` : `Entries ${gone.from} to ${gone.from + gone.count - 1}`;
   return [
-    `${them} of its log, of ${gone.terms.length === 1 ? 'term' : 'terms'} ${joinWithConjunction(gone.terms.map(String))}, never reached a majority and conflict with the log of ${status.leader ?? 'the leader'}: they will be deleted (Raft §5.3).`,
+    `${them} of its log, of ${gone.terms.length === 1 ? 'term' : 'terms'} ${joinWithConjunction(gone.terms.map(String))}, ${gone.count === 1 ? 'conflicts' : 'conflict'} with committed entries and will be deleted (Raft §5.3).`,
   ];
 }

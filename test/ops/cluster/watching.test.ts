@@ -102,7 +102,7 @@ describe('events in words', () => {
       3,
     );
     const won = words.describe(n1, 1_163, { type: 'role', role: 'leader', term: asTerm(8), leader: n1, reason: '' }, 3);
-    expect(won).toEqual({ kind: 'role', severity: 'info', text: 'won term 8 with 2 of 3 in 163 ms' });
+    expect(won).toEqual({ kind: 'role', severity: 'info', text: 'won term 8 with 2 of 3 votes in 163 ms' });
   });
 
   it('tell why a vote was refused', () => {

@@ -42,7 +42,7 @@ it('does not show an entry as absent that the leader knows to be on the follower
   const status = withNode(cluster, 'n1', {}, { ...log, peers });
   const [, node] = status.nodes;
   const states = [500, 901].map((index) => node && logMatrixCellAt(node, index, { status, loaded: new Map() }).state);
-  expect(states).toEqual(['unknown', 'absent']);
+  expect(states).toEqual(['logged', 'absent']);
 });
 
 it('leaves the log of a node that does not follow as it is', () => {
@@ -52,4 +52,12 @@ it('leaves the log of a node that does not follow as it is', () => {
     commitIndex: 3,
     lastIndex: asLogIndex(903),
   });
+});
+
+it('calls an entry lost only once a rival is committed, as in figure 8 of the paper', () => {
+  const stateOfRival = (commit: number): string | undefined => {
+    const status = withNode(fakeClusterStatus(5, [1, 3], commit), 'n2', { state: 'down' }, fakeLog([1, 2], 1));
+    return status.nodes.map((node) => logMatrixCellAt(node, 2, { status, loaded: new Map() }).state)[1];
+  };
+  expect([1, 2].map(stateOfRival)).toEqual(['logged', 'doomed']);
 });

@@ -123,7 +123,7 @@ describe('why a node', () => {
     [
       'down',
       'n4',
-      ['n4: it is down: kill n4 (fault 1).', 'When it runs again, n1 sends it', 'of term 6, never reached a majority'],
+      ['n4: it is down: kill n4 (fault 1).', 'When it runs again, n1 sends it', 'of term 6, conflict with committed entries'],
     ],
     [
       'asks for pre-votes',
@@ -132,7 +132,7 @@ describe('why a node', () => {
         '(2nd recorded attempt)',
         'nothing from n1 reaches n5: isolate n5 (fault 3)',
         'It has 1 of the 3 pre-votes',
-        'n2 and n3 refuse: it gets heartbeats from a leader',
+        'n2 and n3 refused: each was hearing a leader',
         'do not disturb the other nodes',
       ],
     ],
@@ -219,7 +219,7 @@ describe('why an entry', () => {
         'n5 does not have it: nothing from n1 reaches n5: isolate n5 (fault 3).',
       ],
     ],
-    ['doubled', '1267', ['n4 has another entry here, of term 6: it will be deleted once n1 reaches n4.']],
+    ['doubled', '1267', ['n4 has another entry here, of term 6. It conflicts with committed entries and will be deleted.']],
     ['old', '12', ['Entry 12 is committed, as n1, n2, n3, n4 and n5 report.']],
     ['missing', '5000', ['There is no entry 5000 yet: the newest in any log is 1286.']],
   ])('that is %s', (_, about, parts) => {
@@ -289,7 +289,7 @@ describe('why an event', () => {
 
   it('explains a refused vote by its reason', () => {
     expect(explainClusterEventCause(contextOf([]), vote(1, 'n5', 'n2', 9, false, true))).toEqual([
-      expect.stringContaining('one bad link does not replace a working leader'),
+      expect.stringContaining('one bad link must not replace a working leader'),
     ]);
   });
 

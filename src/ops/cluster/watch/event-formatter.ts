@@ -78,6 +78,8 @@ export class RaftEventFormatter {
         this.#leaders.add(node);
         return info('role', this.#victory(node, time, term, voters));
       case 'follower': {
+        // The event that names the new leader follows, and says it all.
+        if (leader === null && !led && reason.endsWith(' leads')) return null;
         const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
         const text = reason.startsWith(`${leader} leads`) ? what : `${what}${because(reason)}`;
         return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
@@ -115,7 +117,8 @@ export class RaftEventFormatter {
     if (candidacy === undefined || candidacy.term !== term) return `leads in term ${term}`;
     // The number of voters comes from the latest status, which during a member change may be older or newer than the election.
     const of = voters === null || voters < candidacy.votes.size ? '' : ` of ${voters}`;
-    return `won term ${term} with ${candidacy.votes.size}${of} in ${Math.max(0, Math.round(time - candidacy.since))} ms`;
+    const votes = `${candidacy.votes.size}${of} ${of === '' && candidacy.votes.size === 1 ? 'vote' : 'votes'}`;
+    return `won term ${term} with ${votes} in ${Math.max(0, Math.round(time - candidacy.since))} ms`;
   }
 }
 

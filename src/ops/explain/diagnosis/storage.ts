@@ -155,6 +155,6 @@ function findUncommittedEntries(cluster: ClusterStatus, node: ReportingNode): Fi
   const gone = findLogDivergence(node, cluster);
   if (gone === null) return null;
   const entries = `${formatCountWithNoun(gone.count, 'entry', 'entries')} of ${list(gone.terms.map((term) => `T${term}`))}`;
-  const text = `${node.id} holds ${entries} that will be deleted once ${cluster.leader} reaches it.`;
+  const text = `${node.id} holds ${entries} that will be deleted once ${cluster.leader ?? 'a leader'} reaches it.`;
   return { kind: 'uncommitted', severity: 'info', nodes: [node.id], text, evidence: [], remedy: [] };
 }
