@@ -1,0 +1,93 @@
+/** Frames with a title, and the small shapes that the widgets share. */
+import { measureTextWidth, padEndToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import {
+  createTextSpan,
+  fitRowsToHeight,
+  fitRowToWidth,
+  measureRowWidth,
+  type StyledTextSpan,
+  type TerminalRow,
+  type TerminalTextStyle,
+  truncateRowToWidth,
+} from '../drawing/rows.ts';
+import type { TerminalGlyphs } from '../drawing/theme.ts';
+
+/** A frame is its four corners, then its horizontal and its vertical line. */
+const SHAPES = {
+  unicode: { light: '╭╮╰╯─│', heavy: '┏┓┗┛━┃', wall: '╳', yes: '●', no: '○', from: '◂', lasting: '╌', down: '▼', gap: '━' },
+  ascii: { light: '++++-|', heavy: '####=#', wall: 'X', yes: '*', no: 'o', from: '<', lasting: '-', down: 'v', gap: '_' },
+} as const;
+
+export const shapesOf = (glyphs: TerminalGlyphs): (typeof SHAPES)[keyof typeof SHAPES] =>
+  SHAPES[glyphs.braille ? 'unicode' : 'ascii'];
+
+export interface Box {
+  readonly width: number;
+  readonly height: number;
+  readonly title: TerminalRow;
+  /** At the right of the title, if there is room. */
+  readonly remark?: TerminalRow;
+  /** In the bottom line. */
+  readonly note?: TerminalRow;
+  readonly style?: TerminalTextStyle;
+  readonly isHeavy?: boolean;
+}
+
+/** Draws a frame around `rows`, which get `width - 2` cells. */
+export function drawBox(box: Box, rows: readonly TerminalRow[], glyphs: TerminalGlyphs): readonly TerminalRow[] {
+  const { width, height, title, remark = [], note = [], style = 'dim' } = box;
+  if (height < 2) return [];
+  const [topLeft, topRight, bottomLeft, bottomRight, line = '', side = ''] = shapesOf(glyphs)[box.isHeavy ? 'heavy' : 'light'];
+  const ink = (text: string): StyledTextSpan => createTextSpan(text, style);
+  const edge = (start: string, left: TerminalRow, right: TerminalRow, end: string): TerminalRow => {
+    const head = left.length === 0 ? [] : [ink(`${line} `), ...truncateRowToWidth(left, width - 5, glyphs.ellipsis), ink(' ')];
+    const room = width - 2 - measureRowWidth(head);
+    const tail = right.length > 0 && measureRowWidth(right) + 4 <= room ? [ink(' '), ...right, ink(` ${line}`)] : [];
+    return [ink(start), ...head, ink(line.repeat(Math.max(0, room - measureRowWidth(tail)))), ...tail, ink(end)];
+  };
+  return [
+    edge(`${topLeft}`, title, remark, `${topRight}`),
+    ...fitRowsToHeight(rows, height - 2).map((row) => [ink(side), ...fitRowToWidth(row, width - 2, glyphs.ellipsis), ink(side)]),
+    edge(`${bottomLeft}`, note, [], `${bottomRight}`),
+  ];
+}
+
+/** Joins blocks of rows from left to right. All rows of a block have the same width. */
+export function beside(blocks: readonly (readonly TerminalRow[])[]): readonly TerminalRow[] {
+  return Array.from({ length: Math.max(0, ...blocks.map(({ length }) => length)) }, (_, y) =>
+    blocks.flatMap((rows) => rows[y] ?? []),
+  );
+}
+
+export const blanks = (cells: number): StyledTextSpan => createTextSpan(' '.repeat(Math.max(0, cells)));
+
+/** Text on a background in the colour of `style`. It stays solid without colours. */
+export const solid = (text: string, style: TerminalTextStyle): StyledTextSpan => ({
+  ...createTextSpan(text, style),
+  inverse: true,
+});
+
+/** The first of `texts` that fits; empty if none does. */
+export const firstFitting = (texts: readonly string[], width: number): string =>
+  texts.find((text) => measureTextWidth(text) <= width) ?? '';
+
+export function centre(text: string, width: number, glyphs: TerminalGlyphs): string {
+  const cut = truncateTextToWidth(text, width, glyphs.ellipsis);
+  return padEndToWidth(' '.repeat(Math.max(0, Math.floor((width - measureTextWidth(cut)) / 2))) + cut, width);
+}
+
+export interface Label {
+  readonly x: number;
+  readonly span: StyledTextSpan;
+}
+
+/** Puts labels on a row. Of two that would touch, the earlier in the list stays. */
+export function placeLabels(labels: readonly Label[], width: number): TerminalRow {
+  const placed: Label[] = [];
+  for (const { span, x: wanted } of labels) {
+    const x = Math.max(0, Math.min(wanted, width - span.cells));
+    if (placed.every((other) => x > other.x + other.span.cells || other.x > x + span.cells)) placed.push({ x, span });
+  }
+  placed.sort((a, b) => a.x - b.x);
+  return placed.flatMap(({ x, span }, i) => [blanks(x - (placed[i - 1]?.x ?? 0) - (placed[i - 1]?.span.cells ?? 0)), span]);
+}

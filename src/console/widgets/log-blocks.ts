@@ -1,0 +1,146 @@
+/** Draws each node's log as blocks in the colour of their term: solid if committed, in brackets if not. */
+import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import {
+  type ClusterStatusWithLogEntries,
+  countLaggingEntries,
+  findLoadedEntry,
+  type LogMatrixCell,
+  lacksSnapshot,
+} from '../../ops/explain/log-cells.ts';
+import type { LogRow } from '../../store/replica/status.ts';
+import { createTextSpan, measureRowWidth, type StyledTextSpan, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
+import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { blanks, centre, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
+import { cellAt, type LogColumn, planLogColumns } from './log-columns.ts';
+import { termStyle } from './node-state.ts';
+
+export interface LogScene {
+  readonly logs: ClusterStatusWithLogEntries;
+  readonly glyphs: TerminalGlyphs;
+  readonly width: number;
+  /** The index that the ruler marks. A click on a block then selects its last entry. */
+  readonly cursor?: number | null;
+  /** Under load, the number of entries by which the statuses of healthy nodes differ. */
+  readonly slack?: number;
+}
+
+type Block = LogColumn & LogMatrixCell;
+
+/** Returns a ruler of indexes, and one row for each of `nodes`. None is wider than `width`. */
+export function drawLogBlocks(
+  scene: LogScene,
+  nodes: readonly ObservedNode[],
+): { readonly ruler: TerminalRow; readonly rows: readonly TerminalRow[] } {
+  const { logs, width, cursor = null, slack = 0 } = scene;
+  const wanted = (index: number): number => {
+    const labels = nodes.map((node) => entryLabels(scene, index, cellAt(node, index, logs))[0] ?? '');
+    return 3 + Math.max(String(index).length - 1, ...labels.map(measureTextWidth));
+  };
+  const columns = planLogColumns(logs, { width, cursor, slack, wanted });
+  const rows = nodes.map((node) => {
+    const blocks = blocksOf(node, columns, logs);
+    const row = blocks.flatMap((block) => {
+      const spans = [drawBlock(scene, node, block), blanks(1)];
+      return cursor === null ? spans : withClickTarget(spans, { type: 'row', index: block.last });
+    });
+    const remark = remarksOf(scene, node, blocks);
+    return [...row, createTextSpan(firstFitting(remark, width - measureRowWidth(row)), node.status === null ? 'dim' : 'warn')];
+  });
+  return { ruler: drawRuler(scene, columns), rows };
+}
+
+export const drawLogLegend = (): TerminalRow => [solid(' committed ', 'dim'), createTextSpan(' [not committed]', 'dim')];
+
+/** Joins the neighbouring stretches in which a node's log is the same. */
+function blocksOf(node: ObservedNode, columns: readonly LogColumn[], logs: ClusterStatusWithLogEntries): readonly Block[] {
+  const blocks: Block[] = [];
+  for (const column of columns) {
+    const last = column.type === 'tip' ? Math.max(1, node.status?.lastIndex ?? 0) : column.last;
+    const isIdleTip = column.type === 'tip' && last === column.first - 1;
+    const cell = cellAt(node, column.type === 'tip' && (isIdleTip || last >= column.first) ? last : column.first, logs);
+    if (cell.state === 'absent' || cell.state === 'unknown') break;
+    const before = blocks.at(-1);
+    const isSame =
+      before?.type === 'stretch' && column.type !== 'entry' && before.state === cell.state && before.term === cell.term;
+    if (isSame && column.type === 'stretch') blocks[blocks.length - 1] = { ...before, last, width: before.width + column.width };
+    else if (column.type !== 'tip' || cell.state !== 'committed') blocks.push({ ...column, ...cell, last });
+    else if (isSame) blocks[blocks.length - 1] = { ...before, last };
+  }
+  return blocks;
+}
+
+function drawBlock(scene: LogScene, node: ObservedNode, block: Block): StyledTextSpan {
+  const { glyphs } = scene;
+  const room = block.width - 3;
+  const mark = block.state === 'doomed' ? glyphs.broken : '';
+  const labels = block.type === 'entry' ? entryLabels(scene, block.first, block) : stretchLabels(scene, node, block);
+  // A command is cut rather than left out, as long as some of it remains.
+  const isCut = block.type === 'entry' && labels.length > 2 && room >= 7;
+  const marked = labels.map((label) => (mark === '' ? label : `${mark}${label.length > 3 ? ' ' : ''}${label}`));
+  const label = isCut ? (marked[0] ?? '') : firstFitting([...marked, mark], room);
+  const text = centre(label, room, glyphs);
+  if (block.state === 'committed' || block.state === 'compacted') return solid(` ${text} `, termStyle(block.term));
+  return createTextSpan(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
+}
+
+function entryLabels({ logs }: LogScene, index: number, { state, term }: LogMatrixCell): readonly string[] {
+  if (term === 0) return state === 'compacted' ? ['snapshot', 'snap'] : [];
+  const row = findLoadedEntry(logs, { index, term });
+  return [...(row === null ? [] : [`T${term} ${shortCommand(row)}`]), `T${term}`, String(term)];
+}
+
+function shortCommand({ kind, text }: LogRow): string {
+  if (kind !== 'command') return kind === 'noop' ? 'no-op' : 'members';
+  return sanitizeUntrustedText(text === 'open session' ? 'session' : text.replace(/^put ([^\s=]+) "([^\s"]+)"$/, '$1=$2'), 40);
+}
+
+function stretchLabels(
+  { glyphs, slack = 0 }: LogScene,
+  { status }: ObservedNode,
+  { first, last, state, term, type }: Block,
+): readonly string[] {
+  if (state === 'compacted') return ['snapshot', 'snap'];
+  const count = last - (type === 'tip' ? Math.max(first - 1, status?.commitIndex ?? 0) : first - 1);
+  const entries = formatCountWithNoun(count, 'entry', 'entries');
+  if (term === 0) return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
+  const counted = [`term ${term} ${glyphs.dot} ${entries}`, `T${term} ${glyphs.dot} ${formatWithCommas(count)}`];
+  // Under load the counts of healthy nodes differ only by the ages of their statuses.
+  if (state === 'committed') return [...(slack > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
+  return [...counted, `T${term}`, String(term)];
+}
+
+function remarksOf({ logs: { status }, slack = 0 }: LogScene, node: ObservedNode, blocks: readonly Block[]): readonly string[] {
+  if (node.status === null) return [node.seenAt === null ? 'no data yet' : 'no answer'];
+  if (lacksSnapshot(node, status)) return ['needs the snapshot'];
+  const lag = countLaggingEntries(node, status);
+  const behind = lag > slack ? [`${formatWithCommas(lag)} behind`] : [];
+  if (blocks.at(-1)?.state !== 'doomed') return behind;
+  const conflict = 'conflicts with committed entries';
+  return [[conflict, ...behind].join('; '), conflict, 'conflicts'];
+}
+
+function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly LogColumn[]): TerminalRow {
+  if (columns.length === 0) return [createTextSpan('The logs are empty.', 'dim')];
+  let x = 0;
+  const labels = columns.flatMap(({ first, last, type, width: cells }, i): (Label & { readonly rank: number })[] => {
+    const start = x;
+    x += cells;
+    if (first === cursor) return [{ x: start, span: createTextSpan(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
+    if (type === 'tip') return [];
+    const head = {
+      x: start + Number(type === 'entry'),
+      span: createTextSpan(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`, 'dim'),
+      rank: 1,
+    };
+    const end = createTextSpan(String(last), 'dim');
+    return last === first || columns[i + 1]?.type === 'stretch' || head.span.cells + end.cells + 2 > cells
+      ? [head]
+      : [head, { x: x - 1 - end.cells, span: end, rank: 2 }];
+  });
+  return placeLabels(
+    labels.sort((a, b) => a.rank - b.rank),
+    width,
+  );
+}

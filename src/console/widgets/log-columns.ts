@@ -1,0 +1,113 @@
+/** Divides the logs into columns: stretches in which no node's log changes, and single entries at the end or the cursor. Pure. */
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import {
+  type ClusterStatusWithLogEntries,
+  findLeaderNode,
+  followsLeader,
+  type LogMatrixCell,
+  listLogBorders,
+  logMatrixCellAt,
+  newestVisibleLogIndex,
+} from '../../ops/explain/log-cells.ts';
+
+export interface LogColumn {
+  readonly first: number;
+  readonly last: number;
+  /** `entry` shows a command. `tip` holds the entries that are replicating under load, and keeps its place. */
+  readonly type: 'stretch' | 'entry' | 'tip';
+  readonly width: number;
+}
+
+export interface LogPlan {
+  readonly width: number;
+  readonly cursor: number | null;
+  /** Under load, the number of entries by which the statuses of healthy nodes differ; otherwise 0. */
+  readonly slack: number;
+  /** The cells that the entry at an index would like to have. */
+  readonly wanted: (index: number) => number;
+}
+
+const WIDTHS = { entry: 6, longestEntry: 24, stretch: 5, namedStretch: 12, tip: 14 };
+
+/** A cell of a log, with the entries of an unknown term counted as what they are known to be. */
+export function cellAt(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell {
+  const cell = logMatrixCellAt(node, index, logs);
+  if (cell.state !== 'unknown' || node.status === null) return cell;
+  return { state: index <= node.status.commitIndex ? 'committed' : 'logged', term: 0 };
+}
+
+export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan): readonly LogColumn[] {
+  const { width, cursor } = plan;
+  const newest = newestVisibleLogIndex(logs.status);
+  const tip = findTip(logs, plan);
+  const end = tip === null ? newest : tip - 1;
+  const starts = listStarts(logs, end);
+  const tips: LogColumn[] = tip === null ? [] : [{ first: tip, last: Math.max(tip, newest), type: 'tip', width: WIDTHS.tip }];
+  const withEntries = (count: number, cap: number): readonly LogColumn[] => {
+    const last = Math.min(end, (cursor ?? end) + Math.floor(count / 2));
+    const first = Math.max(1, last - count + 1);
+    const singles = Array.from({ length: Math.min(count, end) }, (_, i) => first + i);
+    const all = [...new Set([...starts, ...singles, (singles.at(-1) ?? end) + 1])]
+      .filter((at) => at <= end)
+      .sort((a, b) => a - b);
+    return all.map((at, i): LogColumn => {
+      const to = (all[i + 1] ?? end + 1) - 1;
+      if (singles.includes(at))
+        return { first: at, last: to, type: 'entry', width: Math.min(cap, Math.max(WIDTHS.entry, plan.wanted(at))) };
+      return { first: at, last: to, type: 'stretch', width: to - at < 2 ? WIDTHS.entry : WIDTHS.namedStretch };
+    });
+  };
+  // A short log shows every entry. Of a long one, the single entries take up to half of the width.
+  for (let cap = WIDTHS.longestEntry; tip === null && cap >= WIDTHS.entry && end * WIDTHS.entry <= width; cap -= 1)
+    if (sumOf(withEntries(end, cap)) <= width) return withEntries(end, cap);
+  const cap = width < 100 ? 14 : 20;
+  const fixed = (count: number): readonly LogColumn[] =>
+    withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));
+  let count = tip === null ? Math.max(1, Math.floor(width / 2 / cap)) : 0;
+  while (count > 1 && sumOf(fixed(count)) > width) count -= 1;
+  return fitColumns([...fixed(count), ...tips], width, cursor ?? newest);
+}
+
+const sumOf = (columns: readonly LogColumn[]): number => columns.reduce((sum, { width }) => sum + width, 0);
+
+/** The indexes up to `end` at which the cell of some node differs from the one before. */
+function listStarts(logs: ClusterStatusWithLogEntries, end: number): readonly number[] {
+  const differs = (node: ObservedNode, index: number): boolean => {
+    const [before, here] = [cellAt(node, index - 1, logs), cellAt(node, index, logs)];
+    return before.state !== here.state || before.term !== here.term;
+  };
+  return listLogBorders(logs).filter(
+    (index) => index <= end && (index === 1 || logs.status.nodes.some((node) => differs(node, index))),
+  );
+}
+
+/** Under load, the first entry that a node close to the leader does not know to be committed. */
+function findTip(logs: ClusterStatusWithLogEntries, { slack, cursor }: LogPlan): number | null {
+  const leader = findLeaderNode(logs.status);
+  const led = leader?.status;
+  if (slack === 0 || cursor !== null || leader === null || led == null) return null;
+  const commits = logs.status.nodes.flatMap((node) => (followsLeader(node, leader) ? (node.status?.commitIndex ?? []) : []));
+  const settled = Math.min(led.commitIndex, ...commits.filter((commit) => commit >= led.commitIndex - slack));
+  const isBefore = (node: ObservedNode): boolean =>
+    followsLeader(node, leader) || (node.status?.lastTerm ?? 0) === led.term || (node.status?.lastIndex ?? 0) <= settled;
+  return cellAt(leader, settled, logs).term === led.term && logs.status.nodes.every(isBefore) ? settled + 1 : null;
+}
+
+/** Narrows the stretches and drops the columns farthest from `focus`, or widens the stretches by the digits of their length. */
+function fitColumns(wanted: readonly LogColumn[], width: number, focus: number): readonly LogColumn[] {
+  const narrow = (column: LogColumn): LogColumn => (column.type === 'stretch' ? { ...column, width: WIDTHS.stretch } : column);
+  const columns = sumOf(wanted) <= width ? [...wanted] : wanted.map(narrow);
+  while (columns.length > 1 && sumOf(columns) > width) {
+    if (columns.findLastIndex(({ first }) => first <= focus) * 2 >= columns.length - 1) columns.shift();
+    else columns.pop();
+  }
+  const weightOf = ({ type, first, last }: LogColumn): number => (type === 'stretch' ? String(last - first + 1).length ** 2 : 0);
+  let spare = width - sumOf(columns);
+  let weights = columns.reduce((sum, column) => sum + weightOf(column), 0);
+  return columns.map((column) => {
+    const more = weights === 0 ? 0 : Math.round((spare * weightOf(column)) / weights);
+    spare -= more;
+    weights -= weightOf(column);
+    return { ...column, width: column.width + more };
+  });
+}

@@ -1,0 +1,263 @@
+/** Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table if cards do not fit. */
+import type { NodeId } from '../../base/brand.ts';
+import { measureTextWidth } from '../../base/text/cell-width.ts';
+import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
+import { shortenName } from '../../base/text/short-names.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { isOutdated } from '../../ops/explain/connectivity.ts';
+import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
+import { clampLogPositionsToLeader, countLaggingEntries, lacksSnapshot } from '../../ops/explain/log-cells.ts';
+import {
+  createTextRow,
+  createTextSpan,
+  fitRowToWidth,
+  highlightSelectedRow,
+  measureRowWidth,
+  type TerminalRow,
+  type TerminalTextStyle,
+  withClickTarget,
+} from '../drawing/rows.ts';
+import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { beside, blanks, drawBox, firstFitting, shapesOf } from './box.ts';
+import { groupNodes, isCut, type NodeGroup } from './node-groups.ts';
+import { countVotes, electionTimer, formatTally, nodeState } from './node-state.ts';
+
+export interface NodesScene {
+  readonly status: ClusterStatus;
+  readonly glyphs: TerminalGlyphs;
+  /** On the clock of `seenAt`. */
+  readonly now: number;
+  readonly cursor: NodeId | null;
+  readonly marked?: readonly NodeId[];
+  /** The nodes to draw; all by default. */
+  readonly shown?: readonly ObservedNode[];
+  /** In milliseconds, by `from>to`. */
+  readonly roundTrips?: ReadonlyMap<string, number>;
+  /** A status of this age is late. */
+  readonly lateMs?: number;
+  /** Under load, the number of entries by which the statuses of healthy nodes differ. */
+  readonly slack?: number;
+}
+
+/** Alternatives for one statement, the longest first. */
+interface Phrase {
+  readonly texts: readonly string[];
+  readonly style: TerminalTextStyle;
+}
+
+const CARD = { least: 13, most: 28, shortHeight: 5, height: 6 };
+const WALL_CELLS = 3;
+/** A smaller lag passes in a moment. */
+const CLOSE_ENTRIES = 64;
+
+/** Takes at most `height` rows: 5 for short cards, and 7 for whole ones with the captions of their groups. */
+export function drawNodes(scene: NodesScene, width: number, height: number): readonly TerminalRow[] {
+  const { status, shown = status.nodes } = scene;
+  const all = groupNodes(status);
+  const groups = all
+    .map((group) => ({ ...group, nodes: group.nodes.filter((node) => shown.includes(node)) }))
+    .filter(({ nodes }) => nodes.length > 0);
+  const cardWidth = fitCards(status, shown.length, groups.length, width);
+  if (cardWidth === null || height < CARD.shortHeight || shown.length === 0) return drawTable(scene, groups, width, height);
+  const cardHeight = height > CARD.height ? CARD.height : CARD.shortHeight;
+  const spare = width - cardWidth * shown.length - WALL_CELLS * (groups.length - 1);
+  const gap = spare >= shown.length + groups.length - 2 ? 1 : 0;
+  const hasCaptions = height > cardHeight;
+  const column = (text: string, style: TerminalTextStyle): readonly TerminalRow[] =>
+    Array.from({ length: cardHeight + Number(hasCaptions) }, () => createTextRow(text, style));
+  const wall = ' '.repeat(gap);
+  const blocks = groups.flatMap((group, i) => {
+    const cards = beside(
+      group.nodes.map((node, k) =>
+        drawCard(scene, node, cardWidth, cardHeight).map((row) => [blanks(k === 0 ? 0 : gap), ...row]),
+      ),
+    );
+    const cells = measureRowWidth(cards[0] ?? []);
+    const caption = all.length === 1 ? [] : [blanks(1), ...say(captionOf(status, group), cells - 1)];
+    const rows = hasCaptions ? [fitRowToWidth(caption, cells, ''), ...cards] : cards;
+    return i === 0 ? [rows] : [column(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
+  });
+  const rows = beside(blocks);
+  return rows.map((row) => [blanks(Math.floor((width - measureRowWidth(row)) / 2)), ...row]);
+}
+
+/** The rows that `drawNodes` needs at least, and can use at most. */
+export function measureNodes(status: ClusterStatus, width: number): { readonly least: number; readonly most: number } {
+  const groups = groupNodes(status).length;
+  const rows = status.nodes.length + groups + 1;
+  if (fitCards(status, status.nodes.length, groups, width) === null) return { least: rows, most: rows };
+  return { least: CARD.shortHeight + Number(groups > 1), most: CARD.height + 1 };
+}
+
+function fitCards({ nodes }: ClusterStatus, count: number, groups: number, width: number): number | null {
+  const digits = String(Math.max(0, ...nodes.map(({ status }) => status?.commitIndex ?? 0))).length;
+  const least = Math.max(CARD.least, 'commit '.length + digits + 2);
+  const each = (gaps: number): number => Math.floor((width - WALL_CELLS * (groups - 1) - gaps) / Math.max(1, count));
+  const spaced = each(count + groups - 2);
+  const cells = spaced >= least + 2 ? spaced : each(0);
+  return cells < least ? null : Math.min(CARD.most, cells);
+}
+
+const say = ({ texts, style }: Phrase, width: number): TerminalRow => createTextRow(firstFitting(texts, width), style);
+
+function captionOf({ leader }: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phrase {
+  const leads = nodes.some(({ id }) => id === leader);
+  if (hasQuorum && leads) return { texts: ['majority: serves reads and writes', 'majority: serves', 'majority'], style: 'good' };
+  if (hasQuorum) return { texts: ['majority: elects a leader', 'majority'], style: 'warn' };
+  return { texts: [`minority: cannot ${leads ? 'commit' : 'elect a leader'}`, 'minority: cut off', 'minority'], style: 'warn' };
+}
+
+function nameOf({ status, glyphs }: NodesScene, id: string, width: number): string {
+  return shortenName(
+    id,
+    status.nodes.map((node) => node.id),
+    width,
+    glyphs.ellipsis,
+  );
+}
+
+function titleOf(scene: NodesScene, { id, state }: ObservedNode, width: number): TerminalRow {
+  const { glyphs, cursor, marked = [] } = scene;
+  const marks = `${id === cursor ? glyphs.cursor : ''}${marked.includes(id) ? glyphs.mark : ''}`;
+  return createTextRow(marks + nameOf(scene, id, width - marks.length), marks !== '' ? 'key' : state === 'up' ? 'bold' : 'dim');
+}
+
+function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
+  const { word, glyph, style } = nodeState(node, status);
+  const votes = countVotes(node);
+  const name = word === 'leader' ? 'LEADER' : word;
+  if (votes === null || glyph !== 'candidate') return { texts: [`${glyphs[glyph]} ${name}`, name], style };
+  const short = word === 'candidate' ? 'vote' : 'pre';
+  const tally = formatTally(...votes, glyphs);
+  return { texts: [`${name} ${tally}`, `${short} ${tally}`, `${short} ${votes.join('/')}`], style };
+}
+
+function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number): readonly TerminalRow[] {
+  const { status, glyphs } = scene;
+  const { word, style } = nodeState(node, status);
+  const commit = String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-');
+  const pad = width >= Math.max(CARD.least, 'commit '.length + commit.length + 2) + 2 ? 1 : 0;
+  const room = width - 2 - 2 * pad;
+  const pair = (label: string, value: string): TerminalRow => [
+    createTextSpan(label.padEnd(room - value.length), 'dim'),
+    createTextSpan(value, node.state === 'up' ? 'plain' : 'dim'),
+  ];
+  const trouble = troubleOf(scene, node);
+  const rows = [
+    say(roleOf(scene, node), room),
+    pair('term', String(node.status?.term ?? '-')),
+    pair('commit', commit),
+    contactOf(scene, node, room),
+  ];
+  const note = trouble === null ? [] : say(trouble, width - 5).filter(({ text }) => text !== '');
+  const frame = style !== 'plain' ? style : (trouble?.style ?? 'dim');
+  const box = { width, height, title: titleOf(scene, node, width - 5), note, style: frame, isHeavy: word === 'leader' };
+  const card = drawBox(
+    box,
+    rows.map((row) => [blanks(pad), ...row]),
+    glyphs,
+  );
+  return card.map((row) => withClickTarget(row, { type: 'node', node: node.id }));
+}
+
+/** The voters that a leader reaches, the leader that a follower hears, or the election timer. */
+function contactOf(scene: NodesScene, node: ObservedNode, width: number): TerminalRow {
+  const { status: cluster, glyphs, now, roundTrips } = scene;
+  const { id, status } = node;
+  if (node.state !== 'up' || status === null || node.unknown !== undefined || node.silence !== undefined) return [];
+  if (status.role === 'leader') {
+    const { running, voters } = observeConnectivity(cluster);
+    const reached = voters.filter((other) => running.has(other) && !isCut(cluster, id, other) && !isCut(cluster, other, id));
+    const tally = formatTally(reached.length, voters.length, glyphs);
+    const count = `${reached.length}/${voters.length}`;
+    return say(
+      { texts: [`reaches ${tally}`, `reaches ${count}`, count], style: reached.length < voters.length ? 'warn' : 'dim' },
+      width,
+    );
+  }
+  const timer = electionTimer(node, now);
+  if (timer !== null) {
+    const cells = Math.min(12, width - 6);
+    const run = Math.round(timer * cells);
+    return [
+      createTextSpan('timer ', 'dim'),
+      createTextSpan(glyphs.fold.repeat(run), 'warn'),
+      createTextSpan(glyphs.dot.repeat(cells - run), 'dim'),
+    ];
+  }
+  if (status.leader === null) return createTextRow('no leader', 'dim');
+  const rttMs = roundTrips?.get(`${status.leader}>${id}`);
+  const leader = `${shapesOf(glyphs).from} ${nameOf(scene, status.leader, width - 2)}`;
+  const timed = rttMs === undefined ? [] : [`${leader} ${formatDurationMs(rttMs).padStart(width - leader.length - 1)}`];
+  return say({ texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' }, width);
+}
+
+/** The worst thing about a node that its role and the walls do not show. */
+function troubleOf(scene: NodesScene, node: ObservedNode): Phrase | null {
+  const { status, glyphs, now, lateMs = Number.POSITIVE_INFINITY } = scene;
+  const warn = (...texts: readonly string[]): Phrase => ({ texts, style: 'warn' });
+  if (node.state !== 'up') return null;
+  const age = now - (node.seenAt ?? now);
+  if (age > lateMs) return warn(`no answer for ${formatAge(age)}`, 'no answer', 'silent');
+  if (node.status?.fullDisk !== undefined) return { texts: ['disk full', 'full'], style: 'bad' };
+  if (node.alarms?.length) return { texts: [`alarm ${node.alarms.join(' ')}`, 'alarm'], style: 'bad' };
+  const group = groupNodes(status).find(({ nodes }) => nodes.includes(node))?.nodes ?? [];
+  const lost = group
+    .filter(({ id, state }) => state === 'up' && isCut(status, node.id, id))
+    .map(({ id }) => nameOf(scene, id, 10));
+  const { wall } = shapesOf(glyphs);
+  if (lost.length > 0) return warn(`cannot reach ${lost.join(' ')}`, `${wall} ${lost.join(' ')}`, `${wall} ${lost.length} cut`);
+  const fault = status.faults.findLast(
+    ({ kind, nodes }) => nodes.includes(node.id) && kind !== 'partition' && kind !== 'isolate',
+  );
+  if (fault !== undefined) return warn(fault.command, `${fault.kind} fault`, fault.kind);
+  if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;
+  if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
+  const lag = countLaggingEntries(node, status);
+  return lag > Math.max(CLOSE_ENTRIES, scene.slack ?? 0) ? warn(`${formatWithCommas(lag)} behind`, 'behind') : null;
+}
+
+/** One row for each node, in columns of equal width: name, role and term, and then `more`. */
+export function drawNodeLines(
+  scene: NodesScene,
+  nodes: readonly ObservedNode[],
+  more: (node: ObservedNode) => readonly TerminalRow[],
+): readonly TerminalRow[] {
+  const cells = nodes.map((node) => [
+    [blanks(node.id === scene.cursor ? 0 : 1), ...titleOf(scene, node, 26)],
+    [...say(roleOf(scene, node), 18)],
+    [createTextSpan('term ', 'dim'), createTextSpan(String(node.status?.term ?? '-'))],
+    ...more(node),
+  ]);
+  // A role has room for the votes of an election, so that the columns stay in place.
+  const widthOf = (x: number): number => 2 + Math.max(x === 1 ? 17 : 0, ...cells.map((row) => measureRowWidth(row[x] ?? [])));
+  return cells.map((row) => row.flatMap((cell, x) => fitRowToWidth(cell, widthOf(x), '')));
+}
+
+function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: number, height: number): readonly TerminalRow[] {
+  const { status, glyphs, cursor } = scene;
+  const nodes = groups.flatMap((group) => group.nodes);
+  const lines = drawNodeLines(scene, nodes, (node) => [
+    [createTextSpan('commit ', 'dim'), createTextSpan(String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-'))],
+    say(troubleOf(scene, node) ?? { texts: [], style: 'dim' }, width / 3),
+    contactOf(scene, node, 18),
+  ]);
+  const rows = nodes.flatMap((node, i) => {
+    const line = withClickTarget(fitRowToWidth(lines[i] ?? [], width - 2, ' '), { type: 'node', node: node.id });
+    const group = groups.slice(1).find((each) => each.nodes[0] === node);
+    const caption = group === undefined ? '' : ` ${captionOf(status, group).texts[0]} `;
+    const { wall } = shapesOf(glyphs);
+    const rule = createTextRow(
+      ` ${wall.repeat(3)}${caption}${wall.repeat(Math.max(0, width - 7 - measureTextWidth(caption)))}`,
+      'bad',
+    );
+    return [...(group === undefined ? [] : [rule]), node.id === cursor ? highlightSelectedRow(line, width - 2, '') : line];
+  });
+  if (rows.length === 0)
+    rows.push(createTextRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'));
+  const room = Math.min(rows.length, height - 2);
+  const top = Math.max(0, Math.min(rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2), rows.length - room));
+  const remark = room < rows.length ? createTextRow(`${rows.length - room} more`, 'dim') : [];
+  return drawBox({ width, height: room + 2, title: createTextRow('NODES', 'title'), remark }, rows.slice(top), glyphs);
+}

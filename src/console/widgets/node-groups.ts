@@ -1,0 +1,38 @@
+/** Groups the nodes by which of them can exchange messages. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { computeConnectivity } from '../../ops/explain/connectivity.ts';
+import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
+
+export interface NodeGroup {
+  readonly nodes: readonly ObservedNode[];
+  /** Whether its running voters are a majority. */
+  readonly hasQuorum: boolean;
+}
+
+/** Whether messages from one node to another are lost, by an injected fault or as the nodes observe it. */
+export function isCut(status: ClusterStatus, from: NodeId, to: NodeId): boolean {
+  return [observeConnectivity(status), computeConnectivity(status)].some(({ cuts }) => cuts.has(`${from}>${to}`));
+}
+
+/** No message passes between two groups. A bridge, a ring or a one-way cut leaves one group. */
+export function groupNodes(status: ClusterStatus): readonly NodeGroup[] {
+  const { running, voters } = observeConnectivity(status);
+  const touches = (group: readonly NodeId[], id: NodeId): boolean =>
+    group.some((other) => !isCut(status, id, other) || !isCut(status, other, id));
+  let groups: NodeId[][] = [];
+  for (const id of running)
+    groups = [...groups.filter((group) => !touches(group, id)), [id, ...groups.filter((group) => touches(group, id)).flat()]];
+  groups.sort((a, b) => b.length - a.length);
+  // A node that does not run reports no cuts, so it must not join two groups.
+  for (const { id } of status.nodes.filter((node) => !running.has(node.id))) {
+    const home = groups.find((group) => touches(group, id));
+    if (home === undefined) groups.push([id]);
+    else home.push(id);
+  }
+  return [...Map.groupBy(status.nodes, ({ id }) => groups.find((group) => group.includes(id))).values()].map((nodes) => ({
+    nodes,
+    hasQuorum: nodes.filter(({ id }) => running.has(id) && voters.includes(id)).length >= majority(voters.length),
+  }));
+}

@@ -1,0 +1,63 @@
+/** The state of a node as a word, a glyph and a colour. */
+import { LIMITS } from '../../base/limits.ts';
+import { majority } from '../../base/majority.ts';
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import type { TerminalTextStyle } from '../drawing/rows.ts';
+import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { shapesOf } from './box.ts';
+
+export interface NodeState {
+  readonly word: string;
+  readonly glyph: 'leader' | 'follower' | 'candidate' | 'learner' | 'down' | 'paused' | 'unknown';
+  readonly style: TerminalTextStyle;
+}
+
+const state = (word: string, glyph: NodeState['glyph'], style: TerminalTextStyle): NodeState => ({ word, glyph, style });
+
+export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'leader'>): NodeState {
+  const { silence, status, unknown } = node;
+  if (unknown !== undefined) return state('unknown', 'unknown', 'warn');
+  if (node.state === 'down') return state('down', 'down', 'bad');
+  // If the processes are not visible, a silent node may be paused or unreachable.
+  if (silence !== undefined) return state('no answer', 'paused', 'warn');
+  if (node.state === 'paused') return state('paused', 'paused', 'warn');
+  if (status === null) return state('starting', 'unknown', 'dim');
+  if (status.divergence?.stopped) return state('diverged', 'down', 'bad');
+  if (status.repairing) return state('repairing', 'follower', 'warn');
+  if (status.role === 'leader')
+    return node.id === leader ? state('leader', 'leader', 'leader') : state('old leader', 'leader', 'warn');
+  if (status.role === 'follower' || status.role === 'learner') return state(status.role, status.role, 'plain');
+  return state(status.role === 'candidate' ? 'candidate' : 'pre-vote', 'candidate', 'warn');
+}
+
+/** `●●○ 2/3` */
+export function formatTally(count: number, of: number, glyphs: TerminalGlyphs): string {
+  const { yes, no } = shapesOf(glyphs);
+  return `${yes.repeat(Math.min(count, of))}${no.repeat(Math.max(0, of - count))} ${count}/${of}`;
+}
+
+/** The votes that a candidate has, and those that it needs; null for other nodes. */
+export function countVotes({ id, state, status }: ObservedNode): readonly [has: number, needs: number] | null {
+  if (state !== 'up' || status === null || !status.role.endsWith('candidate') || status.votes === null) return null;
+  return [new Set([...status.votes.granted, id]).size, majority(status.configuration.voters.length)];
+}
+
+/** A follower counts as connected to its leader for this long after a heartbeat. */
+const HEARS_MS = LIMITS.heartbeatMs * 4;
+/** An older status says nothing about the timer. */
+const FRESH_MS = 1_500;
+
+/** The elapsed share of a node's election timeout. Null if the node leads, receives heartbeats, or does not run. */
+export function electionTimer({ state, status, seenAt }: ObservedNode, now: number): number | null {
+  if (state !== 'up' || status?.election == null || status.role === 'learner' || seenAt === null) return null;
+  const age = Math.max(0, now - seenAt);
+  const { elapsedMs, timeoutMs } = status.election;
+  if (age > FRESH_MS || (status.leader !== null && !status.role.endsWith('candidate') && elapsedMs < HEARS_MS)) return null;
+  return Math.min(1, (elapsedMs + age) / Math.max(1, timeoutMs));
+}
+
+const TERM_STYLES = ['term0', 'term1', 'term2', 'term3'] as const;
+
+/** The colours repeat, so the number of a term is always shown as well. 0 is an unknown term. */
+export const termStyle = (term: number): TerminalTextStyle =>
+  term === 0 ? 'dim' : (TERM_STYLES[term % TERM_STYLES.length] ?? 'dim');

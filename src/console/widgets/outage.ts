@@ -1,0 +1,64 @@
+/** Why writes fail, and the phases of the cluster that the timeline draws. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
+import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
+import { computeConnectivity, countReachableVotes } from '../../ops/explain/connectivity.ts';
+import { findOutage } from '../../ops/explain/diagnosis/availability.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+
+/** A clause that says why the cluster takes no writes. Null if it does, and if that is unknown. */
+export function whyWritesStop(cluster: ClusterStatus): string | null {
+  const { nodes } = cluster;
+  const outage = findOutage(cluster, []);
+  // A node that has not answered, or cannot be asked, may be the leader.
+  const isUnsure = nodes.some(({ state, status, unknown }) => unknown !== undefined || (state === 'up' && status === null));
+  if (outage?.kind === 'quorum' || outage?.kind === 'no-commit' || (outage?.kind === 'no-leader' && !isUnsure))
+    return outage.text
+      .replace(/^Writes are \w+: |\.$/g, '')
+      .replace(/^No\b/, 'no')
+      .replace('. Election', ', election');
+  const leader = findLeaderNode(cluster);
+  if (leader?.status == null) return null;
+  // The nodes notice a cut only after some seconds.
+  const links = computeConnectivity(cluster);
+  if (links.cuts.size > 0 && links.running.has(leader.id) && links.voters.includes(leader.id) && !isUnsure)
+    if (countReachableVotes(leader.id, links) < majority(links.voters.length))
+      return `${leader.id} leads, but is cut off from the majority`;
+  if (leader.status.fullDisk !== undefined) return `the disk of the leader ${leader.id} is full`;
+  if (leader.status.shortage?.refusesWrites) return 'the store is full, and accepts only deletes';
+  const hasAlarm = nodes.some(({ alarms }) => alarms?.length) || cluster.databases?.formerAlarms?.length;
+  return hasAlarm ? 'etcd has raised an alarm' : null;
+}
+
+/** A time without a change of the leader, of the faults, or of whether writes work. It lasts until the next one begins. */
+export interface Phase {
+  /** In milliseconds since 1970. */
+  readonly at: number;
+  readonly leader: NodeId | null;
+  readonly term: number;
+  readonly isStopped: boolean;
+  readonly faults: readonly ActiveFault[];
+}
+
+const MAX_PHASES = 1_000;
+
+export function addPhase(phases: readonly Phase[], cluster: ClusterStatus, at: number): readonly Phase[] {
+  const { leader, faults } = cluster;
+  const phase = {
+    at,
+    leader,
+    term: findLeaderNode(cluster)?.status?.term ?? 0,
+    isStopped: whyWritesStop(cluster) !== null,
+    faults,
+  };
+  const keyOf = (each: Phase): string => [each.leader, each.term, each.isStopped, ...each.faults.map(({ id }) => id)].join();
+  const last = phases.at(-1);
+  return last !== undefined && keyOf(last) === keyOf(phase) ? phases : [...phases.slice(1 - MAX_PHASES), phase];
+}
+
+/** When the outage at the time `at` began; null if there was none, or if it is older than the first phase. */
+export function stoppedSince(phases: readonly Phase[], at: number): number | null {
+  const before = phases.findLastIndex((phase) => phase.at <= at && !phase.isStopped);
+  const since = before < 0 ? undefined : phases[before + 1]?.at;
+  return since !== undefined && since <= at ? since : null;
+}

@@ -1,0 +1,89 @@
+/** What the console states about a cluster, checked against the real logs of simulated nodes under random faults. */
+import { expect, it } from 'vitest';
+import { asLogIndex, asTerm, type NodeId } from '../../src/base/brand.ts';
+import { createSeededRandom } from '../../src/base/random.ts';
+import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
+import { drawLogBlocks } from '../../src/console/widgets/log-blocks.ts';
+import { SimulatedScenarioEnvironment } from '../../src/lab/scenario/virtual-world.ts';
+import type { ClusterAction, ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import { logMatrixCellAt } from '../../src/ops/explain/log-cells.ts';
+import type { LogRow } from '../../src/store/replica/status.ts';
+
+const SEEDS = [1, 2, 3, 4, 5, 6];
+const STEPS = 120;
+
+async function readLogs(world: SimulatedScenarioEnvironment): Promise<ReadonlyMap<NodeId, readonly LogRow[]>> {
+  const running = world.driver.status().nodes.filter(({ state, status }) => state !== 'down' && status !== null);
+  const read = (id: NodeId): Promise<readonly LogRow[]> => world.driver.logRows(id, asLogIndex(1), 10_000);
+  return new Map(await Promise.all(running.map(async ({ id }) => [id, await read(id)] as const)));
+}
+
+/** Hits the leader often, and a new one at once: entries that it has not committed yet are the hard case. */
+function chooseAction(status: ClusterStatus, pick: (count: number) => number, isNewLeader: boolean): ClusterAction | null {
+  const ids = status.nodes.map(({ id }) => id);
+  const [leader, other] = [status.leader, ids[pick(ids.length)]];
+  if (leader === null || other === undefined) return pick(12) === 0 ? { type: 'heal', fault: null } : null;
+  const side = [...new Set([leader, other])];
+  const cut: ClusterAction = { type: 'partition', groups: [side, ids.filter((id) => !side.includes(id))], forMs: null };
+  const kill: ClusterAction = { type: 'kill', nodes: [leader], forMs: null };
+  if (isNewLeader) return [kill, kill, null][pick(3)] ?? null;
+  return [cut, cut, kill, { type: 'heal', fault: null } as const][pick(10)] ?? null;
+}
+
+it('draws of each log only what is stored, and calls only entries lost that are never committed', async () => {
+  const seen = { doomed: 0, rivals: 0, inferred: 0, commands: 0 };
+  for (const seed of SEEDS) {
+    const random = createSeededRandom(seed);
+    const pick = (count: number): number => random.integer(0, count);
+    const world = await SimulatedScenarioEnvironment.open({ nodes: 5, snapshotEntries: null }, seed);
+    const doomed = new Map<string, { readonly index: number; readonly term: number }>();
+    const isCommitted = (index: number, term: number): boolean =>
+      world.referee.isCommitted({ index: asLogIndex(index), term: asTerm(term) });
+    let isNewLeader = false;
+    for (let step = 0; step < STEPS; step += 1) {
+      const [status, real] = [world.driver.status(), await readLogs(world)];
+      // The console has loaded only some entries of some nodes.
+      const loaded = new Map([...real].map(([id, rows]) => [id, rows.slice(pick(rows.length + 1)).slice(0, pick(20))]));
+      for (const node of status.nodes) {
+        const rows = real.get(node.id);
+        if (rows === undefined || node.status === null) continue;
+        expect(logMatrixCellAt(node, rows.length + 1, { status, loaded }).state).toBe('absent');
+        for (const { index, term } of rows) {
+          const cell = logMatrixCellAt(node, index, { status, loaded });
+          const isWrong =
+            (cell.term !== 0 && cell.term !== term) ||
+            cell.state === 'absent' ||
+            (cell.state === 'committed' && !isCommitted(index, term));
+          if (isWrong)
+            expect.fail(`seed ${seed}: entry ${index} of term ${term} on ${node.id} is drawn as ${JSON.stringify(cell)}`);
+          if (cell.state === 'doomed') doomed.set(`${index} ${term}`, { index, term });
+          if (cell.term !== 0 && index < node.status.tail.first) seen.inferred += 1;
+          const led = status.leader === null ? undefined : real.get(status.leader)?.[index - 1];
+          if (led !== undefined && led.term !== term && cell.state === 'logged') seen.rivals += 1;
+        }
+        const [row = []] = drawLogBlocks({ logs: { status, loaded: real }, glyphs: UTF8_GLYPHS, width: 190 }, [node]).rows;
+        for (const { text, inverse } of row) {
+          const [, term, value] = /T(\d+) k=(\d+)(?![\d…])/.exec(text) ?? [];
+          if (term === undefined) continue;
+          const stored = rows.filter((each) => each.term === Number(term) && each.text === `put k "${value}"`);
+          expect(stored.some((each) => !inverse || isCommitted(each.index, each.term))).toBe(true);
+          seen.commands += 1;
+        }
+      }
+      const action = chooseAction(status, pick, isNewLeader);
+      if (action !== null) await world.run(world.driver.act(action));
+      for (let i = pick(4); i > 0; i -= 1) world.driver.kv.put('k', String(step * 10 + i), { deadlineMs: 300 }).catch(() => {});
+      const end = world.now + 10 + pick(500);
+      const hasNewLeader = (): boolean => ![null, status.leader].includes(world.driver.status().leader);
+      for (isNewLeader = false; !isNewLeader && (await world.step(end)); ) isNewLeader = hasNewLeader();
+    }
+    await world.run(world.driver.act({ type: 'heal', fault: null }));
+    await world.pass(5_000);
+    expect(
+      [...doomed.values()].filter(({ index, term }) => isCommitted(index, term)),
+      `seed ${seed}`,
+    ).toEqual([]);
+    seen.doomed += doomed.size;
+  }
+  for (const [name, count] of Object.entries(seen)) expect(count, name).toBeGreaterThan(0);
+}, 60_000);

@@ -1,0 +1,64 @@
+import { expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import { measureRowWidth, type TerminalRow, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import { drawLogBlocks, type LogScene } from '../../../src/console/widgets/log-blocks.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { fakeClusterStatus, fakeLog, fakeRows, withNode } from '../../support/fake-picture.ts';
+import { sceneStatus } from '../../support/fake-scene.ts';
+import { MAJORITY_TERMS, partitionedUnderLoad } from '../../support/loaded-scenes.ts';
+
+/** Solid blocks are written in angle brackets. */
+const show = (row: TerminalRow): string =>
+  row
+    .map(({ text, inverse }) => (inverse ? `<${text.trim()}>` : text.replace(/\[ +/, '[').replace(/ +\]/, ']')))
+    .join('')
+    .trim();
+
+function draw(status: ClusterStatus, terms: readonly number[], more: Partial<LogScene> = {}): ReturnType<typeof drawLogBlocks> {
+  const rows = fakeRows(terms).map((row) => ({ ...row, text: `put k "${row.index}"` }));
+  const logs = { status, loaded: new Map([[asNodeId('n1'), rows]]) };
+  return drawLogBlocks({ logs, glyphs: UTF8_GLYPHS, width: 110, ...more }, status.nodes);
+}
+
+it('draws a short log entry by entry, solid as far as each node knows it to be committed', () => {
+  const status = withNode(fakeClusterStatus(3, [1, 1, 2, 2], 4), 'n2', {}, fakeLog([1, 1, 2, 2], 3));
+  expect(draw(status, [1, 1, 2, 2]).rows.map(show).slice(0, 2)).toEqual([
+    '<T1 no-op> <T1 k=2> <T2 no-op> <T2 k=4>',
+    '<T1 no-op> <T1 k=2> <T2 no-op> [T2 k=4]',
+  ]);
+});
+
+it('never puts the command of one entry on another with the same index', () => {
+  const status = withNode(fakeClusterStatus(3, [1, 3, 3], 1), 'n3', { state: 'down' }, fakeLog([1, 2, 2], 1));
+  expect(draw(status, [1, 3, 3]).rows.map(show)[2]).toBe('<T1 no-op> [T2] [T2]');
+});
+
+it('draws a long log as one block for each term, and names a conflict with committed entries', () => {
+  const rows = draw(partitionedUnderLoad(), MAJORITY_TERMS, { slack: 25 }).rows.map(show);
+  expect(rows[0]).toBe('<term 1> <term 2> [T2 · 2]');
+  expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ term 1 · 148 entries\] conflicts with committed entries/);
+});
+
+it('keeps the blocks in place under load, although the statuses differ in age', () => {
+  const widths = [0, 7, 19].map((age) => {
+    const terms = Array<number>(3_000 + 40 * age).fill(1);
+    const status = withNode(
+      fakeClusterStatus(3, terms, terms.length - 1),
+      'n2',
+      {},
+      fakeLog(terms.slice(age), terms.length - 2 * age),
+    );
+    return draw(status, [], { slack: 50 }).rows.map(([block]) => block?.cells);
+  });
+  expect(new Set(widths.flat()).size).toBe(1);
+});
+
+it('shows the cursor at every index and width, and stays within the width', () => {
+  for (const width of [30, 70, 190])
+    for (const cursor of [1, 2, 600, 1_266, 1_267, 1_280, 1_286]) {
+      const { ruler, rows } = draw(sceneStatus(), [], { width, cursor });
+      expect(terminalRowToPlainText(ruler)).toMatch(new RegExp(`▼${cursor}\\b`));
+      expect(Math.max(...[ruler, ...rows].map(measureRowWidth))).toBeLessThanOrEqual(width);
+    }
+});

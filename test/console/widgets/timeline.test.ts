@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest';
+import { asNodeId, asTerm } from '../../../src/base/brand.ts';
+import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import { addPhase, type Phase, stoppedSince, whyWritesStop } from '../../../src/console/widgets/outage.ts';
+import { drawTimeline } from '../../../src/console/widgets/timeline.ts';
+import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
+
+const healthy = fakeClusterStatus(3);
+const killed = { ...withNode(healthy, 'n1', { state: 'down' }), leader: null, faults: [fakeFault(1, 'kill n1')] };
+const elected = { ...withNode(killed, 'n2', {}, { role: 'leader', term: asTerm(2) }), leader: asNodeId('n2') };
+const phases = (
+  [
+    [0, healthy],
+    [5_000, healthy],
+    [30_200, killed],
+    [32_100, elected],
+  ] as const
+).reduce<readonly Phase[]>((all, [at, status]) => addPhase(all, status, at), []);
+const writes = new Map(Array.from({ length: 59 }, (_, second) => [second, 50]));
+const draw = (cursor: number | null, end = 59_500): readonly string[] =>
+  drawTimeline({ phases, writes, failures: new Map([[31, '?']]), end, cursor }, 69, 4, UTF8_GLYPHS).map((row) =>
+    terminalRowToPlainText(row).trimEnd(),
+  );
+
+it('draws writes, leaders and faults on one axis, with the gap of an outage', () => {
+  expect(draw(null)).toEqual([
+    ` writes ${'▇'.repeat(30)}━?━${'▇'.repeat(27)}`,
+    ` leader  n1 · term 1${' '.repeat(20)} n2 · term 2`,
+    ` faults ${' '.repeat(30)}▲ kill n1 ${'╌'.repeat(20)}`,
+    `        -59 s${' '.repeat(17)}no writes for 1.9 s${' '.repeat(16)}now`,
+  ]);
+});
+
+it('carries the cursor of time travel, and scrolls back to it', () => {
+  expect(draw(10_000)[3]).toContain('▲ -49 s');
+  expect(draw(31_000, 600_000)[0]).toMatch(/▇━▼━▇/);
+});
+
+it('knows since when writes are stopped', () => {
+  expect([10_000, 31_000, 40_000].map((at) => stoppedSince(phases, at))).toEqual([null, 30_200, null]);
+  expect(stoppedSince(addPhase([], killed, 0), 1_000)).toBeNull();
+});
+
+it('says why writes stop, and nothing while the leader may be a node that has not answered', () => {
+  expect(whyWritesStop(healthy)).toBeNull();
+  expect(whyWritesStop(killed)).toMatch(/^no leader/);
+  expect(whyWritesStop(withNode(killed, 'n2', { state: 'down' }))).toMatch(/^1 of 3 nodes/);
+  expect(whyWritesStop({ ...withoutStatus(healthy, 'n1'), leader: null })).toBeNull();
+});
