@@ -8,6 +8,7 @@ const LONG_TESTS = [
   'test/process/{etcd-driver,expiring-leases,faults,large-values,locks,members,operator-folder}.test.ts',
   'test/process/{admin-edges,copies,divergence,edges,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
   'test/process/{etcd-cluster,etcd-operate,first-programs,install,lessons,one-url,operate,package,pipes,scenario,slow-start}.test.ts',
+  'test/process/toolchain.test.ts',
 ];
 /** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
 const TIMED_TESTS = 'test/process/{blind-diagnosis,linearizable,outages,recovery,torture,year}.test.ts';

@@ -3,18 +3,23 @@ export class ClusterError extends Error {
   override readonly name: string = 'ClusterError';
 }
 
+/** Also true for an error of another context: test runners such as jest get those from Node's own modules. */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || /^\[object (Error|DOMException)\]$/.test(Object.prototype.toString.call(value));
+}
+
 /** The code of a failed system call (`ENOENT`), or null for any other error. */
 export function systemErrorCodeOf(error: unknown): string | null {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null;
+  return isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : null;
 }
 
 /** Returns the message of a thrown value, which need not be an Error. */
 export function errorMessageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return isError(error) ? error.message : String(error);
 }
 
 export function toError(thrown: unknown): Error {
-  return thrown instanceof Error ? thrown : new Error(String(thrown));
+  return isError(thrown) ? thrown : new Error(String(thrown));
 }
 
 /** No node of a cluster could be asked. */

@@ -1,10 +1,16 @@
-/** Finds files of the package. Source, compiled modules and bundles are all two folders below it. */
-const PACKAGE_FOLDER = new URL('../../', import.meta.url);
-const IS_SOURCE = import.meta.url.endsWith('.ts');
+/**
+ * Finds files of the package. Source, compiled modules and bundles are all two folders below it. Nothing is looked up while
+ * the module loads: the client, bundled into a user's program, has no location.
+ */
 
 /** Returns the URL of a file in the package. `path` is relative to the folder of package.json. */
 export function packageFileUrl(path: string): URL {
-  return new URL(path, PACKAGE_FOLDER);
+  return new URL(`../../${path}`, import.meta.url);
+}
+
+/** Whether this code runs as a published library, in the process of another program. */
+export function isLibrary(): boolean {
+  return import.meta.url.endsWith('.cjs');
 }
 
 /**
@@ -12,5 +18,5 @@ export function packageFileUrl(path: string): URL {
  * since the compiler rewrites extensions only in import statements.
  */
 export function threadModuleUrl(name: string): URL {
-  return packageFileUrl(IS_SOURCE ? `src/${name}.ts` : `dist/${name}.js`);
+  return packageFileUrl(import.meta.url.endsWith('.ts') ? `src/${name}.ts` : `dist/${name}.js`);
 }

@@ -19,12 +19,17 @@ interface WireKeyValue extends KeyValue {
  */
 export function convertKvValueToText(value: KvValueInput): string {
   if (typeof value === 'string') return value;
-  if (ArrayBuffer.isView(value)) return bytesToText(value);
+  if (ArrayBuffer.isView(value)) return bytesToText(bytesOf(value));
   throw invalidInput(`a value must be a string or a Uint8Array, not ${value === null ? 'null' : typeof value}`);
 }
 
+/** The memory of any typed array or DataView, not its elements. */
+function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer {
+  return Buffer.from(buffer, byteOffset, byteLength);
+}
+
 export function encodeWireValue(input: KvValueInput): WireValue {
-  if (input instanceof Uint8Array && !isUtf8(input)) return { base64: Buffer.from(input).toString('base64') };
+  if (ArrayBuffer.isView(input) && !isUtf8(bytesOf(input))) return { base64: bytesOf(input).toString('base64') };
   const value = convertKvValueToText(input);
   if (!isNonUtf8ByteText(value)) return { value };
   const bytes = textToBytes(value);

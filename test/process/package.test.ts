@@ -60,7 +60,7 @@ describe('the installed package', () => {
 
   it('has types that stand alone and name all that a program must name', async () => {
     // Inferred types would bring those of the whole schema library along.
-    expect(await readFile(installed('dist/client.d.ts'), 'utf8')).not.toContain('Zod');
+    expect(await readFile(installed('dist/lib/client.d.cts'), 'utf8')).not.toContain('Zod');
     await cp(join(import.meta.dirname, 'typed-program.txt'), join(folder, 'typed.ts'));
     const options = { target: 'es2023', module: 'nodenext', strict: true, skipLibCheck: false, types: [], rootDir: '.' };
     await writeFile(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, files: ['typed.ts'] }));
@@ -75,10 +75,10 @@ describe('the installed package', () => {
 
   it('imports only what is packed or built into Node, but for tools that Ink does without', async () => {
     const missing: string[] = [];
-    for (const path of packed.filter((name) => /^dist\/.*\.js$/.test(name))) {
+    for (const path of packed.filter((name) => /^dist\/.*\.c?js$/.test(name))) {
       const code = await readFile(installed(path), 'utf8');
       for (const [, atStart, late = ''] of code.matchAll(
-        /^(?:import|export) (?:[^'"\n]* from )?"([^"]+)";$|\bimport\("([^"]+)"\)/gm,
+        /^(?:import|export) (?:[^'"\n]* from )?"([^"]+)";$|\b(?:import|(?<==\s|=>\s)require)\("([^"]+)"\)/gm,
       )) {
         const target = atStart ?? late;
         const isThere = target.startsWith('.') ? packed.includes(join(dirname(path), target)) : isBuiltin(target);

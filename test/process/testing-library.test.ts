@@ -1,7 +1,8 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { commandLineOf, listProcesses } from '../../src/ops/cluster/processes/process-table.ts';
@@ -64,4 +65,27 @@ it('leaves no process and no file when the test runner is killed', async () => {
   runner.kill('SIGKILL');
   await until(async () => ((await processesOf(home)).length === 0 ? true : null), 100);
   expect(existsSync(home)).toBe(false);
+});
+
+it('starts nodes whatever the loaders, the debugger and the working directory of the test are', async () => {
+  const script = `
+    import { mkdtempSync, rmdirSync } from 'node:fs';
+    import { tmpdir } from 'node:os';
+    import { startCluster } from '${LIBRARY}';
+    process.env.NODE_OPTIONS = '--import ./no-such-loader.js --inspect-brk=127.0.0.1:0';
+    process.chdir(mkdtempSync(tmpdir() + '/raftkv-gone-'));
+    rmdirSync(process.cwd());
+    const cluster = await startCluster({ nodes: 1 });
+    await cluster.fault('pause n1 --for 1s');
+    console.log((await (await cluster.client()).put('k', 'v', { deadlineMs: 30_000 })).revision);
+    await cluster.close();`;
+  expect((await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])).stdout).toBe('1\n');
+});
+
+it('refuses to start while process.nextTick is fake, instead of hanging', async () => {
+  // vitest does not fake it in a child process, so this only adds the mark of fake timers.
+  Object.assign(process.nextTick, { clock: {} });
+  const starting = testCluster();
+  Reflect.deleteProperty(process.nextTick, 'clock');
+  await expect(starting).rejects.toThrow('toFake');
 });

@@ -11,6 +11,7 @@ import { startCluster as launch, stopAllNodes } from '../../ops/cluster/launch/l
 import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
 import { type LocalClientOptions, RaftKvClient } from '../client-library.ts';
+import { isNextTickFake } from '../real-time.ts';
 import { createTestHome } from './test-home.ts';
 
 export interface TestClusterOptions {
@@ -85,6 +86,11 @@ const SETTLE_MS = 30_000;
 /** Starts a cluster in a temporary folder, on free ports. Resolves when all nodes serve. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   refuseUnknown('the argument of startCluster', options, OPTIONS);
+  if (isNextTickFake()) {
+    throw new ClusterError(
+      "Node's sockets do not work while process.nextTick is fake. Leave 'nextTick' out of the option toFake.",
+    );
+  }
   const ports = await reservePorts();
   const closers: Closers = [ports.release];
   try {

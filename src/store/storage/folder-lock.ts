@@ -18,7 +18,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, linkSync, openSync, readdirSync, rmSync } from 'node:fs';
 import type { Server } from 'node:net';
-import { toError } from '../../base/cluster-error.ts';
+import { isError, toError } from '../../base/cluster-error.ts';
 import { procPath } from '../../base/platform.ts';
 import {
   closeServer,
@@ -175,4 +175,4 @@ class LockNames {
   }
 }
 
-const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
+const codeOf = (error: unknown): string => (isError(error) && 'code' in error ? String(error.code) : '');

@@ -6,7 +6,7 @@ import { closeSync, cpSync, mkdirSync, openSync, rmSync, watch } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { isPortFree } from '../../../ops/cluster/files/ports.ts';
-import { PROGRAM_FILE } from '../../../ops/cluster/processes/program.ts';
+import { programFile } from '../../../ops/cluster/processes/program.ts';
 
 /** Below the ephemeral ports, which an outgoing connection could take while a node is down. */
 const PORTS = { first: 10_000, blocks: 20, blockSize: 500 };
@@ -61,7 +61,7 @@ export class Site {
       if (left === 0) child.kill('SIGKILL');
     };
     const watchers = (interruption?.folders ?? []).map((folder) => watch(this.path(folder), onChange));
-    const child = spawn(process.execPath, [PROGRAM_FILE, ...line.split(' ')], {
+    const child = spawn(process.execPath, [programFile(), ...line.split(' ')], {
       ...this.#options,
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: COMMAND_MS,
@@ -100,7 +100,7 @@ export class Site {
     this.#log(`start ${ids.join(', ')}`);
     for (const id of ids) {
       const log = openSync(this.path('machines', `${id}.log`), 'a');
-      const args = [PROGRAM_FILE, 'node', '--config', this.path('machines', id, 'node.json')];
+      const args = [programFile(), 'node', '--config', this.path('machines', id, 'node.json')];
       const child = spawn(process.execPath, args, { ...this.#options, stdio: ['ignore', log, log] });
       this.#nodes.set(
         id,

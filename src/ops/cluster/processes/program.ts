@@ -2,10 +2,11 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
+import { sep } from 'node:path';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
-import { packageFileUrl } from '../../../base/package-files.ts';
+import { isLibrary, packageFileUrl } from '../../../base/package-files.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/ready-descriptor.ts';
 
 const LOG_FLAGS = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;
@@ -22,21 +23,21 @@ export interface DetachedCliProcess {
 
 export interface DetachedCliOptions {
   readonly logFile: string;
-  /** Working directory of the program to start. Default: that of this process. */
+  /** Working directory of the program to start. Default: that of this process, or the root if it is a user's program. */
   readonly folder?: string;
   /** True: the standard input of the started process is a pipe from this program. */
   readonly piped?: boolean;
 }
 
 /** The built entry file of raftkv-tui, also when this module runs from its TypeScript source. */
-export const PROGRAM_FILE = fileURLToPath(packageFileUrl('dist/cli/main.js'));
+export const programFile = (): string => fileURLToPath(packageFileUrl('dist/cli/main.js'));
 
 /**
  * Starts `raftkv-tui ARGS` in a session of its own: signals of this terminal do not reach it, its output goes only to
  * `logFile`, and it may outlive this program. Resolves as soon as the process exists.
  */
 export async function spawnDetachedCli(args: readonly string[], options: DetachedCliOptions): Promise<DetachedCliProcess> {
-  return spawnDetachedProgram(process.execPath, [PROGRAM_FILE, ...args], options);
+  return spawnDetachedProgram(process.execPath, [programFile(), ...args], options);
 }
 
 /** Starts a program that keeps running when this one ends. Rejects with ENOENT if the program is not on the PATH. */
@@ -62,10 +63,9 @@ function spawnDetached(
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       detached: true,
-      cwd: folder,
+      cwd: folder ?? (isLibrary() ? sep : undefined),
       stdio: [piped ? 'pipe' : 'ignore', logFd, logFd],
-      // The new process does not get this program's readiness descriptor, so the variable with its number is removed.
-      env: { ...process.env, NODE_ENV: 'production', [NODE_READY_FD_ENV_VARIABLE]: undefined },
+      env: childEnvironment(),
     });
     child.once('error', reject);
     child.once('spawn', () => {
@@ -77,6 +77,16 @@ function spawnDetached(
       else resolve({ pid, input: stdin });
     });
   });
+}
+
+/** Variables that set up the Node of a user's program: its loaders, debugger, coverage, watch mode and supervisor. */
+const HOST_VARIABLE = /^(NODE_|VSCODE_INSPECTOR_OPTIONS$|WATCH_REPORT_DEPENDENCIES$|NOTIFY_SOCKET$)/;
+
+function childEnvironment(): NodeJS.ProcessEnv {
+  const dropped = isLibrary() ? Object.keys(process.env).filter((name) => HOST_VARIABLE.test(name)) : [];
+  // The new process does not get this program's readiness descriptor either. Node would add NODE_V8_COVERAGE if it were absent.
+  const unset = [...dropped, NODE_READY_FD_ENV_VARIABLE].map((name) => [name, undefined]);
+  return { ...process.env, ...Object.fromEntries(unset), NODE_ENV: 'production' };
 }
 
 async function openLog(path: string): Promise<FileHandle> {

@@ -1,0 +1,84 @@
+/**
+ * Bundles the libraries that other programs import. Their code is CommonJS, and the ES module entries only export it again, so
+ * a program that both imports and requires them has one copy of each class.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { build } from 'rolldown';
+import { dts } from 'rolldown-plugin-dts';
+import { notingPackages } from './notices.mjs';
+
+const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
+const ENTRIES = { client: `${DIST}cli/client-library.js`, testing: `${DIST}cli/testing/testing-library.js` };
+const REAL_TIME = `${DIST}cli/real-time.js`;
+const BUILTIN = '\0node-';
+
+/** Loads Node's modules without `require`, which does not exist once a user's bundler has made an ES module of this code. */
+const builtinsWithoutRequire = {
+  name: 'builtins-without-require',
+  resolveId: (id) => (isBuiltin(id) ? BUILTIN + id.replace(/^node:/, '') : null),
+  load: (id) => (id.startsWith(BUILTIN) ? `module.exports = process.getBuiltinModule('node:${id.slice(BUILTIN.length)}');` : null),
+};
+
+const realSleep = {
+  name: 'real-sleep',
+  resolveId: (id, importer) => (id === 'node:timers/promises' && importer !== REAL_TIME ? '\0sleep' : null),
+  load: (id) => (id === '\0sleep' ? `export { sleep as setTimeout } from ${JSON.stringify(REAL_TIME)};` : null),
+};
+
+const GLOBALS = ['Date', 'performance', 'queueMicrotask', 'setImmediate', 'setInterval', 'setTimeout', 'clearInterval', 'clearTimeout'];
+
+await build({
+  input: ENTRIES,
+  platform: 'node',
+  transform: {
+    // The documented switches of ws for its optional native addons, which a user's bundler would look for.
+    define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
+    inject: {
+      ...Object.fromEntries(GLOBALS.map((name) => [name, [REAL_TIME, name]])),
+      'process.nextTick': [REAL_TIME, 'nextTick'],
+    },
+  },
+  checks: { ineffectiveDynamicImport: false },
+  plugins: [realSleep, builtinsWithoutRequire, notingPackages],
+  output: { dir: `${DIST}lib`, format: 'cjs', strict: true, entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs', comments: false },
+});
+
+/**
+ * Other programs name a node, a term or an index by a plain string or number: brands are for the code of this project.
+ * `& {}` takes every string, and leaves no empty string in the type of `leader && client.get(key, { node: leader })`.
+ */
+const withoutBrands = {
+  name: 'without-brands',
+  transform(code, id) {
+    // Other programs may lack the types of Node, and every Buffer is a Uint8Array.
+    if (id === `${DIST}base/byte-text.d.ts`) return code.replaceAll(': Buffer;', ': Uint8Array;');
+    if (id !== `${DIST}base/brand.d.ts`) return null;
+    const plain = code.replace(/= Brand<(string|number), '\w+'>;/g, '= $1 & {};');
+    if (/= Brand</.test(plain)) throw new Error(`${id} has a brand that is not taken out`);
+    return plain;
+  },
+};
+
+const { output } = await build({
+  input: { client: `${DIST}cli/client-library.d.ts` },
+  plugins: [withoutBrands, dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
+  output: { format: 'es', codeSplitting: false },
+  write: false,
+});
+
+const types = {
+  client: output[0].code,
+  // They import only the types of the client, whose classes must be declared once.
+  testing: readFileSync(`${DIST}cli/testing/testing-library.d.ts`, 'utf8').replace(/\.\.\/client-library\.[jt]s/, './client.cjs'),
+};
+
+for (const [name, text] of Object.entries(types)) {
+  const code = `./lib/${name}.cjs`;
+  const exported = Object.keys(createRequire(DIST)(code)).join(', ');
+  // For `Symbol.asyncDispose`, whatever library the program is compiled against.
+  writeFileSync(`${DIST}lib/${name}.d.cts`, `/// <reference lib="esnext.disposable" />\n${text}`);
+  writeFileSync(`${DIST}${name}.js`, `export { ${exported} } from "${code}";\n`);
+  writeFileSync(`${DIST}${name}.d.ts`, `export * from "${code}";\n`);
+}

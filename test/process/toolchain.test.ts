@@ -1,0 +1,84 @@
+/** The packed package works with the tools of its users. test/toolchain is their project, copied out of the checkout. */
+import { execFile } from 'node:child_process';
+import { cp, mkdtemp, realpath, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { sharedCluster } from './in-home.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const INSTALL_MS = 300_000;
+const JEST = 'node_modules/.bin/jest';
+const VITEST = 'node_modules/.bin/vitest';
+
+let project = '';
+let tarball = '';
+
+/** Resolves with all output. A failure has it in its message. */
+async function run(file: string, args: readonly string[], env: NodeJS.ProcessEnv = {}, cwd = project): Promise<string> {
+  const own = Object.entries(process.env).filter(([name]) => !/^(VITEST|npm_config_(local_prefix|allow_scripts))/.test(name));
+  const options = { cwd, env: { ...Object.fromEntries(own), NO_COLOR: '1', ...env }, timeout: INSTALL_MS };
+  const { stdout, stderr } = await promisify(execFile)(file, args, options).catch((error) =>
+    expect.fail(`${error.message}\n${error.stdout}`),
+  );
+  return stdout + stderr;
+}
+
+async function temporaryFolder(): Promise<string> {
+  return realpath(await mkdtemp(join(tmpdir(), 'raftkv-toolchain-')));
+}
+
+beforeAll(async () => {
+  project = await temporaryFolder();
+  await cp(join(ROOT, 'test/toolchain'), project, { recursive: true });
+  tarball = join(project, (await run(process.execPath, [join(ROOT, 'build/package.mjs')])).match(/\S+\.tgz/)?.[0] ?? '');
+  const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--include=dev'];
+  await run('npm', ['ci', ...flags]);
+  await run('npm', ['install', '--no-save', ...flags, tarball]);
+}, INSTALL_MS);
+afterAll(() => rm(project, { recursive: true, force: true }));
+
+const cluster = sharedCluster({ nodes: 1 });
+
+it('passes publint', async () => {
+  expect(await run(process.execPath, ['node_modules/.bin/publint', '--strict', tarball])).toContain('All good');
+});
+
+it('has the right types for every kind of module resolution', async () => {
+  expect(await run(process.execPath, ['node_modules/.bin/attw', tarball])).toContain('No problems found');
+});
+
+describe.each([
+  ['the oldest supported Node', () => join(project, 'node_modules/node/bin/node'), 'v22.12.0'],
+  ['the Node of the checkout', () => process.execPath, process.version],
+])('on %s', (_, node, version) => {
+  beforeAll(async () => void expect((await run(node(), ['--version'])).trim()).toBe(version));
+
+  it.each([
+    ['jest', [JEST, '--runTestsByPath', 'jest.test.js']],
+    ['ts-jest', [JEST, '--preset', 'ts-jest', '--runTestsByPath', 'ts-jest.test.ts']],
+    ['jest with ES modules', ['--experimental-vm-modules', JEST, '--runTestsByPath', 'jest.test.mjs']],
+    ...['forks', 'threads', 'vmForks', 'vmThreads'].map((pool): [string, string[]] => [
+      `vitest with ${pool}`,
+      [VITEST, 'run', '--pool', pool, 'vitest.test.mjs'],
+    ]),
+    ['vitest with fake timers from the start', [VITEST, 'run', 'vitest-setup.test.mjs']],
+    ['mocha', ['node_modules/.bin/mocha', 'mocha.test.js']],
+    ['node:test', ['--test', '--test-reporter', 'tap', 'node.test.mjs']],
+  ])('fails over in %s', async (_, args) => {
+    const output = await run(node(), args, { NODE_OPTIONS: '--require ./loader.cjs' });
+    expect(output).toMatch(/Tests:? +1 passed|1 passing|# pass 1/);
+  });
+
+  it.each([
+    ['esm', 'app.mjs'],
+    ['cjs', 'app.cjs'],
+  ])('runs a client that esbuild has bundled as %s', async (format, name) => {
+    const elsewhere = await temporaryFolder();
+    onTestFinished(() => rm(elsewhere, { recursive: true }));
+    const flags = ['--bundle', '--minify', '--platform=node', `--format=${format}`, '--log-level=warning'];
+    expect(await run('node_modules/.bin/esbuild', ['app.mjs', ...flags, `--outfile=${join(elsewhere, name)}`])).toBe('');
+    expect(await run(node(), [name, format], { RAFTKV_HOME: (await cluster()).home }, elsewhere)).toBe(`${format}\n`);
+  });
+});
