@@ -3,16 +3,19 @@ import { once } from 'node:events';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { errorMessageOf } from '../base/cluster-error.ts';
+import { escapeForTerminal } from '../base/safe.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { pause } from '../base/wait.ts';
-import { trySignal } from '../ops/cluster/processes/process-table.ts';
+import { commandLineOf, trySignal } from '../ops/cluster/processes/process-table.ts';
 import { ProcessTree, type TreeMember } from '../ops/cluster/processes/process-tree.ts';
+import type { ExternalProgramOptions } from '../ops/commands/command.ts';
 
 /** Time between SIGTERM and SIGKILL. It is shorter after an abort, when the next holder of a lock may already work. */
 const GRACE_MS = 5_000;
 const ABORT_GRACE_MS = 2_000;
 const SCAN_MS = 500;
 const ENDING_SCAN_MS = 50;
+const MAX_NAMED = 10;
 
 /** The signals that end a process by default. Node ignores SIGPIPE and SIGXFSZ, and cannot handle faults such as SIGSEGV. */
 const FATAL: readonly NodeJS.Signals[] = [
@@ -27,10 +30,10 @@ const KEYBOARD: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
  */
 export async function runExternalProgram(
   [file = '', ...args]: readonly string[],
-  { env, signal }: { readonly env: Readonly<Record<string, string>>; readonly signal: AbortSignal },
+  { env, signal, leavesBackground }: ExternalProgramOptions,
 ): Promise<number> {
   signal.throwIfAborted();
-  const supervisor = new Supervisor(signal);
+  const supervisor = new Supervisor(signal, leavesBackground);
   // Ctrl-Z stops the whole job. Without a terminal, SIGTSTP would stop this process alone.
   const handled: readonly NodeJS.Signals[] = isatty(0) ? FATAL : [...FATAL, 'SIGTSTP', 'SIGCONT'];
   for (const name of handled) process.on(name, supervisor.receive);
@@ -60,6 +63,7 @@ async function start(file: string, args: readonly string[], env: NodeJS.ProcessE
  */
 class Supervisor {
   readonly #abort: AbortSignal;
+  readonly #leavesBackground: boolean;
   readonly #received: NodeJS.Signals[] = [];
   #wake = new AbortController();
   #isSignalled = false;
@@ -67,7 +71,8 @@ class Supervisor {
   #hasReported = false;
   #killAt = Number.POSITIVE_INFINITY;
 
-  constructor(abort: AbortSignal) {
+  constructor(abort: AbortSignal, leavesBackground: boolean) {
+    this.#leavesBackground = leavesBackground;
     this.#abort = abort;
     abort.addEventListener('abort', () => this.#wake.abort(), { once: true });
   }
@@ -89,9 +94,9 @@ class Supervisor {
       if (performance.now() >= this.#killAt) signalAll(members, 'SIGKILL');
       const isEnding = Number.isFinite(this.#killAt);
       // A program that ends by itself may leave daemons behind.
-      const awaited = members.filter(({ isDetached }) => isEnding || !isDetached);
+      const awaited = members.filter(({ isDetached }) => isEnding || !(isDetached || this.#leavesBackground));
       if (hasExited && awaited.length === 0) return;
-      if (hasExited && !isEnding) this.#report(awaited);
+      if (hasExited && !isEnding) await this.#report(awaited);
       await pause(isEnding ? ENDING_SCAN_MS : SCAN_MS, this.#wake.signal);
     }
   }
@@ -116,12 +121,24 @@ class Supervisor {
     signalAll(members, 'SIGCONT');
   }
 
-  #report(members: readonly TreeMember[]): void {
+  async #report(members: readonly TreeMember[]): Promise<void> {
     if (this.#hasReported) return;
     this.#hasReported = true;
-    const pids = members.map(({ pid }) => pid).join(', ');
-    process.stderr.write(`waiting for the command's background processes (pid ${pids}); start a daemon with setsid\n`);
+    const named = await Promise.all(members.slice(0, MAX_NAMED).map(describe));
+    const lines = [
+      'The command has ended. The lock is held until its background processes end too:',
+      ...named,
+      ...(members.length > MAX_NAMED ? [`  and ${members.length - MAX_NAMED} more`] : []),
+      'Ctrl-C ends them. To leave them running and release the lock, run the command with --leave-background.',
+    ];
+    process.stderr.write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
   }
+}
+
+/** Names the program without its arguments, which may hold a secret. */
+async function describe({ pid }: TreeMember): Promise<string> {
+  const [program = ''] = (await commandLineOf(pid)).split(' ');
+  return `  pid ${pid}  ${program}`.trimEnd();
 }
 
 function signalAll(members: readonly TreeMember[], name: NodeJS.Signals): void {

@@ -64,8 +64,8 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
   const WORKER = "sh -c 'echo $$; exec sleep 60'";
   const isRunning = async (pid: number): Promise<boolean> => (await inspectOsProcess(pid))?.state === 'running';
 
-  async function startJob(script: string) {
-    const holder = launch('lock', 'tree', '--ttl', '1h', '--', 'sh', '-c', script);
+  async function startJob(script: string, ...flags: readonly string[]) {
+    const holder = launch('lock', 'tree', '--ttl', '1h', ...flags, '--', 'sh', '-c', script);
     const exited = once(holder, 'exit');
     const worker = Number(await once(createInterface(holder.stdout), 'line'));
     onTestFinished(async () => void ((await isRunning(worker)) && trySignal(worker, 'SIGKILL')));
@@ -94,10 +94,24 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
 
   it('holds the lock for its background jobs', async () => {
     const { holder, worker, exited } = await startJob(`${WORKER} & exit 7`);
-    expect(String(await once(holder.stderr, 'data'))).toContain(`pid ${worker}`);
+    expect(String(await once(holder.stderr, 'data'))).toMatch(new RegExp(`pid ${worker}  (sh|sleep)\n.*--leave-background`));
     expect(await run(['lock', 'tree', '--try', '--', 'echo', 'ran'])).toEqual({ exit: 4, out: Buffer.alloc(0) });
     process.kill(worker);
     expect(await exited).toEqual([7, null]);
+  });
+
+  it('leaves its background jobs running with --leave-background, and frees the lock', async () => {
+    const { worker, exited } = await startJob(`${WORKER} & exit 7`, '--leave-background');
+    expect(await exited).toEqual([7, null]);
+    expect(await isRunning(worker)).toBe(true);
+    expect((await run(['lock', 'tree', '--try', '--', 'true'])).exit).toBe(0);
+  });
+
+  it('ends its background jobs when the lock is lost, also with --leave-background', async () => {
+    const { worker, exited } = await startJob(`${WORKER} & wait`, '--leave-background');
+    await kv.deleteRange({ prefix: 'tree/' });
+    expect(await exited).toEqual([4, null]);
+    expect(await isRunning(worker)).toBe(false);
   });
 
   it('may leave a daemon behind', async () => {

@@ -80,10 +80,14 @@ export interface CommandContext {
    * Runs an external program on this terminal with additional environment variables, and ends it when `signal` aborts. Resolves
    * with its exit code. Absent where no program can be run.
    */
-  readonly runExternalProgram?: (
-    command: readonly string[],
-    options: { readonly env: Readonly<Record<string, string>>; readonly signal: AbortSignal },
-  ) => Promise<number>;
+  readonly runExternalProgram?: (command: readonly string[], options: ExternalProgramOptions) => Promise<number>;
+}
+
+export interface ExternalProgramOptions {
+  readonly env: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+  /** Whether the background processes of a program that ends by itself are left running, instead of being waited for. */
+  readonly leavesBackground: boolean;
 }
 
 /** Output formats of command results: text as in redis-cli, tables, or one line of JSON per result. */

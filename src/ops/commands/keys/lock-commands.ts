@@ -36,6 +36,7 @@ const FLAGS = {
   ttl: ttlFlag('release the name this long after its owner dies').default('10s'),
   deadline: flag.duration('give up waiting after this time (default: never)'),
   try: flag.switch('do not wait: exit code 4 if the name is taken'),
+  leaveBackground: flag.switch('release the name when the program ends, and leave its background processes running'),
 };
 
 export const LOCK_COMMAND = defineCommand({
@@ -49,6 +50,7 @@ export const LOCK_COMMAND = defineCommand({
     'lock reports -- ./write-report.sh',
     'lock reports --deadline 10s -- make deploy',
     'lock backup --try -- ./backup.sh',
+    'lock deploy --leave-background -- ./start-server.sh',
   ],
   effect: 'changes',
   run: (context, args) => ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
@@ -101,6 +103,8 @@ async function ownName(
     throw new UsageError('programs are run from the command line only', {
       next: `leave with quit, then: raftkv-tui lock ${name} -- COMMAND`,
     });
+  if (args.rest.length === 0 && args.flags.leaveBackground)
+    throw new UsageError('--leave-background needs a program to run', { next: 'add -- COMMAND' });
   const locks = new Locks(store);
   const waiting = new AbortController();
   try {
@@ -108,7 +112,7 @@ async function ownName(
     const deadlineMs = args.flags.try ? 0 : (args.flags.deadline ?? Number.POSITIVE_INFINITY);
     const owned = await locks.acquire(name, value, { ttlMs: args.flags.ttl, deadlineMs, signal: context.signal });
     waiting.abort();
-    return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args.rest) : holdUntilStopped(context, name, owned));
+    return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args) : holdUntilStopped(context, name, owned));
   } catch (error) {
     if (context.signal.aborted) return { lines: [`(stopped) ${name} was not free`], json: { owned: false }, exit: 1 };
     if (error instanceof ClaimTimeoutError || error instanceof LeaseLostError)
@@ -157,11 +161,12 @@ async function runWhileOwned(
   { runExternalProgram }: CommandContext,
   name: string,
   owned: OwnedName,
-  command: readonly string[],
+  { rest: command, flags }: CommandArgs<typeof FLAGS>,
 ): Promise<CommandResult> {
   const env = { RAFTKV_LOCK_NAME: name, RAFTKV_LOCK_KEY: owned.key, RAFTKV_LOCK_TOKEN: String(owned.token) };
   try {
-    const programExit = (await runExternalProgram?.(command, { env, signal: owned.signal })) ?? 0;
+    const options = { env, signal: owned.signal, leavesBackground: flags.leaveBackground };
+    const programExit = (await runExternalProgram?.(command, options)) ?? 0;
     owned.signal.throwIfAborted();
     return { lines: [], raw: '', json: null, exit: 0, programExit };
   } finally {
