@@ -8,6 +8,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { encodeWireValue } from '../../client/values.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import type { EXPORT_FORMATS } from '../commands/program-commands.ts';
+import { isPlainHeader } from './formats/header.ts';
 import {
   againstAnyChange,
   againstFormulas,
@@ -22,13 +23,22 @@ export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 export interface ExportFileSyntax {
   readonly head: string;
   readonly row: (kv: KeyValue) => string;
+  /** The first row, if it differs from the others. */
+  readonly firstRow?: (kv: KeyValue) => string;
   readonly between: string;
   readonly tail: string;
 }
 
 const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
   ndjson: { head: '', row: (kv) => `${jsonRecordOf(kv)}\n`, between: '', tail: '' },
-  tsv: { head: '', row: (kv) => `${formatTsvRow([kv.key, textOf(kv, 'TSV')])}\n`, between: '', tail: '' },
+  // A first record that an import would take for a header is written twice.
+  tsv: {
+    head: '',
+    row: tsvRow,
+    firstRow: (kv) => tsvRow(kv).repeat(isPlainHeader([kv.key, kv.value]) ? 2 : 1),
+    between: '',
+    tail: '',
+  },
   csv: { head: 'key,value\n', row: csvRow, between: '', tail: '' },
   spreadsheet: {
     // Excel reads UTF-8 only after a byte-order mark.
@@ -97,6 +107,10 @@ export function needsAllKeysBeforeExport(format: ExportFormat): boolean {
 export function needsEscapingInExportFormat(format: ExportFormat, { key, value }: KeyValue): boolean {
   if (format === 'csv') return againstFormulas(key) !== 'none' || againstFormulas(value) !== 'none';
   return format === 'json' && (isNonUtf8ByteText(value) || isNonUtf8ByteText(key));
+}
+
+function tsvRow(kv: KeyValue): string {
+  return `${formatTsvRow([kv.key, textOf(kv, 'TSV')])}\n`;
 }
 
 function csvRow(kv: KeyValue): string {

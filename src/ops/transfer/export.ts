@@ -134,7 +134,9 @@ async function writePages({ format, target }: Export, pages: Pages, isPinned: bo
   for await (const page of pages()) {
     revision ??= page.revision;
     total ??= page.count;
-    const rows = page.kvs.map((each, i) => (keys + i === 0 ? '' : shape.between) + shape.row(each)).join('');
+    const rows = page.kvs
+      .map((each, i) => (keys + i === 0 ? (shape.firstRow ?? shape.row)(each) : shape.between + shape.row(each)))
+      .join('');
     const text = keys === 0 ? shape.head + rows : rows;
     if (text !== '') await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
     keys += page.kvs.length;

@@ -10,7 +10,7 @@ import { DecodeError, decode, findInvalidUtf8 } from './formats/decode.ts';
 import { detectFormat } from './formats/detect.ts';
 import { isSequence } from './formats/detect-json.ts';
 import { envParser } from './formats/env.ts';
-import { findDoubt, hasNames, type TableOptions } from './formats/header.ts';
+import { findDoubt, hasNames, mayHaveHeader, type TableOptions } from './formats/header.ts';
 import { type Doubt, fatal, type ImportFormat, type Item, problem, type Sample } from './formats/items.ts';
 import { parseRecord, readJson } from './formats/json.ts';
 import { type LineParser, readLines } from './formats/lines.ts';
@@ -85,6 +85,8 @@ export async function openReader(path: string, source: ImportByteSource, options
   const { raw, columns, separator, prefix, headerRows } = options;
   // Without these two flags, the settings equal those that 0.2.0 stores.
   const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
+  // Release 0.3.0 counted such a header as a record, so its checkpoints do not apply.
+  if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns)) extra.push('header');
   return {
     format,
     encoding,
@@ -121,7 +123,7 @@ async function openParser(
   format: ImportFormat,
   { source, sample, encoding, markBytes }: Input,
   options: ReadOptions,
-): Promise<{ readonly batches: Batches; readonly doubt?: Doubt | null }> {
+): Promise<{ readonly batches: Batches; readonly doubt?: Doubt | null; readonly hasPlainHeader?: boolean }> {
   const bytes = source.bytes(markBytes);
   const text = decode(bytes, encoding);
   const lineEnd = sample.text.includes('\r') && !sample.text.includes('\n') ? '\r' : '\n';
@@ -137,7 +139,11 @@ async function openParser(
       return { batches: readLines(toUtf8(withLineFeeds(text)), format === 'env' ? envParser(options.raw) : propertiesParser) };
     case 'tsv': {
       const table = sampleTsv(sample, options.raw);
-      return { batches: lines(tsvParser(table, options, options.raw)), doubt: findDoubt(table, options) };
+      return {
+        batches: lines(tsvParser(table, options, options.raw)),
+        doubt: findDoubt(table, options),
+        hasPlainHeader: mayHaveHeader(table),
+      };
     }
     case 'csv': {
       // csv-parse is loaded only for CSV files.

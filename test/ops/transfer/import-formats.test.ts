@@ -62,6 +62,12 @@ it.each<[string, string, object]>([
   ['en.csv', 'key,value\nrequired,Required\nok,OK\n', { required: 'Required', ok: 'OK' }],
   ['types.csv', 'b,bool\na,array\ntext,string\n', { b: 'bool', a: 'array', text: 'string' }],
   ['profile.csv', 'name,default\na,1\n', { name: 'default', a: '1' }],
+  ['names.csv', 'Name,Value\na,1\n', { a: '1' }],
+  ['names.csv', 'name;value;note\na;1;\n', { a: '1' }],
+  ['both.csv', 'name,value,key\nAnn,1,a\n', { a: '1' }],
+  ['header.tsv', 'key\tvalue\na\t1\n', { a: '1' }],
+  ['header.tsv', 'NAME\tVALUE\r\nz\t1\r\na\t2\r\n', { z: '1', a: '2' }],
+  ['header', 'name\tvalue\nz\t1\n', { z: '1' }],
   ['urls', '/p?id=1,home\n', { '/p?id=1': 'home' }],
   ['.env', 'A=C:\\dir\\\nB=host=db port=1\nexport A B # both\n', { A: 'C:\\dir\\', B: 'host=db port=1' }],
 ])('reads %s with %j', async (name, text, expected) => {
@@ -83,9 +89,9 @@ it.each<[string, string | Buffer, string, object]>([
   ['second.csv', 'key,value\nstring,int\na,1\n', '--header-rows 2', { a: '1' }],
   ['second.csv', 'key,value\nkey,value\na,1\n', '--header-rows 2', { a: '1' }],
   ['joined.csv', 'key,value\na,1\nkey,value\nb,2\n', '--skip-bad', { a: '1', b: '2' }],
-  ['other.csv', 'Name,Value\na,1\n', '--header-rows 0', { Name: 'Value', a: '1' }],
+  ['other.csv', 'Setting,Value\na,1\n', '--header-rows 0', { Setting: 'Value', a: '1' }],
   ['comment.csv', '# May, 2020\na,1\n', '--header-rows 1', { a: '1' }],
-  ['header.tsv', 'key\tvalue\na\t1\n', '--header-rows 1', { a: '1' }],
+  ['header.tsv', 'setting\tvalue\na\t1\n', '--header-rows 1', { a: '1' }],
   ['.env', 'A="x\\"y"\n', '--raw', { A: '"x\\"y"' }],
   ['other.csv', 'Parameter,Default\na,1\n', '--header-rows 1', { a: '1' }],
   ['other.csv', 'config_key,config_value\na,1\n', '--header-rows 1', { a: '1' }],
@@ -150,6 +156,7 @@ it.each<[string, string, string, object]>([
   ['if it is a header', 'a.csv', 'city,people\nBern,1\n', { city: 'people', Bern: '1' }],
   ['if it is a header', 'a.tsv', 'Country\tDial code\nch\t41\n', { Country: 'Dial code', ch: '41' }],
   ['if it is a header', 'a.tsv', 'id\temail\nu1\ta@b\n', { id: 'email', u1: 'a@b' }],
+  ['if it is a record', 'a.tsv', 'key\tvalue\nz\t1\n', { z: '1' }],
   ['single quotes keep it', '.env', 'A="C:\\new\\tmp"', { A: 'C:\new\\tmp' }],
   ['not expanded ("A", "B")', '.env', `A=\${X}\nB="$(id)"\nC='$(id)'`, { A: `\${X}`, B: '$(id)', C: '$(id)' }],
 ])('says %j of %s', async (remark, name, text, expected) => {
@@ -243,4 +250,13 @@ describe('the export for spreadsheets', () => {
     });
     expect(readdirSync(dir)).toEqual([]);
   });
+});
+
+it.each(['key', 'Name'])('imports its own TSV export whose first record is %s, value', async (key) => {
+  const records = { [key]: 'value', z: '1' };
+  for (const [name, value] of Object.entries(records)) await cluster.kv.put(name, value);
+  await cli(['export', join(dir, 'own.tsv')], { cluster });
+  cluster = fakeCluster();
+  expect(await run('own.tsv', null)).toMatchObject({ exit: 0 });
+  expect(stored()).toEqual(records);
 });

@@ -118,7 +118,7 @@ describe('CSV', () => {
 });
 
 describe('TSV', () => {
-  it('reads a header only where a column is named', async () => {
+  it('reads the header that the options name', async () => {
     const text = 'key\tvalue\na\t1\n';
     expect((await imported('b.tsv', text, ['--header-rows', '0'])).store).toEqual({ key: 'value', a: '1' });
     expect((await imported('b.tsv', text, ['--key-column', 'key'])).store).toEqual({ a: '1' });

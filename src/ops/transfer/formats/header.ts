@@ -70,6 +70,13 @@ export function looksLikeHeader(key = '', value = ''): boolean {
   return hasLabels([left, right]) || (TYPE_OR_UNIT.test(left) && TYPE_OR_UNIT.test(right));
 }
 
+/** `key` or `name`, then `value`: a first row like this is a header without any option, also in TSV. */
+export const isPlainHeader = ([key = '', value = '']: Cells = []): boolean =>
+  /^(?:key|name)$/i.test(key.trim()) && /^value$/i.test(value.trim());
+
+/** Whether the first row is taken for a header when no option says so. */
+export const mayHaveHeader = ({ format, rows }: TableSample): boolean => format === 'csv' || isPlainHeader(rows[0]?.cells);
+
 /** Null if the row is not a header; a message if the wanted columns are missing or ambiguous. */
 export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | null {
   const names = row.map((name) => name.trim().toLowerCase());
@@ -77,7 +84,8 @@ export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | 
     const exact = row.flatMap((cell, i) => (cell.trim() === name ? [i] : []));
     return exact.length > 0 ? exact : names.flatMap((cell, i) => (cell === name.toLowerCase() ? [i] : []));
   };
-  const [key, secondKey] = find(wanted.key ?? 'key');
+  const isNamed = !hasNames(wanted) && isPlainHeader(row) && !names.includes('key');
+  const [key, secondKey] = isNamed ? [0] : find(wanted.key ?? 'key');
   const [value, secondValue] = find(wanted.value ?? 'value');
   if (key === undefined || value === undefined) {
     if (!hasNames(wanted)) return null;
@@ -100,10 +108,11 @@ export const repeats = (row: Cells, { names }: Header): boolean =>
 export const REPEATED_HEADER = 'the header occurs again: --skip-bad leaves it out, --header-rows 1 stores it';
 
 /** Whether `export` may have written the table. Then `key,value` below the header is a record like any other. */
-export function mayBeExport({ format, rows }: TableSample): boolean {
+export function mayBeExport(sample: TableSample): boolean {
+  const { format, rows } = sample;
   if (format === 'csv' && rows[0]?.cells.join() !== 'key,value') return false;
   return rows
-    .slice(format === 'csv' ? 1 : 0)
+    .slice(mayHaveHeader(sample) ? 1 : 0)
     .every(({ cells }, i, data) => cells.length === 2 && compareKeys(data[i - 1]?.cells[0] ?? '', cells[0] ?? '') < 0);
 }
 
@@ -112,7 +121,7 @@ export function findDoubt(sample: TableSample, options: TableOptions): Doubt | n
   const top = sample.rows.slice(0, TOP_ROWS);
   if (top[0] === undefined || options.headerRows !== null) return null;
   if (hasTitle(top)) return doubtAtTop(top, options) ?? ask(top, 0, 'a title', 0);
-  if (sample.format === 'tsv' && !hasNames(options.columns)) return mayBeExport(sample) ? null : doubtAtTop(top, options);
+  if (!mayHaveHeader(sample) && !hasNames(options.columns)) return mayBeExport(sample) ? null : doubtAtTop(top, options);
   const header = parseHeader(top[0].cells, options.columns);
   return isHeader(header) ? doubtBelow(header, sample, options) : doubtAtTop(top, options);
 }

@@ -20,6 +20,7 @@ export const REMARKS = {
   nested: 'an object or array is stored as one value, in JSON',
   'one-record': '"key" and "value" are stored as two keys; if they are one record, put it in [ ]',
   'first-row': 'the first row is read as a record; if it is a header, add --header-rows 1',
+  header: 'the row above is read as a header; if it is a record, add --header-rows 0',
   'odd-row': 'a row that looks like a header, a comment or a total is read as a record',
   empty: 'the file holds no records',
 } as const;

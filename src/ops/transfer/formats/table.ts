@@ -9,6 +9,7 @@ import {
   isHeader,
   looksLikeHeader,
   mayBeExport,
+  mayHaveHeader,
   parseHeader,
   REPEATED_HEADER,
   repeats,
@@ -32,6 +33,8 @@ export const isEmptyRow = (row: Cells): boolean =>
 export class Table {
   readonly #format: TableSample['format'];
   readonly #options: TableOptions;
+  /** The number of rows above the data. */
+  readonly #top: number;
   #mayBeExport: boolean;
   #header: Header | null = null;
   #rows = 0;
@@ -40,6 +43,7 @@ export class Table {
   constructor(sample: TableSample, options: TableOptions) {
     this.#format = sample.format;
     this.#options = options;
+    this.#top = options.headerRows ?? (mayHaveHeader(sample) || hasNames(options.columns) ? 1 : 0);
     this.#mayBeExport = mayBeExport(sample);
   }
 
@@ -49,11 +53,10 @@ export class Table {
     if (isEmptyRow(row)) return null;
     this.#rows += 1;
     const { columns, headerRows } = this.#options;
-    const top = headerRows ?? (this.#format === 'csv' || hasNames(columns) ? 1 : 0);
-    if (this.#rows > top) return this.#misfit(row) ?? this.#record(row, remarks);
+    if (this.#rows > this.#top) return this.#misfit(row) ?? this.#record(row, remarks);
     const found = this.#header ?? parseHeader(row, columns);
     if (isHeader(found)) this.#header = found;
-    if (typeof found === 'string' && this.#rows === top) return fatal(found);
+    if (typeof found === 'string' && this.#rows === this.#top) return fatal(found);
     if (found !== null || headerRows !== null) return null;
     if (row.length === 2) return this.#record(row, remarks);
     return fatal(
@@ -79,6 +82,13 @@ export class Table {
     return isRepeated ? problem(REPEATED_HEADER) : null;
   }
 
+  /** Whether the header above this row may be the first record of a TSV export of release 0.3.0 or older. */
+  #mayFollowRecord(key: string): boolean {
+    const { columns, headerRows } = this.#options;
+    const isGuessed = this.#format === 'tsv' && this.#top === 1 && headerRows === null && !hasNames(columns);
+    return isGuessed && this.#rows === 2 && this.#mayBeExport && compareKeys(this.#header?.names[0] ?? '', key) < 0;
+  }
+
   #record(row: Cells, remarks: readonly Remark[]): Parsed {
     const header = this.#header ?? NO_HEADER;
     const marks = row[header.marks]?.split(' ', 4) ?? [];
@@ -95,6 +105,7 @@ export class Table {
       ...remarks,
       ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),
       ...remarkIf(this.#format === 'csv' && header.marks < 0 && [key, value].some(looksProtected), 'apostrophe', key),
+      ...remarkIf(this.#mayFollowRecord(key), 'header'),
       ...remarkIf(mayBeHeader || isOdd, mayBeHeader ? 'first-row' : 'odd-row', key),
       ...dropped(header.names.filter((_, i) => (row[i] ?? '') !== '' && !used.includes(i))),
     ]);
