@@ -2,7 +2,7 @@
 
 import { listFlags } from '../ops/commands/flag.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
-import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../ops/shell/spellings.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 
@@ -31,7 +31,18 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
     } else if (BARE_GLOBALS.includes(text) || GLOBALS_WITH_VALUE.some((name) => text.startsWith(`${name}=`))) globals.push(text);
     else typed.push(text);
   }
-  const words = commandLineWordsFromArgv(typed);
-  const own = translateRedisEtcdSyntax(words, listAvailableCommands('argv', null));
-  return own === words ? null : [...own.map(({ text }) => text), ...globals];
+  const words = commandLineWordsFromArgv(withCommandFirst(typed));
+  const commands = listAvailableCommands('argv', null);
+  const own = translateRedisEtcdSyntax(words, commands);
+  const [name = '', ...rest] = own.map(({ text }) => text);
+  // Users of redis-cli write `GET`.
+  const known = findCommand(name, commands) === null ? name : name.toLowerCase();
+  return own === words && known === name ? null : [known, ...rest, ...globals];
+}
+
+/** etcdctl also takes its timeouts before the command. */
+function withCommandFirst(typed: readonly string[]): readonly string[] {
+  let at = 0;
+  while (/^--(command|dial)-timeout(=|$)/.test(typed[at] ?? '')) at += typed[at]?.includes('=') ? 1 : 2;
+  return [...typed.slice(at), ...typed.slice(0, at)];
 }

@@ -25,7 +25,10 @@ const EXAMPLES = ['start 5', 'put user:42 ann', 'get user:42', 'fault kill leade
  */
 export async function runCli(argv: readonly string[], io: CliIo, isTranslated = false): Promise<number> {
   try {
+    refuseRedisConnection(argv);
     const parsed = parseArgv(argv, io);
+    const own = isTranslated || !hasBarePrefix(parsed) ? null : await translate(argv);
+    if (own !== null) return await runCli(own, io, true);
     if (parsed !== null) warnOfTakenFlags(parsed, argv, io);
     return parsed === null ? 0 : await (await import('./dispatch.ts')).dispatch(io, parsed);
   } catch (error) {
@@ -33,7 +36,7 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
     const json = argv.includes('--json') || /^(.* )?(-w|--write-out)[ =]?json( .*)?$/.test(argv.join(' '));
     if (!(error instanceof CommanderError)) return printCommandError(io, { json, color: false }, error);
     try {
-      const own = isTranslated ? null : (await import('./foreign-argv.ts')).translateRedisEtcdArgv(argv);
+      const own = isTranslated ? null : await translate(argv);
       if (own !== null) return await runCli(own, io, true);
       const unknown = /unknown command '(.*?)'/.exec(error.message)?.[1];
       if (unknown !== undefined && findCommand(unknown, SPECS) === null) assertNotElsewhere(unknown, unknown);
@@ -42,6 +45,25 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
     }
     return printCommandError(io, { json, color: false }, usageError(error, argv));
   }
+}
+
+async function translate(argv: readonly string[]): Promise<readonly string[] | null> {
+  return (await import('./foreign-argv.ts')).translateRedisEtcdArgv(argv);
+}
+
+/** In etcdctl's `watch KEY --prefix --rev=7`, the word after `--prefix` is not its value. */
+function hasBarePrefix(parsed: ParsedArgv | null): boolean {
+  return (
+    parsed !== null && parsed.positional.length > 0 && parsed.given.some(({ key, text }) => key === 'prefix' && /^--./.test(text))
+  );
+}
+
+/** `-h HOST get KEY` would print the help and succeed. */
+function refuseRedisConnection([first = '', ...rest]: readonly string[]): void {
+  if (!/^-[hpanu]$/.test(first) || rest.length < 2 || findCommand(rest[0] ?? '', SPECS) !== null || rest[0] === 'fault') return;
+  throw new UsageError(`${first} ${first === '-h' ? 'HOST ' : ''}is an option of redis-cli`, {
+    next: 'choose a cluster with --cluster NAME, or with --url ws://HOST:PORT --token-file FILE',
+  });
 }
 
 /** `lock NAME make --quiet` is accepted as by etcdctl, but the flag does not reach the program. */

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { unixShellCompletionEntries } from '../../src/cli/completion.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
@@ -354,4 +355,28 @@ it('leaves no signal handler behind when bench refuses its options', async () =>
   const before = process.listenerCount('SIGHUP');
   expect((await cli(['bench', '--connections', '0'])).exit).toBe(2);
   expect(process.listenerCount('SIGHUP')).toBe(before);
+});
+
+describe('habits of etcdctl and redis-cli', () => {
+  it.each([
+    ['GET app/a', 0, '1'],
+    ['get app/a --rev=0', 0, '1'],
+    ['--command-timeout=3s get app/ --prefix --order DESCEND', 0, 'app/b\t2\napp/a\t1\n'],
+    ['get app/ --prefix --bogus 7', 2, "unknown option '--bogus'"],
+    ['del app/ --prefix --prev-kv', 2, "txn 'get KEY' 'del KEY'"],
+    ['put app/a 2 --lease=0', 0, 'OK'],
+    ['-h 10.0.0.7 get app/a', 2, '--url ws://HOST:PORT'],
+    ['ping', 0, 'leads'],
+  ])('answers %s', async (line, exit, text) => {
+    const cluster = fakeCluster();
+    await cluster.kv.put('app/a', '1');
+    await cluster.kv.put('app/b', '2');
+    const run = await cli(line.split(' '), { cluster });
+    expect([run.exit, run.out + run.err]).toEqual([exit, expect.stringContaining(text)]);
+  });
+
+  it('points to the folder that a cluster name was meant as', async () => {
+    await expect(findCluster({ home: '/nonexistent', name: 'docs' })).rejects.toThrow('--cluster ./docs');
+    await expect(findCluster({ home: '/nonexistent', name: 'prod' })).rejects.toThrow('raftkv-tui start --cluster prod');
+  });
 });

@@ -2,19 +2,34 @@
 import { UsageError } from '../../base/usage-error.ts';
 import type { CallOptions, ReadOptions } from '../../client/kv-client.ts';
 import type { CommandArgs, CommandContext } from './command.ts';
-import { type FlagValues, flag } from './flag.ts';
+import { type Flag, type FlagValues, flag } from './flag.ts';
 import type { NodeSelectionContext } from './node-set.ts';
 
 export const CALL_FLAGS = { deadline: flag.duration('time limit (default 5s)') };
-export const CONSISTENCY_FLAG = flag
+const CONSISTENCY = flag
   .choice('linearizable checks with a majority; lease skips this while the leader holds a lease; stale reads one node', [
     'linearizable',
     'lease',
     'stale',
   ])
   .default('linearizable');
+const ETCDCTL_CONSISTENCY = new Map([
+  ['l', 'linearizable'],
+  ['s', 'stale'],
+]);
+export const CONSISTENCY_FLAG: typeof CONSISTENCY = {
+  ...CONSISTENCY,
+  parse: (text, ...rest) => CONSISTENCY.parse(ETCDCTL_CONSISTENCY.get(text) ?? text, ...rest),
+};
+
+/** A revision to read at or to start from. As in etcdctl, 0 is the same as no flag. */
+export function revisionFlag(summary: string): Flag<number | null> {
+  const number = flag.integer(summary);
+  return { ...number, parse: (...given) => number.parse(...given) || null };
+}
+
 export const READ_FLAGS = {
-  rev: flag.integer('read at this revision'),
+  rev: revisionFlag('read at this revision; 0 is the newest'),
   consistency: CONSISTENCY_FLAG,
   readFrom: flag.choice(
     'the node that answers: the leader (default), or any node, which asks the leader only for the read index',

@@ -11,6 +11,7 @@ import {
   LESSON_LANGUAGES,
   THEME_NAMES,
 } from './command.ts';
+import { revisionFlag } from './common-args.ts';
 import { type Flags, type FlagValues, flag } from './flag.ts';
 
 export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul', 'backup'] as const;
@@ -294,7 +295,7 @@ export const PROGRAM_COMMANDS = [
     summary: 'Save all keys with their versions at one revision, while writes continue.',
     flags: {
       verify: flag.switch('check a backup to the last byte, without a cluster'),
-      rev: flag.integer('the keys at an older revision that the nodes still keep'),
+      rev: revisionFlag('the keys at an older revision that the nodes still keep; 0 is the newest'),
     },
     examples: ['backup monday.backup', 'backup --verify monday.backup', 'backup - | gzip > monday.backup.gz'],
     effect: 'reads',

@@ -4,9 +4,12 @@ import type { CommandLineWord } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { smallestKeyAfter } from '../../store/kv/key-order.ts';
 import type { CommandResult, CommandSpec } from '../commands/command.ts';
+import { listFlags } from '../commands/flag.ts';
 import { isKeyGlobPattern, prefixFromGlobPattern } from '../commands/keys/key-pattern.ts';
 import { ETCDCTL_LEASE_ACTION_ALIASES } from '../commands/keys/lease-command.ts';
+import { RANGE_COMMAND } from '../commands/keys/range-commands.ts';
 import { findCommand } from '../commands/registry.ts';
+import { respellEtcdctlFlags } from './etcdctl-flags.ts';
 
 /**
  * Translates a command of redis-cli or etcdctl into a line of this shell. `rest` are the words after the command; null if the
@@ -18,6 +21,7 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
   setnx: (rest, first) => [like(first, 'cas'), ...rest, like(first, '--absent')],
   dbsize: (rest, first) => (rest.length > 0 ? null : [like(first, 'range'), like(first, '--count')]),
   info: (rest, first) => (rest.length > 0 ? null : [like(first, 'status')]),
+  ping: (rest, first) => (rest.length > 0 ? null : [like(first, 'status')]),
   unlink: (rest, first) => [like(first, 'del'), ...rest],
   exists: ([key, ...rest], first) => (key === undefined || rest.length > 0 ? null : countOf(key, first)),
   del: delOf,
@@ -25,6 +29,7 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
   endpoint: endpointOf,
   'move-leader': (rest, first) => [like(first, 'transfer'), ...rest],
   get: rangeOfGet,
+  watch: watchOf,
   keys: ([pattern, ...rest], first) => (pattern === undefined ? null : [first, ...plainPrefix(pattern), ...rest]),
   scan: scanOf,
   set: putOfSet,
@@ -39,7 +44,22 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
 const NO_SUCH: readonly (readonly [RegExp, string])[] = [
   [/^(p?expire(at)?|persist)$/, 'put KEY VALUE --ttl 30s sets the value and its time to live; without --ttl the key stays'],
   [/^exists$/, 'exists takes one key'],
-  [/^(dbsize|info)$/, 'dbsize and info take no arguments'],
+  [/^(dbsize|info|ping)$/, 'dbsize, info and ping take no arguments'],
+  [/^mget$/, "txn 'get a' 'get b' reads several keys at one revision"],
+  [/^mset(nx)?$/, "txn 'put a 1' 'put b 2' writes several keys in one step"],
+  [/^getdel$/, "txn 'get KEY' 'del KEY' reads and deletes in one step"],
+  [/^(rename(nx)?|copy)$/, "get the value, then txn 'value(OLD) = VALUE' then 'put NEW VALUE' 'del OLD'"],
+  [
+    /^(h(m?[gs]et|getall|del|keys|vals|exists|len|incrby)|[lr](push|pop)|l(range|len)|[sz](add|rem|card)|smembers|zrange|xadd|type)$/,
+    'a value is text or bytes; give each field or member a key under one prefix, and list them with range --prefix P',
+  ],
+  [/^select$/, 'there is one set of keys; separate yours by a prefix, or choose another cluster with --cluster NAME'],
+  [/^(auth|user|role)$/, 'access is by token, and every client token opens every key; raftkv-tui takes --token-file FILE'],
+  [/^alarm$/, 'doctor lists what is wrong, a full quota included'],
+  [/^publish$/, 'put KEY VALUE reaches every watch KEY'],
+  [/^shutdown$/, 'raftkv-tui stop stops the nodes and keeps their data'],
+  [/^version$/, 'raftkv-tui --version shows the version of this program, and member those of the nodes'],
+  [/^make-mirror$/, 'raftkv-tui export FILE, then import FILE into the other cluster'],
   [/^p?ttl$/, 'get KEY shows the lease of the key, and lease ttl ID the time left'],
   [
     /^(incr|decr|incrby|decrby|append|getset)$/,
@@ -57,13 +77,15 @@ const NO_SUCH: readonly (readonly [RegExp, string])[] = [
  * Throws a UsageError for a command that has no equivalent.
  */
 export function translateRedisEtcdSyntax(
-  words: readonly CommandLineWord[],
+  typed: readonly CommandLineWord[],
   among: readonly CommandSpec[],
 ): readonly CommandLineWord[] {
-  const [first, ...rest] = words;
-  if (first === undefined || first.quoted) return words;
+  const [first] = typed;
+  if (first === undefined || first.quoted) return typed;
   const name = first.text.toLowerCase();
   const own = findCommand(name, among);
+  const words = own === null ? typed : respellEtcdctlFlags(own, typed);
+  const rest = words.slice(1);
   const said = Object.hasOwn(TRANSLATIONS, name) ? TRANSLATIONS[name]?.(rest, first) : undefined;
   if (said !== undefined && said !== null) return said;
   const next = own === null ? NO_SUCH.find(([pattern]) => pattern.test(name))?.[1] : undefined;
@@ -142,6 +164,28 @@ function delOf(rest: readonly CommandLineWord[], first: CommandLineWord): readon
   });
 }
 
+/** Translates etcdctl's `watch P --prefix`, where the flag has no value. */
+function watchOf(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
+  const at = rest.findIndex(
+    (word, i) => isFlag(word) && word.text === '--prefix' && (i === rest.length - 1 || isFlag(rest[i + 1])),
+  );
+  const [key] = splitKeys(rest, WATCH_FLAGS_WITH_VALUE).keys;
+  if (at < 0 || key === undefined) return null;
+  return [first, like(first, '--prefix'), key, ...rest.filter((word, i) => word !== key && i !== at)];
+}
+
+const WATCH_FLAGS_WITH_VALUE: readonly string[] = ['--rev', '--from-revision', '--limit', '--deadline'];
+
+/** Separates the keys of a line from its flags and their values. */
+function splitKeys(
+  rest: readonly CommandLineWord[],
+  withValue: readonly string[],
+): Record<'keys' | 'flags', readonly CommandLineWord[]> {
+  const isValue = (i: number): boolean => isFlag(rest[i - 1]) && withValue.includes(rest[i - 1]?.text ?? '');
+  const isOfFlag = ({ text, quoted }: CommandLineWord, i: number): boolean => (!quoted && text.startsWith('--')) || isValue(i);
+  return { keys: rest.filter((word, i) => !isOfFlag(word, i)), flags: rest.filter(isOfFlag) };
+}
+
 /** Translates redis' `set k v ex 60` and `set k v nx`. Returns null for other options, which the command `put` then refuses. */
 function putOfSet(
   [key, value, ...options]: readonly CommandLineWord[],
@@ -195,44 +239,41 @@ function claimOfElect(rest: readonly CommandLineWord[], first: CommandLineWord):
 
 const RANGE_FLAGS: Readonly<Record<string, string>> = { '--count-only': '--count', '--print-value-only': '--values-only' };
 const WITH_VALUE: readonly string[] = ['--limit', '--rev', '--consistency', '--read-from', '--deadline'];
-const BARE: readonly string[] = [
-  '--prefix',
-  '--from-key',
-  '--count-only',
-  '--count',
-  '--keys-only',
-  '--values-only',
-  '--print-value-only',
-  '--reverse',
-];
-const isOfRange = (text: string): boolean => [...BARE, ...WITH_VALUE].includes(text.replace(/=.*/, ''));
+/** Flags of `get` that `range` has and `get` has not. */
+const LIST_FLAG = /^--(count(-only)?|keys-only|limit(=.*)?)$/;
+/** Flags that change nothing for one key: this shell's `get` shows only the value. */
+const IDLE_FLAGS: readonly string[] = ['--print-value-only', '--reverse'];
 
 /** Translates etcdctl's `get P --prefix`, `get A B` and `get A --from-key` to the command `range`. */
 function rangeOfGet(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
-  const keys: CommandLineWord[] = [];
-  const flags: CommandLineWord[] = [];
-  rest.forEach((word, i) => {
-    const before = rest[i - 1];
-    const isFlag = !word.quoted && word.text.startsWith('--');
-    const isValue = before !== undefined && !before.quoted && WITH_VALUE.includes(before.text);
-    (isFlag || isValue ? flags : keys).push(word);
-  });
-  // If `range` does not have one of the flags of a typed `get`, the line is left unchanged, so that the error message names
-  // `get`.
-  if (flags.some(({ text, quoted }) => !quoted && /^--./.test(text) && !isOfRange(text))) return null;
+  const { keys, flags: typed } = splitKeys(rest, WITH_VALUE);
   const [key, end, ...more] = keys;
-  const has = (flag: string): boolean => flags.some(({ text, quoted }) => !quoted && text === flag);
   const inOurs = (word: CommandLineWord): CommandLineWord => ({ ...word, text: RANGE_FLAGS[word.text] ?? word.text });
-  if (key === undefined && flags.some(({ text }) => text.startsWith('--prefix=')))
-    return [like(first, 'range'), ...flags.map(inOurs)];
-  const isRange = end !== undefined || has('--prefix') || has('--from-key');
-  if (key === undefined || more.length > 0) return null;
-  // This shell's `get` shows only the value, so `--print-value-only` is dropped.
-  if (!isRange) return has('--print-value-only') ? [first, ...rest.filter(({ text }) => text !== '--print-value-only')] : null;
-  const others = flags.filter(({ text }) => text !== '--prefix' && text !== '--from-key').map(inOurs);
-  const ends = end === undefined ? [] : [end];
-  const which = has('--prefix') ? [like(first, '--prefix'), key] : [key, ...ends];
-  return [like(first, 'range'), ...which, ...others];
+  if (key === undefined)
+    return typed.some(({ text }) => text.startsWith('--prefix=')) ? [like(first, 'range'), ...typed.map(inOurs)] : null;
+  // etcdctl's switches may be written `--prefix=true`.
+  const flags = typed
+    .filter(({ text }) => !/^--.*=false$/.test(text))
+    .map((word) => ({ ...word, text: word.text.replace(/=true$/, '') }));
+  const has = (flag: string): boolean => flags.some(({ text, quoted }) => !quoted && text === flag);
+  const others = flags.filter(({ text }) => text !== '--prefix' && text !== '--from-key');
+  // The word after an unknown flag may be its value. `range` then refuses that flag, not `--prefix`.
+  if (has('--prefix') || has('--from-key')) {
+    const which = has('--prefix') ? [like(first, '--prefix'), ...keys] : keys;
+    return [like(first, 'range'), ...which, ...others.map(inOurs)];
+  }
+  if (more.length > 0 || has('--') || (end !== undefined && flags.some(isUnknownToRange))) return null;
+  if (end !== undefined || flags.some(({ text }) => LIST_FLAG.test(text))) {
+    const after = end ?? { ...key, text: smallestKeyAfter(key.text), quoted: true };
+    return [like(first, 'range'), key, after, ...others.map(inOurs)];
+  }
+  const kept = others.filter(({ text }) => !IDLE_FLAGS.includes(text));
+  return kept.length === typed.length ? null : [first, key, ...kept];
+}
+
+function isUnknownToRange(word: CommandLineWord): boolean {
+  const known = [...Object.keys(RANGE_FLAGS), ...listFlags(RANGE_COMMAND.flags).map(({ name }) => `--${name}`)];
+  return isFlag(word) && !known.includes(word.text.replace(/=.*/, ''));
 }
 
 /**

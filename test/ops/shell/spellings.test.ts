@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
+import { COMMAND_REGISTRY } from '../../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
+import { translateRedisEtcdSyntax } from '../../../src/ops/shell/spellings.ts';
 import { contextOf, fakeCluster } from '../commands/fake-cluster.ts';
 
 async function cities() {
@@ -27,6 +30,14 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['get city:1 star', ['1) "city:1" "v"', '2) "city:2" "v"']],
     ['get star* --from-key --keys-only', ['1) "star*"', '2) "town:1"']],
     ['get city:1', ['"v"']],
+    ['get city:1 --rev=0', ['"v"']],
+    ['get city: --prefix --rev 0 --consistency=s --count-only', ['(integer) 2']],
+    ['get city: --prefix --order DESCEND --keys-only', ['1) "city:2"', '2) "city:1"']],
+    ['get city: --prefix=true --order=ascend --sort-by=KEY --keys-only=true', ['1) "city:1"', '2) "city:2"']],
+    ['get city:1 --prefix=false --order DESCEND --command-timeout 3s', ['"v"']],
+    ['get city:1 --keys-only', ['1) "city:1"']],
+    ['get city --count-only', ['(integer) 0']],
+    ['get -- --order', ['(nil)']],
     ['get --prefix=city: --count-only', ['(integer) 2']],
     ['get --prefix city: --print-value-only', ['1) "v"', '2) "v"']],
     ['get city:1 --print-value-only', ['"v"']],
@@ -55,6 +66,7 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['endpoint health', 'n1 leads'],
     ['endpoint status --cluster', 'n1 leads'],
     ['info', 'n1 leads'],
+    ['PING', 'n1 leads'],
   ])('knows the cluster by %s too', async (line, told) => {
     expect((await runShellLine(line, await cities())).lines.join('\n')).toContain(told);
   });
@@ -81,6 +93,15 @@ describe('the spellings of redis-cli and etcdctl', () => {
     expect((await runShellLine('elect n2 n3', contextOf(cluster))).exit).toBe(2);
   });
 
+  it.each([
+    ['watch city: --prefix --prev-kv --rev 3', 'watch --prefix city: --previous --rev 3'],
+    ['watch --prefix --rev=0 city:', 'watch --prefix city: --rev=0'],
+    ['watch --prefix city: --limit 1', 'watch --prefix city: --limit 1'],
+  ])('reads %s as %s', (line, own) => {
+    const words = translateRedisEtcdSyntax(splitCommandLine(line), COMMAND_REGISTRY);
+    expect(words.map(({ text }) => text).join(' ')).toBe(own);
+  });
+
   it('hands the leadership over by move-leader', async () => {
     const cluster = fakeCluster();
     await runShellLine('move-leader n3', contextOf(cluster));
@@ -93,6 +114,12 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['setex k 10', 'takes a key, a time and a value'],
     ['set k v nx ex 10', 'lock NAME'],
     ['set k v keepttl', 'unexpected argument "keepttl"'],
+    ['get city: --prefix --sort-by MODIFY', 'get has no --sort-by MODIFY'],
+    ['get city: --prefix --order up', 'choose ASCEND or DESCEND'],
+    ['get city: --prefix --max-mod-rev 7', 'has no flag --max-mod-rev'],
+    ['put k v --prev-kv', "txn 'get KEY' 'put KEY VALUE'"],
+    ['mget a b', "txn 'get a' 'get b'"],
+    ['hset h f v', 'range --prefix P'],
     ['incr k', 'cas KEY OLD NEW'],
     ['multi', 'txn carries out several operations as one step'],
     ['flushall', 'del --all'],

@@ -3,7 +3,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
 import { listClusterNames, listNodeFolders, readClusterConfig } from './directory.ts';
 import type { ClusterConfig } from './file-schemas.ts';
-import { clusterDirPath, defaultClustersHome } from './home.ts';
+import { clusterDirPath, defaultClustersHome, folderHint } from './home.ts';
 
 export const DEFAULT_CLUSTER_NAME = 'default';
 
@@ -50,6 +50,8 @@ const MAX_NAMED = 5;
 
 async function unknownCluster(which: ClusterSelector): Promise<string> {
   const name = which.name ?? DEFAULT_CLUSTER_NAME;
+  const hint = name === DEFAULT_CLUSTER_NAME ? '' : folderHint(name);
+  if (hint !== '') return `There is no cluster '${name}' on this machine.${hint}`;
   // The error message for an unknown cluster lists other names. It lists none if the folder with all clusters cannot be read.
   const others = await listClusterNames(resolveClustersHome(which)).catch(() => []);
   const more = others.length > MAX_NAMED ? ', …' : '';

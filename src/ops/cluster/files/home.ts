@@ -1,8 +1,10 @@
 /** Paths of the folder that contains this machine's clusters. */
 
+import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { userDataDir } from '../../../base/platform.ts';
+import { quoteForPosixShell } from '../../../base/text/quote.ts';
 
 const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
@@ -26,11 +28,17 @@ export function isClusterName(name: string): boolean {
  */
 export const isPathRatherThanClusterName = (text: string): boolean => /[/\\.~]/.test(text);
 
+/** A sentence for a name that was probably meant as a folder of the working directory; empty if there is no such folder. */
+export function folderHint(name: string): string {
+  if (name === '' || isPathRatherThanClusterName(name) || !existsSync(`./${name}/`)) return '';
+  return ` To use the folder ${name}, write its path: --cluster ${quoteForPosixShell(`./${name}`)}`;
+}
+
 /** Returns the folder of the cluster `name`. Throws if the name is not valid. */
 export function clusterDirPath(home: string, name: string): string {
   if (!isClusterName(name)) {
     throw new ClusterError(
-      `'${name}' is no cluster name: use 1 to 64 lower-case letters, digits, '_' or '-', starting with a letter or digit.`,
+      `'${name}' is no cluster name: use 1 to 64 lower-case letters, digits, '_' or '-', starting with a letter or digit.${folderHint(name)}`,
     );
   }
   return join(home, name);

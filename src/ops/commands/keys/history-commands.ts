@@ -21,7 +21,7 @@ import {
   type CommandSpec,
   defineCommand,
 } from '../command.ts';
-import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOptions } from '../common-args.ts';
+import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOptions, revisionFlag } from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
@@ -116,7 +116,7 @@ function fieldsOf(version: KeyVersionWithOptionalOrigin): readonly string[] {
 const WATCH_FLAGS = {
   prefix: flag.key('all keys that begin with this; "" means all keys'),
   fromRevision: flag.integer('start at this revision, which may be an old one', 1),
-  rev: flag.integer('the same, as in etcdctl', 1),
+  rev: revisionFlag('the same, as in etcdctl; 0 starts after the newest'),
   previous: flag.switch('also show the previous value'),
   limit: flag.integer('stop after this many changes', 1, 1e9),
   ...CALL_FLAGS,

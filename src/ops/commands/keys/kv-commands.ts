@@ -82,7 +82,8 @@ async function putWithLease(
 ): Promise<PutResult> {
   const options = callOptions(context, args);
   const { ttl: ttlMs } = args.flags;
-  const id = args.flags.lease === null ? null : parseLeaseId(args.flags.lease, context.driver.kv);
+  // As in etcdctl, 0 is no lease.
+  const id = args.flags.lease === null || args.flags.lease === '0' ? null : parseLeaseId(args.flags.lease, context.driver.kv);
   if (ttlMs === null) {
     if (id === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
     return { written: await requireTransactionalStore(context).put(key, value, { ...options, lease: id }), lease: { id, ttlMs } };
