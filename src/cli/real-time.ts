@@ -3,7 +3,6 @@
  * so a client must not stop when a test fakes the time. They are read once, from the main context, since jest gives each test
  * file another one.
  */
-import type { TimerOptions } from 'node:timers';
 import { scheduler } from 'node:timers/promises';
 import { runInNewContext, runInThisContext } from 'node:vm';
 
@@ -78,7 +77,7 @@ export const { performance } = process.getBuiltinModule('node:perf_hooks');
 export const Date: DateConstructor = isFake(main.Date) ? runInNewContext('Date') : main.Date;
 
 /** Takes the place of `setTimeout` of node:timers/promises. */
-export const sleep = <T>(ms: number, value?: T, options?: TimerOptions): Promise<T | undefined> =>
+export const sleep = <T>(ms: number, value?: T, options?: { signal?: AbortSignal }): Promise<T | undefined> =>
   wait(ms, options).then(() => value);
 
 /** Node's own sockets depend on `process.nextTick`, and a library cannot give them another one. */
