@@ -79,10 +79,10 @@ describe('a lesson on real nodes', () => {
     await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
     await screen.press('\x7f', (text) => text.includes('EARLIER PAGE') && text.includes('five real processes'));
     await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
-    await screen.press('\r', (text) => text.includes('Which of them will lead?'));
-    await screen.press('5', (text) => text.includes('EVENTS') && text.includes('Which of them will lead?'));
-    await screen.press('c', (text) => text.includes('Press Enter to run it'));
-    await screen.press('\r', (text) => text.includes('As you predicted: Nobody can know'));
+    await screen.press('\r', (text) => text.includes('Which one will become'));
+    await screen.press('5', (text) => text.includes('EVENTS') && text.includes('Which one will become'));
+    await screen.press('c', (text) => text.includes('Press Enter to do it'));
+    await screen.press('\r', (text) => text.includes('As you predicted: Whichever times out first'));
     screen.keys('\x03');
     screen.keys('\x03');
     expect(await screen.exited).toBe(0);
@@ -102,8 +102,8 @@ describe('a lesson on real nodes', () => {
     await screen.press(':lesson skip-list\r', (text) => text.includes('may inject faults'));
     // A question ignores keys in its first 200 ms.
     await pause(400);
-    await screen.press('y', (text) => text.includes('LESSON The skip list') && text.includes('express lines'));
-    await screen.press('\r', (text) => text.includes('Twelve keys are written'));
+    await screen.press('y', (text) => text.includes('LESSON The skip list') && text.includes('express lanes'));
+    await screen.press('\r', (text) => text.includes('We write twelve keys'));
     await screen.press('\r', (text) => text.includes('put lesson:yak'));
     await screen.press('Q', (text) => !text.includes('LESSON'));
     await screen.press(':keys\r', (text) => !text.includes('lesson:yak'));

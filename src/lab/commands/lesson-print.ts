@@ -12,7 +12,7 @@ const WIDTH = 80;
 const PROMPTS = {
   ask: bilingual('[letter: your prediction, Enter: skip, back, q]', '[输入字母作预测，Enter 跳过，back 上一页，q 退出]'),
   guess: bilingual('[number: your prediction, Enter: skip, back, q]', '[输入数字作预测，Enter 跳过，back 上一页，q 退出]'),
-  ready: bilingual('[Enter: run it, back, q]', '[Enter 执行，back 上一页，q 退出]'),
+  ready: bilingual('[Enter: do it, back, q]', '[Enter 执行，back 上一页，q 退出]'),
   trouble: bilingual('[r: repeat this part, q]', '[r 重做本节，q 退出]'),
   outcome: bilingual('[Enter: continue, r: repeat this part, back, q]', '[Enter 继续，r 重做本节，back 上一页，q 退出]'),
   other: bilingual('[Enter: continue, back, q]', '[Enter 继续，back 上一页，q 退出]'),
@@ -23,7 +23,6 @@ export class LessonPagePrinter {
   readonly #write: (lines: readonly string[]) => Promise<void>;
   #turn = '';
   #prompt = '';
-  #statements = 0;
   #done: Promise<void> = Promise.resolve();
 
   constructor(write: (lines: readonly string[]) => Promise<void>) {
@@ -40,18 +39,12 @@ export class LessonPagePrinter {
     const lines: string[] = [];
     if (turn !== this.#turn) {
       this.#turn = turn;
-      this.#statements = 0;
       lines.push('', ...headOf(page));
     }
-    const done = page.statements.filter(({ state }) => state === 'done');
-    for (const { text, lines: answer } of done.slice(this.#statements))
-      lines.push(`  ok  ${text}`, ...answer.map((line) => `      ${line}`));
-    this.#statements = done.length;
     const prompt = `${turn} ${page.kind}`;
     if (page.kind !== 'busy' && prompt !== this.#prompt) {
       this.#prompt = prompt;
       if (page.figure !== null) lines.push(...formatLessonDrawing(page.figure), page.caption);
-      if (page.kind === 'ready') lines.push(...page.statements.map(({ text }) => `  > ${text}`));
       lines.push(promptOf(page));
     }
     if (lines.length > 0) this.#done = this.#done.then(() => this.#write(lines));

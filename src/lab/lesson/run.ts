@@ -231,7 +231,7 @@ export class LessonRun {
       // Shows the command as done, with its output. The output of `show` is left out, because the console's log view already
       // shows it.
       mark(i, { state: 'done', lines: statement.startsWith('show ') ? [] : lines });
-      if (problem !== null) await this.#trouble(`${statement}: ${problem}`);
+      if (problem !== null) await this.#trouble(problem);
     }
   }
 

@@ -3,23 +3,23 @@ import type { LessonPage } from './shown.ts';
 import { type BilingualText, bilingual } from './text.ts';
 
 export const LESSON_INTERFACE_TEXTS = {
-  preparing: bilingual('The cluster is brought into the state in which this part begins.', '正在把集群恢复到本节开始时的状态。'),
+  preparing: bilingual('Preparing the cluster for this part.', '正在把集群恢复到本节开始时的状态。'),
   catchingUp: bilingual(
-    'What you had done is done again, so that you can go on where you were.',
+    'Repeating the earlier steps, so that you can continue where you stopped.',
     '正在重放你做过的操作，以便从离开的地方继续。',
   ),
   notYet: bilingual(
-    'The step timed out. The views show why. r repeats this part.',
+    'This step timed out. The views may show why. Press r to repeat this part.',
     '等待的情况没有按时出现。可以到各个视图里看看原因；按 r 从头重做本节。',
   ),
   failed: bilingual('Step failed', '集群没能执行这一步'),
-  repeat: bilingual('r repeats this part.', '按 r 从头重做本节。'),
+  repeat: bilingual('Press r to repeat this part.', '按 r 从头重做本节。'),
   unseen: bilingual(
-    'The events that would tell are not there: this run cannot be compared with your prediction. r does this part again.',
+    'The events of this run are missing, so your prediction cannot be checked. Press r to repeat this part.',
     '没有收到能说明结果的事件，这次无法与你的预测对照。按 r 重做本节。',
   ),
   other: bilingual(
-    'This run went another way than any of the answers; r does this part again.',
+    'None of the answers fits this run. Press r to repeat this part.',
     '这一次的经过与哪个选项都不一样；按 r 可以重做本节。',
   ),
   end: bilingual('the end', '结束'),
@@ -27,10 +27,13 @@ export const LESSON_INTERFACE_TEXTS = {
     bilingual(`${right} of ${asked} correct.`, `${asked} 个预测中有 ${right} 个正确。`),
   allRight: (asked: number): BilingualText =>
     asked === 1
-      ? bilingual('Your prediction came true.', '你的预测成真了。')
-      : bilingual(`All ${asked} predictions came true.`, `${asked} 个预测全部成真。`),
+      ? bilingual('Your prediction was right.', '你的预测成真了。')
+      : bilingual(`All ${asked} predictions were right.`, `${asked} 个预测全部成真。`),
   withDebugger: ({ en, zh }: BilingualText, what: string) =>
-    bilingual(`${en} To step through the messages: raftkv-tui debug ${what}`, `${zh}逐条查看消息：raftkv-tui debug ${what}`),
+    bilingual(
+      `${en} Now try it yourself, step by step: raftkv-tui debug ${what}`,
+      `${zh}现在自己一步步试试：raftkv-tui debug ${what}`,
+    ),
   noneAsked: bilingual('You made no predictions this time.', '这一次你没有作预测。'),
 } as const;
 
@@ -43,8 +46,9 @@ export const LESSON_PANE_TEXTS = {
     '本课结束。:lesson 列出全部，:lesson 名字 开始另一课。',
   ),
   remember: bilingual('Remember: ', '请记住：'),
-  ready: bilingual('Press Enter to run it.', '按 Enter 执行。'),
-  waiting: bilingual('Waiting for it to happen.', '等待它发生。'),
+  ready: bilingual('Press Enter to do it.', '按 Enter 执行。'),
+  waiting: bilingual('Running...', '正在进行...'),
+  done: bilingual('Done. Press Enter to continue.', '已完成。按 Enter 继续。'),
   waitingFor: bilingual('Waiting until: ', '等待：'),
 } as const;
 
@@ -59,7 +63,7 @@ export function describeLessonPredictionVerdict({
     right: bilingual(`As you predicted: ${what}.`, `预测成真：${what}。`),
     close: bilingual(`Close: you predicted ${what}.`, `很接近：你的预测是 ${what}。`),
     wrong: bilingual(`You predicted: ${what}. That is not what happened.`, `你的预测：${what}。结果并非如此。`),
-    other: bilingual('This run went another way.', '这一次的经过有所不同。'),
+    other: bilingual('None of the answers fits this run.', '这一次的经过有所不同。'),
   };
   return verdict === null || verdict === 'none' ? null : lines[verdict][language];
 }

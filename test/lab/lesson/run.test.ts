@@ -233,9 +233,9 @@ it('goes on where it was left: what had been done is done again, what had been a
 
 it('offers to repeat where something does not come about, and names what the cluster would not do', async () => {
   const never = lessonOf([{ type: 'observe', text, until: () => false }]);
-  await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow('The step timed out');
+  await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow('This step timed out');
   const refused = lessonOf([{ type: 'do', text, statements: ['heal 99'] }]);
-  await expect(learn(refused, await open(), { react: choosing(0) })).rejects.toThrow('heal 99');
+  await expect(learn(refused, await open(), { react: choosing(0) })).rejects.toThrow('Step failed: there is no');
 });
 
 it('says that it cannot compare when no event has told', async () => {
@@ -295,7 +295,7 @@ it('sums up in whole sentences, however few came true', () => {
     '0 of 3 correct.',
     '2 of 3 correct.',
     '1 of 3 correct.',
-    'Your prediction came true.',
-    'All 2 predictions came true.',
+    'Your prediction was right.',
+    'All 2 predictions were right.',
   ]);
 });

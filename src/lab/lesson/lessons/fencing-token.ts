@@ -5,14 +5,14 @@ const READ_FILE = 'get lesson:file';
 const LATE_WRITE = "txn 'version(lesson:token) = 1' then 'put lesson:file ann'";
 
 const LOCK_ALONE: LessonPart = {
-  title: bilingual('A lock that ends', '会过期的锁'),
+  title: bilingual('A lock that expires', '会过期的锁'),
   leader: null,
   steps: [
     {
       type: 'explain',
       scene: 'keys',
       text: bilingual(
-        'A lock is a key that only one program can create. Its key ends with a lease: the holder keeps the lease alive, and when the holder dies, the key ends by itself and the lock is free again. ann and bob both want to write lesson:file, and only with the lock.',
+        'A lock is a key that only one program can create. The key has a lease, which its holder keeps renewing. If the holder crashes, the lease expires and the lock is free again. Two programs, ann and bob, use such a lock to take turns writing a file, which is the key lesson:file.',
         '锁就是一个只有一个程序能创建的键。这个键带有租约：持有者不断续约；持有者一旦死掉，键会自动消失，锁又空出来。ann 和 bob 都要写 lesson:file，而且只在持有锁时才写。',
       ),
     },
@@ -27,7 +27,7 @@ const LOCK_ALONE: LessonPart = {
       id: 'paused',
       scene: 'keys',
       text: bilingual(
-        'Now the program of ann is paused, by a garbage collection for example. It cannot keep its lease alive. bob gets the lock and writes the file. Then ann continues where she stopped, and writes. What does the file hold?',
+        'Now ann is paused, say by a long garbage collection, and her lease expires. bob takes the lock and writes the file. Then ann wakes up and finishes her write. What does the file contain?',
         '这时 ann 的程序暂停了，比如在做垃圾回收，没法续约。bob 取得锁并写了文件。然后 ann 从停下的地方继续，也写了文件。文件里是什么？',
       ),
       choices: [
@@ -35,15 +35,15 @@ const LOCK_ALONE: LessonPart = {
           id: 'ann',
           text: bilingual('What ann wrote', 'ann 写的内容'),
           because: bilingual(
-            'So it is with a lock alone. This time the writes came in another order.',
+            'That is what happens with a lock alone. In this run the writes arrived in another order.',
             '只靠锁时就是这样。这一次两个写入的顺序不同。',
           ),
         },
         {
           id: 'bob',
-          text: bilingual('What bob wrote: ann has lost the lock', 'bob 写的内容：ann 已经失去锁'),
+          text: bilingual('What bob wrote, because ann has lost the lock', 'bob 写的内容：ann 已经失去锁'),
           because: bilingual(
-            'She has lost it, but neither she nor the file knows. A plain write does not say which lock it relies on.',
+            'She has lost it, but she does not know that, and a plain write does not check the lock.',
             '她确实失去了锁，但她自己不知道，文件也不知道。普通的写入并不说明它依靠哪一把锁。',
           ),
         },
@@ -53,7 +53,7 @@ const LOCK_ALONE: LessonPart = {
       type: 'do',
       scene: 'keys',
       text: bilingual(
-        'The lease of ann ends, bob writes, and ann writes late.',
+        'The lease expires, bob writes, and then the late write of ann arrives.',
         'ann 的租约到期，bob 写入，ann 迟到的写入随后到达。',
       ),
       statements: [
@@ -68,7 +68,7 @@ const LOCK_ALONE: LessonPart = {
       type: 'compare',
       of: 'paused',
       scene: 'keys',
-      text: bilingual('What the file holds', '文件里的内容'),
+      text: bilingual('The file', '文件里的内容'),
       outcome: (facts) => {
         const answer = facts.answer(READ_FILE);
         const waitedMs = facts.tookMs('wait until lesson:lock');
@@ -77,7 +77,7 @@ const LOCK_ALONE: LessonPart = {
         return {
           choice: answer === '"ann"' ? 'ann' : answer === '"bob"' ? 'bob' : null,
           text: bilingual(
-            `The file holds ${answer}. The key of the lock was gone after ${seconds} s, and bob held the lock alone. Still his write is lost: ann did not know that her time was over, and no check before her write can help, since the pause may come right after the check.`,
+            `The file contains ${answer}. The lock expired after ${seconds} s, and bob was its only holder, yet his write was overwritten. Checking the lock before writing would not help ann, because the pause can come right after the check.`,
             `文件里是 ${answer}。锁的键在 ${seconds} 秒后消失，之后只有 bob 持有锁，他的写入却丢了：ann 不知道自己的时间已经用完。写入之前先检查也没有用，因为暂停可能恰好发生在检查之后。`,
           ),
         };
@@ -94,7 +94,7 @@ const WITH_TOKEN: LessonPart = {
       type: 'explain',
       scene: 'keys',
       text: bilingual(
-        'So the file itself must tell old holders from new ones. Each holder gets a number with the lock, higher than all before: the fencing token. Here it is the version of lesson:token, which every new holder writes once. Each write to the file names its token, and the store compares and writes in one step.',
+        'So the write itself must be checked. With the lock, each holder gets a number that is higher than all earlier ones: a fencing token. Here it is the version of the key lesson:token. Every write carries its token, and the store checks the token and writes in one step.',
         '所以文件自己必须能分清新旧持有者。每个持有者随锁得到一个数字，比以前的都大：这就是防护令牌（fencing token）。在这里它是 lesson:token 的版本号，每个新持有者写它一次。每次写文件都带上自己的令牌，由存储在同一步里比较并写入。',
       ),
     },
@@ -115,31 +115,31 @@ const WITH_TOKEN: LessonPart = {
       id: 'token',
       scene: 'keys',
       text: bilingual(
-        'Her lease ends. bob takes the lock, gets token 2 and writes the file. Then ann continues, and writes with token 1. What is the answer to ann?',
+        'Her lease expires. bob takes the lock, gets token 2 and writes the file. Then ann wakes up and writes with token 1. What happens to her write?',
         '她的租约到期。bob 取得锁，得到令牌 2，并写了文件。然后 ann 继续运行，带着令牌 1 写入。她得到什么答复？',
       ),
       choices: [
         {
           id: 'refused',
-          text: bilingual('The write is refused', '写入被拒绝'),
+          text: bilingual('It is refused', '写入被拒绝'),
           because: bilingual(
-            'It is refused once a newer token exists. This time there was none yet.',
+            'It is refused as soon as a newer token exists. In this run there was none yet.',
             '只要已有更新的令牌，它就会被拒绝。这一次还没有更新的令牌。',
           ),
         },
         {
           id: 'written',
-          text: bilingual('The write succeeds, as before', '写入成功，和刚才一样'),
+          text: bilingual('It succeeds, as before', '写入成功，和刚才一样'),
           because: bilingual(
-            'Now the write says which lock it relies on, and the store knows a newer token.',
+            'This time the write carries token 1, and the store already has token 2.',
             '现在写入说明了它依靠哪一把锁，而存储已经有更新的令牌。',
           ),
         },
         {
           id: 'waits',
-          text: bilingual('None, until bob releases the lock', '没有答复，直到 bob 释放锁'),
+          text: bilingual('It waits until bob releases the lock', '没有答复，直到 bob 释放锁'),
           because: bilingual(
-            'The store does not let writes wait for locks. It compares two numbers and answers at once.',
+            'Writes do not wait for locks. The store compares two numbers and answers at once.',
             '存储不会让写入等待锁。它只比较两个数字，并立刻答复。',
           ),
         },
@@ -170,7 +170,7 @@ const WITH_TOKEN: LessonPart = {
         return {
           choice: answer === 'FAILURE' ? 'refused' : answer.startsWith('SUCCESS') ? 'written' : null,
           text: bilingual(
-            `The answer was ${answer}, and the file holds ${file}. Programs need no counter of their own: the token of a lock is the revision that created its key, which only grows. A resource outside of the store keeps the highest token that it has seen, and refuses lower ones.`,
+            `The answer was ${answer}, and the file contains ${file}. Your programs need no counter for this: the token of a lock is the revision that created its key, and revisions only grow. A resource outside the store remembers the highest token that it has seen, and refuses lower ones.`,
             `答复是 ${answer}，文件里是 ${file}。程序不必自己计数：锁的令牌就是创建这个键的修订号，它只会增大。存储之外的资源则记住见过的最大令牌，并拒绝更小的。`,
           ),
         };
@@ -182,12 +182,9 @@ const WITH_TOKEN: LessonPart = {
 export const FENCING_TOKEN_LESSON: Lesson = {
   name: 'fencing-token',
   title: bilingual('Fencing tokens', '防护令牌'),
-  summary: bilingual(
-    'Why a lock needs a fencing token: a paused holder writes late.',
-    '锁为什么需要防护令牌：暂停过的持有者会迟到写入。',
-  ),
+  summary: bilingual('Why a lock alone cannot stop a paused client.', '为什么只靠锁拦不住暂停过的客户端。'),
   remember: bilingual(
-    'A lock cannot stop a holder that was paused; a resource that refuses older tokens can.',
+    'A lock cannot stop a holder that was paused. A resource that refuses old tokens can.',
     '锁拦不住暂停过的持有者；拒绝旧令牌的资源才拦得住。',
   ),
   nodes: 3,

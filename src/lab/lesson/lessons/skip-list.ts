@@ -47,7 +47,7 @@ async function* built(play: LessonAnimationContext): AsyncGenerator<LessonDrawin
   yield {
     rows: list.draw(),
     caption: bilingual(
-      `${count} keys, ${height} levels. L0 has all of them, in order; each level above skips most of those below.`,
+      `${count} keys on ${height} levels. L0 has all keys in order, and each higher level skips most of them.`,
       `${count} 个键，${height} 层。L0 按顺序包含全部键，越往上的层跳过的键越多。`,
     ),
   };
@@ -64,10 +64,7 @@ async function* searched(play: LessonAnimationContext): AsyncGenerator<LessonDra
   for (const [i, { key, level }] of steps.entries()) {
     await play.breathe(BREATH_MS);
     const seen = steps.slice(0, i + 1);
-    const goes =
-      key < target
-        ? bilingual('go on along this level', '沿这一层继续')
-        : bilingual('too far or there: one level down', '到了或过了：下降一层');
+    const goes = key < target ? bilingual('move right', '沿这一层继续') : bilingual('go down one level', '到了或过了：下降一层');
     const sign = key < target ? '<' : '>=';
     yield {
       rows: list.draw(seen, target),
@@ -98,7 +95,7 @@ const SEARCH: LessonPart = {
       type: 'explain',
       scene: 'keys',
       text: bilingual(
-        'Each node keeps its keys in order in a skip list (Pugh, 1990): a linked list with express lines above it. Every key is on the lowest level L0; one in four, by chance, is on L1 as well, one in four of those on L2, and so on. Nothing is ever rebalanced: chance keeps it balanced.',
+        'Each node keeps its keys sorted in a skip list (Pugh, 1990): a linked list with express lanes above it. Every key is on the lowest level, L0. A random quarter of them is also on L1, a quarter of those on L2, and so on. Chance keeps the list balanced, so it never needs rebalancing.',
         '每个节点都用跳表（Pugh，1990）按顺序保存键：它是一条链表，上面再加几条快线。所有键都在最底层 L0；随机有四分之一同时出现在 L1，其中四分之一又出现在 L2，依此类推。从不需要重新平衡，随机性保证了平衡。',
       ),
     },
@@ -106,7 +103,7 @@ const SEARCH: LessonPart = {
       type: 'do',
       scene: 'keys',
       text: bilingual(
-        'Twelve keys are written to the store. If it has twelve of yours already, yours are drawn.',
+        'We write twelve keys. If the store already has twelve of your own, we draw those instead.',
         '向存储写入十二个键。如果里面已经有你的十二个键，就画你的。',
       ),
       statements: WORDS.map((word, i) => `put ${LESSON_KEY_PREFIX}${word} ${i + 1}`),
@@ -114,7 +111,7 @@ const SEARCH: LessonPart = {
     {
       type: 'watch',
       text: bilingual(
-        'These keys in a skip list of the same code that the nodes run. The levels are drawn by chance, by a fixed seed, so that the picture is the same each time.',
+        'Here are the keys in a skip list, built by the code that the nodes run. The random levels use a fixed seed, so the picture is always the same.',
         '这些键放进跳表的样子，用的正是节点运行的那份代码。层高随机抽取，这里固定了种子，所以每次的图都一样。',
       ),
       play: built,
@@ -123,7 +120,7 @@ const SEARCH: LessonPart = {
       type: 'guess',
       id: 'comparisons',
       text: bilingual(
-        'The last key but one is looked for. A search begins at the top left: while the next key on this level is smaller, it goes there; else one level down. With how many keys is it compared? Type a number.',
+        'We will search for the second-to-last key, starting at the top left. If the next key on the level is smaller, the search moves right. Otherwise it goes down. How many comparisons will it need? Type a number.',
         '要查找倒数第二个键。查找从左上角开始：同一层的下一个键更小就走过去，否则下降一层。总共要与多少个键比较？请输入一个数字。',
       ),
       unit: bilingual('comparisons', '次比较'),
@@ -131,13 +128,13 @@ const SEARCH: LessonPart = {
     },
     {
       type: 'watch',
-      text: bilingual('The search. Enter shows its end at once.', '查找过程。按 Enter 直接看结果。'),
+      text: bilingual('Watch the search, or press Enter to skip to its end.', '查找过程。按 Enter 直接看结果。'),
       play: searched,
     },
     {
       type: 'compare',
       of: 'comparisons',
-      text: bilingual('How many it was', '比较次数'),
+      text: bilingual('The comparisons', '比较次数'),
       outcome: (facts) => {
         const [count, linked, binary] = [facts.noted('comparisons'), facts.noted('linked'), facts.noted('binary')];
         if (count === null || linked === null || binary === null) return null;
@@ -145,7 +142,7 @@ const SEARCH: LessonPart = {
           choice: null,
           value: count,
           text: bilingual(
-            `The skip list compared ${count} keys. A linked list would have compared ${linked}, one after the other; a binary search in a sorted array ${binary}. With a dozen keys that is no great difference. The next part asks what becomes of it when there are many.`,
+            `The skip list needed ${count} comparisons. A linked list would need ${linked}, and a binary search in a sorted array ${binary}. With a dozen keys the difference is small. The next part tries many more.`,
             `跳表比较了 ${count} 个键。链表要一个接一个比较 ${linked} 个；在有序数组里二分查找则是 ${binary} 个。只有十几个键时差别不大，下一节看看键很多时会怎样。`,
           ),
         };
@@ -190,53 +187,50 @@ async function* counted({ facts, signal }: LessonAnimationContext): AsyncGenerat
     yield {
       rows: rows('en'),
       zh: rows('zh'),
-      caption: bilingual(`Mean of ${ASKED} searches among so many keys.`, `在这么多键中查找 ${ASKED} 次的平均值。`),
+      caption: bilingual(`The average of ${ASKED} searches, for each number of keys.`, `在这么多键中查找 ${ASKED} 次的平均值。`),
     };
   }
 }
 
 const GROWTH: LessonPart = {
-  title: bilingual('A hundred times as many', '多一百倍'),
+  title: bilingual('A hundred times more keys', '多一百倍'),
   leader: null,
   steps: [
     {
       type: 'ask',
       id: 'growth',
       text: bilingual(
-        'A skip list grows from 1,000 keys to 100,000, a hundred times as many. How does the number of comparisons for one search grow?',
+        'A skip list grows from 1,000 keys to 100,000. By what factor does the number of comparisons in a search grow?',
         '跳表从 1,000 个键增长到 100,000 个，多了一百倍。一次查找的比较次数会怎样增长？',
       ),
       choices: [
         {
           id: 'hundred',
-          text: bilingual('A hundred times as well', '也变成一百倍'),
+          text: bilingual('About 100', '也变成一百倍'),
           because: bilingual(
-            'That is the linked list below it: its way is as long as the list. The upper levels cut that short.',
+            'That is true of a plain linked list, which visits every key on the way. The upper levels skip most of them.',
             '那是底层链表的情形：路程与链表一样长。上面的层大大缩短了它。',
           ),
         },
         {
           id: 'ten',
-          text: bilingual('About ten times', '大约十倍'),
+          text: bilingual('About 10', '大约十倍'),
           because: bilingual(
-            'That would be with a single upper level, as in a book with one table of contents. Each further level cuts the rest down again.',
+            'That would be true with a single upper level. Each further level shortens the search again.',
             '那是只有一层索引的情形，就像一本书只有一份目录。每多一层，剩余的路程就再缩短一次。',
           ),
         },
         {
           id: 'little',
-          text: bilingual('Less than two times', '不到两倍'),
-          because: bilingual(
-            'That is what theory says; the measurement shows something else this time.',
-            '理论如此；这一次的计数却不同。',
-          ),
+          text: bilingual('Less than 2', '不到两倍'),
+          because: bilingual('That is what theory predicts. This run measured something else.', '理论如此；这一次的计数却不同。'),
         },
       ],
     },
     {
       type: 'watch',
       text: bilingual(
-        'Comparisons are counted, so every machine gets the same figures. The hash table computes the place of a key and compares about once.',
+        'We count comparisons, so every machine gets the same figures. A hash table computes where a key is, and compares about once.',
         '这里数的是比较次数，所以每台机器的结果都一样。哈希表直接算出键的位置，大约只比较一次。',
       ),
       play: counted,
@@ -254,7 +248,7 @@ const GROWTH: LessonPart = {
         return {
           choice: ratio < 2 ? 'little' : ratio < 30 ? 'ten' : 'hundred',
           text: bilingual(
-            `From ${few.toFixed(1)} to ${many.toFixed(1)} comparisons: ${times} times as many, while the linked list went from ${whole(short)} to ${whole(long)}. Four times as many keys need about one level more, and each level costs a few comparisons: that is O(log n), as with a balanced tree.`,
+            `The skip list went from ${few.toFixed(1)} to ${many.toFixed(1)} comparisons, a factor of ${times}. The linked list went from ${whole(short)} to ${whole(long)}. Four times as many keys add about one level, and each level costs a few comparisons. That is O(log n), like a balanced tree.`,
             `从 ${few.toFixed(1)} 次到 ${many.toFixed(1)} 次比较，是原来的 ${times} 倍；而链表从 ${whole(short)} 次到 ${whole(long)} 次。键多四倍，大约只多一层，每层只多几次比较：这就是 O(log n)，与平衡树一样。`,
           ),
         };
@@ -266,10 +260,7 @@ const GROWTH: LessonPart = {
 export const SKIP_LIST_LESSON: Lesson = {
   name: 'skip-list',
   title: bilingual('The skip list', '跳表'),
-  summary: bilingual(
-    'Count the comparisons of a search, and measure the comparison table of the textbooks yourself.',
-    '逐步查找并数出比较次数，再现场测出教科书里的那张对比表。',
-  ),
+  summary: bilingual('How the store finds a key, counted and measured.', '存储如何查找一个键：数一数，测一测。'),
   remember: bilingual(
     'A skip list finds a key in about log n comparisons, and never needs rebalancing.',
     '跳表查找一个键大约需要 log n 次比较，而且从不需要重新平衡。',

@@ -23,7 +23,7 @@ function tallyOf(stood: readonly ElectionCandidateVotes[]): BilingualText {
   const lines = stood.map(({ node, voters }) => {
     const who = formatBilingualNameList(voters);
     return bilingual(
-      `${node} had ${voters.length} of 4 (${who.en}).`,
+      `${node} got ${voters.length} of 4 votes (${who.en}).`,
       `${node} 得到 4 票中的 ${voters.length} 票（${who.zh}）。`,
     );
   });
@@ -38,7 +38,7 @@ const SPLIT: LessonPart = {
       type: 'explain',
       scene: 'overview',
       text: bilingual(
-        'Four nodes this time: a majority of four is three. n1 leads and will fall silent. n2, n3 and n4 are then told to stand for election in the same moment. To make sure that none hears of another in time, messages between the three take 200 ms.',
+        'This cluster has four nodes, so a majority is three. We will cut off the leader n1, and make n2, n3 and n4 start an election at the same moment. Messages between them will take 200 ms, so each becomes a candidate before it hears from the others.',
         '这次是四个节点，四个的多数派是三个。领导者 n1 将会失联，然后让 n2、n3、n4 在同一时刻参选。为了确保它们来不及听到彼此，三者之间的消息要走 200 毫秒。',
       ),
     },
@@ -47,31 +47,31 @@ const SPLIT: LessonPart = {
       id: 'who',
       scene: 'links',
       text: bilingual(
-        'Each of the three votes for itself and asks the two others. Who wins this term?',
+        'Each of the three votes for itself and asks the other two. Which one wins this term?',
         '三个节点各投自己一票，再请求另外两个投票。谁会赢得这个任期？',
       ),
       choices: [
         {
           id: 'first',
-          text: bilingual('n2: it is told first', 'n2：它最先收到命令'),
+          text: bilingual('n2, because it starts first', 'n2：它最先开始'),
           because: bilingual(
-            'n2 is a few milliseconds ahead. But when its request arrives, the others have given their vote of this term to themselves, and nobody votes twice.',
+            'n2 is only a few milliseconds ahead. When its requests arrive, the others have voted for themselves, and a node votes only once in a term.',
             'n2 只早了几毫秒。它的请求到达时，另外两个已经把本任期的票投给自己，而谁也不能投两次。',
           ),
         },
         {
           id: 'draw',
-          text: bilingual('The one whose request is the quickest', '请求最先到达的那个'),
+          text: bilingual('The one whose request arrives first', '请求最先到达的那个'),
           because: bilingual(
-            'Quick is not enough: a request is only good for a vote that has not been given away, and all three were given away at home.',
+            'A request can only win a vote that is still free, and all three nodes have already voted for themselves.',
             '快还不够：请求只能争取尚未投出的票，而这三票都已经投给了自己。',
           ),
         },
         {
           id: 'nobody',
-          text: bilingual('Nobody: this term has no leader', '没有人：这个任期没有领导者'),
+          text: bilingual('None: this term has no leader', '没有人：这个任期没有领导者'),
           because: bilingual(
-            'So it was meant to be. This time one of the three was so much earlier that the others gave it their votes.',
+            'That is the usual result. In this run one node was so far ahead that the others voted for it.',
             '本来应该如此。这一次其中一个早了太多，另外两个把票投给了它。',
           ),
         },
@@ -80,7 +80,10 @@ const SPLIT: LessonPart = {
     {
       type: 'do',
       scene: 'events',
-      text: bilingual('The slow links, the silence of n1, and three candidacies.', '设置慢链路，隔离 n1，然后让三个节点参选。'),
+      text: bilingual(
+        'We slow the links down, cut off n1, and start three elections at once.',
+        '设置慢链路，隔离 n1，然后让三个节点参选。',
+      ),
       statements: [
         'link n2 n3 --delay 200ms --both',
         'link n2 n4 --delay 200ms --both',
@@ -95,7 +98,7 @@ const SPLIT: LessonPart = {
       type: 'observe',
       scene: 'events',
       text: bilingual(
-        'The votes are on their way. Refusals need 400 ms to come back.',
+        'Waiting for the votes. A request and its answer take 400 ms.',
         '投票正在路上，拒绝的答复要 400 毫秒才能返回。',
       ),
       until: (facts) => {
@@ -107,7 +110,7 @@ const SPLIT: LessonPart = {
       type: 'compare',
       of: 'who',
       scene: 'events',
-      text: bilingual('How the votes fell', '计票结果'),
+      text: bilingual('The votes', '计票结果'),
       outcome: (facts) => {
         const stood = rivals(facts);
         const led = facts.leaderAfter(BEGUN);
@@ -123,7 +126,7 @@ const SPLIT: LessonPart = {
           const text = joinBilingualTexts(
             bilingual(`Term ${term}:`, `任期 ${term}：`),
             tally,
-            bilingual(`${won} won it after all.`, `${won} 还是赢了。`),
+            bilingual(`${won} won after all.`, `${won} 还是赢了。`),
           );
           return { choice: won === 'n2' ? 'first' : null, text };
         }
@@ -133,7 +136,7 @@ const SPLIT: LessonPart = {
             bilingual(`Term ${term}:`, `任期 ${term}：`),
             tally,
             bilingual(
-              'Three were needed. Each node gives its vote once in a term, so this term stays without a leader for good, and the votes are split.',
+              'Three were needed. A node votes only once in a term, so this term will never have a leader. This is a split vote.',
               '当选需要三票。每个节点在一个任期里只能投一次票，所以这个任期永远不会有领导者，这就是选票瓜分（split vote）。',
             ),
           ),
@@ -144,29 +147,29 @@ const SPLIT: LessonPart = {
       type: 'ask',
       id: 'end',
       scene: 'events',
-      text: bilingual('Nobody leads. What ends this?', '没有领导者，怎样才能打破僵局？'),
+      text: bilingual('There is no leader. How does the cluster get one?', '没有领导者，怎样才能打破僵局？'),
       choices: [
         {
           id: 'back',
           text: bilingual('n1 has to come back', 'n1 必须回来'),
           because: bilingual(
-            'n2, n3 and n4 are a majority of four. They need nobody else.',
+            'n2, n3 and n4 are a majority of four, so they do not need n1.',
             'n2、n3、n4 就是四个中的多数派，不需要别人。',
           ),
         },
         {
           id: 'lowest',
-          text: bilingual('By rule, the node with the lowest name', '按规则，名字最小的节点'),
+          text: bilingual('The candidate with the lowest name wins the tie', '按规则，名字最小的节点'),
           because: bilingual(
-            'Such a tie-break needs everybody to know who else stands, and that is just what a slow network hides.',
+            'For such a rule, every node would have to know all candidates. On a slow network it cannot.',
             '这种规则要求每个节点都知道还有谁参选，而慢网络恰恰掩盖了这一点。',
           ),
         },
         {
           id: 'chance',
-          text: bilingual('Random timeouts: next time one is alone', '随机超时：下一次只有一个先参选'),
+          text: bilingual('They try again after random timeouts', '各自随机超时后再试一次'),
           because: bilingual(
-            'So it usually ends. This time it took longer than we looked.',
+            'That is how it usually ends. In this run it took longer than we waited.',
             '通常就是这样结束的。这一次用的时间比我们等的更长。',
           ),
         },
@@ -175,13 +178,16 @@ const SPLIT: LessonPart = {
     {
       type: 'do',
       scene: 'events',
-      text: bilingual('The links are quick again; n1 stays silent.', '恢复三者之间的链路速度；n1 继续失联。'),
+      text: bilingual('We make the links fast again. n1 stays cut off.', '恢复三者之间的链路速度；n1 继续失联。'),
       statements: ['end link n2 n3', 'end link n2 n4', 'end link n3 n4'],
     },
     {
       type: 'observe',
       scene: 'events',
-      text: bilingual('Each waits for a time of its own before it tries again.', '各个节点随机等待一段时间后再试。'),
+      text: bilingual(
+        'Waiting for a leader. Each node tries again after its own random timeout.',
+        '各个节点随机等待一段时间后再试。',
+      ),
       until: ['a leader in n2,n3,n4'],
     },
     {
@@ -202,7 +208,7 @@ const SPLIT: LessonPart = {
         return {
           choice: 'chance',
           text: bilingual(
-            `${led.node} leads term ${led.term}, ${ms} ms after n1 fell silent; ${terms === 1 ? 'one term was' : `${terms} terms were`} tried, the last with success. Each draws a new timeout from 500 to 1,000 ms after each failure. Those that collide once will hardly draw the same again, so a split costs about one timeout, and never safety.`,
+            `${led.node} won term ${led.term}, ${ms} ms after n1 was cut off. It took ${terms === 1 ? 'one term' : `${terms} terms`}. After a failed election each node draws a new timeout between 500 and 1,000 ms, so a second collision is unlikely. A split vote costs about one timeout, and no data.`,
             `n1 失联 ${ms} 毫秒后，${led.node} 成为任期 ${led.term} 的领导者；共尝试了 ${terms} 个任期，最后一个成功。每次失败后，各节点都在 500 到 1000 毫秒之间重新抽取超时。撞上一次的节点很难再次抽到相近的值，所以瓜分选票大约只损失一个超时，绝不影响安全性。`,
           ),
         };
@@ -219,8 +225,11 @@ function lonely(node: string, term: number): { readonly choice: string | null; r
   return {
     choice: node === 'n2' ? 'first' : null,
     text: joinBilingualTexts(
-      bilingual(`Only ${node} stood in term ${term}, and won:`, `任期 ${term} 只有 ${node} 参选并当选，`),
-      bilingual('on a busy machine the others came too late. r does it again.', '因为机器太忙，其他的来得太晚。按 r 可以重做。'),
+      bilingual(`Only ${node} ran in term ${term}, and it won.`, `任期 ${term} 只有 ${node} 参选并当选，`),
+      bilingual(
+        'The machine was busy, so the others started too late. Press r to try again.',
+        '因为机器太忙，其他的来得太晚。按 r 可以重做。',
+      ),
     ),
   };
 }
@@ -234,23 +243,20 @@ const ODD: LessonPart = {
       id: 'four',
       scene: 'overview',
       text: bilingual(
-        'Three nodes go on when one fails. With four nodes: how many may fail, so that writes still work?',
+        'A cluster of three survives the failure of one node. How many failures does a cluster of four survive?',
         '三个节点允许一个故障。四个节点呢：最多可以有几个故障而仍能写入？',
       ),
       choices: [
         {
           id: 'one',
           text: bilingual('One, as with three', '一个，和三个节点一样'),
-          because: bilingual(
-            'That is what the rule says; this time something else got in the way.',
-            '规则确实如此；这一次受到了别的干扰。',
-          ),
+          because: bilingual('That is the rule. In this run something else went wrong.', '规则确实如此；这一次受到了别的干扰。'),
         },
         {
           id: 'two',
-          text: bilingual('Two: half of them are left', '两个：还剩一半'),
+          text: bilingual('Two, since half of the nodes are left', '两个：还剩一半'),
           because: bilingual(
-            'Half is not a majority: the two others might run as well, behind a broken cable, and decide otherwise.',
+            'Half is not a majority. The other two might still be running behind a broken link, and decide something else.',
             '一半不是多数派：另外两个也许只是被断开的网线隔开，仍在运行，并作出不同的决定。',
           ),
         },
@@ -260,8 +266,8 @@ const ODD: LessonPart = {
       type: 'do',
       scene: 'overview',
       text: bilingual(
-        'First n4 dies, and a write is tried; then n3 dies, and another one is tried, which has five seconds.',
-        '先杀掉 n4 并尝试写入；再杀掉 n3 并再次尝试写入，限时五秒。',
+        'We kill n4 and write x=1. Then we kill n3 too and try to write x=2, for up to five seconds.',
+        '先杀掉 n4 并写入 x=1；再杀掉 n3 并尝试写入 x=2，最多等五秒。',
       ),
       statements: ['kill n4', 'put lesson:x 1', 'kill n3', 'put lesson:x 2'],
     },
@@ -269,7 +275,7 @@ const ODD: LessonPart = {
       type: 'compare',
       of: 'four',
       scene: 'overview',
-      text: bilingual('What the writes came to', '两次写入的结果'),
+      text: bilingual('The two writes', '两次写入的结果'),
       outcome: (facts) => {
         const one = facts.answer('put lesson:x 1');
         const two = facts.answer('put lesson:x 2');
@@ -277,8 +283,8 @@ const ODD: LessonPart = {
         return {
           choice: two === 'OK' ? 'two' : one === 'OK' ? 'one' : null,
           text: bilingual(
-            `With n4 dead: ${one}. With n3 dead as well: ${two}. Four nodes bear one failure, as three do, and cost a disk and messages more; five bear two. And with four, votes can fall two and two: one more reason for odd numbers.`,
-            `n4 故障时：${translateScenarioResultToChinese(one)}。n3 也故障时：${translateScenarioResultToChinese(two)}。四个节点和三个一样只能承受一个故障，却多耗一份磁盘和消息；五个可以承受两个。而且四个节点还可能出现 2 比 2 的选票，这也是用奇数的理由。`,
+            `With n4 down, the answer to x=1 was "${one}". With n3 down too, the answer to x=2 was "${two}". Four nodes survive one failure, just like three, and cost more. Five survive two. That is why clusters usually have an odd number of nodes.`,
+            `n4 故障时，x=1 的答复：${translateScenarioResultToChinese(one)}。n3 也故障时，x=2 的答复：${translateScenarioResultToChinese(two)}。四个节点和三个一样只能承受一个故障，成本却更高；五个可以承受两个。所以集群通常使用奇数个节点。`,
           ),
         };
       },
@@ -289,16 +295,13 @@ const ODD: LessonPart = {
 export const SPLIT_VOTE_LESSON: Lesson = {
   name: 'split-vote',
   title: bilingual('Split vote', '选票瓜分'),
-  summary: bilingual(
-    'Three candidates, none of them wins, and why that costs time but never safety.',
-    '三个候选人谁也没赢，以及为什么这只费时间、不损安全。',
-  ),
+  summary: bilingual('Why a tie costs time, but never data.', '为什么平票只费时间，不会丢数据。'),
   remember: bilingual(
-    'A split vote costs one more election, never safety: a term has at most one leader.',
+    'A split vote only costs another election. A term never has two leaders.',
     '选票瓜分只会多一次选举，不会损害安全：一个任期最多只有一个领导者。',
   ),
   nodes: 4,
-  debug: 'split-vote',
+  debug: 'try-split-vote',
   minutes: 6,
   parts: [SPLIT, ODD],
 };

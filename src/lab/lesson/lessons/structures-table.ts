@@ -104,7 +104,7 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
   }
   yield figure(
     bilingual(
-      'Mean time of one operation, the best of three rounds, on this machine, just now.',
+      'The average time of one operation on this machine, in the best of three rounds.',
       '单次操作的平均时间，取三轮中最好的一轮，刚刚在这台机器上测得。',
     ),
   );
@@ -133,43 +133,46 @@ const choice = (kind: LessonSearchStructureKind, because: LessonPredictionChoice
 });
 
 export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
-  title: bilingual('The table of the textbooks', '教科书里的那张表'),
+  title: bilingual('Five structures, measured', '实测五种结构'),
   leader: null,
   steps: [
     {
       type: 'explain',
       text: bilingual(
-        'Textbooks compare the skip list with a balanced tree, a hash table, a linked list and binary search in a sorted array, in O(...) only. We measure: 100,000 keys of 16 characters, here and now. The balanced tree is an AVL tree written for this lesson; docs/structures.md has a red-black tree and a B+ tree from libraries.',
+        'Textbooks compare the skip list, the balanced tree, the hash table, the linked list and the sorted array by their O(...) alone. We will measure them on this machine, with 100,000 keys of 16 characters. Our balanced tree is an AVL tree; docs/structures.md adds a red-black tree and a B+ tree.',
         '教科书用 O(...) 把跳表与平衡树、哈希表、链表和有序数组上的二分查找作比较。我们来实测：100,000 个 16 字符的键，就在此刻。平衡树是为本课编写的 AVL 树；docs/structures.md 里还有取自第三方库的红黑树和 B+ 树。',
       ),
     },
     {
       type: 'ask',
       id: 'quickest',
-      text: bilingual('Which of them finds a single key the quickest?', '哪一个查找单个键最快？'),
+      text: bilingual('Which one finds a single key fastest?', '哪一个查找单个键最快？'),
       choices: [
         choice(
           'skip',
           bilingual(
-            'It needs a few dozen comparisons, each in another place of the memory; a hash goes straight to the place.',
+            'It needs a few dozen comparisons, each at a different place in memory. A hash table goes straight to the key.',
             '它要作几十次比较，每次都在内存的不同位置；哈希则直接定位。',
           ),
         ),
         choice(
           'tree',
           bilingual(
-            'It is perfectly balanced, and still needs 16 comparisons or so; a hash needs about one.',
+            'Even a balanced tree needs about 16 comparisons. A hash table needs about one.',
             '它虽然严格平衡，仍需要大约 16 次比较；哈希大约只需一次。',
           ),
         ),
         choice(
           'hash',
-          bilingual('So it nearly always is; this time the machine was disturbed.', '几乎总是如此；这一次机器受到了干扰。'),
+          bilingual(
+            'It nearly always is. In this run something disturbed the measurement.',
+            '几乎总是如此；这一次机器受到了干扰。',
+          ),
         ),
         choice(
           'array',
           bilingual(
-            'Its keys lie side by side, which helps, but it halves 17 times where a hash looks once.',
+            'Its keys lie side by side, which helps. But it needs 17 comparisons, and a hash table about one.',
             '它的键紧挨着存放，这有帮助，但要折半 17 次，而哈希只看一次。',
           ),
         ),
@@ -178,27 +181,27 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
     {
       type: 'ask',
       id: 'slowest',
-      text: bilingual('And which of them is the slowest to insert into?', '哪一个插入最慢？'),
+      text: bilingual('And which one is slowest at inserting a key?', '哪一个插入最慢？'),
       choices: [
         choice(
           'skip',
           bilingual(
-            'A new key is linked in on its levels after one search; no other key moves.',
+            'After one search, the new key is linked in on its levels. No other key moves.',
             '一次查找之后，新键只需链接到它所在的各层，其他键都不用动。',
           ),
         ),
-        choice('tree', bilingual('It turns a few nodes at most on the way up.', '它最多在返回途中旋转几个节点。')),
+        choice('tree', bilingual('After one search, it rotates a few nodes at most.', '它最多在返回途中旋转几个节点。')),
         choice(
           'array',
           bilingual(
-            'It moves half of all keys, but the processor moves them in one sweep: that is quicker than following 50,000 links.',
+            'It moves half of its keys, but in one block. That is faster than following 50,000 links.',
             '它要移动一半的键，但处理器一次就能整块搬动，比沿着 50,000 个指针走要快。',
           ),
         ),
         choice(
           'list',
           bilingual(
-            'Usually it is, since it must walk to the place; this time another was slower.',
+            'It usually is, because it must walk to the right place. In this run another was slower.',
             '通常是它，因为必须一步步走到插入位置；这一次另一个更慢。',
           ),
         ),
@@ -206,13 +209,13 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
     },
     {
       type: 'watch',
-      text: bilingual('Measured on the spot; it takes some seconds.', '现场测量，需要几秒钟。'),
+      text: bilingual('Measuring now. This takes a few seconds.', '现场测量，需要几秒钟。'),
       play: measured,
     },
     {
       type: 'compare',
       of: 'quickest',
-      text: bilingual('The quickest to find', '查找最快的'),
+      text: bilingual('The fastest search', '查找最快的'),
       outcome: (facts) => {
         const first = extreme(facts, 'find', 'least');
         const skip = facts.noted('find skip');
@@ -221,7 +224,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         return {
           choice: first.kind,
           text: bilingual(
-            `The ${name.en}, with ${Math.round(first.ns)} ns; the skip list took ${times(skip, first.ns)} times as long. But a hash table knows no order: it cannot give the keys from "user:" to "user;" without looking at all of them. A store with range queries needs one of the ordered structures.`,
+            `The ${name.en} was fastest, at ${Math.round(first.ns)} ns. The skip list took ${times(skip, first.ns)} times as long. But a hash table has no order: to list the keys that begin with "user:", it must look at every key. A store with range queries needs a sorted structure.`,
             `${name.zh}，${Math.round(first.ns)} 纳秒；跳表用时是它的 ${times(skip, first.ns)} 倍。但哈希表没有顺序：要取从 user: 到 user; 的键，只能把全部键看一遍。支持范围查询的存储需要有序结构。`,
           ),
         };
@@ -230,7 +233,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
     {
       type: 'compare',
       of: 'slowest',
-      text: bilingual('The slowest to insert', '插入最慢的'),
+      text: bilingual('The slowest insert', '插入最慢的'),
       outcome: (facts) => {
         const last = extreme(facts, 'insert', 'most');
         const [skip, tree, array] = [facts.noted('insert skip'), facts.noted('insert tree'), facts.noted('insert array')];
@@ -239,7 +242,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         return {
           choice: last.kind,
           text: bilingual(
-            `The ${name.en}: ${times(last.ns, skip)} times the skip list. The sorted array took ${times(array, skip)} times as long as the skip list, and more with each key that is added; the AVL tree ${times(tree, skip)} times. So the skip list keeps order at a price like that of a balanced tree, and never has to rebalance: a change touches only the links beside it. That is why the store has one.`,
+            `The ${name.en} was slowest: it took ${times(last.ns, skip)} times as long as the skip list. For the sorted array the factor was ${times(array, skip)}, and for the AVL tree ${times(tree, skip)}. So a skip list keeps keys sorted at about the cost of a balanced tree, and a change touches only the neighbouring links. That is why this store uses one.`,
             `${name.zh}：是跳表的 ${times(last.ns, skip)} 倍。有序数组是跳表的 ${times(array, skip)} 倍，而且键越多越慢；AVL 树是 ${times(tree, skip)} 倍。可见跳表以与平衡树相近的代价维持顺序，而且从不需要重新平衡：一次改动只触及旁边的几个指针。这正是本存储选用它的原因。`,
           ),
         };
