@@ -56,21 +56,10 @@ async function back(): Promise<void> {
     await go(Math.min(1_000, Number(values.steps) - done));
     await session.idle();
   }
-  const prepared: Time[] = [];
-  const whole: Time[] = [];
-  for (let round = 0; round < rounds; round += 1) {
-    await session.idle();
-    prepared.push(await timed(() => go(-1)));
-  }
+  const times: Time[] = [];
+  for (let round = 0; round < rounds; round += 1) times.push(await timed(() => go(-1)));
   await session.close();
-  const { timeline } = session;
-  // The first three use up the spare runs.
-  for (let round = -3; round < rounds; round += 1) {
-    const time = await timed(() => timeline.back(() => true));
-    if (round >= 0) whole.push(time);
-  }
-  report(`a step back after ${values.steps} steps`, prepared);
-  report('the same without a spare run', whole);
+  report(`a step back after ${values.steps} steps`, times);
 }
 
 async function tracer(): Promise<void> {

@@ -5,14 +5,46 @@ import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
 import type { Lesson } from '../lesson/lesson.ts';
 import { LESSONS } from '../lesson/lessons.ts';
 import { isLessonStarted } from '../lesson/progress.ts';
-import { bilingual, type LessonLanguage } from '../lesson/text.ts';
+import { type BilingualText, bilingual, type LessonLanguage } from '../lesson/text.ts';
 import type { LessonProgressStore } from './lesson-progress.ts';
+import { EXERCISES } from './scenario-files.ts';
 
 const DONE = bilingual('done', '已完成');
 const NEW = bilingual('not started', '未开始');
 
 /** Maximum width of a line in the lesson list, in columns. */
 const WIDEST = 74;
+
+const LESSONS_HEAD = bilingual(
+  'Lessons: predict what real nodes will do, then watch them.',
+  '课程：先预测真实节点的行为，再看结果。',
+);
+const EXERCISES_HEAD = bilingual(
+  'Exercises: control a virtual cluster, step by step.',
+  '练习（英文）：一步一步操纵一个虚拟集群。',
+);
+const EXERCISE_SUMMARIES: Readonly<Record<(typeof EXERCISES)[number], BilingualText>> = {
+  'try-split-vote': bilingual('Cause a split vote, and end it.', '制造一次选票瓜分，再结束它。'),
+  'try-log-repair': bilingual('Make logs that differ equal again.', '让不一致的日志重新一致。'),
+  'try-figure-8': bilingual('Build figure 8 of the paper yourself.', '亲手搭出论文的图 8。'),
+};
+
+/** Formats the lessons and exercises to choose from, one a line, so that all fit 80x24. */
+export function formatLessonMenu(progress: LessonProgressStore, language: LessonLanguage): readonly string[] {
+  const names = Math.max(...LESSONS.map(({ name }) => name.length));
+  const line = (i: number, name: string, text: string): string => `${String(i + 1).padStart(2)} ${name.padEnd(names)}  ${text}`;
+  const lessons = LESSONS.map((lesson, i) => {
+    const state = stateOf(lesson, progress, language);
+    const summary = lesson.summary[language];
+    return line(i, lesson.name, state === NEW[language] ? summary : `${summary} (${state.replace(/^\S+ /, '')})`);
+  });
+  const exercises = EXERCISES.map((name, i) => line(LESSONS.length + i, name, EXERCISE_SUMMARIES[name][language]));
+  return [LESSONS_HEAD[language], ...lessons, '', EXERCISES_HEAD[language], ...exercises, ''];
+}
+
+/** Finds an exercise by its name or by its number in the menu. */
+export const findExercise = (word: string): string | undefined =>
+  EXERCISES.find((name, i) => name === word || String(LESSONS.length + i + 1) === word);
 
 /** Formats the list of lessons: name, summary and questions of each, in lines that fit a narrow terminal. */
 export function formatLessonList(progress: LessonProgressStore, language: LessonLanguage): readonly string[] {

@@ -27,6 +27,9 @@ export function loadBundledScenarios(): readonly ScenarioScript[] {
   return shippedNames().map((name) => readScenarioScript(join(SHIPPED, `${name}.txt`), null).script);
 }
 
+/** The exercises for `debug`, from the easiest to the hardest. */
+export const EXERCISES = ['try-split-vote', 'try-log-repair', 'try-figure-8'] as const;
+
 function shippedNames(): readonly string[] {
   const files = readdirSync(SHIPPED).filter((file) => file.endsWith('.txt'));
   return files.map(scenarioNameFromPath).sort();
@@ -40,7 +43,8 @@ export function resolveScenarioPath(name: string): string {
   if (/[/.\\]/.test(name)) return name;
   const names = shippedNames();
   if (names.includes(name)) return join(SHIPPED, `${name}.txt`);
-  const [near] = suggestSimilarWords(name, names, 1);
+  if (EXERCISES.some((each) => each === name)) return join(SHIPPED, 'exercises', `${name}.txt`);
+  const [near] = suggestSimilarWords(name, [...names, ...EXERCISES], 1);
   const next = near === undefined ? 'scenario ls lists those that are shipped' : `did you mean ${near}?`;
   throw new UsageError(`there is no scenario "${name}"`, { next });
 }

@@ -1,5 +1,5 @@
 /** A debugging session as a cluster. Actions become moves; reads go straight to a node's state and leave the run untouched. */
-import type { LogIndex, NodeId } from '../../base/brand.ts';
+import { asWallClockTime, type LogIndex, type NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { KvClient } from '../../client/kv-client.ts';
 import {
@@ -50,7 +50,10 @@ export class DebugDriver implements ClusterDriver {
         .filter((peer) => peer.id !== id)
         .map(({ id: peer, state }) => ({ peer, connected: state !== 'down', rttMs: MEAN_ROUND_TRIP_MS, queuedBytes: 0 }));
     // Simulated nodes do not ping each other, so their links are filled in from the network's settings.
-    const nodes = status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, links: linksOf(node.id) } }));
+    const nodes = status.nodes.map((node) => {
+      const known = node.status ?? this.#world.driver.storedStatus(node.id);
+      return { ...node, status: known && { ...known, links: linksOf(node.id) } };
+    });
     return { ...status, nodes };
   }
 
@@ -86,8 +89,11 @@ export class DebugDriver implements ClusterDriver {
     return { promises, coverage, traffic: { verdict: 'none', ...NO_TRAFFIC } };
   }
 
-  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
-    return this.#world.driver.logRows(node, from, limit);
+  async logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
+    const { driver } = this.#world;
+    return driver
+      .readLog(node, from, limit)
+      .map((row) => ({ ...row, time: asWallClockTime(Math.floor(driver.appendedAt(row))) }));
   }
 
   async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {

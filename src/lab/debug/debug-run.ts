@@ -36,6 +36,10 @@ export class DebugRun {
   /** Whether the last move was more than heartbeats. */
   hasNews = true;
   narration: string | null = null;
+  /** What the last move did, if it was a large step. */
+  summary: string | null = null;
+  /** The last entry that the `cluster` statement wrote. */
+  preludeIndex = 0;
   violation: InvariantViolation | null = null;
   /** The result of the last move, if it was a command. */
   result: CommandResult | null = null;
@@ -47,13 +51,14 @@ export class DebugRun {
       this.hasNews ||= row.type !== 'message' || !row.isRoutine;
     };
     this.world.driver.onEvent(({ node, time, raft }) => {
-      const words = node === null || raft === undefined ? null : this.#words.describe(node, time, raft, null);
-      if (words !== null && raft !== undefined) this.#tell({ ...words, node, fault: null, raft });
+      if (node === null || raft === undefined) return;
+      const words = this.#words.describe(node, time, raft, this.world.countVoters(node));
+      if (words !== null) this.#tell({ ...words, node, fault: null, raft });
     });
   }
 
-  /** `cluster` is the first statement of a scenario. */
-  static async open(cluster: string): Promise<DebugRun> {
+  /** `cluster` is the first statement of a scenario. The moves of `setup` follow it, and lie before step 0. */
+  static async open(cluster: string, setup: readonly Move[] = []): Promise<DebugRun> {
     const statement = parseScenarioStatement(cluster);
     if (statement.type !== 'cluster') throw new UsageError('a scenario begins with its cluster');
     const run = new DebugRun(statement.shape);
@@ -61,7 +66,15 @@ export class DebugRun {
     const { player, stage } = await beginScenario(run.world, statement.leader, new Set());
     run.#begun = { player, stage: new ScenarioContext(run.world.untouched(), stage.names) };
     run.movedAt = run.world.now;
-    run.log.note(run.movedAt, 'The cluster is set up: it has a leader, and its log has the sessions of two clients.');
+    run.preludeIndex = stage.status.nodes[0]?.status?.lastIndex ?? 0;
+    for (const move of setup) await run.play(move);
+    const { leader, term } = stage.status;
+    run.step = 0;
+    run.summary = null;
+    run.outputs.clear();
+    run.events.length = 0;
+    run.log.clear();
+    run.log.note(run.movedAt, leader === null ? 'Ready: no node leads.' : `Ready: ${leader} leads term ${term}.`);
     return run;
   }
 
@@ -82,6 +95,7 @@ export class DebugRun {
     const dueMs = move === STEP ? LONGEST_STEP_MS : move.waitMs;
     const waitMs = Math.max(this.waitedMs, Math.min(dueMs, budgetMs));
     this.hasNews = false;
+    this.summary = null;
     try {
       const hasStepped = waitMs > this.waitedMs && (await this.world.step(this.movedAt + waitMs));
       this.waitedMs = waitMs;
@@ -129,13 +143,18 @@ export class DebugRun {
       takeBack?.();
       throw error;
     });
-    const { lines, problem, result = null } = played;
+    const { lines, problem, result = null, summary = null } = played;
     if (problem !== null) {
       takeBack?.();
       throw new UsageError(problem);
     }
     if (statement.type === 'begin') this.#requests.set(statement.name, text);
+    if (statement.type === 'propose') {
+      const entry = `${statement.key}=${statement.value}`;
+      this.#requests.set(entry, entry);
+    }
     this.result = result;
+    this.summary = summary;
     if (lines.length > 0) this.outputs.set(this.step, lines);
     const fault = result === null ? null : faultIdFromCommandResult(result);
     // The command comes before the events that it caused.

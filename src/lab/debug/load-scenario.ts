@@ -4,23 +4,34 @@ import { UsageError } from '../../base/usage-error.ts';
 import { SCENARIO_PATIENCE_MS } from '../scenario/player.ts';
 import type { ScenarioLine, ScenarioScript } from '../scenario/script.ts';
 import { specOfCommand } from '../scenario/statement.ts';
+import { Exercise } from './exercise.ts';
 import { Timeline } from './timeline.ts';
 
 /** Longer than any request may take. */
 const ANSWER_MS = 600_000;
 
-/** Returns a timeline at its beginning. Throws a UsageError that names the line which cannot be played. */
+/**
+ * Returns a timeline at its beginning. Of an exercise, only the statements before the first goal are played, and they cannot be
+ * taken back. Throws a UsageError that names the line which cannot be played.
+ */
 export async function loadScenario({ blocks, file, title }: ScenarioScript): Promise<Timeline> {
   const sentences = blocks.flatMap((block) => block.sentences);
-  const timeline = await Timeline.open(sentences.find(({ statement }) => statement.type === 'cluster')?.text ?? '');
-  timeline.title = title;
-  for (const sentence of sentences) {
+  const cluster = sentences.find(({ statement }) => statement.type === 'cluster')?.text ?? '';
+  const firstGoal = sentences.findIndex(({ statement }) => statement.type === 'say' && statement.role === 'goal');
+  let timeline = await Timeline.open(cluster);
+  for (const sentence of firstGoal < 0 ? sentences : sentences.slice(0, firstGoal)) {
     await load(timeline, sentence).catch((error: unknown) => {
       if (timeline.run.violation === null) throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
     });
     if (timeline.run.violation !== null) break;
   }
-  await timeline.back(() => false);
+  if (firstGoal < 0) await timeline.back(() => false);
+  else {
+    timeline = await Timeline.open(cluster, timeline.moves);
+    timeline.exercise = new Exercise(file, sentences.slice(firstGoal));
+    await timeline.exercise.start(timeline.run);
+  }
+  timeline.title = title;
   return timeline;
 }
 
@@ -40,7 +51,7 @@ async function load(timeline: Timeline, { statement, text }: ScenarioLine): Prom
       return timeline.until(() => false, statement.ms);
     case 'wait':
       if (await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_PATIENCE_MS)) return null;
-      throw new UsageError(`${text}: not so after ${SCENARIO_PATIENCE_MS / 1_000} s`);
+      throw new UsageError(`${text}: still false after ${SCENARIO_PATIENCE_MS / 1_000} s`);
     case 'finish':
       return finish(statement.name);
     case 'command': {

@@ -1,16 +1,20 @@
 /** Carries out the user's requests on a timeline, one after the other, and lets its time run. */
 import { writeFile } from 'node:fs/promises';
+import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDebugger, DebuggerRequest, DebuggerStatus, SentCommandResult } from '../../ops/cluster/trace/debugger.ts';
+import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import { parseScenarioCondition } from '../scenario/condition.ts';
 import { SCENARIO_PATIENCE_MS } from '../scenario/player.ts';
 import { parseScenarioStatement, specOfCommand } from '../scenario/statement.ts';
 import { formatFlightStatement } from '../scenario/virtual-statement.ts';
+import { describeChange } from './change.ts';
 import { requestName } from './load-scenario.ts';
-import type { StatementMove } from './moves.ts';
+import { STEP, type StatementMove } from './moves.ts';
 import type { Timeline } from './timeline.ts';
 
 const DEFAULT_SPEED = 0.1;
@@ -21,6 +25,10 @@ const LONGEST_DWELL_MS = 2_000;
 const READING_MS_PER_CHARACTER = 50;
 /** How far a step that skips heartbeats looks: two of the longest election timeouts. */
 const NEWS_MS = 2_000;
+/** How far `next-change` looks. */
+const CHANGE_MS = 5_000;
+/** More entries of a log than the widest screen shows. */
+const SHOWN_ENTRIES = 40;
 /** These commands renew by the real clock, so they could not be replayed. */
 const REAL_TIME_COMMANDS = /^(?:lock|claim)\b|^lease\s+keep-alive\b/;
 
@@ -41,7 +49,11 @@ export class DebugSession implements ClusterDebugger {
   readonly #listeners = new Set<() => void>();
   readonly #pending = new Set<Pending>();
   #queue: Promise<unknown> = Promise.resolve();
-  #waiting = 0;
+  /** The steps at which the user stood before each request or action. `undo` returns to the newest. */
+  #stops: number[] = [];
+  /** Explains the position that the last request led to. */
+  #summary: string | null = null;
+  #isUnsaved = false;
   /** Moves back that wait for their turn become one: a held key must not cause a replay for each repeat. */
   #nextBack: { request: GoRequest; readonly done: Promise<string> } | null = null;
   #speed = DEFAULT_SPEED;
@@ -54,7 +66,8 @@ export class DebugSession implements ClusterDebugger {
   }
 
   status(): DebuggerStatus {
-    const { run, moves, rewinds, title } = this.timeline;
+    const { run, moves, rewinds, title, exercise } = this.timeline;
+    const cluster = run.world.driver.status();
     const waiting = [...this.#pending].findLast(({ at }) => at === run.step - 1);
     return {
       timeMs: run.world.now,
@@ -67,6 +80,11 @@ export class DebugSession implements ClusterDebugger {
       title,
       narration: waiting === undefined ? run.narration : `Sent ${waiting.line}. Its answer comes when time passes.`,
       violation: run.violation?.message ?? null,
+      summary: run.summary ?? describeSplitVote(cluster) ?? this.#summary,
+      logs: new Map(cluster.nodes.map(({ id, status }) => [id, this.#logOf(id, status?.lastIndex)])),
+      nextWrite: this.#nextWrite,
+      goal: exercise?.status ?? null,
+      isUnsaved: this.#isUnsaved,
     };
   }
 
@@ -96,7 +114,7 @@ export class DebugSession implements ClusterDebugger {
   /** Runs a command that takes no time. */
   act(line: string): Promise<CommandResult | null> {
     return this.#inTurn(async () => {
-      await this.timeline.act(line);
+      await this.#act(line);
       return this.timeline.run.result;
     });
   }
@@ -110,7 +128,7 @@ export class DebugSession implements ClusterDebugger {
     const { promise, resolve } = Promise.withResolvers<SentCommandResult>();
     const pending = await this.#inTurn(async () => {
       const [name, at] = [requestName(this.timeline), this.timeline.run.step];
-      const begun = { name, at, line, emit, resolve, emitted: 0, move: await this.timeline.act(`begin ${name}: ${line}`) };
+      const begun = { name, at, line, emit, resolve, emitted: 0, move: await this.#act(`begin ${name}: ${line}`) };
       this.#pending.add(begun);
       return begun;
     });
@@ -119,7 +137,7 @@ export class DebugSession implements ClusterDebugger {
     return promise.finally(() => signal.removeEventListener('abort', abort));
   }
 
-  /** Resolves when all requests are done, and the work that prepares a step back. */
+  /** Resolves when all requests are done. */
   async idle(): Promise<void> {
     for (let queue = null; queue !== this.#queue; await queue) queue = this.#queue;
   }
@@ -132,13 +150,8 @@ export class DebugSession implements ClusterDebugger {
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     this.#nextBack = null;
-    this.#waiting += 1;
-    const done = this.#queue.then(work).finally(() => {
-      this.#waiting -= 1;
-      this.#publish();
-    });
-    const prepare = (): Promise<void> => this.timeline.prepareSpares(() => this.#waiting === 0 && !this.#closed);
-    this.#queue = done.then(prepare, prepare);
+    const done = this.#queue.then(work).finally(() => this.#publish());
+    this.#queue = done.catch(() => {});
     return done;
   }
 
@@ -148,9 +161,16 @@ export class DebugSession implements ClusterDebugger {
       case 'go':
         this.#pause();
         return request.count < 0 ? this.#goBack(request) : this.#goForward(request);
+      case 'next-change':
+        return this.#nextChange();
+      case 'undo':
+        return this.#undo();
       case 'run-or-pause':
         if (this.#isRunning) this.#pause();
-        else this.#runAfter(0);
+        else {
+          this.#leave();
+          this.#runAfter(0);
+        }
         return '';
       case 'speed':
         this.#speed = request.speed;
@@ -159,12 +179,20 @@ export class DebugSession implements ClusterDebugger {
         const flights = timeline.run.world.flights.list();
         const flight = flights.find(({ id }) => id === request.id);
         if (flight === undefined) throw new UsageError('That message is no longer in flight.');
-        await timeline.act(formatFlightStatement(request.verb, flight, flights));
+        await this.#act(formatFlightStatement(request.verb, flight, flights));
         return '';
       }
       case 'timeout':
-        await timeline.act(`timeout ${request.node}`);
+      case 'nominate':
+        await this.#act(`${request.type} ${request.node}`);
         return '';
+      case 'replicate':
+        await this.#act(`replicate to ${request.node}`);
+        return '';
+      case 'propose':
+        return this.#propose(request.node);
+      case 'kill-or-restart':
+        return this.#killOrRestart(request.node);
       case 'until':
         return this.#until(request.condition);
       case 'save':
@@ -172,7 +200,81 @@ export class DebugSession implements ClusterDebugger {
     }
   }
 
+  /** Called before the user moves on from this step. */
+  #leave(): void {
+    const { step } = this.timeline.run;
+    this.#stops = [...this.#stops.filter((stop) => stop < step), step];
+    this.#summary = null;
+  }
+
+  async #act(line: string): Promise<StatementMove> {
+    this.#leave();
+    const move = await this.timeline.act(line);
+    this.#isUnsaved = true;
+    return move;
+  }
+
+  async #undo(): Promise<string> {
+    const { step, waitedMs } = this.timeline.run;
+    // Time that passed without a step is also taken back.
+    const stop = this.#stops.findLast((each) => each < step || (each === step && waitedMs > 0)) ?? step - 1;
+    this.#pause();
+    return this.#goBack({ type: 'go', unit: 'step', count: stop - step });
+  }
+
+  async #nextChange(): Promise<string> {
+    const { timeline } = this;
+    const { driver } = timeline.run.world;
+    const before = driver.status();
+    const hasGoalChanged = this.#watchGoal();
+    this.#pause();
+    this.#leave();
+    await timeline.until(() => {
+      this.#summary = describeChange(before, driver.status(), timeline.run.log);
+      return this.#summary !== null || hasGoalChanged() || timeline.run.violation !== null;
+    }, CHANGE_MS);
+    if (!hasGoalChanged()) this.#summary ??= `No role, term or commit index has changed for ${CHANGE_MS / 1_000} s.`;
+    return '';
+  }
+
+  /** Returns a test for whether a goal was reached, or went out of reach, since this call. */
+  #watchGoal(): () => boolean {
+    const { exercise } = this.timeline;
+    const before = exercise?.status;
+    return () => exercise?.status.reached !== before?.reached || exercise?.status.problem !== before?.problem;
+  }
+
+  async #propose(chosen: NodeId | null): Promise<string> {
+    const { leader, nodes } = this.timeline.run.world.driver.status();
+    const node = nodes.find(({ id }) => id === chosen)?.status?.role === 'leader' ? chosen : leader;
+    if (node === null) throw new UsageError('Only a leader accepts a write, and there is none. Hold an election first.');
+    await this.#act(`propose ${this.#nextWrite} to ${node}`);
+    return '';
+  }
+
+  get #nextWrite(): string {
+    const { moves, run, setup } = this.timeline;
+    const writes = [...setup, ...moves.slice(0, run.step)].filter((move) => move !== STEP && move.line.startsWith('propose '));
+    return `x=${writes.length + 1}`;
+  }
+
+  async #killOrRestart(node: NodeId): Promise<string> {
+    const isDown = this.timeline.run.world.driver.status().nodes.find(({ id }) => id === node)?.state === 'down';
+    await this.#act(`${isDown ? 'restart' : 'kill'} ${node}`);
+    this.#summary = isDown
+      ? `${node} restarts as a follower, with the term, the vote and the log from its disk.`
+      : `${node} is down. Its term, its vote and its log stay on its disk.`;
+    return '';
+  }
+
+  #logOf(node: NodeId, lastIndex: number | undefined): readonly LogRow[] {
+    const { preludeIndex, world } = this.timeline.run;
+    const last = lastIndex ?? world.driver.storedStatus(node)?.lastIndex ?? 0;
+    return world.driver.readLog(node, asLogIndex(Math.max(preludeIndex, last - SHOWN_ENTRIES) + 1), SHOWN_ENTRIES);
+  }
+
   async #goForward({ unit, count }: GoRequest): Promise<string> {
+    this.#leave();
     const { timeline } = this;
     const { run } = timeline;
     const goal = run.step + count;
@@ -186,6 +288,7 @@ export class DebugSession implements ClusterDebugger {
   async #goBack({ unit, count }: GoRequest): Promise<string> {
     const { step, waitedMs, world } = this.timeline.run;
     if (step === 0 && waitedMs === 0) return 'This is the beginning.';
+    this.#summary = null;
     await this.timeline.back(({ hasNews, timeMs }, at) => {
       if (unit === 'second') return timeMs <= world.now + 1_000 * count;
       return unit === 'news' ? hasNews : at <= step + count;
@@ -199,9 +302,10 @@ export class DebugSession implements ClusterDebugger {
     const { step, world } = run;
     const from = world.now;
     this.#pause();
+    this.#leave();
     if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_PATIENCE_MS)))
       return `Gave up on "${text}" after ${SCENARIO_PATIENCE_MS / 1_000} s. To return: back ${run.step - step}`;
-    return run.step === step ? `Already so: ${text}.` : `After ${formatElapsedTime(world.now - from)}: ${text}.`;
+    return run.step === step ? `Already true: ${text}.` : `After ${formatElapsedTime(world.now - from)}: ${text}.`;
   }
 
   async #save(file: string | null): Promise<string> {
@@ -211,6 +315,7 @@ export class DebugSession implements ClusterDebugger {
       const exists = systemErrorCodeOf(error) === 'EEXIST';
       throw new UsageError(exists ? `Not saved: ${path} exists. Choose another name.` : `Not saved: ${errorMessageOf(error)}`);
     });
+    this.#isUnsaved = false;
     return `Saved ${path}, hash ${hash}.`;
   }
 
@@ -230,7 +335,12 @@ export class DebugSession implements ClusterDebugger {
     if (!this.#isRunning || run.violation !== null) return this.#pause();
     const { narration, step } = run;
     const dwells = (): boolean => run.step > step && run.hasNews && (this.#speed < 1 || run.narration !== narration);
-    const hasStopped = await this.timeline.until(() => dwells() || run.violation !== null, TICK_MS * this.#speed);
+    const hasGoalChanged = this.#watchGoal();
+    const hasStopped = await this.timeline.until(
+      () => dwells() || hasGoalChanged() || run.violation !== null,
+      TICK_MS * this.#speed,
+    );
+    if (hasGoalChanged()) return this.#pause();
     const readingMs = run.narration === narration ? 0 : (run.narration ?? '').length * READING_MS_PER_CHARACTER;
     this.#runAfter(hasStopped ? Math.max(readingMs, Math.min(LONGEST_DWELL_MS, DWELL_MS / this.#speed)) : TICK_MS);
   }

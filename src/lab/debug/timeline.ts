@@ -3,8 +3,8 @@ import { setImmediate as otherWork } from 'node:timers/promises';
 import { UsageError } from '../../base/usage-error.ts';
 import type { MessageLog } from '../../ops/cluster/trace/message-log.ts';
 import { DebugRun } from './debug-run.ts';
+import type { Exercise } from './exercise.ts';
 import { formatMoves, formatWait, type Move, STEP, type StatementMove } from './moves.ts';
-import { SpareRuns } from './spare-runs.ts';
 
 /** A long way lets the console draw and read keys after this many steps. */
 const SLICE_STEPS = 500;
@@ -24,7 +24,8 @@ export interface Mark {
 
 export class Timeline {
   readonly #cluster: string;
-  readonly #spares: SpareRuns;
+  /** The moves before step 0. */
+  readonly setup: readonly Move[];
   readonly #moves: Move[] = [];
   readonly #marks: Mark[];
   /** Oldest first; none is beyond the position. */
@@ -33,17 +34,18 @@ export class Timeline {
   rewinds = 0;
   /** Of the scenario that the moves were loaded from. */
   title = '';
+  exercise: Exercise | null = null;
 
-  private constructor(cluster: string, run: DebugRun) {
+  private constructor(cluster: string, setup: readonly Move[], run: DebugRun) {
     this.#cluster = cluster;
-    this.#spares = new SpareRuns(cluster);
+    this.setup = setup;
     this.#run = run;
     this.#marks = [{ timeMs: run.movedAt, hasNews: true }];
   }
 
   /** `cluster` is the first statement of a scenario. */
-  static async open(cluster: string): Promise<Timeline> {
-    return new Timeline(cluster, await DebugRun.open(cluster));
+  static async open(cluster: string, setup: readonly Move[] = []): Promise<Timeline> {
+    return new Timeline(cluster, setup, await DebugRun.open(cluster, setup));
   }
 
   /** A move back replaces it. */
@@ -60,7 +62,7 @@ export class Timeline {
     const run = this.#unbroken();
     const move = this.#moves[run.step] ?? STEP;
     if (!(await run.play(move, Math.floor(end - run.movedAt + EPSILON_MS)))) return false;
-    this.#note(move);
+    await this.#note(move);
     if (run.step % SLICE_STEPS === 0) await otherWork();
     return true;
   }
@@ -78,31 +80,28 @@ export class Timeline {
     const move = { waitMs: run.waitedMs, line };
     await run.play(move);
     this.#moves.length = run.step - 1;
-    this.#note(move);
+    await this.#note(move);
     return move;
   }
 
   /** Goes back to the newest earlier position that `isGoal` accepts, else to the beginning. */
   async back(isGoal: (mark: Mark, step: number) => boolean): Promise<void> {
-    const found = this.#marks.findLastIndex((mark, step) => step < this.#run.step && isGoal(mark, step));
+    const found = this.#marks.findLastIndex(
+      (mark, step) => (step < this.#run.step || (step === this.#run.step && this.#run.waitedMs > 0)) && isGoal(mark, step),
+    );
     const step = Math.max(0, found);
-    const run = await this.#spares.take(step);
+    const run = await DebugRun.open(this.#cluster, this.setup);
     // The last move is always traced, since that tells whether it has news.
     this.#traces = this.#traces.filter((trace) => trace.step < step);
     const trace = this.#traces.at(-1);
-    if (trace !== undefined && trace.step > run.step)
-      await run.replayUntraced(this.#moves.slice(run.step, trace.step), trace.log);
+    if (trace !== undefined) await run.replayUntraced(this.#moves.slice(0, trace.step), trace.log);
     for (const move of this.#moves.slice(run.step, step)) {
       await run.play(move);
       this.#copyTrace(run);
     }
     this.#run = run;
     this.rewinds += 1;
-  }
-
-  /** Must end before any other call. */
-  prepareSpares(isWanted: () => boolean): Promise<void> {
-    return this.#spares.follow(this.#moves, this.#run.step, isWanted);
+    await this.exercise?.update(run);
   }
 
   /** A scenario that ends at this position, and checks that by its hash. */
@@ -112,6 +111,7 @@ export class Timeline {
     const lines = [
       '# Saved by raftkv-tui debug.',
       this.#cluster,
+      ...formatMoves(this.setup, new Map()),
       ...moves,
       ...formatWait(waitedMs),
       'hash',
@@ -121,11 +121,12 @@ export class Timeline {
     return `${lines.join('\n')}\n`;
   }
 
-  #note(move: Move): void {
+  async #note(move: Move): Promise<void> {
     const { step, movedAt, hasNews } = this.#run;
     this.#moves[step - 1] = move;
     this.#marks[step] = { timeMs: movedAt, hasNews };
     this.#copyTrace(this.#run);
+    await this.exercise?.update(this.#run);
   }
 
   #copyTrace({ step, log }: DebugRun): void {

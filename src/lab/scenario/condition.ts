@@ -3,13 +3,13 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 
-export const SCENARIO_NODE_STATES = ['up', 'down', 'paused', 'leader', 'follower', 'leaderless'] as const;
+export const SCENARIO_NODE_STATES = ['up', 'down', 'paused', 'leader', 'candidate', 'follower', 'leaderless'] as const;
 /** State of a node that a scenario can expect. `leaderless`: the node runs, does not lead and knows no leader. */
 export type ScenarioNodeState = (typeof SCENARIO_NODE_STATES)[number];
 
 export type ScenarioCondition =
   | { readonly type: 'leader'; readonly among: string }
-  | { readonly type: 'no-leader' }
+  | { readonly type: 'no-leader' | 'elected' }
   /** Condition of a scenario: the nodes have the same log, all of it committed and applied. */
   | { readonly type: 'agree'; readonly nodes: string }
   | { readonly type: 'follow'; readonly nodes: string; readonly leader: string }
@@ -21,36 +21,60 @@ export type ScenarioCondition =
   | { readonly type: 'snapshot'; readonly nodes: string; readonly not: boolean }
   /** Condition of a scenario: the nodes have `count` log entries. Only entries that the scenario has added count. */
   | { readonly type: 'entries'; readonly nodes: string; readonly count: number }
-  | { readonly type: 'value'; readonly key: string; readonly value: string | null; readonly nodes: string };
+  | { readonly type: 'value'; readonly key: string; readonly value: string | null; readonly nodes: string }
+  /** `entry` is a write such as `x=1`. `nodes` is null for a majority of the voters. */
+  | { readonly type: 'in-log'; readonly entry: string; readonly nodes: string | null; readonly not: boolean }
+  | { readonly type: 'committed'; readonly entry: string }
+  | { readonly type: 'can-win'; readonly nodes: string }
+  | { readonly type: 'split-vote' };
 
-/** The syntax of all conditions that a scenario can wait for, with explanations, for the reference of the scenario language. */
+/** The forms of all conditions, for the reference of the scenario language. */
 export const SCENARIO_CONDITION_HELP: readonly (readonly [form: string, meaning: string])[] = [
-  ['a leader, a leader in NODES', 'one of them leads, in the newest term that any node knows of'],
-  ['no leader', 'no visible node leads'],
+  ['a leader, a leader in NODES', 'one of them leads the newest term and has committed an entry in it'],
+  ['an elected leader', 'a running node leads, even if it has not committed an entry yet'],
+  ['no leader', 'no running node leads'],
+  ['a split vote', 'several candidates share the votes of the newest term, and the running nodes cannot give one a majority'],
   ['NODES agree', 'they run and have the same log, all of it committed and applied'],
-  ['NODES follow NODE', 'they take that node for the leader'],
+  ['NODES follow NODE', 'they accept that node as their leader'],
   [`NODES are [not] ${SCENARIO_NODE_STATES.join('|')}`, 'leaderless: it runs and knows no leader'],
-  ['NODES have N entries', 'that many of those that the scenario has added'],
+  ['NODES can win', 'the log of each is at least as up to date as those of a majority'],
+  ['NODES have N entries', 'only the entries that the scenario has added count'],
+  [
+    'NODES have x=1, NODES lack x=1, a majority has x=1',
+    'this write is in their logs, or is not; in virtual time also on a stopped node',
+  ],
+  ['x=1 is committed', 'a running node knows that this write is committed'],
   ['NODES have a snapshot, NODES have no snapshot', 'on their disks, taken by themselves or installed from a leader'],
-  ['KEY = VALUE on NODES, KEY is absent on NODES', 'what each of them has in its own store'],
+  ['KEY = VALUE on NODES, KEY is absent on NODES', 'each of them has this in its own store'],
 ];
+
+const EXAMPLES = ['a leader', 'no leader', 'n2 is leader', 'all agree', 'n2 has x=1', 'x=1 is committed'];
 
 /** Parses a condition of a scenario, such as `all agree`. Throws a UsageError if it is invalid. */
 export function parseScenarioCondition(text: string): ScenarioCondition {
   const words = text.trim();
-  const condition = aboutLeaders(words) ?? aboutStores(words) ?? aboutNodes(words);
-  if (condition === null) {
-    throw new UsageError(`"${words}" is not a condition`, {
-      next: `write ${SCENARIO_CONDITION_HELP.map(([form]) => form).join('; or ')}`,
-    });
-  }
-  return condition;
+  const condition = aboutLeaders(words) ?? aboutStores(words) ?? aboutLogs(words) ?? aboutNodes(words);
+  if (condition !== null) return condition;
+  throw new UsageError(`"${words}" is not a condition`, {
+    next: `try ${EXAMPLES.map((each) => `"${each}"`).join(', ')}; docs/scenarios.md lists all`,
+  });
 }
 
 function aboutLeaders(text: string): ScenarioCondition | null {
   if (text === 'no leader') return { type: 'no-leader' };
+  if (text === 'an elected leader') return { type: 'elected' };
+  if (text === 'a split vote') return { type: 'split-vote' };
+  if (text.endsWith(' can win')) return { type: 'can-win', nodes: text.slice(0, -' can win'.length) };
   const match = /^a leader(?: in (\S.*))?$/.exec(text);
   return match === null ? null : { type: 'leader', among: match[1] ?? 'all' };
+}
+
+function aboutLogs(text: string): ScenarioCondition | null {
+  const [, committed] = /^(\S+=\S+) is committed$/.exec(text) ?? [];
+  if (committed !== undefined) return { type: 'committed', entry: committed };
+  const [, nodes = '', verb = '', entry] = /^(\S.*?) (has|have|lacks?) (\S+=\S+)$/.exec(text) ?? [];
+  if (entry === undefined) return null;
+  return { type: 'in-log', entry, nodes: nodes === 'a majority' ? null : nodes, not: verb.startsWith('lack') };
 }
 
 function aboutStores(text: string): ScenarioCondition | null {

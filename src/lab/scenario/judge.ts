@@ -1,9 +1,13 @@
 /** Checks whether a condition of a scenario is met. */
 import { assertUnreachable } from '../../base/assert.ts';
-import type { NodeId } from '../../base/brand.ts';
+import { asLogIndex, asTerm, type NodeId } from '../../base/brand.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
+import { isLogAtLeastAsUpToDate } from '../../store/raft/log/log.ts';
+import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioCondition, ScenarioNodeState } from './condition.ts';
-import type { ScenarioContext } from './stage.ts';
+import { describeEntry, type ScenarioContext } from './stage.ts';
 
 const READ_MS = 500;
 
@@ -16,6 +20,8 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, stage
       return isLed(stage, stage.nodes(condition.among));
     case 'no-leader':
       return stage.status.leader === null;
+    case 'elected':
+      return stage.status.leader !== null;
     case 'agree':
       return agree(stage.views(condition.nodes));
     case 'follow': {
@@ -29,7 +35,25 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, stage
     case 'snapshot':
       return stage.views(condition.nodes).every(({ status }) => (status?.snapshotIndex ?? 0) > 0 !== condition.not);
     case 'entries':
-      return everyOne(stage.nodes(condition.nodes), async (id) => (await stage.entries(id))?.length === condition.count);
+      return everyOne(
+        stage.views(condition.nodes),
+        async ({ id, status }) => status !== null && (await stage.entries(id))?.length === condition.count,
+      );
+    case 'in-log': {
+      const test = async (id: NodeId): Promise<boolean> =>
+        (await stage.entries(id))?.some((row) => describeEntry(row) === condition.entry) === !condition.not;
+      return condition.nodes === null ? majority(stage, test) : everyOne(stage.nodes(condition.nodes), test);
+    }
+    case 'committed':
+      return !(await everyOne(stage.status.nodes, async ({ id, status }) => {
+        const isCommitted = (row: LogRow): boolean =>
+          row.index <= (status?.commitIndex ?? 0) && describeEntry(row) === condition.entry;
+        return (await stage.entries(id))?.some(isCommitted) !== true;
+      }));
+    case 'can-win':
+      return everyOne(stage.nodes(condition.nodes), (id) => canWin(stage, id));
+    case 'split-vote':
+      return describeSplitVote(stage.status) !== null;
     case 'value':
       return everyOne(stage.nodes(condition.nodes), async (id) => (await valueAt(stage, id, condition.key)) === condition.value);
     default:
@@ -67,6 +91,8 @@ export function isNodeInScenarioState({ state, status }: ObservedNode, standing:
       return state === standing;
     case 'leader':
       return isUp && status.role === 'leader';
+    case 'candidate':
+      return isUp && status.role === 'candidate';
     case 'follower':
       return isUp && status.role === 'follower' && status.leader !== null;
     case 'leaderless':
@@ -84,7 +110,23 @@ async function valueAt(stage: ScenarioContext, node: NodeId, key: string): Promi
   }
 }
 
-async function everyOne(nodes: readonly NodeId[], test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
+async function canWin(stage: ScenarioContext, candidate: NodeId): Promise<boolean> {
+  // The logs were equal before the scenario added its first entry.
+  const start = { index: asLogIndex(0), term: asTerm(0) };
+  const own = await stage.entries(candidate);
+  return majority(stage, async (voter) => {
+    const other = await stage.entries(voter);
+    return own !== null && other !== null && isLogAtLeastAsUpToDate(own.at(-1) ?? start, other.at(-1) ?? start);
+  });
+}
+
+async function majority(stage: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
+  const voters = listVoters(stage.status);
+  const results = await Promise.all(voters.map(test));
+  return 2 * results.filter(Boolean).length > voters.length;
+}
+
+async function everyOne<T>(nodes: readonly T[], test: (node: T) => Promise<boolean>): Promise<boolean> {
   for (const node of nodes) if (!(await test(node))) return false;
   return true;
 }

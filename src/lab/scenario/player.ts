@@ -9,9 +9,10 @@ import type { CommandContext, CommandResult } from '../../ops/commands/command.t
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
 import { isScenarioConditionMet } from './judge.ts';
+import { assertLeads, nominate, replicate } from './large-steps.ts';
 import { faultIdFromCommandResult, findScenarioCommandExecutionError, formatScenarioCommandResult } from './outcome.ts';
 import { describeScenarioNodeRoles, describeStoredKeysOfScenarioNodes, formatScenarioRaftLogs } from './show.ts';
-import type { ScenarioContext } from './stage.ts';
+import { describeEntry, type ScenarioContext } from './stage.ts';
 import type { ScenarioCommand, ScenarioScriptStatement } from './statement.ts';
 import { flightsLike, type VirtualStatement } from './virtual-statement.ts';
 import type { ScenarioEnvironment } from './world.ts';
@@ -24,6 +25,8 @@ export interface ScenarioStatementResult {
   readonly problem: string | null;
   /** Of a statement that is a command. */
   readonly result?: CommandResult;
+  /** What a large step has done, and why. It is not part of the scenario's output. */
+  readonly summary?: string;
 }
 
 interface LineResult extends CommandResult {
@@ -76,6 +79,7 @@ export class ScenarioInterpreter {
     const { driver } = this.#world;
     await this.#settle(patienceMs);
     if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} does not come to lead`);
+    if (this.#world.virtual?.hasSessions === false) return;
     await this.#world.run(driver.kv.delete(NOBODYS_KEY));
     await this.#settle(patienceMs);
     const first = driver.status().leader;
@@ -105,7 +109,9 @@ export class ScenarioInterpreter {
         await this.#world.pass(statement.ms);
         return done();
       case 'expect':
-        return (await isScenarioConditionMet(statement.condition, stage)) ? done() : failed('it is not so');
+        return (await isScenarioConditionMet(statement.condition, stage))
+          ? done()
+          : failed(statement.otherwise ?? 'it is not so');
       case 'show':
         return done(
           await (statement.what === 'log'
@@ -138,6 +144,23 @@ export class ScenarioInterpreter {
     const { virtual } = this.#world;
     if (virtual === undefined) throw new UsageError('this works in virtual time only', { next: 'leave out --live' });
     if (statement.type === 'hash') return done([virtual.hash()]);
+    if (statement.type === 'nominate' || statement.type === 'replicate') {
+      const step = statement.type === 'nominate' ? nominate : replicate;
+      return { ...done(), summary: await step(this.#stage, virtual, this.#stage.node(statement.node)) };
+    }
+    if (statement.type === 'propose') {
+      const { key, value } = statement;
+      const node = this.#stage.node(statement.node);
+      assertLeads(this.#stage, node);
+      this.#begun.set(`${key}=${value}`, this.#start({ type: 'command', line: `put ${key} ${value}`, at: node }));
+      await virtual.runOnly(() => false);
+      const entry = (await this.#stage.entries(node))?.findLast((row) => describeEntry(row) === `${key}=${value}`);
+      const summary =
+        entry === undefined
+          ? `${node} has not appended ${key}=${value}.`
+          : `${node} appended ${key}=${value} at index ${entry.index}. The client gets its answer when the entry is committed.`;
+      return { ...done(), summary };
+    }
     if (statement.type === 'step') await virtual.steps(statement.count);
     else if (statement.type === 'timeout') await virtual.timeOut(this.#stage.node(statement.node));
     else {
@@ -191,7 +214,7 @@ export class ScenarioInterpreter {
     if (at === null) return this.#begin(filled, null, this.#world.driver);
     let writes = 0;
     const kv = stage.kvAt(stage.node(at)).wrap((call) => (method, params, options) => {
-      if (routeOf(method) !== 'write') return call(method, params, options);
+      if (routeOf(method) !== 'write' || this.#session === 0) return call(method, params, options);
       sequences[writes] ??= ++this.#sequence;
       return call(method, Object.assign({ session: this.#session, sequence: sequences[writes++] }, params), options);
     });

@@ -4,7 +4,7 @@ import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import { isNodeInScenarioState } from './judge.ts';
-import type { ScenarioContext } from './stage.ts';
+import { describeEntry, type ScenarioContext } from './stage.ts';
 
 const READ_MS = 500;
 
@@ -48,21 +48,10 @@ export async function formatScenarioRaftLogs(stage: ScenarioContext, nodes: stri
 
 function logOf(stage: ScenarioContext, rows: readonly LogRow[], commit: number): string {
   const words = (part: readonly LogRow[]): readonly string[] =>
-    part.map((row) => `${entryWords(row)}@${stage.terms.name(row.term)}`);
+    part.map((row) => `${describeEntry(row)}@${stage.terms.name(row.term)}`);
   const committed = words(rows.filter(({ index }) => index <= commit));
   const open = words(rows.filter(({ index }) => index > commit));
   return [...committed, '|', ...open].join(' ');
-}
-
-/** Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a leader begins its term. */
-function entryWords({ kind, text }: LogRow): string {
-  if (kind === 'noop') return '-';
-  const [, putKey, putValue] = /^put (\S+) "(.*)"$/.exec(text) ?? [];
-  if (putKey !== undefined) return `${putKey}=${putValue}`;
-  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
-  if (deleted !== undefined) return `${deleted}=(nil)`;
-  const [, casKey, from, to] = /^cas (\S+) (absent|".*") -> "(.*)"$/.exec(text) ?? [];
-  return casKey === undefined ? text : `${casKey}:${from === 'absent' ? '(nil)' : from?.slice(1, -1)}->${to}`;
 }
 
 /** Formats the keys and values on each node, as a stale read would return them, for scenario output. */

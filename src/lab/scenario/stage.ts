@@ -76,3 +76,14 @@ export class ScenarioContext {
     return { status: this.status, marked: [], cursor: null, random: () => 0 };
   }
 }
+
+/** Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a leader begins its term. */
+export function describeEntry({ kind, text }: LogRow): string {
+  if (kind === 'noop') return '-';
+  const [, putKey, putValue] = /^put (\S+) "(.*)"$/.exec(text) ?? [];
+  if (putKey !== undefined) return `${putKey}=${putValue}`;
+  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
+  if (deleted !== undefined) return `${deleted}=(nil)`;
+  const [, casKey, from, to] = /^cas (\S+) (absent|".*") -> "(.*)"$/.exec(text) ?? [];
+  return casKey === undefined ? text : `${casKey}:${from === 'absent' ? '(nil)' : from?.slice(1, -1)}->${to}`;
+}

@@ -16,16 +16,14 @@ import type { ScenarioClusterSpec } from './world.ts';
 
 export type ScenarioScriptStatement =
   | { readonly type: 'cluster'; readonly shape: ScenarioClusterSpec; readonly leader: string | null }
-  /**
-   * Statement of a scenario: shows text to the reader. `asks`: it is a question, so playback pauses longer for the reader to
-   * think of an answer.
-   */
-  | { readonly type: 'say'; readonly text: string; readonly asks: boolean }
+  /** Shows text to the reader. `asks`: playback pauses longer, so that the reader can think. `role`: its use in an exercise. */
+  | { readonly type: 'say'; readonly text: string; readonly asks: boolean; readonly role?: 'goal' | 'hint' }
   | { readonly type: 'let'; readonly name: string; readonly nodes: string }
   | { readonly type: 'lead'; readonly node: string }
   | { readonly type: 'wait'; readonly condition: ScenarioCondition }
   | { readonly type: 'pass'; readonly ms: number }
-  | { readonly type: 'expect'; readonly condition: ScenarioCondition }
+  /** With `otherwise` it is a `require`: in an exercise, the condition must hold until the goal is reached. */
+  | { readonly type: 'expect'; readonly condition: ScenarioCondition; readonly otherwise?: string }
   | { readonly type: 'show'; readonly what: 'log' | 'roles' | 'keys'; readonly nodes: string }
   | ScenarioCommand
   | VirtualStatement
@@ -63,15 +61,17 @@ const TAKEN = /^(?:n\d+|all|leader|followers|random|minority|majority|marked)$/;
 export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'cluster',
-    usage: ['cluster 5', 'cluster 5 led by n1', 'cluster 5 led by n1 with snapshots every 50'],
-    summary: 'a fresh cluster that serves; every scenario begins with it. Snapshots: after so many entries',
+    usage: ['cluster 5', 'cluster 5 led by n1', 'cluster 5 led by n1 with snapshots every 50', 'cluster 5 without sessions'],
+    summary:
+      'start a new cluster; every scenario begins with this. `without sessions`: in virtual time, n1 leads and each log begins with one entry',
     parse: (rest) => {
-      const match = /^(\S+)(?: led by (\S+))?(?: with snapshots every (\S+))?$/.exec(rest);
+      const match = /^(\S+)(?: led by (\S+))?(?: with snapshots every (\S+))?( without sessions)?$/.exec(rest);
       if (match === null) return undefined;
-      const [, nodes = '', leader = null, entries] = match;
+      const [, nodes = '', leader = null, entries, bare] = match;
       const shape = {
         nodes: parseIntegerInRange(nodes, 'the number of nodes', 1, LIMITS.maxNodes),
         snapshotEntries: entries === undefined ? null : parseIntegerInRange(entries, 'the number of entries', 1, MAX_ENTRIES),
+        ...(bare === undefined ? {} : { isBare: true }),
       };
       return { type: 'cluster', shape, leader };
     },
@@ -89,9 +89,30 @@ export const SCENARIO_VERBS: readonly Verb[] = [
     parse: (text) => ({ type: 'say', text, asks: true }),
   },
   {
+    name: 'goal',
+    usage: ['goal Make n5 the leader.'],
+    summary: 'begin a goal of an exercise; it is reached when each `expect` before the next goal holds',
+    parse: (text) => (text === '' ? undefined : { type: 'say', text, asks: true, role: 'goal' }),
+  },
+  {
+    name: 'hint',
+    usage: ['hint Stop n1 first.'],
+    summary: 'help with the goal, shown on request',
+    parse: (text) => (text === '' ? undefined : { type: 'say', text, asks: false, role: 'hint' }),
+  },
+  {
+    name: 'require',
+    usage: ['require n5 can win else The log of n5 is too old.'],
+    summary: 'the goal is out of reach while the condition is false; the text says why',
+    parse: (rest) => {
+      const [, condition = '', otherwise] = /^(.+?) else (\S.*)$/.exec(rest) ?? [];
+      return otherwise === undefined ? undefined : { type: 'expect', condition: parseScenarioCondition(condition), otherwise };
+    },
+  },
+  {
     name: 'let',
     usage: ['let old = leader', 'let n1 lead'],
-    summary: 'name nodes, to be used as $old; or hand the lead to a node, however often it takes',
+    summary: 'give nodes a name, used as $old; or transfer leadership until this node leads',
     parse: (rest) => {
       const lead = /^(\S+) leads?$/.exec(rest);
       if (lead !== null) return { type: 'lead', node: lead[1] ?? '' };
@@ -105,7 +126,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'wait',
     usage: ['wait for a leader', 'wait for a leader in !$old', 'wait until all agree', 'wait 2s'],
-    summary: 'let time pass until something is so, at most 20 seconds; or for as long as is said',
+    summary: 'wait until a condition holds, for at most 20 seconds; or wait for a given time',
     parse: (rest) => {
       if (rest.startsWith('until ')) return { type: 'wait', condition: parseScenarioCondition(rest.slice(6)) };
       if (rest.startsWith('for ')) return { type: 'wait', condition: parseScenarioCondition(rest.slice(4)) };
@@ -115,7 +136,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'expect',
     usage: ['expect x = 1 on all', 'expect $old is not leader'],
-    summary: 'the scenario fails when it is not so now',
+    summary: 'fail unless the condition holds now',
     parse: (rest) => ({ type: 'expect', condition: parseScenarioCondition(rest) }),
   },
   {
@@ -131,7 +152,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'at',
     usage: ['at $old get x', 'at n3 get x --consistency stale'],
-    summary: 'ask this node itself, which passes nothing on',
+    summary: 'send a request to this node, which does not forward it',
     parse: (rest) => parseCommand(`at ${rest}`),
   },
   {
@@ -161,13 +182,13 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'end',
     usage: ['end isolate n2', 'end partition'],
-    summary: 'heal the fault that this sentence has set; its first words are enough',
+    summary: 'heal the fault that this statement injected; its first words are enough',
     parse: (words) => (words === '' ? undefined : { type: 'end', words }),
   },
   {
     name: 'repeat',
     usage: ['repeat 20: put k{i} v{i}'],
-    summary: 'a command several times; {i} counts from 1; prints the answers that differ from OK',
+    summary: 'repeat a command; {i} counts from 1; answers other than OK are printed',
     parse: (rest) => {
       const match = /^(\d+): (\S.*)$/.exec(rest);
       if (match === null) return undefined;

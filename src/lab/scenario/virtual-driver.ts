@@ -1,6 +1,6 @@
 /** A simulated cluster behind the contract of real ones, so that every command works on it. */
 import { assertUnreachable } from '../../base/assert.ts';
-import { asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
+import { asLogIndex, asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { MembershipRpcMethod } from '../../client/admin-results.ts';
@@ -19,9 +19,10 @@ import type {
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
 import { convertLedgerEntryToActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
-import type { RaftEvent } from '../../store/raft/messages.ts';
+import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
-import type { LogRow } from '../../store/replica/status.ts';
+import type { KvReplica } from '../../store/replica/replica.ts';
+import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { RpcMethodParamsInput } from '../../store/wire/methods.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
@@ -58,6 +59,10 @@ export class SimulatedClusterDriver implements ClusterDriver {
   readonly #faults: FaultController;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #onNews: () => void;
+  /** The newest process of each node. After its end it still tells what is on the node's disk. */
+  readonly #replicas = new Map<NodeId, KvReplica>();
+  /** For each term, the virtual times at which its leader appended entries, by index. */
+  readonly #appendedAt = new Map<number, Map<number, number>>();
   #seq = 0;
 
   /**
@@ -86,6 +91,46 @@ export class SimulatedClusterDriver implements ClusterDriver {
       leader: leader?.id ?? null,
       term: asTerm(newest),
       faults: this.#host.ledger.faults.map(convertLedgerEntryToActiveFault),
+    };
+  }
+
+  /** Called after each turn of a node. */
+  observe({ id, replica }: SimNode, { role, term, lastIndex }: RaftStatus): void {
+    if (replica !== null) this.#replicas.set(id, replica);
+    if (role !== 'leader') return;
+    const times = this.#appendedAt.get(term) ?? new Map<number, number>();
+    this.#appendedAt.set(term, times);
+    for (
+      let index: number = lastIndex;
+      !times.has(index) && replica?.terms(asLogIndex(index), asLogIndex(index))[0] === term;
+      index -= 1
+    )
+      times.set(index, this.#cluster.queue.now);
+  }
+
+  /** The virtual time of an entry. The time in the entry itself is that of a node's wall clock. */
+  appendedAt({ index, term }: LogRow): number {
+    return this.#appendedAt.get(term)?.get(index) ?? 0;
+  }
+
+  /** What a node that does not run has on its disk: its term, its vote and the synced part of its log. */
+  storedStatus(id: NodeId): MemberStatus | null {
+    const [node, replica] = [this.#cluster.nodes.get(id), this.#replicas.get(id)];
+    if (node === undefined || replica === undefined) return null;
+    const status = virtualStatus(node, replica);
+    const { commitIndex, durableIndex: lastIndex, tail, role } = status;
+    const terms = tail.terms.slice(0, Math.max(0, lastIndex - tail.first + 1));
+    return {
+      ...status,
+      role: role === 'learner' ? role : 'follower',
+      leader: null,
+      votes: null,
+      election: null,
+      peers: [],
+      lastIndex,
+      lastTerm: terms.at(-1) ?? status.lastTerm,
+      commitIndex: asLogIndex(Math.min(commitIndex, lastIndex)),
+      tail: { first: tail.first, terms },
     };
   }
 
@@ -130,10 +175,16 @@ export class SimulatedClusterDriver implements ClusterDriver {
 
   noteAcknowledged(): void {}
 
-  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
-    const replica = this.#cluster.nodes.get(node)?.replica ?? null;
-    if (replica === null) return Promise.reject(new Error(`${node} does not run.`));
-    return Promise.resolve(replica.entries(from, limit).map(formatRaftLogRow));
+  async logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
+    return this.readLog(node, from, limit);
+  }
+
+  /** For a node that does not run, the entries on its disk. */
+  readLog(id: NodeId, from: LogIndex, limit: number): readonly LogRow[] {
+    const running = this.#cluster.nodes.get(id)?.replica ?? null;
+    const replica = running ?? this.#replicas.get(id);
+    const last = running === null ? (replica?.coreStatus().durableIndex ?? 0) : Number.POSITIVE_INFINITY;
+    return (replica?.entries(from, limit) ?? []).filter(({ index }) => index <= last).map(formatRaftLogRow);
   }
 
   usage(prefix: string): Promise<KeyStorageUsageByPrefix> {

@@ -14,7 +14,13 @@ interface FlightStatement {
   readonly to: string;
 }
 
+export type LargeStep =
+  | { readonly type: 'nominate'; readonly node: string }
+  | { readonly type: 'propose'; readonly key: string; readonly value: string; readonly node: string }
+  | { readonly type: 'replicate'; readonly node: string };
+
 export type VirtualStatement =
+  | LargeStep
   | { readonly type: 'step'; readonly count: number }
   | { readonly type: 'timeout'; readonly node: string }
   | { readonly type: 'hash' }
@@ -44,6 +50,28 @@ export const VIRTUAL_VERBS = [
     usage: ['timeout n2'],
     summary: 'virtual time only: the clock of this node skips to the end of its election timeout',
     parse: (node: string): VirtualStatement | undefined => (node === '' ? undefined : { type: 'timeout', node }),
+  },
+  {
+    name: 'nominate',
+    usage: ['nominate n2'],
+    summary: 'virtual time only: this node times out and tries to win an election; all other messages wait',
+    parse: (node: string): VirtualStatement | undefined => (node === '' ? undefined : { type: 'nominate', node }),
+  },
+  {
+    name: 'propose',
+    usage: ['propose x=1 to n1'],
+    summary: 'virtual time only: a client sends this write, and the leader appends it to its own log; all messages wait',
+    parse: (rest: string): VirtualStatement | undefined => {
+      const [, key = '', value = '', node] = /^(\w[\w:/.-]*)=(\w[\w:/.-]*) to (\S+)$/.exec(rest) ?? [];
+      return node === undefined ? undefined : { type: 'propose', key, value, node };
+    },
+  },
+  {
+    name: 'replicate',
+    usage: ['replicate to n2'],
+    summary: 'virtual time only: the leader brings the log of this node up to date; all other messages wait',
+    parse: (rest: string): VirtualStatement | undefined =>
+      rest.startsWith('to ') ? { type: 'replicate', node: rest.slice(3) } : undefined,
   },
   ...FLIGHT_VERBS.map((verb) => ({
     name: verb,

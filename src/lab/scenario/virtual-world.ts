@@ -15,15 +15,16 @@ import { isFinal } from '../../client/caller.ts';
 import { describeRetry, isRetryableWriteMethod } from '../../client/exactly-once-writer.ts';
 import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
 import { toWatchEvent } from '../../client/watch/event-buffer.ts';
-import type { FlightVerb } from '../../ops/cluster/trace/debugger.ts';
+import { type FlightVerb, isUpkeep } from '../../ops/cluster/trace/debugger.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../store/replica/trace.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
+import { SIM_IMMEDIATE_FIRST_START } from '../sim/faults/first-start.ts';
 import type { SimInvariantMonitor } from '../sim/invariant-monitor.ts';
 import { SimCluster } from '../sim/machine/cluster.ts';
-import type { SimFlights } from '../sim/machine/flights.ts';
+import type { FlightGate, SimFlights } from '../sim/machine/flights.ts';
 import { type SimNode, TURN_MS } from '../sim/machine/node.ts';
 import { SimTrace } from '../sim/trace.ts';
 import { SimulatedClusterDriver } from './virtual-driver.ts';
@@ -49,11 +50,17 @@ const START_PATIENCE_MS = 15_000;
  */
 const STANDSTILL_MS = 600_000;
 
+/** Longer than a healthy disk and the network need for one hop, so this much silence means that nothing more will happen. */
+const QUIET_MS = 8;
+/** Ends the wait for a disk that hangs. */
+const MAX_QUIET_ROUNDS = 100;
+
 /** A step in which nothing happens ends after this time. */
 export const LONGEST_STEP_MS = 1_000;
 
 export class SimulatedScenarioEnvironment implements ScenarioEnvironment, VirtualControls {
   readonly virtual = this;
+  readonly hasSessions: boolean;
   onRecord: (record: TraceRecord) => void = () => {};
   readonly #history = new SimTrace(() => this.now, null);
   #answers = 0;
@@ -78,7 +85,8 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
   /** The nodes of the calls that a handler is working on. Handlers await promises, which must settle before time advances. */
   readonly #serving = new Map<object, NodeId>();
 
-  constructor({ nodes, snapshotEntries }: ScenarioClusterSpec, seed = SEED) {
+  constructor({ nodes, snapshotEntries, isBare = false }: ScenarioClusterSpec, seed = SEED) {
+    this.hasSessions = !isBare;
     this.#cluster = new SimCluster({
       random: createSeededRandom(seed),
       nodes,
@@ -90,6 +98,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
       note: (who, what) => this.#history.note(who, what),
       onRecord: (record) => this.onRecord(record),
       onEvent: (id, event) => this.driver.tell(id, event, this.now),
+      onTurn: (node, status) => this.driver.observe(node, status),
       onDown: ({ id }) => {
         for (const closed of this.#open.get(id) ?? []) closed();
         for (const [call, node] of this.#serving) if (node === id) this.#serving.delete(call);
@@ -114,8 +123,9 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
   }
 
   async start(): Promise<void> {
-    this.#cluster.start();
+    this.#cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: !this.hasSessions });
     await this.until(() => Promise.resolve(this.driver.status().leader !== null), START_PATIENCE_MS);
+    if (!this.hasSessions) return;
     this.#session = (await this.run(this.#call('session.open', {}, { deadlineMs: START_PATIENCE_MS }))).session;
   }
 
@@ -132,6 +142,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
   /** Runs until something is traced or a client gets an answer. If that is not by the time `end`, stops there and returns false. */
   async step(end: number): Promise<boolean> {
     const { flights } = this;
+    flights.admit(null);
     for (const before = flights.records + this.#answers; flights.records + this.#answers === before; ) {
       const news = this.#news;
       if (!this.#cluster.step(end)) {
@@ -149,7 +160,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
 
   async control(verb: FlightVerb, id: number): Promise<void> {
     this.flights.control(verb, id);
-    if (verb === 'deliver') await this.pass(TURN_MS);
+    if (verb === 'deliver') await this.#pass(TURN_MS, true);
   }
 
   /** A leader has no election timer: for it, a whole timeout passes without an answer of its followers. */
@@ -158,7 +169,35 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
     if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} does not run, so it has no timer`);
     const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
-    await this.pass(TURN_MS);
+    await this.#pass(TURN_MS, true);
+  }
+
+  countVoters(id: NodeId): number | null {
+    return this.#cluster.nodes.get(id)?.replica?.coreStatus().configuration.voters.length ?? null;
+  }
+
+  skip(id: NodeId, ms: number): void {
+    this.#cluster.nodes.get(id)?.clock.skip(ms);
+  }
+
+  async runOnly(gate: FlightGate): Promise<void> {
+    const { flights } = this;
+    const nodes = [...this.#cluster.nodes.values()];
+    const restarts = nodes.map(({ clock }) => clock.stop());
+    const isBusy = ({ state, replica }: SimNode): boolean => {
+      const status = state === 'up' ? replica?.coreStatus() : undefined;
+      return state === 'opening' || (status !== undefined && status.durableIndex < status.lastIndex);
+    };
+    // A message to a stopped node is lost at once. Otherwise it would wait for the node's next start.
+    const admits: FlightGate = (message) =>
+      gate(message) || isUpkeep(message) || this.#cluster.nodes.get(message.to)?.isRunning !== true;
+    for (let round = 0, seen = -1; round < MAX_QUIET_ROUNDS && (seen < flights.records || nodes.some(isBusy)); round += 1) {
+      seen = flights.records;
+      flights.admit(admits);
+      await this.#pass(QUIET_MS, true);
+    }
+    flights.admit(() => false);
+    for (const restart of restarts) restart();
   }
 
   hash(): string {
@@ -217,14 +256,20 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
     throw new Error(`a command has not ended after ${STANDSTILL_MS / 1_000} s of virtual time`);
   }
 
-  async pass(ms: number): Promise<void> {
+  pass(ms: number): Promise<void> {
+    return this.#pass(ms, false);
+  }
+
+  /** `keepsGate`: the messages that `runOnly` has postponed continue to wait. */
+  async #pass(ms: number, keepsGate: boolean): Promise<void> {
     this.#cluster.queue.after(ms, () => {});
-    await this.#advance(this.now + ms, () => false);
+    await this.#advance(this.now + ms, () => false, keepsGate);
   }
 
   /** Runs the simulation until `isDone`, or returns false at `end`. Promises settle before time advances. */
-  async #advance(end: number, isDone: () => boolean): Promise<boolean> {
+  async #advance(end: number, isDone: () => boolean, keepsGate = false): Promise<boolean> {
     for (await otherWork(); !isDone(); await otherWork()) {
+      if (!keepsGate) this.flights.admit(null);
       const news = this.#news;
       do {
         if (!this.#cluster.step(end)) return false;
@@ -257,7 +302,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
   ): Promise<RpcMethodResult<M>> {
     const route = routeOf(method);
     if (route === 'read') return this.#send(method, { ...params, forward: options.node !== undefined }, options);
-    if (route !== 'write') return this.#send(method, params, options);
+    if (route !== 'write' || !this.hasSessions) return this.#send(method, params, options);
     const numbered = { ...params, session: this.#session, sequence: ++this.#sequence };
     try {
       return await this.#send(method, numbered, options);
@@ -292,6 +337,8 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
       } catch (error) {
         if (!(error instanceof RpcError) || (isFinal(error) && !mayHaveHappened)) throw error;
         if (error.outcome === 'unknown' && !isReadOnly(method)) mayHaveHappened = true;
+        // Without a session, a second attempt could apply the write twice.
+        if (mayHaveHappened && !this.hasSessions) break;
       }
       await this.#sleep(Math.min(PAUSE_MS, end - this.now));
     }

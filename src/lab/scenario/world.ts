@@ -6,12 +6,22 @@ import { type Call, routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { Flight, FlightVerb } from '../../ops/cluster/trace/debugger.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
+import type { FlightGate } from '../sim/machine/flights.ts';
 
 export interface VirtualControls {
+  /** False if the cluster was declared `without sessions`. */
+  readonly hasSessions: boolean;
   readonly flights: { list(): readonly Flight[] };
   steps(count: number): Promise<void>;
   control(verb: FlightVerb, id: number): Promise<void>;
   timeOut(node: NodeId): Promise<void>;
+  /**
+   * Runs until nothing more happens, while all clocks stand still and only the messages that `gate` admits arrive. The others
+   * arrive when ordinary time passes.
+   */
+  runOnly(gate: FlightGate): Promise<void>;
+  /** Moves the clock of one node ahead. */
+  skip(node: NodeId, ms: number): void;
   hash(): string;
 }
 
@@ -44,6 +54,8 @@ export interface ScenarioClusterSpec {
    * base/limits.ts.
    */
   readonly snapshotEntries: number | null;
+  /** In virtual time: n1 leads term 1 and clients open no sessions, so each log begins with one entry, as in the paper. */
+  readonly isBare?: boolean;
 }
 
 export type ScenarioEnvironmentFactory = (shape: ScenarioClusterSpec) => Promise<ScenarioEnvironment>;

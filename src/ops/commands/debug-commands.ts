@@ -20,6 +20,9 @@ const MAX_STEPS = 100_000;
 const COUNT: CommandParamSpec = { name: 'count', kind: 'number', summary: 'how many steps (default 1)', required: false };
 const VIRTUAL = { group: 'views', surfaces: ['console'], needs: 'virtual-time' } as const;
 
+const NODE: CommandParamSpec = { name: 'node', kind: 'node', summary: 'the node', required: true };
+const CHANGING = new Set(['timeout', 'nominate', 'propose', 'replicate']);
+
 function debuggerOf({ driver }: CommandContext): ClusterDebugger {
   if (driver.debugger !== undefined) return driver.debugger;
   throw new UsageError('this works in virtual time only', { next: 'open it: raftkv-tui debug' });
@@ -32,7 +35,7 @@ function defineRequest(
   return defineCommand({
     ...definition,
     ...VIRTUAL,
-    effect: definition.name === 'timeout' ? 'changes' : 'reads',
+    effect: CHANGING.has(definition.name) ? 'changes' : 'reads',
     run: async (context, args) => {
       const text = await debuggerOf(context).request(requestOf(args, context));
       const { step, timeMs } = debuggerOf(context).status();
@@ -43,15 +46,19 @@ function defineRequest(
 
 const countOf = ({ values }: CommandArgs): number => parseIntegerInRange(values.get('count') ?? '1', 'the count', 1, MAX_STEPS);
 
+function defineOnNode(name: 'timeout' | 'nominate' | 'replicate', summary: string): CommandSpec {
+  return defineRequest({ name, summary, params: [NODE], examples: [`${name} n2`] }, (args, context) => ({
+    type: name,
+    node: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)),
+  }));
+}
+
 /** `runTypedLine` sends it as it was typed. */
 const AT_COMMAND = defineCommand({
   ...VIRTUAL,
   name: 'at',
-  summary: 'Send a command on keys to this node, once. The node passes nothing on.',
-  params: [
-    { name: 'node', kind: 'node', summary: 'the node', required: true },
-    { name: 'command', kind: 'text', summary: 'put, get, del and the like', required: true, rest: true },
-  ],
+  summary: 'Send a command on keys to this node, once. The node does not forward it.',
+  params: [NODE, { name: 'command', kind: 'text', summary: 'put, get, del and the like', required: true, rest: true }],
   flags: { consistency: flag.choice('of a read', ['linearizable', 'lease', 'stale']) },
   examples: ['at n1 put x 1', 'at n3 get x --consistency stale'],
   effect: 'changes',
@@ -85,14 +92,20 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
     ({ rest }) => ({ type: 'until', condition: rest.join(' ') }),
   ),
   defineRequest(
-    {
-      name: 'timeout',
-      summary: 'Let the election timeout of a node pass now.',
-      params: [{ name: 'node', kind: 'node', summary: 'the node', required: true }],
-      examples: ['timeout n2'],
-    },
-    (args, context) => ({ type: 'timeout', node: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)) }),
+    { name: 'next-change', summary: 'Run to the next change of a role, a term or a commit index.', examples: ['next-change'] },
+    () => ({ type: 'next-change' }),
   ),
+  defineOnNode('timeout', 'Let the election timeout of a node pass now.'),
+  defineOnNode('nominate', 'Let a node try to win an election, while all other messages wait.'),
+  defineRequest(
+    {
+      name: 'propose',
+      summary: 'Append the next write (x=1, x=2 and so on) to the log of the leader alone.',
+      examples: ['propose'],
+    },
+    (_, { cursor }) => ({ type: 'propose', node: cursor }),
+  ),
+  defineOnNode('replicate', "Copy the leader's log to one node, while all other messages wait."),
   defineRequest(
     {
       name: 'speed',

@@ -411,11 +411,16 @@ export const PROGRAM_COMMANDS = [
     effect: 'reads',
   }),
   program('debug', {
-    params: [param('[what]', 'how many nodes, 1 to 9 (default 5), or a scenario: a file or a built-in name')],
+    params: [
+      param(
+        '[what]',
+        'how many nodes, 1 to 9 (default 5), an exercise (try-split-vote, try-log-repair, try-figure-8), or a scenario: a file or a built-in name',
+      ),
+    ],
     group: 'lessons',
     summary: 'Open the console on a virtual cluster: step through its messages, drop or hold them, and step back.',
     flags: SCREEN_FLAGS,
-    examples: ['debug', 'debug 3', 'debug figure-8', 'debug ./saved.txt'],
+    examples: ['debug', 'debug 3', 'debug try-figure-8', 'debug figure-8', 'debug ./saved.txt'],
     effect: 'reads',
   }),
   program('scenario', {

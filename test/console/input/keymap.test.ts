@@ -19,6 +19,11 @@ const PAUSED = {
   flights: [],
   narration: null,
   violation: null,
+  summary: null,
+  logs: new Map(),
+  nextWrite: 'x=1',
+  goal: null,
+  isUnsaved: false,
 };
 
 describe('the key map', () => {

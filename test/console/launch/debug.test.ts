@@ -49,7 +49,7 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
     move,
     filter,
     until: (condition: string) =>
-      bench.type(`U${condition}\r`, (text) => new RegExp(`(After .*|Already so): ${condition}\\.`).test(text)),
+      bench.type(`U${condition}\r`, (text) => new RegExp(`(After .*|Already true): ${condition}\\.`).test(text)),
     on: (node: number, keys: string) => move(`hhhh${'l'.repeat(node - 1)}${keys}`),
     /** Steps to the first such message in flight, and presses a key on it. */
     flight: async (words: string, key: string) => {

@@ -125,21 +125,6 @@ describe('a timeline', () => {
     await fc.assert(property, { numRuns: RUNS });
   });
 
-  it('continues a spare run, and never one of a way that was left', async () => {
-    const timeline = await Timeline.open('cluster 3 led by n1');
-    await forwardTo(timeline, 1_099);
-    const before = timeline.run.world.hash();
-    await timeline.forward();
-    await timeline.prepareSpares(() => true);
-    await backTo(timeline, 1_099);
-    expect(timeline.run.world.hash()).toBe(before);
-    await backTo(timeline, 10);
-    await timeline.act('isolate n3');
-    await forwardTo(timeline, 700);
-    await backTo(timeline, 699);
-    expect(timeline.run.world.driver.status().faults).toHaveLength(1);
-  });
-
   it('keeps the moves that were taken back if an action fails', async () => {
     const timeline = await Timeline.open('cluster 3 led by n1');
     await forwardTo(timeline, 5);

@@ -9,6 +9,9 @@ import type { VirtualTimeQueue } from './event-queue.ts';
 /** Initial wall-clock time of a simulated machine, in milliseconds since 1970. */
 const EPOCH_MS = 1_700_000_000_000;
 
+/** The rate of a stopped clock. With 0, its timers would have no time in the queue. */
+const STOPPED_RATE = 1e-6;
+
 /** A period in which a simulated monotonic clock ran at one rate. At virtual time `since` it showed `base`. */
 interface ClockPeriod {
   readonly since: number;
@@ -85,6 +88,17 @@ export class SimClock {
     this.leap(ms);
     this.jump(-ms);
     this.#resetTimers();
+  }
+
+  /** Stops the monotonic clock and its timers until the returned function is called. */
+  stop(): () => void {
+    const rate = this.#rate;
+    const change = (to: number): void => {
+      this.setRate(to);
+      this.#resetTimers();
+    };
+    change(STOPPED_RATE);
+    return () => change(rate);
   }
 
   #resetTimers(): void {

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { Flight, FlightVerb } from '../../../ops/cluster/trace/debugger.ts';
 import { MessageTracer, traceMessage } from '../../../store/node/trace/tracer.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
-import type { DropReason, MessageObserver, SentRecord, TraceRecord } from '../../../store/replica/trace.ts';
+import type { DropReason, MessageObserver, SentRecord, TracedMessage, TraceRecord } from '../../../store/replica/trace.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 
 /** The way of one message through the network. */
@@ -24,13 +24,16 @@ interface Tracked {
   /** Null while a link fault delays the message in its sender. */
   route: Route | null;
   arrivesAt: number | null;
-  /** `arrived`: it waits for the receiver's next turn. */
-  state: 'flying' | 'held' | 'arrived' | 'over';
+  /** `postponed`: it is due, but the gate does not admit it. `arrived`: it waits for the receiver's next turn. */
+  state: 'flying' | 'held' | 'postponed' | 'arrived' | 'over';
 }
 
 /** The receiver's object names its flight. A second entry in a WeakMap for each message would cost a tenth of a replay. */
 const FLIGHT = Symbol('flight');
 type ReceivedMessage = RaftMessage & { readonly [FLIGHT]?: Tracked };
+
+/** Decides which messages may arrive. */
+export type FlightGate = (message: TracedMessage) => boolean;
 
 export interface SimFlightsOptions {
   readonly queue: VirtualTimeQueue;
@@ -46,6 +49,7 @@ export class SimFlights {
   /** By the sender's object. */
   readonly #byMessage = new WeakMap<RaftMessage, Tracked>();
   #nextId = 1;
+  #gate: FlightGate | null = null;
   /** Number of trace records so far. */
   records = 0;
   /** While true, records outside of elections are counted and not built. Nodes and messages behave the same. */
@@ -59,10 +63,23 @@ export class SimFlights {
     return [...this.#open.values()].flatMap((tracked) => {
       const { id, sentAt, state, arrivesAt } = tracked;
       const isHeld = state === 'held';
-      return state === 'arrived'
-        ? []
-        : { id, message: sentRecordOf(tracked).message, sentAt, arrivesAt: isHeld ? null : arrivesAt, isHeld };
+      if (state === 'arrived') return [];
+      const flight = { id, message: sentRecordOf(tracked).message, sentAt, arrivesAt: isHeld ? null : arrivesAt, isHeld };
+      return state === 'postponed' ? { ...flight, isPostponed: true } : flight;
     });
+  }
+
+  /** From now on only these messages arrive, even if a link fault delays them. The others wait. Null admits all again. */
+  admit(gate: FlightGate | null): void {
+    if (gate === null && this.#gate === null) return;
+    this.#gate = gate;
+    for (const tracked of [...this.#open.values()]) {
+      if (!this.#admits(tracked)) continue;
+      if (tracked.state === 'postponed' && tracked.route !== null) {
+        tracked.state = 'flying';
+        this.#schedule(tracked, tracked.route, 0);
+      } else if (gate !== null && tracked.route === null) this.#options.release(tracked.message);
+    }
   }
 
   /** For one process of a node. */
@@ -112,8 +129,9 @@ export class SimFlights {
     this.#record({ type: 'role', time: this.#options.queue.now, isElection: true, node, role: 'down', term: 0, reason });
     for (const tracked of this.#open.values()) {
       const { message, route, state } = tracked;
-      if (message.from === node && route === null) this.#drop(tracked, 'sender-down');
-      else if (message.to === node && state === 'arrived') this.#drop(tracked, 'no-connection');
+      const isPostponed = state === 'postponed';
+      if (message.from === node && (route === null || isPostponed)) this.#drop(tracked, 'sender-down');
+      else if (message.to === node && (state === 'arrived' || isPostponed)) this.#drop(tracked, 'no-connection');
     }
   }
 
@@ -159,8 +177,14 @@ export class SimFlights {
     tracked.route = route;
     tracked.arrivesAt = this.#options.queue.now + travelMs;
     this.#options.queue.after(travelMs, () => {
-      if (tracked.state === 'flying') this.#arrive(tracked);
+      if (tracked.state !== 'flying') return;
+      if (this.#admits(tracked)) this.#arrive(tracked);
+      else tracked.state = 'postponed';
     });
+  }
+
+  #admits(tracked: Tracked): boolean {
+    return this.#gate?.(sentRecordOf(tracked).message) ?? true;
   }
 
   #arrive(tracked: Tracked): void {

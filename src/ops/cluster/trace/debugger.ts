@@ -1,5 +1,6 @@
 /** What the console and the commands can ask of a cluster in virtual time. */
 import type { NodeId } from '../../../base/brand.ts';
+import type { LogRow } from '../../../store/replica/status.ts';
 import type { TracedMessage } from '../../../store/replica/trace.ts';
 
 export const FLIGHT_VERBS = ['deliver', 'drop', 'duplicate', 'hold'] as const;
@@ -16,6 +17,26 @@ export interface Flight {
   /** Null while the user or a link fault holds it. */
   readonly arrivesAt: number | null;
   readonly isHeld: boolean;
+  /** A large step has left it out. It arrives as soon as ordinary time passes. */
+  readonly isPostponed?: boolean;
+}
+
+const UPKEEP = new Set(['hello', 'state-hash', 'lease-promise']);
+
+/** Whether a message is this implementation's own, and not part of Raft as the paper describes it. */
+export const isUpkeep = ({ kind }: TracedMessage): boolean => UPKEEP.has(kind);
+
+/** Where the student is in an exercise. */
+export interface GoalStatus {
+  /** Number of goals reached. If that is `count`, the exercise is solved and `text` is empty. */
+  readonly reached: number;
+  readonly count: number;
+  readonly text: string;
+  readonly hint: string;
+  /** What the last goal has shown, if the last move reached it or the exercise is solved. */
+  readonly conclusion: string | null;
+  /** Why the goal is out of reach from here. */
+  readonly problem: string | null;
 }
 
 export interface DebuggerStatus {
@@ -36,15 +57,31 @@ export interface DebuggerStatus {
   readonly narration: string | null;
   /** A violated invariant. Time stops at it. */
   readonly violation: string | null;
+  /** What the last move did, and why; null if its last message says it. */
+  readonly summary: string | null;
+  /** The newest entries of each node, also of a stopped one, without those that the cluster wrote while it was set up. */
+  readonly logs: ReadonlyMap<NodeId, readonly LogRow[]>;
+  /** The entry that the next `propose` writes. */
+  readonly nextWrite: string;
+  /** Null outside of an exercise. */
+  readonly goal: GoalStatus | null;
+  /** Whether the user has acted since the run was opened or saved. */
+  readonly isUnsaved: boolean;
 }
 
 export type DebuggerRequest =
   /** `count` is negative for a move back. `news` skips heartbeats. */
   | { readonly type: 'go'; readonly unit: 'step' | 'news' | 'second'; readonly count: number }
+  /** Runs to the next change of a role, a term or a commit index. */
+  | { readonly type: 'next-change' }
+  /** Takes back all that the last request or action did. */
+  | { readonly type: 'undo' }
   | { readonly type: 'run-or-pause' }
   | { readonly type: 'speed'; readonly speed: number }
   | { readonly type: 'flight'; readonly verb: FlightVerb; readonly id: number }
-  | { readonly type: 'timeout'; readonly node: NodeId }
+  | { readonly type: 'timeout' | 'nominate' | 'replicate' | 'kill-or-restart'; readonly node: NodeId }
+  /** Goes to this node if it leads, else to the leader. */
+  | { readonly type: 'propose'; readonly node: NodeId | null }
   | { readonly type: 'until'; readonly condition: string }
   | { readonly type: 'save'; readonly file: string | null };
 

@@ -110,6 +110,13 @@ export class MessageLog {
     };
   }
 
+  /** Forgets the rows. Messages that are on their way get a row when they end. */
+  clear(): void {
+    this.#rows = [];
+    this.#open.clear();
+    this.#trace = null;
+  }
+
   omit(count: number): void {
     this.#trace = null;
     this.#omitted += count;
