@@ -36,6 +36,10 @@ groups:
         expr: raftkv_diverged == 1
         labels: {severity: critical}
         annotations: {summary: "The data of {{ $labels.instance }} differ from the majority's."}
+      - alert: RaftkvHalted
+        expr: raftkv_halted == 1
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has stopped serving because of its disk. Run doctor before you restart it."}
       - alert: RaftkvPeerUnreachable
         expr: raftkv_peer_up == 0
         for: 2m

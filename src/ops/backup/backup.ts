@@ -2,7 +2,7 @@
  * `backup FILE`: writes all keys at one revision, page by page. `backup --verify FILE`: checks that a backup is
  * complete and undamaged.
  */
-import { asRevision, asWallClockTime } from '../../base/brand.ts';
+import { asRevision, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
@@ -11,6 +11,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
+import type { ClusterDriver } from '../cluster/driver.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -23,9 +24,14 @@ import { verifyBackupFile } from './backup-file.ts';
 const ETCD_NOTE =
   'import loads these keys into etcd; for a file that etcdutl restores, with revisions and users: snapshot save FILE';
 
+const NO_QUORUM_ADVICE = 'Without a quorum, backup FILE --from NODE saves what one node has.';
+const STALE_NOTE = 'POSSIBLY STALE: it was read from one node without a quorum, and may lack acknowledged writes';
+
 export async function runBackupCommand(invocation: CliCommandInvocation<'backup'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
+  if (flags.verify && flags.from !== null)
+    throw new UsageError('--verify reads a file, not a node', { next: 'leave out --from' });
   if (flags.verify) return verify(invocation, path);
   const revision = flags.rev;
   const toOutput = isStandardOutputPath(path);
@@ -37,17 +43,15 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {
+    const from = flags.from === null ? null : findSource(driver, flags.from);
     const target = await openExportTarget(path, io.out, interrupt.signal);
-    const made = await writeBackup(invocation, { kv: driver.kv, target, revision, signal: interrupt.signal });
+    const made = await writeBackup(invocation, { kv: driver.kv, target, revision, from, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;
     const summary = `saved ${describeBackup(made)} in ${formatElapsedTime(seconds * 1_000)}`;
-    if (!toOutput)
-      await printLinesOrJson(io, globals, [`${summary} to ${path}`, ...(driver.kv.isEtcd ? [ETCD_NOTE] : [])], {
-        file: path,
-        ...jsonOf(made),
-        seconds,
-      });
-    else if (!globals.quiet) io.err.write(`${summary}\n`);
+    const json = { file: path, ...jsonOf(made), ...(from !== null && { from }), seconds };
+    const notes = driver.kv.isEtcd ? [ETCD_NOTE] : staleNotes(made);
+    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}`, ...notes], json);
+    else if (!globals.quiet) io.err.write(`${[summary, ...staleNotes(made)].join('\n')}\n`);
     return 0;
   } finally {
     interrupt.done();
@@ -55,33 +59,51 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
   }
 }
 
+function findSource(driver: ClusterDriver, name: string): NodeId {
+  if (driver.kv.isEtcd) throw new UsageError('--from is not available for etcd', { next: 'snapshot save FILE reads one member' });
+  const ids = driver.status().nodes.map(({ id }) => id);
+  const found = ids.find((id) => id === name);
+  if (found === undefined) throw new UsageError(`there is no node ${name}`, { next: `name one of ${ids.join(', ')}` });
+  return found;
+}
+
+export const staleNotes = ({ mayBeStale }: { readonly mayBeStale: boolean }): readonly string[] =>
+  mayBeStale ? [STALE_NOTE] : [];
+
 interface BackupSummary {
   readonly keys: number;
   readonly revision: number;
   /** Wall-clock time of the backup, in milliseconds since 1970. */
   readonly time: number;
   readonly keysHash: string;
+  readonly mayBeStale: boolean;
 }
 
 export function describeBackup({ keys, revision, time, keysHash }: BackupSummary): string {
   return `${formatCountWithNoun(keys, 'key')} at revision ${revision} of ${new Date(time).toISOString()}, hash ${keysHash}`;
 }
 
-const jsonOf = ({ keys, revision, time, keysHash }: BackupSummary): object => ({
+const jsonOf = ({ keys, revision, time, keysHash, mayBeStale }: BackupSummary): object => ({
   keys,
   revision,
   time: new Date(time).toISOString(),
   hash: keysHash,
+  ...(mayBeStale && { mayBeStale }),
 });
 
 async function verify({ io, globals }: CliCommandInvocation, path: string): Promise<number> {
   try {
     const found = await verifyBackupFile(path, io.input);
-    await printLinesOrJson(io, globals, [`${path === '-' ? 'standard input' : path} is valid: ${describeBackup(found)}`], {
-      file: path,
-      valid: true,
-      ...jsonOf(found),
-    });
+    await printLinesOrJson(
+      io,
+      globals,
+      [`${path === '-' ? 'standard input' : path} is valid: ${describeBackup(found)}`, ...staleNotes(found)],
+      {
+        file: path,
+        valid: true,
+        ...jsonOf(found),
+      },
+    );
     return 0;
   } catch (error) {
     if (error instanceof UsageError) throw error;
@@ -94,6 +116,8 @@ interface BackupWork {
   readonly target: ExportTarget;
   /** The store revision to back up; null for the newest. */
   readonly revision: number | null;
+  /** The node whose own data are saved; null for the cluster's. */
+  readonly from: NodeId | null;
   readonly signal: AbortSignal;
 }
 
@@ -111,6 +135,8 @@ async function writeBackup({ io, globals, args }: CliCommandInvocation, work: Ba
       const result = target.beginAnew === null ? 'the backup is incomplete' : 'no backup was made';
       throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
     }
+    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && work.from === null && !work.kv.isEtcd)
+      throw new RpcError(error.kind, { ...error.data, detail: `${error.message} ${NO_QUORUM_ADVICE}` });
     const isOfSystem = error instanceof Error && 'syscall' in error;
     throw isOfSystem ? new Error(`cannot write ${args[0] ?? '-'}: ${error.message}`) : error;
   } finally {
@@ -118,9 +144,10 @@ async function writeBackup({ io, globals, args }: CliCommandInvocation, work: Ba
   }
 }
 
-async function readQuota(kv: KvClient, signal: AbortSignal): Promise<number | undefined> {
+async function readQuota({ kv, from, signal }: BackupWork): Promise<number | undefined> {
   try {
-    return (await kv.call('node.status', {}, { deadlineMs: PAGE_DEADLINE_MS, signal })).quotaBytes;
+    return (await kv.call('node.status', {}, { deadlineMs: PAGE_DEADLINE_MS, signal, ...(from !== null && { node: from }) }))
+      .quotaBytes;
   } catch (error) {
     // etcd's quota measures something else.
     if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return undefined;
@@ -128,8 +155,10 @@ async function readQuota(kv: KvClient, signal: AbortSignal): Promise<number | un
   }
 }
 
-async function writePages({ kv, target, signal }: BackupWork, pages: Pages, progress: ProgressBar): Promise<BackupSummary> {
-  const quotaBytes = await readQuota(kv, signal);
+async function writePages(work: BackupWork, pages: Pages, progress: ProgressBar): Promise<BackupSummary> {
+  const { kv, target } = work;
+  const mayBeStale = work.from !== null;
+  const quotaBytes = await readQuota(work);
   const time = asWallClockTime(Date.now());
   let encoder: BackupEncoder | null = null;
   let at = 0;
@@ -146,7 +175,7 @@ async function writePages({ kv, target, signal }: BackupWork, pages: Pages, prog
     if (encoder === null) {
       at = page.revision;
       encoder = new BackupEncoder(asRevision(at), time);
-      await target.write(encoder.begin(quotaBytes));
+      await target.write(encoder.begin(quotaBytes, mayBeStale));
     }
     const bytes = encoder.add(page.kvs.map(withSavedLease));
     if (bytes.length > 0) await target.write(bytes);
@@ -154,20 +183,25 @@ async function writePages({ kv, target, signal }: BackupWork, pages: Pages, prog
     progress.update({ done: keys, total: page.count, count: keys, noun: 'keys' });
   }
   if (encoder === null) throw new Error('the nodes answered without a page');
-  const { bytes, keysHash } = encoder.end(await readLeaseTtls(kv, leaseIds, signal));
+  const { bytes, keysHash } = encoder.end(await readLeaseTtls(work, leaseIds));
   await target.write(bytes);
-  return { keys, revision: at, time, keysHash };
+  return { keys, revision: at, time, keysHash, mayBeStale };
 }
 
 /** Reads the leases of the store, to save them in the backup: the time to live in milliseconds of each one, by id. */
 async function readLeaseTtls(
-  kv: KvClient,
+  { kv, from, signal }: BackupWork,
   savedIds: ReadonlyMap<number, number>,
-  signal: AbortSignal,
 ): Promise<ReadonlyMap<number, number>> {
+  const options = { signal, deadlineMs: PAGE_DEADLINE_MS };
   const ttlsMs = new Map<number, number>();
   for (let after = 0, more = savedIds.size > 0; more; ) {
-    const page = await kv.listLeases({ after, signal, deadlineMs: PAGE_DEADLINE_MS });
+    const page = await (from === null
+      ? kv.listLeases({ after, ...options })
+      : kv.call('view.leases', { after }, { ...options, node: from }).catch((error: unknown) => {
+          if (!(error instanceof RpcError) || error.kind !== 'METHOD_NOT_FOUND') throw error;
+          throw new Error(`${from} runs an older release, which cannot list its leases without a quorum: upgrade it first`);
+        }));
     for (const { id, ttlMs } of page.leases) {
       const saved = savedIds.get(id);
       if (saved !== undefined) ttlsMs.set(saved, Math.min(ttlMs, LIMITS.leaseTtlMostMs));

@@ -16,6 +16,7 @@ import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
+import { staleNotes } from './backup.ts';
 import { loadBackupFile } from './backup-file.ts';
 
 const DEFAULT_NODES = 5;
@@ -95,6 +96,7 @@ function describe({ description, seed, settings }: LoadedBackup, cluster: string
     `restored ${what} to ${cluster}, hash ${keysHash}`,
     `  revision:  ${seed.machine.revision} (was ${revision}), so that watches do not mix the two clusters`,
     ...(settings.quotaBytes === undefined ? [] : [`  quota:     ${formatByteSize(settings.quotaBytes)}`]),
+    ...staleNotes(description).map((note) => `  backup:    ${note}`),
   ];
 }
 
@@ -104,4 +106,5 @@ const jsonOf = ({ description, seed }: LoadedBackup): object => ({
   revision: seed.machine.revision,
   backupRevision: description.revision,
   hash: description.keysHash,
+  ...(description.mayBeStale && { mayBeStale: true }),
 });

@@ -296,8 +296,14 @@ export const PROGRAM_COMMANDS = [
     flags: {
       verify: flag.switch('check a backup to the last byte, without a cluster'),
       rev: revisionFlag('the keys at an older revision that the nodes still keep; 0 is the newest'),
+      from: flag.text("save this node's own data, without a quorum; the backup is marked as possibly stale", 'node'),
     },
-    examples: ['backup monday.backup', 'backup --verify monday.backup', 'backup - | gzip > monday.backup.gz'],
+    examples: [
+      'backup monday.backup',
+      'backup rescue.backup --from n2',
+      'backup --verify monday.backup',
+      'backup - | gzip > monday.backup.gz',
+    ],
     effect: 'reads',
   }),
   program('snapshot', {

@@ -58,7 +58,7 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   won: ['majority', 'good', (c) => `With this answer ${c.to} has the ${c.vote}s of a majority.`],
   lost: ['lost', 'bad', (c) => `With this answer ${c.to} cannot reach a majority, and gives up.`],
   'other-leader': ['ignored', 'bad', (c) => `${c.to} ignores it: it knows another leader of this term.`],
-  'contradicts-committed': ['ignored', 'bad', (c) => `${c.to} ignores it: it contradicts committed entries.`],
+  'contradicts-committed': ['ignored', 'bad', (c) => `${c.to} stops serving: it contradicts committed entries.`],
   'log-mismatch': [
     'no match',
     'bad',

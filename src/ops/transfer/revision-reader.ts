@@ -2,7 +2,7 @@
  * Reads all keys at one revision, for `backup` and `export`. A node keeps a view of the revision. Without a view (etcd, nodes up
  * to release 0.2.0, a node that fails meanwhile), pages come from the history, which heavy writes can outrun.
  */
-import { asRevision, type Revision } from '../../base/brand.ts';
+import { asRevision, type NodeId, type Revision } from '../../base/brand.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
@@ -19,6 +19,8 @@ export interface Selection {
   readonly prefix: string | null;
   /** Null: the newest. */
   readonly revision: number | null;
+  /** The node whose own data are read, without a quorum. */
+  readonly from?: NodeId | null;
   readonly signal: AbortSignal;
 }
 
@@ -51,10 +53,12 @@ class RevisionReader {
   readonly #kv: KvClient;
   readonly #prefix: string | null;
   readonly #options: { readonly deadlineMs: number; readonly signal: AbortSignal };
+  readonly #from: NodeId | null;
   #at: { readonly revision?: Revision };
   #view: RpcMethodResult<'view.open'> | null = null;
 
-  constructor(kv: KvClient, { prefix, revision, signal }: Selection) {
+  constructor(kv: KvClient, { prefix, revision, from = null, signal }: Selection) {
+    this.#from = from;
     this.#kv = kv;
     this.#prefix = prefix;
     this.#options = { deadlineMs: PAGE_DEADLINE_MS, signal };
@@ -63,7 +67,10 @@ class RevisionReader {
 
   async open(): Promise<void> {
     try {
-      this.#view = await this.#kv.call('view.open', { prefix: this.#prefix ?? '', ...this.#at }, this.#options);
+      const selection = { prefix: this.#prefix ?? '', ...this.#at };
+      this.#view = await (this.#from === null
+        ? this.#kv.call('view.open', selection, this.#options)
+        : this.#kv.call('view.openStale', selection, { ...this.#options, node: this.#from, retry: false }));
       this.#at = { revision: this.#view.revision };
     } catch (error) {
       if (!(error instanceof RpcError) || !NO_VIEW.includes(error.kind)) throw error;
@@ -83,7 +90,9 @@ class RevisionReader {
       if (page.next === null) return;
       start = page.next;
     }
-    for await (const page of readRangePages(this.#kv, { prefix: this.#prefix, start }, { ...this.#options, ...this.#at })) {
+    const source = this.#from === null ? {} : ({ node: this.#from, consistency: 'stale', diverged: true } as const);
+    const options = { ...this.#options, ...this.#at, ...source };
+    for await (const page of readRangePages(this.#kv, { prefix: this.#prefix, start }, options)) {
       this.#at = { revision: page.revision };
       yield page;
     }

@@ -6,6 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import { judgePeer } from '../raft/members/admission.ts';
+import { DISK_HEADERS, type DiskClaim, decodeDiskClaim } from './peers/disk-messages.ts';
 import { decodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { CLUSTER_HEADER } from './rpc/connection-features.ts';
 
@@ -21,12 +22,18 @@ export type AuthenticatedCaller =
   | { readonly role: 'client' | 'admin'; readonly name: string }
   | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
 
-/** The addresses in a peer's handshake. */
+/** The addresses and the disk in a peer's handshake. */
 export interface PeerRoute {
   /** Where the peer is: first according to its node.json, then according to its log. Empty before release 0.3.0. */
   readonly urls: readonly string[];
   /** The URL at which the peer has reached this node. */
   readonly dialled: string;
+  /** The IP address from which the peer has connected. */
+  readonly ip: string;
+  /** Null before release 0.4.0. */
+  readonly claim: DiskClaim | null;
+  /** Whether the peer allows this node to give up an outdated disk. */
+  readonly mayRefill: boolean;
 }
 
 export const PEER_HANDSHAKE_HEADERS = {
@@ -178,7 +185,7 @@ export class HandshakeAuthenticator {
     if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) return refuse(403, 'this is another node than the one that was meant');
     if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases)
       return refuse(403, 'leaseReads must be the same at all members');
-    const name = headers[PEER_HANDSHAKE_HEADERS.node];
+    const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
     if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'not the name of a peer');
     if (peerCertificates && !hasCertificateFor(name, socket as TLSSocket)) return refuse(403, 'no certificate of that member');
     const peer = asNodeId(name);
@@ -190,7 +197,14 @@ export class HandshakeAuthenticator {
     const own = { self, members, list: memberList?.() ?? null, decidesAlone: decidesAlone?.() ?? false };
     const refusal = judgePeer(own, { ...told, hasAddress: urls.length > 0 });
     if (refusal !== null) return { ...refuse(403, refusal), told };
-    return { ok: true, identity: { role: 'peer', node: peer, route: { urls, dialled: `${scheme}${headers.host}/` } }, told };
+    const route = {
+      urls,
+      dialled: `${scheme}${headers.host}/`,
+      ip: (socket.remoteAddress ?? '').replace(/^::ffff:/, ''),
+      claim: decodeDiskClaim(headers[DISK_HEADERS.claim]),
+      mayRefill: headers[DISK_HEADERS.mayRefill] === '1',
+    };
+    return { ok: true, identity: { role: 'peer', node: peer, route }, told };
   }
 }
 

@@ -17,6 +17,7 @@ import {
   HandshakeAuthenticator,
   type HandshakeAuthResult,
   PEER_HANDSHAKE_HEADERS,
+  type PeerRoute,
 } from './handshake.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
@@ -42,6 +43,11 @@ export interface ServerConnectionLimits {
   readonly unauthenticatedSockets: number;
 }
 
+export interface PeerRefusal {
+  readonly hint: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
 export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'peerCertificates'> {
   readonly host: string;
   /** The port on which this node listens; 0 chooses a free one. */
@@ -51,6 +57,8 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   readonly log: NetworkLogger;
   /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
   readonly onMembersTold?: (peer: NodeId, list: VoterList | null) => void;
+  /** Judges the disk of an authenticated member. Returns null to admit it. */
+  readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
   readonly pages?: HttpPageHandler;
   /**
@@ -272,6 +280,14 @@ export class NodeWebSocketServer {
     // the accepted one, which already has a listener.
     socket.on('error', () => {});
     const verdict = this.#handshake.judge(request);
+    const peer = verdict.ok && verdict.identity.role === 'peer' && !this.#closing ? verdict.identity : null;
+    const refusal = peer && this.#options.judgeDisk?.(peer.node, peer.route);
+    // The voter list of a refused copy is not that of its member.
+    if (refusal) {
+      this.#noteRefusal(request, { ok: false, status: 403, hint: refusal.hint });
+      refuseHttp(socket, 403, refusal.hint, refusal.headers);
+      return;
+    }
     if (verdict.told !== undefined) this.#options.onMembersTold?.(verdict.told.peer, verdict.told.list);
     if (!verdict.ok) {
       this.#noteRefusal(request, verdict);

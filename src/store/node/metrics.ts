@@ -86,6 +86,11 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     read: ({ divergence }) => Number(divergence?.stopped === true),
   },
   {
+    name: 'raftkv_halted',
+    help: '1 once the node has stopped serving because its files are gone, or its disk is outdated or conflicts with the leader.',
+    read: ({ halted }) => Number(halted !== undefined),
+  },
+  {
     name: 'raftkv_repairing',
     help: '1 while the node takes lost log entries from the leader.',
     read: ({ repairing }) => Number(repairing),

@@ -21,6 +21,7 @@ import type { MembershipChange } from '../raft/members/change.ts';
 import type { LinearizableReadMode } from '../raft/messages.ts';
 import { describeStateDivergence } from '../replica/divergence.ts';
 import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
+import { describeHalt } from '../replica/halt.ts';
 import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import { formatRaftLogRow } from '../replica/log-row.ts';
 import type { MembershipChangeOutcome } from '../replica/membership.ts';
@@ -42,7 +43,7 @@ export interface NodeFaultController {
 }
 
 /** Failures that the node survives, and reports until the next attempt succeeds. */
-export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'reloadFailure' | 'snapshotFailure'>;
+export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'outdatedDisk' | 'reloadFailure' | 'snapshotFailure'>;
 
 export interface ReplicaRequestServiceOptions {
   readonly id: NodeId;
@@ -112,6 +113,7 @@ export function replicaStatus(
     tail: { first, terms: replica.terms(first, core.lastIndex) },
     checkpoints: replica.checkpoints(),
     ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
+    ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
     queues: replica.queues(),
     ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
     ...(commitMs < MIN_REPORTED_WAIT_MS ? {} : { commitWaitMs: Math.round(commitMs) }),
@@ -226,9 +228,10 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
   }
 
   unfitness(): RpcError | null {
-    const { divergence } = this.#parts.replica.states;
-    if (divergence?.stopped !== true) return null;
-    return new RpcError('NO_QUORUM', { detail: describeStateDivergence(this.#parts.id, divergence) });
+    const { id, replica } = this.#parts;
+    const { divergence } = replica.states;
+    if (divergence?.stopped === true) return new RpcError('NO_QUORUM', { detail: describeStateDivergence(id, divergence) });
+    return replica.halted === null ? null : new RpcError('NO_QUORUM', { detail: describeHalt(id, replica.halted) });
   }
 
   status(): MemberStatus {
@@ -333,6 +336,11 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
     if (shortage?.refusesWrites === true)
       return new RpcError(kind, { detail: `${shortage.detail}. Reads and deletes go on.`, reason: 'over-limit' });
     if (disk !== '' && kind === 'STORAGE_FULL') return new RpcError(kind, { detail: `${disk} Reads and deletes go on.` });
+    const full = kind === 'STORAGE_FULL' ? this.#parts.replica.fullDisk.neededFullPeers : [];
+    if (full.length > 0) {
+      const disks = full.length === 1 ? `The disk of ${full[0]} is full` : `The disks of ${full.join(', ')} are full`;
+      return new RpcError(kind, { detail: `${disks}, and the nodes with room are not a majority. Reads and deletes go on.` });
+    }
     if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
     return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: 50 }) : new RpcError(kind);
   }

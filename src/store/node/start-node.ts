@@ -3,9 +3,11 @@
 import { randomInt } from 'node:crypto';
 import { InvariantViolation } from '../../base/assert.ts';
 import { asMillis, asNodeId, type Millis, type NodeId } from '../../base/brand.ts';
+import { toError } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import { readProgramVersion } from '../../base/text/program-version.ts';
+import { pause } from '../../base/wait.ts';
 import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
 import { revisionHistoryLimitsForChanges } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
@@ -24,6 +26,7 @@ import type { RecoveredNodeState } from '../replica/ports.ts';
 import { KvReplica } from '../replica/replica.ts';
 import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
 import type { MemberStatus, StorageLimitWarning } from '../replica/status.ts';
+import { StorageError } from '../storage/storage-error.ts';
 import { AddressKeeper } from './address-keeper.ts';
 import { clusterSettingsOf, initialMembershipConfiguration } from './config.ts';
 import { NodeCredentials } from './credentials.ts';
@@ -32,6 +35,8 @@ import { encodeFeatures, readFeatures } from './data/features-file.ts';
 import { hasFirstStartConfirmedFile, writeFirstStartConfirmedFile } from './data/first-start-mark.ts';
 import { closeNodeStorage, type NodeStorageHandles, openNodeStorage, type RecoveredNodeStorage } from './data/open-disk.ts';
 import { isNodeStateEmpty, logDamageFoundInStorage, refuseNewClusterFlagWithData } from './data/recovered-state.ts';
+import { setDataAside } from './data/set-aside.ts';
+import { DiskGuard } from './disk-guard.ts';
 import { AdminNodeFaultController } from './faults/published-faults.ts';
 import { EventLoopDelayMonitor } from './health.ts';
 import { LazyMetrics } from './lazy-metrics.ts';
@@ -65,6 +70,8 @@ export interface RunningNode {
 const MAX_INCARNATION = 2 ** 48 - 1;
 
 const MAX_ERROR_LENGTH = 400;
+/** How long a node with a failed disk looks for lost files before it exits. */
+const LAST_CHECK_MS = 1_000;
 
 /** What an operator has confirmed for this start of the node. Default: nothing. */
 export interface NodeStartConfirmations {
@@ -88,9 +95,54 @@ export interface NodeStartOptions extends NodeStartConfirmations {
  * everything it had opened.
  */
 export async function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
+  let config = loaded;
+  let isStopping = false;
+  let refilled: Promise<void> = Promise.resolve();
+  /** Moves outdated data aside, and starts again as a node with an empty disk, which the leader fills. */
+  const refill = async (): Promise<void> => {
+    await started;
+    if (isStopping) return;
+    let keptIn = '';
+    await node.stop(async () => {
+      keptIn = await setDataAside(config.dataDir);
+    });
+    node = await startParts(config, { ...hooks, acceptLoss: false, isNewCluster: false, onRefill, outdatedDisk: { keptIn } });
+  };
+  const onRefill = (): void => {
+    refilled = refilled.then(refill).catch((error) => hooks.onFatal(toError(error)));
+  };
+  const started = startParts(loaded, { ...hooks, onRefill });
+  let node = await started;
+  return {
+    id: node.id,
+    get port() {
+      return node.port;
+    },
+    replaceCredentials: (next) => {
+      node.replaceCredentials(next);
+      const { accessTokens, tokens, tls, etcdTls } = next;
+      config = { ...loaded, accessTokens, tokens, tls, ...(etcdTls !== undefined && { etcdTls }) };
+    },
+    readFaultPlan: () => node.readFaultPlan(),
+    noteReloadFailure: (error) => node.noteReloadFailure(error),
+    stop: async () => {
+      isStopping = true;
+      await refilled;
+      await node.stop();
+    },
+  };
+}
+
+interface PartsOptions extends NodeStartOptions, Pick<MemberStatus, 'outdatedDisk'> {
+  readonly onRefill: () => void;
+}
+
+async function startParts(loaded: LoadedNodeConfig, hooks: PartsOptions): Promise<NodeParts> {
   const startedAt = systemClock.now();
   const log = createRepeatSuppressingLogger(createNodeLogger(loaded.config.id), loaded.config.logLevel);
   for (const warning of loaded.warnings ?? []) log('warn', warning);
+  if (hooks.outdatedDisk !== undefined)
+    log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
   const memory = new MemoryLimitMonitor(countNodesHere(loaded.config));
   const { opened, recovered } = await openNodeStorage(loaded, hooks.acceptLoss ?? false, log, memory.fileBytes);
   logDamageFoundInStorage(log, recovered);
@@ -123,7 +175,8 @@ class NodeParts implements RunningNode {
   readonly #credentials: NodeCredentials;
   readonly #opened: NodeStorageHandles;
   readonly #log: NodeLogger;
-  readonly #hooks: NodeStartOptions;
+  readonly #hooks: PartsOptions;
+  readonly #guard: DiskGuard;
   readonly #peers: PeerTransport;
   readonly #replica: KvReplica;
   readonly #growth: StorageGrowthGuard;
@@ -152,7 +205,7 @@ class NodeParts implements RunningNode {
     loaded: LoadedNodeConfig,
     { opened, recovered, memory }: RecoveredNodeStorage & { readonly memory: MemoryLimitMonitor },
     log: NodeLogger,
-    hooks: NodeStartOptions,
+    hooks: PartsOptions,
     startedAt: Millis,
   ) {
     const { config } = loaded;
@@ -165,10 +218,13 @@ class NodeParts implements RunningNode {
     this.#credentials = new NodeCredentials(loaded, log);
     this.#openFiles = new OpenFileMonitor(log);
     this.#trace = new TracePublisher(this.id, createTraceClock());
+    const { onRefill, outdatedDisk } = hooks;
+    if (outdatedDisk !== undefined) this.#failures.outdatedDisk = outdatedDisk;
+    this.#guard = new DiskGuard({ loaded, opened, log, replica: () => this.#replica, transport: () => this.#peers, onRefill });
     this.#peers = this.#createPeers(random);
     this.#membership = new PeerConnectionMembershipUpdater(loaded, this.#peers, log);
     this.#growth = this.#createGrowthGuard(memory);
-    this.#replica = this.#createReplica(random, recovered, hooks.onFatal);
+    this.#replica = this.#createReplica(random, recovered);
     this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
     const parts: ReplicaRequestServiceOptions = {
       id: this.id,
@@ -210,6 +266,7 @@ class NodeParts implements RunningNode {
   async open(): Promise<void> {
     const { accessTokens, config, tls } = this.#loaded;
     this.readFaultPlan();
+    await this.#guard.start();
     const admission = new CallAdmissionController(DEFAULT_CALL_ADMISSION_LIMITS, systemClock);
     this.#server = await startWebSocketServer({
       ...config.listen,
@@ -220,6 +277,7 @@ class NodeParts implements RunningNode {
       memberList: () => this.#replica.memberList,
       decidesAlone: () => this.#replica.peerView.decidesAlone,
       onMembersTold: (peer, list) => this.#replica.membersTold(peer, list),
+      judgeDisk: (peer, route) => this.#guard.judge(peer, route),
       leases: config.leaseReads === true,
       tokens: accessTokens,
       log: this.#wireLog,
@@ -289,7 +347,8 @@ class NodeParts implements RunningNode {
     this.#etcd?.replaceCredentials(loaded.etcdTls ?? loaded.tls);
   }
 
-  async stop(): Promise<void> {
+  async stop(whileLocked?: () => Promise<void>): Promise<void> {
+    this.#guard.stop();
     this.#credentials.stop();
     this.#addresses.stop();
     this.#replica.stop();
@@ -301,7 +360,7 @@ class NodeParts implements RunningNode {
     this.#peers.close();
     await Promise.all([this.#server?.close(), this.#etcd?.close()]);
     await this.#membership.close();
-    await closeNodeStorage(this.#opened);
+    await closeNodeStorage(this.#opened, whileLocked);
   }
 
   /**
@@ -369,6 +428,7 @@ class NodeParts implements RunningNode {
       get tls() {
         return credentials.current.tls;
       },
+      disks: this.#guard,
       random: random.fork('peers'),
       log: this.#wireLog,
       onMessage: (message) => this.#replica.receive(message),
@@ -414,7 +474,7 @@ class NodeParts implements RunningNode {
     return transport;
   }
 
-  #createReplica(random: RandomSource, recovered: RecoveredNodeState, onFatal: (error: Error) => void): KvReplica {
+  #createReplica(random: RandomSource, recovered: RecoveredNodeState): KvReplica {
     const { config } = this.#loaded;
     const divergence = readDivergenceFile(this.#loaded.dataDir);
     if (divergence !== null) this.#log('error', describeStateDivergence(this.id, divergence), { ...divergence });
@@ -461,8 +521,23 @@ class NodeParts implements RunningNode {
         if (event.role === 'leader') this.#tellServing();
       },
       onTrouble: (error) => this.#snapshotFailed(error),
-      onFatal,
+      halted: this.#opened.ownDisk.halt,
+      onHalt: (halt) => {
+        this.#guard.halted(halt);
+        this.#publisher.changed();
+      },
+      onFatal: (error) => void this.#replicaFailed(error),
     });
+  }
+
+  /** The replica has stopped. If its files are gone, the process stays, since it has the only copy of the data. */
+  async #replicaFailed(error: Error): Promise<void> {
+    if (error instanceof StorageError) {
+      // The first check may have begun before the files went.
+      await Promise.race([this.#guard.checkFiles().then(() => this.#guard.checkFiles()), pause(LAST_CHECK_MS)]);
+      if (this.#guard.isHalted) return;
+    }
+    this.#hooks.onFatal(error);
   }
 
   #snapshotFailed({ message }: Error): void {

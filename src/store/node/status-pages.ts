@@ -17,9 +17,10 @@ export interface NodeStatusPageDependencies {
 
 /** Why the node cannot answer linearizable reads now; null when it can. */
 export function describeNodeUnreadiness(status: MemberStatus): string | null {
-  const { appliedIndex, commitIndex, divergence, id, leader, repairing, waitsFor } = status;
+  const { appliedIndex, commitIndex, divergence, halted, id, leader, repairing, waitsFor } = status;
   if (waitsFor !== undefined) return waitsFor;
   if (divergence?.stopped === true) return describeStateDivergence(id, divergence);
+  if (halted !== undefined) return halted.detail;
   if (leader === null) return 'the node knows no leader';
   if (repairing) return 'the node takes lost log entries from the leader';
   const backlog = commitIndex - appliedIndex;

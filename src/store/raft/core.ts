@@ -30,7 +30,7 @@ import { RaftLeaderRoleHandler } from './roles/leader.ts';
 import type { RaftRoleHandler } from './roles/role-handler.ts';
 import { answerVoteRequest } from './roles/voting.ts';
 import { RaftState } from './state.ts';
-import type { LogEntry, MembershipConfiguration, SnapshotMetadata, StoredSnapshot } from './stored-state.ts';
+import type { LogEntry, LogEntryId, MembershipConfiguration, SnapshotMetadata, StoredSnapshot } from './stored-state.ts';
 import type { MessageVerdict } from './verdict.ts';
 import { isWellFormedRaftMessage } from './well-formed.ts';
 
@@ -107,6 +107,13 @@ export class RaftCore {
     return this.#state.durability.durableIndex;
   }
 
+  /** The state of the disk, and a term and an index below which no later process with this disk can start. */
+  get disk(): { readonly state: RaftState['disk']; readonly durable: LogEntryId } {
+    const { commitIndex, disk, durability } = this.#state;
+    const index = commitIndex < durability.durableIndex ? commitIndex : durability.durableIndex;
+    return { state: disk, durable: { term: durability.hardState.term, index } };
+  }
+
   /** Whether this node is a leader with a reachable follower that is far behind. */
   get hasStragglers(): boolean {
     return this.#role.hasStragglers;
@@ -144,8 +151,7 @@ export class RaftCore {
         this.#role.onPeerClosed(input.peer);
         break;
       case 'snapshot-taken':
-        this.#state.compact(input.snapshot, this.#role.release(input.upTo));
-        this.#state.outbox.tell({ type: 'snapshot', index: input.snapshot.last.index, state: 'taken', peer: null });
+        this.#compact(input.snapshot, input.upTo);
         break;
       case 'snapshot-received':
         this.#install(input.snapshot);
@@ -154,9 +160,11 @@ export class RaftCore {
         this.#role.onSnapshotUnreadable(input.to, input.last);
         break;
       case 'state-diverged':
-        this.#state.hasDiverged = true;
-        if (!(this.#role instanceof RaftFollowerRoleHandler))
-          this.#follow(this.#state.term, 'its state differs from the majority');
+      case 'halted':
+        this.#withdraw(input.type);
+        break;
+      case 'step-aside':
+        this.#stepAside();
         break;
       case 'transfer-leadership':
         if (this.#role instanceof RaftLeaderRoleHandler) this.#role.handOver(input.to);
@@ -368,6 +376,25 @@ export class RaftCore {
     state.restore(snapshot);
     state.outbox.tell({ type: 'snapshot', index: last.index, state: 'installed', peer: state.leaderHint });
     this.#role.confirmInstalled();
+  }
+
+  #compact(snapshot: StoredSnapshot, upTo: LogIndex): void {
+    this.#state.compact(snapshot, this.#role.release(upTo));
+    this.#state.outbox.tell({ type: 'snapshot', index: snapshot.last.index, state: 'taken', peer: null });
+  }
+
+  #withdraw(cause: 'state-diverged' | 'halted'): void {
+    const reason = cause === 'halted' ? 'it has stopped serving' : 'its state differs from the majority';
+    this.#state.hasDiverged = true;
+    if (cause === 'halted') this.#state.suspectLeader();
+    if (!(this.#role instanceof RaftFollowerRoleHandler)) this.#follow(this.#state.term, reason);
+  }
+
+  #stepAside(): void {
+    if (!(this.#role instanceof RaftLeaderRoleHandler)) return;
+    const { electionMs, now, term, timer } = this.#state;
+    this.#follow(term, 'the disks of a majority are full');
+    timer.restart(asMillis(now + 2 * electionMs));
   }
 
   #mayCampaign(): boolean {

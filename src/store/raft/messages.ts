@@ -222,6 +222,10 @@ export type RaftCoreInput =
   | { readonly type: 'snapshot-unreadable'; readonly to: NodeId; readonly last: LogEntryId }
   /** The state machine differs from that of the majority: this node gives no votes and does not lead any more. */
   | { readonly type: 'state-diverged' }
+  /** The node leaves the cluster because of its disk. No further input follows. */
+  | { readonly type: 'halted' }
+  /** The leader has entries that a majority cannot store. It lets that majority elect a leader, which drops them. */
+  | { readonly type: 'step-aside' }
   | { readonly type: 'transfer-leadership'; readonly to: NodeId }
   /** A user asked this node to start an election. It begins with a pre-vote, like every campaign. */
   | { readonly type: 'campaign' };

@@ -1,10 +1,15 @@
-/** Behaviour of a member with a full disk: it refuses writes that grow the store, and looks for a leader with space. */
+/**
+ * Behaviour with full disks. A member whose own disk is full refuses writes that grow the store, and looks for a leader with
+ * space. A leader with space refuses them while it needs a full disk to commit.
+ */
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
+import { isVoter, tallyVotes } from '../raft/quorum.ts';
 import type { CancelFunction, RaftLogStore, ReplicaClock } from './ports.ts';
 
 /** Interval in milliseconds at which log entries that did not fit on the full disk are written again. */
 const TRY_ROOM_EVERY_MS = asMillis(200);
+const NO_PEERS: readonly NodeId[] = [];
 
 interface FullDiskParts {
   readonly clock: Pick<ReplicaClock, 'after'>;
@@ -20,6 +25,9 @@ export class FullDiskHandler {
   #lacksRoom = false;
   /** Nodes to which this leader has transferred the leadership since its disk became full, so that each is tried once. */
   readonly #tried = new Set<NodeId>();
+  readonly #fullPeers = new Set<NodeId>();
+  /** The commit index at the last poll, if later entries were waiting then. */
+  #waitingAt: number | null = null;
   #cancelRetry: CancelFunction | null = null;
   #cancelPoll: CancelFunction | null = null;
 
@@ -27,9 +35,24 @@ export class FullDiskHandler {
     this.#parts = parts;
   }
 
-  /** Whether a write must be refused because this member's disk is full. Deletes are accepted as long as the log has any room. */
+  /** Whether a write must be refused because of full disks. Deletes are accepted as long as the log has any room. */
   refuses(growsStore: boolean): boolean {
-    return this.#lacksRoom || (growsStore && this.#parts.logStore.isFull);
+    return this.#lacksRoom || (growsStore && (this.#parts.logStore.isFull || this.neededFullPeers.length > 0));
+  }
+
+  setPeer(peer: NodeId, isFull: boolean): void {
+    if (isFull) this.#fullPeers.add(peer);
+    else this.#fullPeers.delete(peer);
+  }
+
+  /** On a leader, the voters with full disks, if the others that it hears are not a majority. Otherwise none. */
+  get neededFullPeers(): readonly NodeId[] {
+    if (this.#fullPeers.size === 0) return NO_PEERS;
+    const { configuration, id, peers, role } = this.#parts.status();
+    const heard = peers.filter(({ heardAgoMs }) => (heardAgoMs ?? 0) < this.#parts.electionMs).map((peer) => peer.id);
+    const withRoom = new Set([id, ...heard.filter((peer) => !this.#fullPeers.has(peer))]);
+    if (role !== 'leader' || tallyVotes(configuration, withRoom, new Set()) === 'won') return NO_PEERS;
+    return [...this.#fullPeers].filter((peer) => isVoter(configuration, peer)).toSorted();
   }
 
   /** Called when log entries were written to the disk, so it has room again. */
@@ -77,9 +100,16 @@ export class FullDiskHandler {
     const { accept, electionMs, logStore, status } = this.#parts;
     this.#cancelPoll = null;
     if (!logStore.isFull) this.#tried.clear();
-    const { configuration, peers, role } = status();
+    const { commitIndex, configuration, lastIndex, peers, role } = status();
+    const isStalled = this.#waitingAt === commitIndex;
+    this.#waitingAt = role === 'leader' && lastIndex > commitIndex ? commitIndex : null;
     if (role !== 'leader') return;
     this.lead();
+    // A write that was accepted before the disks were known to be full holds up all deletes behind it.
+    if (isStalled && tallyVotes(configuration, this.#fullPeers, new Set()) === 'won') {
+      accept({ type: 'step-aside' });
+      return;
+    }
     if (!logStore.isFull) return;
     const [best] = peers
       .filter(({ heardAgoMs, id }) => !this.#tried.has(id) && configuration.voters.includes(id) && (heardAgoMs ?? 0) < electionMs)

@@ -1,4 +1,4 @@
-/** Why a node has stopped taking part in its cluster although its process runs. */
+/** Why a node has stopped taking part in its cluster although its process runs (docs/decisions/0017-one-disk.md). */
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 
 export const HALT_CAUSES = ['files-removed', 'files-replaced', 'older-disk', 'second-copy', 'log-conflict'] as const;

@@ -9,6 +9,7 @@ import type { KnownFeatures } from '../raft/members/features.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import type { MembershipConfiguration } from '../raft/stored-state.ts';
 import type { StateDivergence } from './divergence.ts';
+import type { Halt } from './halt.ts';
 import type { RaftLogStore, RaftTransport, RecoveredNodeState, ReplicaClock, SnapshotStore } from './ports.ts';
 import type { SnapshotPolicy } from './snapshotter.ts';
 import type { MessageObserver } from './trace.ts';
@@ -80,6 +81,10 @@ export interface ReplicaOptions {
   readonly divergence?: StateDivergence | null;
   /** Called when this member's state differs from that of others, and with null when it no longer does. A member that stopped for it must stay stopped after a restart. */
   readonly onDivergence?: (divergence: StateDivergence | null) => void;
+  /** Why an earlier process of this member halted. */
+  readonly halted?: Halt | undefined;
+  /** Called when the replica halts. Without it, no disk goes back in time, and a conflict with the leader is a bug. */
+  readonly onHalt?: (halt: Halt) => void;
   /** Called with each Raft event of this replica, such as an election, for the log and the console. */
   readonly onEvent: (event: RaftEvent) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */

@@ -22,6 +22,7 @@ import type { StateHashCheckpoint } from './checkpoints.ts';
 import { CommitWait } from './commit-wait.ts';
 import { createReplicaRaftCore } from './create-core.ts';
 import { FullDiskHandler } from './full-disk.ts';
+import type { Halt } from './halt.ts';
 import { LeaseExpiryScheduler } from './lease-keeper.ts';
 import { ReplicaMembershipChanger } from './membership.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
@@ -49,7 +50,7 @@ export class KvReplica {
   readonly #turns: TurnScheduler;
   readonly #persister: RaftReadyPersister;
   readonly #snapshotter: SnapshotManager;
-  readonly #fullDisk: FullDiskHandler;
+  readonly fullDisk: FullDiskHandler;
   readonly #calls: ProposalAndReadQueue;
   readonly #waiting = new PendingClientReplies();
   readonly #commitWait = new CommitWait();
@@ -62,6 +63,7 @@ export class KvReplica {
   #followsLeader = false;
   #cancelExpiry: CancelFunction | null = null;
   #stopped = false;
+  #halted: Halt | null = null;
 
   /**
    * The recovered log and state (`recovered`) are not kept in the options: the log will be compacted, and the state may be
@@ -97,11 +99,11 @@ export class KvReplica {
       this.#failPendingCalls('NOT_LEADER');
     });
     this.states.begin(recovered.snapshot?.snapshot.time ?? null);
-    this.#fullDisk = new FullDiskHandler({ clock, electionMs: options.electionMs, logStore, status: this.#status, accept });
+    this.fullDisk = new FullDiskHandler({ clock, electionMs: options.electionMs, logStore, status: this.#status, accept });
     this.#persister = new RaftReadyPersister({
       logStore,
       transport,
-      fullDisk: this.#fullDisk,
+      fullDisk: this.fullDisk,
       snapshotter: this.#snapshotter,
       onPersisted: (seq) => accept({ type: 'persisted', seq }),
       onFatal: (error) => this.#fatal(error),
@@ -112,6 +114,7 @@ export class KvReplica {
       confirmLeadership: (deadline, done) => this.read(deadline, done),
       revoke: (lease, done) => this.#revokeLease(lease, done),
     });
+    if (options.halted !== undefined) this.#withdraw(options.halted);
     this.#turns.schedule();
   }
 
@@ -124,13 +127,13 @@ export class KvReplica {
     const inbox = this.#inbox;
     this.#inbox = [];
     const { knownFeatures } = this.#core;
-    for (const input of inbox) this.#step(now, input);
+    for (const input of inbox) if (this.#halted === null) this.#step(now, input);
     if (this.#core.knownFeatures !== knownFeatures) this.#options.onFeatures?.(this.#core.knownFeatures);
     this.#calls.handOver(now);
     this.members.turn(now);
     // The Raft core's timer is checked after the received messages, so that a late timer never starts an election although a
     // heartbeat has already arrived.
-    if (this.#core.deadline <= now) this.#core.step(now, { type: 'tick' });
+    if (this.#core.deadline <= now && this.#halted === null) this.#core.step(now, { type: 'tick' });
     this.leases.turn(now);
     const { revision } = this.machine;
     for (let takes = this.#state.takesCommitted; this.#core.hasReady(takes); takes = this.#state.takesCommitted)
@@ -145,7 +148,7 @@ export class KvReplica {
     });
     if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
     if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
-    this.states.turned(this.#state.progress.isFarBehind);
+    if (this.#halted === null) this.states.turned(this.#state.progress.isFarBehind);
     this.#waiting.answerReads(this.appliedIndex);
     if (this.machine.revision !== revision) this.#options.onChange?.();
     this.#prepareNextTurn();
@@ -155,18 +158,21 @@ export class KvReplica {
     const report = input.type === 'message' ? this.#options.tracer?.receiving(input.message, this.#status) : null;
     this.#core.step(now, input);
     report?.(this.#core.verdict);
+    if (input.type === 'message' && this.#core.verdict === 'contradicts-committed') this.#conflictsWith(input.message.from);
+  }
+
+  #conflictsWith(peer: NodeId): void {
+    const { commitIndex: index, leader } = this.coreStatus();
+    if (this.#options.onHalt !== undefined) this.halt({ cause: 'log-conflict', peer, index });
+    else assert(leader === null, 'the leader agrees with what is committed', () => [peer, index]);
   }
 
   /** Executes the output of the Raft core. Raft's safety depends on the order of these steps. */
   #carryOut(ready: RaftReady, now: Millis): void {
-    const { tracer, transport } = this.#options;
+    const { tracer } = this.#options;
     for (const event of ready.events) tracer?.happened(event);
     this.members.tell();
-    for (const message of ready.messages) transport.send(message);
-    // The Raft messages are sent now, so that the other members can work while this turn continues.
-    if (ready.messages.length > 0) transport.flush?.();
-    for (const piece of ready.piecesToSend) this.#snapshotter.sendPiece(piece);
-    this.#persister.persist(ready, now);
+    if (this.#halted === null) this.#sendAndStore(ready, now);
     if (ready.restore !== null) this.#restore(ready.restore);
     this.#state.addCommitted(ready.committed);
     for (const { ticket, index } of ready.grantedReads) this.#waiting.granted(ticket, index);
@@ -178,7 +184,20 @@ export class KvReplica {
     for (const event of ready.events) this.#report(event);
   }
 
+  #sendAndStore(ready: RaftReady, now: Millis): void {
+    const { transport } = this.#options;
+    for (const message of ready.messages) transport.send(message);
+    // The Raft messages are sent now, so that the other members can work while this turn continues.
+    if (ready.messages.length > 0) transport.flush?.();
+    for (const piece of ready.piecesToSend) this.#snapshotter.sendPiece(piece);
+    this.#persister.persist(ready, now);
+  }
+
   #prepareNextTurn(): void {
+    if (this.#halted !== null) {
+      if (this.#state.hasBacklog || this.#core.hasReady()) this.#turns.schedule();
+      return;
+    }
     const { hasFinishedStart, isFarBehind } = this.#state.progress;
     // Takes a snapshot if one is due, but not while this member still applies the entries from before its start: that would delay
     // the start.
@@ -335,12 +354,39 @@ export class KvReplica {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#turns.stop();
+    this.#endWork('SHUTTING_DOWN');
+  }
+
+  get halted(): Halt | null {
+    return this.#halted;
+  }
+
+  get disk(): RaftCore['disk'] {
+    return this.#core.disk;
+  }
+
+  /** Leaves the cluster for good: the replica sends and stores nothing more. It applies what is committed, for a backup. */
+  halt(halt: Halt): void {
+    if (this.#halted !== null) return;
+    this.#withdraw(halt);
+    this.#options.onHalt?.(halt);
+    this.#turns.schedule();
+  }
+
+  #withdraw(halt: Halt): void {
+    this.#halted = halt;
+    this.#core.step(this.#options.clock.now(), { type: 'halted' });
+    this.leases.setLeadership(null);
+    this.#endWork('NOT_LEADER');
+  }
+
+  #endWork(error: ErrorKind): void {
     this.#cancelExpiry?.();
-    this.#fullDisk.stop();
+    this.fullDisk.stop();
     this.#snapshotter.stop();
     this.#persister.stop();
     this.states.stop();
-    this.#failPendingCalls('SHUTTING_DOWN');
+    this.#failPendingCalls(error);
   }
 
   /**
@@ -354,6 +400,7 @@ export class KvReplica {
   }
 
   #refused(isFull: boolean): ErrorKind | null {
+    if (this.#halted !== null) return 'NOT_LEADER';
     if (this.#stopped) return 'SHUTTING_DOWN';
     if (this.states.isStopped) return 'NOT_LEADER';
     return isFull ? 'OVERLOADED' : null;
@@ -365,11 +412,11 @@ export class KvReplica {
    */
   #withoutRoom(growsStore: boolean): ErrorKind | null {
     const isOverLimit = growsStore && this.#options.refusesGrowth?.(this.machine.dataBytes) === true;
-    return isOverLimit || this.#fullDisk.refuses(growsStore) ? 'STORAGE_FULL' : null;
+    return isOverLimit || this.fullDisk.refuses(growsStore) ? 'STORAGE_FULL' : null;
   }
 
   #accept(input: RaftCoreInput): void {
-    if (this.#stopped) return;
+    if (this.#stopped || this.#halted !== null) return;
     this.#inbox.push(input);
     this.#turns.schedule();
   }
@@ -380,8 +427,8 @@ export class KvReplica {
       this.leases.setLeadership(event.role === 'leader' ? event.term : null);
       if (event.role !== 'leader') this.#leadershipMayBeLost();
     }
-    this.states.happened(event);
-    if (event.type === 'role' && event.role === 'leader') this.#fullDisk.lead();
+    if (this.#halted === null) this.states.happened(event);
+    if (event.type === 'role' && event.role === 'leader') this.fullDisk.lead();
     this.#options.onEvent(event);
   }
 

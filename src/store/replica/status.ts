@@ -112,7 +112,7 @@ export interface MemberStatus extends RaftStatus {
 }
 
 /** Two missed pings and half a second for a busy machine. */
-const MAX_SILENT_MS = 2_500;
+export const MAX_SILENT_MS = 2_500;
 
 export const isPeerSilent = ({ silentMs = 0 }: PeerConnectionStatus): boolean => silentMs > MAX_SILENT_MS;
 

@@ -6,6 +6,7 @@ import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { DataDirectoryOpenContext } from './directory-context.ts';
 import type { Disk, ErrorFirstResultCallback } from './disk.ts';
 import { encodeLastDurableBatchNumber, LAST_DURABLE_BATCH_FILE_NAME } from './durable-mark.ts';
+import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
 import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from './hard-state.ts';
 import { createErrorFirstResultCallback, loadNamedItemsInParallel, runInParallel, runInSequence } from './sequence.ts';
 import { loadNewestSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
@@ -65,7 +66,14 @@ export function readNodeDataDirectory(
         }),
       );
     };
-    loadNamedItemsInParallel(single, load, createErrorFirstResultCallback(fail, loaded));
+    const loadAll = (): void => loadNamedItemsInParallel(single, load, createErrorFirstResultCallback(fail, loaded));
+    const checked = (mark: Buffer): void => {
+      const refusal = checkFormatMark(mark, `${dir}/${FORMAT_FILE}`);
+      if (refusal === null) loadAll();
+      else fail(refusal);
+    };
+    if (inDir.includes(FORMAT_FILE)) load(FORMAT_FILE, createErrorFirstResultCallback(fail, checked));
+    else loadAll();
   };
   loadNamedItemsInParallel([dir, walDir], list, createErrorFirstResultCallback(fail, listed));
 }

@@ -25,6 +25,7 @@ import { createLogDamageReport, mergeSalvagedLogBatch, repairDataDirectory } fro
 import { DiskSpaceReserve } from './reserve.ts';
 import { createErrorFirstResultCallback, loadNamedItemsInParallel, runInParallel, runInSequence } from './sequence.ts';
 import { cleanUpSnapshotFiles, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
+import { snapshotFileName } from './snapshots/snapshot-format.ts';
 import { SnapshotFileStore } from './snapshots/snapshot-store.ts';
 import { StorageError, toStorageError } from './storage-error.ts';
 import { lastScannedLogEntryId } from './wal/scan-result.ts';
@@ -77,6 +78,16 @@ export interface OpenedRaftLogStore {
   readonly store: RaftLogStore;
   readonly snapshots: SnapshotStore;
   readonly recovered: RecoveredNodeState;
+  /** Lists the files without which the next start would lack something. */
+  readonly neededFiles: () => readonly NeededFile[];
+}
+
+export interface NeededFile {
+  readonly path: string;
+  /** Whether the store keeps the file open to write to it. */
+  readonly isOpen: boolean;
+  /** The bytes before this offset exist and never change. */
+  readonly endBytes?: number;
 }
 
 /** Default number of zero bytes that are written ahead of the log's end, so that most writes need not extend the file. */
@@ -194,15 +205,15 @@ function mend(
     reread(
       place,
       policy,
-      createErrorFirstResultCallback(fail, ({ store, snapshots, recovered }) => {
+      createErrorFirstResultCallback(fail, ({ recovered, ...opened }) => {
         const { entries, offset } = recovered;
         const known = { ...recovered, damage: createLogDamageReport(place, damage, verdict) };
         const first = salvaged[0]?.index ?? 0;
         const fits = first > offset.index && first <= offset.index + entries.length + 1;
-        if (!fits) return done(null, { store, snapshots, recovered: known });
+        if (!fits) return done(null, { ...opened, recovered: known });
         const whole = { ...known, entries: mergeSalvagedLogBatch(entries, salvaged) };
-        store.append({ hardState: null, entries: salvaged, commit: recovered.commitHint }, (failed) => {
-          if (failed === null) done(null, { store, snapshots, recovered: whole });
+        opened.store.append({ hardState: null, entries: salvaged, commit: recovered.commitHint }, (failed) => {
+          if (failed === null) done(null, { ...opened, recovered: whole });
           else fail(failed);
         });
       }),
@@ -250,7 +261,7 @@ function trust(
       createErrorFirstResultCallback(fail, ([a, b, mark, segment]: readonly DiskFile[]) => {
         if (a === undefined || b === undefined || mark === undefined || segment === undefined)
           return fail(new Error('a file was not opened'));
-        const store = assemble(place, verdict, { copies: [a, b], mark, segment });
+        const { store, writer } = assemble(place, verdict, { copies: [a, b], mark, segment });
         const snapshots = new SnapshotFileStore({
           disk,
           dir: place.snapDir,
@@ -259,16 +270,36 @@ function trust(
           newest: verdict.snapshot,
           sessionLimits: place.sessionLimits,
         });
-        const recovered = recoveredOf(found, verdict);
-        if (!verdict.beginsAnew || verdict.snapshot === null) return done(null, { store, snapshots, recovered });
+        // A closure would keep the recovered log in memory.
+        const neededFiles = listNeededFiles.bind(null, place, writer, snapshots);
+        const opened = { store, snapshots, recovered: recoveredOf(found, verdict), neededFiles };
+        if (!verdict.beginsAnew || verdict.snapshot === null) return done(null, opened);
         const { snapshot: reset } = verdict;
         store.append({ hardState: null, reset, entries: [], commit: reset.last.index }, (failed) => {
-          if (failed === null) done(null, { store, snapshots, recovered });
+          if (failed === null) done(null, opened);
           else fail(failed);
         });
       }),
     );
   });
+}
+
+function listNeededFiles(
+  { dir, snapDir }: DataDirectoryOpenContext,
+  writer: LogSegmentWriter,
+  { newest }: SnapshotStore,
+): readonly NeededFile[] {
+  const snapshots = (newest === null ? [] : [newest]).map(({ last, sizeBytes }) => ({
+    path: `${snapDir}/${snapshotFileName(last.index, last.term)}`,
+    isOpen: false,
+    endBytes: sizeBytes,
+  }));
+  return [
+    { path: writer.lastSegmentPath, isOpen: true, endBytes: writer.endBytes },
+    ...HARD_STATE_FILE_NAMES.map((name) => ({ path: `${dir}/${name}`, isOpen: true })),
+    ...writer.closedSegmentsAfter(newest?.last.index ?? 0).map((path) => ({ path, isOpen: false })),
+    ...snapshots,
+  ];
 }
 
 function recoveredOf(
@@ -294,7 +325,11 @@ interface OpenFiles {
   readonly segment: DiskFile;
 }
 
-function assemble(place: DataDirectoryOpenContext, verdict: StorageRecoveryPlan, files: OpenFiles): RaftLogStore {
+function assemble(
+  place: DataDirectoryOpenContext,
+  verdict: StorageRecoveryPlan,
+  files: OpenFiles,
+): { readonly store: RaftLogStore; readonly writer: LogSegmentWriter } {
   const { disk, dir, walDir, identity, sizes, room, reserve } = place;
   const { scanned, newest, lastSegment } = verdict;
   const syncTimes = new DiskSyncDurationStats(place.onSync);
@@ -330,5 +365,5 @@ function assemble(place: DataDirectoryOpenContext, verdict: StorageRecoveryPlan,
   const wal = new WriteAheadLog({ ...parts, lastBatch, last: { index, term }, commitHint });
   mark.set(lastBatch);
   reserve.open();
-  return wal;
+  return { store: wal, writer: segment };
 }

@@ -6,18 +6,34 @@ import { keyRangeBoundSchema, nodeIdSchema, nonNegativeIntSchema, revisionSchema
 import { keyValueSchema } from './history-schema.ts';
 import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
 
+const selection = () => ({
+  prefix: keyRangeBoundSchema.optional(),
+  revision: revisionSchema.optional().describe('Absent: the newest.'),
+});
+const openedView = () => z.object({ node: nodeIdSchema, revision: revisionSchema, count: nonNegativeIntSchema });
+
 export const VIEW_METHOD_SPECS = {
   'view.open': defineRpcMethodWithLazySchemas({
-    params: () =>
-      z.strictObject({
-        prefix: keyRangeBoundSchema.optional(),
-        revision: revisionSchema.optional().describe('Absent: the newest.'),
-        ...commonRpcParamSchemas,
-      }),
-    result: () => z.object({ node: nodeIdSchema, revision: revisionSchema, count: nonNegativeIntSchema }),
+    params: () => z.strictObject({ ...selection(), ...commonRpcParamSchemas }),
+    result: openedView,
     role: 'client',
     summary: 'Keeps the keys of one revision for this connection, whatever is written or compacted; replaces its earlier view.',
     errors: ['NOT_LEADER', 'NO_QUORUM', 'COMPACTED'],
+  }),
+  'view.openStale': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject(selection()),
+    result: openedView,
+    role: 'client',
+    summary: "Like `view.open`, from this node's own data and without a quorum, also when it has stopped serving.",
+    errors: ['NO_QUORUM', 'COMPACTED'],
+  }),
+  'view.leases': defineRpcMethodWithLazySchemas({
+    params: () => z.strictObject({ after: nonNegativeIntSchema.describe('Only leases with a greater id.') }),
+    result: () =>
+      z.object({ leases: z.array(z.object({ id: nonNegativeIntSchema, ttlMs: nonNegativeIntSchema })), more: z.boolean() }),
+    role: 'client',
+    summary: "Lists the leases in this node's own data, without a quorum, for a backup of a stale view.",
+    errors: ['NO_QUORUM'],
   }),
   'view.read': defineRpcMethodWithLazySchemas({
     params: () =>

@@ -1,101 +1,34 @@
 /** Real nodes in this process, through the cases of docs/decisions/0015-identity.md. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { dialNode } from '../../../src/client/dial.ts';
-import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
+import { expect, it } from 'vitest';
 import { connectClusterByUrls } from '../../../src/ops/cluster/open-driver.ts';
 import { createSeed, writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { readFeatures } from '../../../src/store/node/data/features-file.ts';
-import { loadNodeConfig } from '../../../src/store/node/load-config.ts';
-import { type RunningNode, startNodeInThisProcess } from '../../../src/store/node/start-node.ts';
-import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import {
+  add,
+  CLUSTER,
+  call,
+  callLeader,
+  configure,
+  create,
+  eventually,
+  has,
+  lead,
+  ports,
+  put,
+  reaches,
+  root,
+  settled,
+  setUpRealNodes,
+  start,
+  stop,
+  THREE,
+  urlOf,
+} from './real-nodes.ts';
 
-const CLUSTER = 'a'.repeat(32);
-const THREE = ['n1', 'n2', 'n3'];
-const running = new Map<string, RunningNode>();
-const ports = new Map<string, number>();
-let spare: number[] = [];
-let root = '';
-
-const tokenOf = (role: string): string => role.padEnd(40, '-');
-const eventually = <T>(check: () => T | Promise<T>): Promise<T> => vi.waitFor(check, { timeout: 20_000 });
-
-beforeEach(async () => {
-  root = mkdtempSync(join(tmpdir(), 'raftkv-identity-'));
-  for (const role of ['client', 'admin', 'peer']) writeFileSync(join(root, role), tokenOf(role), { mode: 0o600 });
-  spare = [...(await findFreePorts(6))];
-  ports.clear();
-});
-afterEach(async () => {
-  await stop(...running.keys());
-  rmSync(root, { recursive: true, force: true });
-});
-
-function urlOf(id: string): string {
-  if (!ports.has(id)) ports.set(id, spare.pop() ?? 0);
-  return `ws://127.0.0.1:${ports.get(id)}/`;
-}
-
-function configure(id: string, ids: readonly string[], more: object = {}): void {
-  const members = ids.map((member) => ({ id: member, url: urlOf(member) }));
-  const tokens = { client: '../client', admin: '../admin', peer: '../peer' };
-  const listen = { host: '127.0.0.1', port: ports.get(id) };
-  const config = { id, clusterId: CLUSTER, clusterName: 'test', listen, members, dataDir: 'data', tokens, logLevel: 'error' };
-  mkdirSync(join(root, id, 'data'), { recursive: true });
-  writeFileSync(join(root, id, 'node.json'), JSON.stringify({ ...config, electionMs: 300, ...more }));
-}
-
-async function start(...ids: readonly string[]): Promise<void> {
-  const onFatal = (error: Error): never => expect.fail(error.stack);
-  for (const id of ids)
-    running.set(id, await startNodeInThisProcess(await loadNodeConfig(join(root, id, 'node.json')), { onFatal }));
-}
-
-async function stop(...ids: readonly string[]): Promise<void> {
-  await Promise.all(ids.map((id) => running.get(id)?.stop()));
-  for (const id of ids) running.delete(id);
-}
-
-async function call(id: string, method: string, params: object = {}): Promise<unknown> {
-  const to = { url: `ws://127.0.0.1:${running.get(id)?.port}/`, token: tokenOf('admin'), ca: null, timeoutMs: 5_000 };
-  const connection = await dialNode({ ...to, onNotification: () => {}, onClose: () => {} });
-  return connection.request(method, params, 5_000).finally(() => connection.close());
-}
-
-const status = (id: string) => call(id, 'node.status') as Promise<MemberStatus>;
-const reaches = (id: string, state: object) => eventually(async () => expect(await status(id)).toMatchObject(state));
-const put = (id: string, key: string) => eventually(() => call(id, 'kv.put', { key, value: 'v' }));
-const has = (id: string, key: string) =>
-  eventually(async () => expect(await call(id, 'kv.get', { key })).toMatchObject({ kv: { key } }));
-const callLeader = (method: string, params: object) => Promise.any([...running.keys()].map((id) => call(id, method, params)));
-
-async function settled(): Promise<void> {
-  for (const id of running.keys()) await reaches(id, { leader: expect.any(String), repairing: false });
-}
-
-async function create(ids: readonly string[]): Promise<void> {
-  for (const id of ids) configure(id, ids);
-  await start(...ids);
-  await settled();
-}
-
-async function add(id: string, members: readonly string[]): Promise<void> {
-  configure(id, members, { joins: true });
-  await start(id);
-  await eventually(async () => {
-    await callLeader('cluster.addMember', { id, url: urlOf(id) }).catch(() => {});
-    expect((await status(id)).configuration).toMatchObject({ voters: members, outgoing: [] });
-  });
-}
-
-const lead = (to: string) =>
-  eventually(async () => {
-    await callLeader('cluster.transferLeadership', { to });
-    expect((await status(to)).role).toBe('leader');
-  });
+setUpRealNodes();
 
 /** Replaces the folder of a node by the one that `restore` wrote for `voters`. */
 async function restore(id: string, voters: readonly string[], members = voters): Promise<void> {

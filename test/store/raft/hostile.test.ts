@@ -108,7 +108,6 @@ describe('whatever a peer sends', () => {
           if (each === 'tick') one.step(asMillis(now), { type: 'tick' });
           else if (each === 'campaign') one.step(asMillis(now), { type: 'campaign' });
           else if (each === 'propose') one.propose(asMillis(now), asWallClockTime(0), 'x');
-          else if (contradictsTheLeader(one, each)) continue;
           else one.step(asMillis(now), { type: 'message', message: each });
           settle(one, now);
           const status = one.status(asMillis(now));
@@ -171,11 +170,3 @@ describe('whatever a peer sends', () => {
     expect(one.status(asMillis(0)).term).toBe(1);
   });
 });
-
-/** Only the leader we follow may stop us, by contradicting what is committed: that is no longer Raft, see follower.ts. */
-function contradictsTheLeader(one: RaftCore, message: RaftMessage): boolean {
-  const { commitIndex, leader, term: current } = one.status(asMillis(0));
-  if (message.type !== 'append-request' || message.term !== current || (leader !== null && leader !== message.from)) return false;
-  const { previous, entries } = message;
-  return [previous, ...entries].some(({ index, term: at }) => index <= commitIndex && one.termAt(index) !== at);
-}

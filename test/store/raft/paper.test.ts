@@ -567,13 +567,14 @@ describe('commitment and safety (Raft §5.4.2)', () => {
     expect(one.status.commitIndex).toBe(3);
   });
 
-  it('a conflict with what is committed stops us when our leader says so, and is ignored from anybody else', () => {
+  it('a conflict with what is committed changes nothing, and gets a verdict of its own', () => {
     const one = new One(3).append('n2', 1, [0, 0], [entry(1, 1)], 1);
     one.append('n3', 5, [0, 0], [entry(1, 5)], 1);
     expect([one.core.termAt(asLogIndex(1)), one.status.leader]).toEqual([1, null]);
     one.append('n3', 5, [1, 1]);
     expect(one.status.leader).toBe('n3');
-    expect(() => one.append('n3', 5, [0, 0], [entry(1, 5)], 1)).toThrow(InvariantViolation);
+    one.append('n3', 5, [0, 0], [entry(1, 5)], 1);
+    expect([one.core.termAt(asLogIndex(1)), one.core.verdict]).toEqual([1, 'contradicts-committed']);
   });
 
   it('a second leader in one term is not believed', () => {

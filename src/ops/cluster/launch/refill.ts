@@ -1,5 +1,5 @@
 /** Replaces a node's data: moves the data folder aside and lets the leader fill an empty one. */
-import { rename, rm } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -51,6 +51,8 @@ export async function refillNodeFromLeader(parts: RefillNodeDependencies, node: 
       removeNodesFromActiveFaultLedger(await readActiveFaultLedger(dir), [node], ['kill', 'power-loss', 'pause']),
     );
     await stopNode(dir, node);
+    // The folder may have been deleted under the running node.
+    await mkdir(clusterFilePaths.data(dir, node), { recursive: true, mode: 0o700 });
     await rename(clusterFilePaths.data(dir, node), kept);
     // The node's log of disk operations describes the old data folder, which was moved aside, so the log is deleted.
     await rm(clusterFilePaths.operations(dir, node), { force: true });
@@ -86,8 +88,8 @@ async function waitUntilSpared({ file, client }: RefillNodeDependencies, node: N
   }
 }
 
-function isLevel({ id, repairing, divergence }: MemberStatus, leader: MemberStatus): boolean {
-  if (repairing || divergence?.stopped === true) return false;
+function isLevel({ id, repairing, divergence, halted }: MemberStatus, leader: MemberStatus): boolean {
+  if (repairing || divergence?.stopped === true || halted !== undefined) return false;
   const match = id === leader.id ? leader.durableIndex : (leader.peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
   return match >= leader.commitIndex;
 }

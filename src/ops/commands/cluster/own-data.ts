@@ -32,7 +32,8 @@ export interface NodeDataDifference {
  */
 export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId): Promise<NodeDataDifference> {
   const { kv } = driver;
-  const isStopped = driver.status().nodes.some(({ id, status }) => id === node && status?.divergence?.stopped === true);
+  const status = driver.status().nodes.find(({ id }) => id === node)?.status;
+  const isStopped = status?.divergence?.stopped === true || status?.halted !== undefined;
   const there: ReadOptions = { node, consistency: 'stale', ...(isStopped ? { diverged: true } : {}) };
   const { revision } = await kv.range({ countOnly: true }, there);
   const onLeader = await leaderAt(kv, revision);

@@ -36,29 +36,34 @@ export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'r
   };
   const known = new WeakSet<Connection>();
   const closed = new WeakSet<Connection>();
+  const open = async (
+    { prefix, revision }: RpcMethodParams<'view.openStale'>,
+    connection: Connection,
+    confirm: () => Promise<void>,
+  ): Promise<RpcMethodResult<'view.open'>> => {
+    if (!known.has(connection)) {
+      known.add(connection);
+      connection.whenClosed(() => {
+        closed.add(connection);
+        close(connection);
+      });
+    }
+    await confirm();
+    close(connection);
+    if (views.size >= LIMITS.views)
+      throw new RpcError('OVERLOADED', { detail: `${node} serves ${views.size} backups or exports already.`, retryAfterMs: 500 });
+    const store = service.store();
+    const at = revision ?? store.revision;
+    const query = { start: '', end: null, prefix: prefix ?? null, limit: 0, reverse: false, keysOnly: true, countOnly: true };
+    const { count } = store.rangeAt(query, at);
+    if (!closed.has(connection)) await load(connection, store.view(resolveKeyRange(query), at));
+    return { node, revision: at, count };
+  };
   return {
-    'view.open': async ({ prefix = null, revision, deadlineMs = LIMITS.requestDeadlineMs, forward }, connection) => {
-      if (!known.has(connection)) {
-        known.add(connection);
-        connection.whenClosed(() => {
-          closed.add(connection);
-          close(connection);
-        });
-      }
-      await service.read(deadlineMs, forward ? 'here' : 'leader');
-      close(connection);
-      if (views.size >= LIMITS.views)
-        throw new RpcError('OVERLOADED', {
-          detail: `${node} serves ${views.size} backups or exports already.`,
-          retryAfterMs: 500,
-        });
-      const store = service.store();
-      const at = revision ?? store.revision;
-      const query = { start: '', end: null, prefix, limit: 0, reverse: false, keysOnly: true, countOnly: true };
-      const { count } = store.rangeAt(query, at);
-      if (!closed.has(connection)) await load(connection, store.view(resolveKeyRange(query), at));
-      return { node, revision: at, count };
-    },
+    'view.open': ({ deadlineMs = LIMITS.requestDeadlineMs, forward, ...selection }, connection) =>
+      open(selection, connection, () => service.read(deadlineMs, forward ? 'here' : 'leader')),
+    'view.openStale': (selection, connection) => open(selection, connection, async () => {}),
+    'view.leases': async ({ after }, connection) => pace(connection, () => listLeases(service.store(), after)),
     'view.read': async ({ revision, start }, connection) =>
       pace(connection, () => {
         const view = views.get(connection);
@@ -72,4 +77,14 @@ export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'r
       return {};
     },
   };
+}
+
+function listLeases(store: ReturnType<NodeKvService['store']>, after: number): RpcMethodResult<'view.leases'> {
+  const leases: { id: number; ttlMs: number }[] = [];
+  for (const { id, ttlMs } of store.leases.values()) {
+    if (id <= after) continue;
+    if (leases.length === LIMITS.leasesPerCall) return { leases, more: true };
+    leases.push({ id, ttlMs });
+  }
+  return { leases, more: false };
 }

@@ -9,12 +9,21 @@ import { dialWebSocket } from '../connect.ts';
 import { describeDialFailure } from '../connect-problem.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../handshake.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { DISK_HEADERS } from './disk-messages.ts';
 import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './member-list-header.ts';
 import { PeerSocket, type PeerSocketOptions } from './peer-socket.ts';
 
 export interface PeerAddress {
   readonly id: NodeId;
   readonly url: string;
+}
+
+/** The part of the handshake that concerns the disks of both nodes. */
+export interface DiskHandshake {
+  readonly isHalted: boolean;
+  headers(peer: NodeId, url: string): Readonly<Record<string, string>>;
+  /** Called with the response of a peer that refuses this node. Returns whether that peer has halted. */
+  refusedBy(peer: NodeId, headers: IncomingHttpHeaders): 'halted' | 'serving';
 }
 
 export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'isCut' | 'onRoundTrip'> {
@@ -32,6 +41,7 @@ export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'isCut'
   readonly onLost: () => void;
   readonly onDialFailed?: () => void;
   readonly pingMs: number;
+  readonly disks?: DiskHandshake | undefined;
   /** Returns the URLs of this node that the handshake announces. */
   readonly ownUrls: () => readonly string[];
   /** Returns this node's voter list, which is sent to the peer in the handshake. Absent: none is sent. */
@@ -60,6 +70,8 @@ export class OutboundPeerLink {
   #lastProblem: string | null = null;
   #refusal: string | null = null;
   #failure: string | null = null;
+  /** The last report that was sent on the open connection. */
+  #report = '';
   /** The peer's new URL after a membership change; null while the original one is valid. */
   #newUrl: string | null = null;
   #announced: readonly string[] = [];
@@ -133,6 +145,16 @@ export class OutboundPeerLink {
     void this.#dial();
   }
 
+  /** Sends an encoded report about this node's disk, unless this connection has carried it. */
+  report(frame: string): void {
+    if (frame !== this.#report && this.#socket?.sendReport(frame) === true) this.#report = frame;
+  }
+
+  /** Ends the open connection. The link then dials again. */
+  hangUp(): void {
+    this.#socket?.terminate();
+  }
+
   close(): void {
     this.#stop.abort();
     if (this.#retry !== null) clearTimeout(this.#retry);
@@ -141,17 +163,23 @@ export class OutboundPeerLink {
 
   /** Opens the connection to the peer. Never rejects: after a failure, it is tried again later. */
   async #dial(): Promise<void> {
-    const { self, peer, clusterId, leases = false, memberList, token, tls, log } = this.#options;
+    const { self, peer, clusterId, leases = false, memberList, token, tls, log, disks } = this.#options;
+    const wasHalted = disks?.isHalted === true;
+    this.#dialled = this.#nextUrl();
     const headers = {
       [PEER_HANDSHAKE_HEADERS.cluster]: clusterId,
-      [PEER_HANDSHAKE_HEADERS.node]: self,
+      [wasHalted ? DISK_HEADERS.haltedNode : PEER_HANDSHAKE_HEADERS.node]: self,
+      ...disks?.headers(peer.id, this.#dialled),
       [PEER_HANDSHAKE_HEADERS.target]: peer.id,
       [PEER_HANDSHAKE_HEADERS.leases]: leases ? 'on' : 'off',
       [PEER_HANDSHAKE_HEADERS.urls]: this.#options.ownUrls().map(toHeaderUrl).join(' '),
       ...(memberList === undefined ? {} : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
     };
-    const onRefused = (reason: string, answered: IncomingHttpHeaders): void => this.#refused(reason, answered);
-    this.#dialled = this.#nextUrl();
+    let haltReason: string | null = null;
+    const onRefused = (reason: string, answered: IncomingHttpHeaders): void => {
+      if (disks?.refusedBy(peer.id, answered) === 'halted') haltReason = reason;
+      else if (!wasHalted) this.#refused(reason, answered);
+    };
     try {
       await dialWebSocket(
         { url: this.#dialled, node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
@@ -174,14 +202,15 @@ export class OutboundPeerLink {
       this.#refusal = null;
       this.#retryMs = FIRST_RETRY_MS;
       this.#lastProblem = null;
-      if (this.#stop.signal.aborted) this.#socket?.close();
+      this.#report = '';
+      if (this.#stop.signal.aborted || disks?.isHalted === true) this.#socket?.close();
       else if (this.isOpen) this.#options.onOpen();
     } catch (error) {
       this.#dialling = false;
       this.#failures += 1;
-      this.#failure = describeDialFailure(this.#dialled, error);
+      this.#failure = haltReason ?? describeDialFailure(this.#dialled, error);
       this.#options.onDialFailed?.();
-      this.#tellFailure(errorMessageOf(error));
+      this.#tellFailure(haltReason ?? errorMessageOf(error));
       this.#retryLater();
     }
   }

@@ -7,6 +7,7 @@ import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../..
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-writer.ts';
 import { ConnectionLivenessMonitor, type ConnectionLivenessOptions } from '../rpc/liveness.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { type DiskReport, decodeDiskReport } from './disk-messages.ts';
 
 export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCut' | 'onRoundTrip' | 'pingText'> {
   readonly self: NodeId;
@@ -15,6 +16,7 @@ export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCu
   readonly log: NetworkLogger;
   /** Called with each valid Raft message that names this peer as its sender. Without it, received messages are ignored. */
   readonly onMessage?: (message: RaftMessage) => void;
+  readonly onReport?: (report: DiskReport) => void;
   /** Called with each frame and each ping from the peer. */
   readonly onHeard?: () => void;
   readonly onClose: (why: string) => void;
@@ -96,6 +98,14 @@ export class PeerSocket {
     return true;
   }
 
+  /** Sends an encoded report about this node's disk, unless the connection is closed or its buffer is full. */
+  sendReport(frame: string): boolean {
+    if (!this.isOpen || this.bufferedBytes > LIMITS.peerSendBufferBytes) return false;
+    this.#lastReply = null;
+    this.#writer.write(frame);
+    return true;
+  }
+
   /** Closes the connection to the peer with a closing handshake. The socket is terminated if the peer does not answer in time. */
   close(code?: number, reason?: string): void {
     flushQueuedWebSocketFrames();
@@ -112,7 +122,12 @@ export class PeerSocket {
     if (!this.isOpen) return;
     this.#liveness.heard();
     this.#options.onHeard?.();
-    const { onMessage, self, peer, log } = this.#options;
+    const { onMessage, onReport, self, peer, log } = this.#options;
+    const report = decodeDiskReport(text);
+    if (report !== null) {
+      onReport?.(report);
+      return;
+    }
     const frame = decodeRaftMessagesFromJsonRpc(text, peer, self);
     if (!frame.ok) {
       // After an invalid message, the connection to the peer is closed: the peer runs the same program and would repeat the

@@ -12,10 +12,21 @@ import type { PeerConnectionStatus, RaftTransport } from '../../replica/ports.ts
 import type { PeerRoute } from '../handshake.ts';
 import { flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
-import { OutboundPeerLink, type PeerAddress } from './peer-link.ts';
+import type { Applicant } from './disk-judge.ts';
+import { type DiskReport, encodeDiskReport } from './disk-messages.ts';
+import type { PeerDisks } from './peer-disks.ts';
+import { type DiskHandshake, OutboundPeerLink, type PeerAddress } from './peer-link.ts';
 import { PeerSocket } from './peer-socket.ts';
 
+/** Connects the transport to what this node knows about its own disk and those of its peers. */
+export interface DiskGate extends DiskHandshake {
+  readonly peers: PeerDisks;
+  applicant(peer: NodeId, route: PeerRoute): Applicant;
+  report(): DiskReport;
+}
+
 export interface PeerTransportOptions {
+  readonly disks?: DiskGate;
   readonly self: NodeId;
   readonly clusterId: string;
   /** Whether this node withholds its vote while a leader's read lease may be valid. All members must do the same. */
@@ -59,6 +70,7 @@ export interface PeerTransportOptions {
 }
 
 const PING_MS = 1_000;
+const REPORT_MS = 250;
 /** The text in the pings of a node without file descriptors. Older releases ignore the text of a ping. */
 const OUT_OF_FILES = 'out-of-files';
 
@@ -82,6 +94,7 @@ export class PeerTransport implements RaftTransport {
   /** Members without a known address for which a warning was logged, so that it is not repeated. */
   readonly #unreachable = new Set<NodeId>();
   #started = false;
+  #reportTimer: NodeJS.Timeout | undefined;
   #closed = false;
 
   constructor(options: PeerTransportOptions) {
@@ -95,6 +108,7 @@ export class PeerTransport implements RaftTransport {
   /** Connects this node to all peers. Call it once this node accepts connections, because the peers connect back at once. */
   start(): void {
     this.#started = true;
+    if (this.#options.disks !== undefined) this.#reportTimer = setInterval(() => this.#report(), REPORT_MS).unref();
     for (const { link } of this.#peers.values()) link.dialNow();
   }
 
@@ -157,18 +171,27 @@ export class PeerTransport implements RaftTransport {
       return;
     }
     const replaced = peer.incoming;
-    const { self, log, onMessage, pingMs = PING_MS } = this.#options;
+    const { self, disks, log, onMessage, pingMs = PING_MS } = this.#options;
+    const admitted = route && disks?.peers.admit(id, disks.applicant(id, route));
     const incoming = new PeerSocket(socket, {
       self,
       peer: id,
       pingMs,
       log,
-      onMessage,
+      onMessage: (message) => {
+        if (admitted) disks?.peers.received(admitted, message);
+        onMessage(message);
+      },
+      onReport: (report) => {
+        if (admitted) disks?.peers.reported(id, admitted, report);
+      },
       pingText: () => (this.#options.isOutOfFiles?.() === true ? OUT_OF_FILES : ''),
       onHeard: () => {
         peer.heardAt = performance.now();
+        if (admitted) admitted.heardAt = peer.heardAt;
       },
       onClose: () => {
+        if (admitted) disks?.peers.closed(id, admitted);
         if (peer.incoming !== incoming) return;
         peer.incoming = null;
         if (peer.isGuest) this.#dismiss(id, peer);
@@ -194,13 +217,29 @@ export class PeerTransport implements RaftTransport {
       silentMs: Math.round(performance.now() - heardAt),
       ...(link.openUrl === null ? {} : { url: link.openUrl }),
       ...(link.pingText === OUT_OF_FILES ? { isOutOfFiles: true } : {}),
+      ...this.#options.disks?.peers.status(peer),
       ...(link.failure === null ? {} : { failure: link.failure }),
       ...(link.refusal === null ? {} : { refusal: link.refusal }),
     }));
   }
 
+  /** Ends all connections of a node that has halted. Its links keep dialling, so that the peers can report it. */
+  disconnect(): void {
+    for (const { incoming, link } of this.#peers.values()) {
+      incoming?.terminate();
+      link.hangUp();
+    }
+  }
+
+  /** Ends the outgoing connection to a peer if it leads to `url`. */
+  hangUp(id: NodeId, url: string): void {
+    const link = this.#peers.get(id)?.link;
+    if (sameUrl(link?.openUrl ?? '', url)) link?.hangUp();
+  }
+
   close(): void {
     this.#closed = true;
+    clearInterval(this.#reportTimer);
     for (const peer of this.#peers.values()) closePeer(peer);
   }
 
@@ -232,6 +271,7 @@ export class PeerTransport implements RaftTransport {
 
   #removePeer(id: NodeId, peer: Peer): void {
     this.#peers.delete(id);
+    this.#options.disks?.peers.forget(id);
     closePeer(peer);
   }
 
@@ -251,6 +291,7 @@ export class PeerTransport implements RaftTransport {
         return options.tls;
       },
       log,
+      disks: options.disks,
       random: random.fork(peer.id),
       ownUrls: () => options.ownUrls?.() ?? [],
       pingMs: this.#options.pingMs ?? PING_MS,
@@ -272,8 +313,17 @@ export class PeerTransport implements RaftTransport {
     });
   }
 
+  /** Reports this node's disk to the peers that it is connected with in both directions, and that have sent a claim. */
+  #report(): void {
+    const report = this.#options.disks?.report();
+    if (report === undefined) return;
+    const frame = encodeDiskReport(report);
+    for (const peer of this.#peers.values()) if (isReached(peer) && peer.route?.claim) peer.link.report(frame);
+  }
+
   #tellReached(id: NodeId, peer: Peer): void {
     if (!isReached(peer)) return;
+    this.#report();
     const { onLocated, ownUrls, self } = this.#options;
     const [[own = ''], [theirs = '']] = [ownUrls?.() ?? [], peer.route?.urls ?? []];
     if (sameUrl(own, peer.route?.dialled ?? '')) onLocated?.(self, own);

@@ -13,7 +13,7 @@ import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../../repl
 import type { StorageOpenProgress } from '../../storage/directory-context.ts';
 import type { DirectoryLock } from '../../storage/lock.ts';
 import { nodeFsDisk } from '../../storage/node-disk.ts';
-import { LOG_PREALLOCATION_BYTES, openRaftLogStore } from '../../storage/open-log-store.ts';
+import { LOG_PREALLOCATION_BYTES, type OpenedRaftLogStore, openRaftLogStore } from '../../storage/open-log-store.ts';
 import type { LogSegmentSizeLimits } from '../../storage/wal/segment-writer.ts';
 import { NodeFaultInjector } from '../faults/node-faults.ts';
 import { DiskOperationLog } from '../faults/operation-log.ts';
@@ -22,6 +22,7 @@ import { type LoadedNodeConfig, NodeConfigError } from '../load-config.ts';
 import { type NodeLogger, STARTUP_LOG_PREFIX } from '../node-log.ts';
 import { systemClock } from '../real-clock.ts';
 import { acquireDataDirLock } from './data-lock.ts';
+import { beginRun, DISK_FILE, type OwnDisk, PEER_DISKS_FILE } from './disk-files.ts';
 import { FEATURES_FILE } from './features-file.ts';
 import { LatestFile } from './latest-file.ts';
 
@@ -46,6 +47,10 @@ export interface NodeStorageHandles {
   readonly faults: NodeFaultInjector;
   readonly logStore: RaftLogStore;
   readonly snapshots: SnapshotStore;
+  readonly neededFiles: OpenedRaftLogStore['neededFiles'];
+  readonly ownDisk: OwnDisk;
+  readonly ownDiskFile: LatestFile;
+  readonly peerDisksFile: LatestFile;
   readonly features: LatestFile;
   /** From now on, calls `listener` after each sync of the log, with the sync's duration. */
   observeSyncs(listener: (milliseconds: number) => void): void;
@@ -79,9 +84,9 @@ export async function openNodeStorage(
       : new OperationRecordingDisk(nodeFsDisk, DiskOperationLog.open(operationLog, dataDir), dataDir);
   const random = createSeededRandom(randomInt(2 ** 32));
   const faults = new NodeFaultInjector({ self, random, clock: systemClock, disk, enabled: config.faults?.enabled === true });
-  const features = new LatestFile(faults.disk, dataDir, FEATURES_FILE, ({ message }) =>
-    log('warn', `cannot write ${FEATURES_FILE}`, { error: message }),
-  );
+  const latest = (name: string): LatestFile =>
+    new LatestFile(faults.disk, dataDir, name, ({ message }) => log('warn', `cannot write ${name}`, { error: message }));
+  const files = { features: latest(FEATURES_FILE), ownDiskFile: latest(DISK_FILE), peerDisksFile: latest(PEER_DISKS_FILE) };
   return new Promise((resolve, reject) => {
     const { dataClusterId: clusterId = config.clusterId, members } = config;
     const alone = members.length === 1;
@@ -108,12 +113,13 @@ export async function openNodeStorage(
       onSync: (milliseconds: number) => onSync(milliseconds),
     };
     openRaftLogStore(options, (error, value) => {
-      if (value !== null)
-        resolve({
-          opened: { lock, faults, features, logStore: value.store, snapshots: value.snapshots, observeSyncs },
-          recovered: value.recovered,
-        });
-      else void lock.release().finally(() => reject(error));
+      if (value === null) return void lock.release().finally(() => reject(error));
+      const { store: logStore, snapshots, neededFiles, recovered } = value;
+      beginRun(faults.disk, { dataDir, clusterId: config.clusterId }, recovered, log).then(
+        (ownDisk) =>
+          resolve({ opened: { lock, faults, ...files, logStore, snapshots, neededFiles, ownDisk, observeSyncs }, recovered }),
+        reject,
+      );
     });
   });
 }
@@ -127,12 +133,15 @@ function segmentSizesWithin(maxFileBytes: number): LogSegmentSizeLimits {
   return { segmentBytes, aheadBytes: Math.min(LOG_PREALLOCATION_BYTES, Math.floor(segmentBytes / 4)) };
 }
 
-export async function closeNodeStorage({ lock, logStore, faults, features }: NodeStorageHandles): Promise<void> {
+/** `whileLocked` runs after the last write, before the lock is released. */
+export async function closeNodeStorage(opened: NodeStorageHandles, whileLocked?: () => Promise<void>): Promise<void> {
+  const { lock, logStore, faults, features, ownDiskFile, peerDisksFile } = opened;
   // Ends all injected faults before the storage is closed, since an injected disk hang would block the close.
   faults.set(NO_ACTIVE_FAULT_RULES);
   faults.stop();
   await new Promise<void>((resolve) => logStore.close(() => resolve()));
-  await features.written;
+  await Promise.all([features.written, ownDiskFile.written, peerDisksFile.written]);
+  await whileLocked?.();
   await lock.release();
 }
 

@@ -1,7 +1,6 @@
 /**
  * A follower copies the leader's log, and campaigns when the leader is silent (Raft §5.2, §5.3). A learner only copies the log.
  */
-import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asMillis, type LogIndex, logIndexAfter, type Millis, type NodeId } from '../../../base/brand.ts';
 import { isFitToLead, mayStandForElection } from '../eligibility.ts';
 import type { AppendRequest, InstallSnapshot, ReadIndexReply, ReadIndexTicket, TimeoutNow } from '../messages.ts';
@@ -86,14 +85,8 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
     // A term has only one leader, so an append request from a second one is invalid.
     if (state.leader !== null && state.leader !== request.from) return;
     if (this.#contradictsCommitted(request)) {
+      // Other disks have lost committed entries. The replica halts on this verdict.
       state.verdict = 'contradicts-committed';
-      // The request contradicts committed entries. If it comes from the current leader, committed entries differ, and the process
-      // stops before more is lost. From any other sender it proves nothing and is ignored.
-      assert(state.leader === null, 'the leader agrees with what is committed', () => [
-        request.from,
-        request.previous,
-        state.commitIndex,
-      ]);
       return;
     }
     this.#heard(request.from);

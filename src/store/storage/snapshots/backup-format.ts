@@ -43,9 +43,9 @@ export class BackupEncoder {
     this.#time = time;
   }
 
-  begin(quotaBytes?: number): Buffer {
+  begin(quotaBytes?: number, mayBeStale = false): Buffer {
     this.#chunk.state(this.#revision);
-    return this.#hashed(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER, quotaBytes));
+    return this.#hashed(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER, quotaBytes, mayBeStale));
   }
 
   /** Adds keys to the backup. Returns the frames that are complete, which may be none. */
@@ -103,6 +103,8 @@ export interface BackupDescription extends SnapshotContentSummary {
   /** Id of the last log entry that a node's snapshot covers. A backup belongs to no log and has index 0. */
   readonly last: SnapshotFooter['last'];
   readonly quotaBytes: number | null;
+  /** Whether it was read from one node without a quorum. */
+  readonly mayBeStale: boolean;
 }
 
 /** Checks every byte of a backup, or of a snapshot of any cluster, without building its state. */
@@ -137,6 +139,7 @@ export class BackupVerifier {
     if (!isAnnounced || (counts.hash !== null && counts.hash !== summary.stateHash)) {
       throw new RangeError('its content is not what its end says');
     }
-    return { ...summary, last, time: asWallClockTime(time), quotaBytes: this.#parser.quotaBytes };
+    const { quotaBytes, mayBeStale } = this.#parser;
+    return { ...summary, last, time: asWallClockTime(time), quotaBytes, mayBeStale };
   }
 }

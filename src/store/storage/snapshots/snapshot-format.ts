@@ -3,8 +3,8 @@
  * takes or receives the same snapshot of the same cluster writes the same bytes. Numbers are little-endian; each field
  * stands after its byte offset.
  *
- *    header   0 magic u32   4 checksum over bytes 8..63   8 version u32   16 index   24 term   32 time
- *             40 cluster id, 16 bytes   56 in a backup, the cluster's quota u64, or 0
+ *    header   0 magic u32   4 checksum over bytes 8..63   8 version u32   12 in a backup, 1 if it may be stale u32
+ *             16 index   24 term   32 time   40 cluster id, 16 bytes   56 in a backup, the cluster's quota u64, or 0
  *    frame    0 bytes of body u32, the top bit set in a footer   4 checksum u32   8 body
  *
  * The checksum of a frame is seeded with that of the previous frame, and that of the first frame with the header's: a
@@ -70,10 +70,12 @@ export function encodeSnapshotHeader(
   { last, time }: Pick<SnapshotMetadata, 'last' | 'time'>,
   clusterId: string,
   quotaBytes = 0,
+  mayBeStale = false,
 ): EncodedSnapshotFrame {
   const bytes = Buffer.alloc(SNAPSHOT_HEADER_BYTES);
   bytes.writeUInt32LE(MAGIC, 0);
   bytes.writeUInt32LE(VERSION, 8);
+  bytes.writeUInt32LE(Number(mayBeStale), 12);
   writeNeverAllZeroInteger(bytes, 16, last.index);
   writeNeverAllZeroInteger(bytes, 24, last.term);
   writeNeverAllZeroInteger(bytes, 32, time);
@@ -132,6 +134,8 @@ export class SnapshotCorruptionError extends Error {
 export class SnapshotParser {
   /** The quota in the header of a backup; null if it has none. */
   quotaBytes: number | null = null;
+  /** Whether the header is that of a backup from one node, which no quorum has confirmed. */
+  mayBeStale = false;
   readonly #clusterId: string | null;
   readonly #onChunk: (chunk: Buffer) => void;
   readonly #hash = createHash('sha256');
@@ -217,6 +221,7 @@ export class SnapshotParser {
     if (this.#clusterId !== null && clusterId !== this.#clusterId) this.#fail(`it belongs to cluster ${clusterId}`);
     const last = { index: asLogIndex(readNeverAllZeroInteger(bytes, 16)), term: asTerm(readNeverAllZeroInteger(bytes, 24)) };
     this.quotaBytes = Number(bytes.readBigUInt64LE(56)) || null;
+    this.mayBeStale = bytes.readUInt32LE(12) === 1;
     this.#head = { last, time: asWallClockTime(readNeverAllZeroInteger(bytes, 32)) };
     this.#chain = chain;
     this.#hash.update(bytes.subarray(0, SNAPSHOT_HEADER_BYTES));

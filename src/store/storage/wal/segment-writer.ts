@@ -101,6 +101,27 @@ export class LogSegmentWriter {
     return this.#file.path;
   }
 
+  get endBytes(): number {
+    return this.#end;
+  }
+
+  /** The paths of the earlier segments that a start needs besides a snapshot up to `covered`. */
+  closedSegmentsAfter(covered: number): readonly string[] {
+    const first = this.#extents.findIndex(({ highest }) => highest > covered);
+    return (first < 0 ? [] : this.#extents.slice(first))
+      .filter(({ segment }) => segment !== this.#segment)
+      .map(({ segment }) => this.#pathOf(segment));
+  }
+
+  /** The path of the last segment, whose file may have been opened under a temporary name. */
+  get lastSegmentPath(): string {
+    return this.#pathOf(this.#segment);
+  }
+
+  #pathOf(segment: number): string {
+    return `${this.#parts.walDir}/${logSegmentFileName(segment)}`;
+  }
+
   get seed(): number {
     return this.#seed;
   }

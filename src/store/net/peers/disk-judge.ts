@@ -1,0 +1,89 @@
+/** Decides whether a disk continues the one that this node has seen of a member (docs/decisions/0017-one-disk.md). */
+import { z } from 'zod';
+import { lazyValue } from '../../../base/once.ts';
+import { sameUrl } from '../../../base/same-url.ts';
+import { type DiskClaim, type DiskPosition, isAtLeast } from './disk-messages.ts';
+
+const MAX_FORMER_DISKS = 8;
+
+export const knownDiskSchema = lazyValue(() =>
+  z.object({
+    /** Null for a release that sends no claim. */
+    disk: z.string().nullable(),
+    run: z.object({ number: z.number(), id: z.string() }).nullable(),
+    /** The most that the member has acknowledged or reported in that run. */
+    term: z.number(),
+    index: z.number(),
+    url: z.string(),
+    ip: z.string(),
+    /** The disks that this one has replaced, and the address that the member has left. */
+    formerDisks: z.array(z.string()),
+    formerUrl: z.string().nullable(),
+  }),
+);
+/** What this node remembers of a member's disk. */
+export type KnownDisk = z.infer<ReturnType<typeof knownDiskSchema>>;
+
+/** A process that connects in the name of a member. */
+export interface Applicant {
+  /** Null before release 0.4.0. */
+  readonly claim: DiskClaim | null;
+  readonly url: string;
+  readonly ip: string;
+}
+
+/** What the judging node knows besides the member's disk. */
+export interface JudgeView {
+  /** The member's address in the log, or else in node.json. */
+  readonly memberUrl: string;
+  /** Whether this node has a leader, and has committed an entry of its term. */
+  readonly isCurrent: boolean;
+}
+
+/** Whether the applicant may lack something that its member has promised. */
+export function judgeDisk(known: KnownDisk | undefined, { claim, url }: Applicant, view: JudgeView): 'current' | 'older' {
+  if (known === undefined) return 'current';
+  if (claim === null) {
+    const hasLeft = known.formerUrl !== null && sameUrl(url, known.formerUrl) && !sameUrl(url, view.memberUrl);
+    return hasLeft ? 'older' : 'current';
+  }
+  // An empty disk asks all members before it promises anything.
+  if (claim.state === 'empty' || continues(known, claim)) return 'current';
+  // A later leader has filled the disk while this node was away. If entries were lost by then, this node finds the conflict.
+  return !view.isCurrent && claim.committed.term > known.term ? 'current' : 'older';
+}
+
+function continues(known: KnownDisk, claim: DiskClaim): boolean {
+  const { run } = known;
+  if (claim.disk !== known.disk || run === null) {
+    if (known.formerDisks.includes(claim.disk)) return false;
+    const isBeingFilled = claim.state === 'repairing' || (claim.beganEmpty && claim.disk !== known.disk);
+    return isBeingFilled ? claim.last.term >= known.term : isAtLeast(claim.last, known);
+  }
+  const same = claim.runs.find(({ number }) => number === run.number);
+  const next = claim.runs.find(({ number }) => number > run.number);
+  // A history that begins after the known run was shortened.
+  const hasRun = same === undefined ? next !== undefined : same.id === run.id;
+  return hasRun && isAtLeast(next ?? claim.last, known);
+}
+
+/** Returns what to remember once an admitted process has shown that its disk is at `position`. */
+export function adoptDisk(
+  before: KnownDisk | undefined,
+  { claim, url, ip }: Applicant,
+  { term, index }: DiskPosition,
+): KnownDisk {
+  const last = claim?.runs.at(-1);
+  const disk = claim?.disk ?? null;
+  const replaced = before?.disk == null || disk === null ? [] : [before.disk];
+  return {
+    disk,
+    run: last === undefined ? null : { number: last.number, id: last.id },
+    term,
+    index,
+    url,
+    ip,
+    formerDisks: [...(before?.formerDisks ?? []), ...replaced].filter((id) => id !== disk).slice(-MAX_FORMER_DISKS),
+    formerUrl: before === undefined || sameUrl(before.url, url) ? (before?.formerUrl ?? null) : before.url,
+  };
+}

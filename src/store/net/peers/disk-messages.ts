@@ -1,0 +1,97 @@
+/**
+ * What peers tell each other about their disks: a claim in the handshake, a refusal in its response, and reports on the open
+ * connection. Older releases ignore all three (docs/decisions/0017-one-disk.md).
+ */
+import { z } from 'zod';
+import { lazyValue } from '../../../base/once.ts';
+import { HALT_CAUSES } from '../../replica/halt.ts';
+import { nonNegativeIntSchema } from '../../wire/fields.ts';
+
+export const DISK_HEADERS = {
+  claim: 'x-raftkv-disk',
+  refusal: 'x-raftkv-disk-refusal',
+  /** Replaces the header with the node's name, so that older releases refuse a halted node too. */
+  haltedNode: 'x-raftkv-halted-node',
+  /** Tells an outdated node that it was dialled at its member's address, and that the cluster does not need its data. */
+  mayRefill: 'x-raftkv-may-refill',
+} as const;
+
+/** Limits the size of the handshake. */
+export const MAX_RUNS = 16;
+
+const idSchema = () => z.string().max(32);
+const urlSchema = () => z.string().max(1_024);
+const position = { term: nonNegativeIntSchema, index: nonNegativeIntSchema };
+const diskState = () => z.enum(['empty', 'repairing', 'whole']);
+
+/** A term and an index of the log. On one disk, what was promised only grows: first by term, then by index. */
+export interface DiskPosition {
+  readonly term: number;
+  readonly index: number;
+}
+
+export const isAtLeast = (one: DiskPosition, other: DiskPosition): boolean =>
+  one.term === other.term ? one.index >= other.index : one.term > other.term;
+
+export const diskHistorySchema = lazyValue(() =>
+  z.object({
+    disk: idSchema(),
+    /** False if the id was given to existing data, as after an upgrade. */
+    beganEmpty: z.boolean(),
+    /** The newest starts of the node with this disk, oldest first, and where the disk stood at each. */
+    runs: z.array(z.object({ number: nonNegativeIntSchema, id: idSchema(), ...position })).max(MAX_RUNS),
+  }),
+);
+export type DiskHistory = z.infer<ReturnType<typeof diskHistorySchema>>;
+
+const claimSchema = lazyValue(() =>
+  diskHistorySchema().extend({
+    process: idSchema(),
+    url: urlSchema(),
+    state: diskState(),
+    /** The term and the last index in memory, which are never below anything that the disk has promised. */
+    last: z.object(position),
+    /** The last committed entry. */
+    committed: z.object(position),
+    halt: z.enum(HALT_CAUSES).optional(),
+  }),
+);
+export type DiskClaim = z.infer<ReturnType<typeof claimSchema>>;
+
+const refusalSchema = lazyValue(() =>
+  z.object({
+    /** Absent if the refusal may be temporary, or if the refusing node is halted itself. */
+    cause: z.enum(['older-disk', 'second-copy']).optional(),
+    /** Where the member's current disk was last seen. */
+    url: urlSchema().optional(),
+    /** The claim of the refusing node. */
+    by: claimSchema(),
+  }),
+);
+export type DiskRefusal = z.infer<ReturnType<typeof refusalSchema>>;
+
+const reportSchema = lazyValue(() => z.object({ ...position, state: diskState(), isFull: z.boolean() }));
+/** The durable term, and the last index that is both committed and durable. */
+export type DiskReport = z.infer<ReturnType<typeof reportSchema>>;
+
+const REPORT_START = '{"jsonrpc":"2.0","method":"peer.disk","params":';
+
+export const encodeDiskHeader = (value: DiskClaim | DiskRefusal): string =>
+  Buffer.from(JSON.stringify(value)).toString('base64url');
+export const decodeDiskClaim = (header: unknown): DiskClaim | null => parse(claimSchema(), textOf(header));
+export const decodeDiskRefusal = (header: unknown): DiskRefusal | null => parse(refusalSchema(), textOf(header));
+
+export const encodeDiskReport = (report: DiskReport): string => `${REPORT_START}${JSON.stringify(report)}}`;
+/** Returns null for any other frame. */
+export const decodeDiskReport = (frame: string): DiskReport | null =>
+  frame.startsWith(REPORT_START) ? parse(reportSchema(), frame.slice(REPORT_START.length, -1)) : null;
+
+const textOf = (header: unknown): string => (typeof header === 'string' ? Buffer.from(header, 'base64url').toString() : '');
+
+function parse<T>(schema: z.ZodType<T>, text: string): T | null {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}

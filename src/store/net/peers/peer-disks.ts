@@ -1,0 +1,182 @@
+/**
+ * Keeps each member to one process and one disk: remembers how far each peer's disk has come, and refuses second and older copies
+ * (docs/decisions/0017-one-disk.md).
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import { sameUrl } from '../../../base/same-url.ts';
+import type { RaftMessage } from '../../raft/messages.ts';
+import type { ProcessAddress, RefusedCopy } from '../../replica/ports.ts';
+import { MAX_SILENT_MS } from '../../replica/status.ts';
+import { type Applicant, adoptDisk, type JudgeView, judgeDisk, type KnownDisk } from './disk-judge.ts';
+import { type DiskPosition, type DiskRefusal, type DiskReport, isAtLeast } from './disk-messages.ts';
+
+/** Two processes are copies once both were heard for this long. A process that has ended may leave unread messages. */
+const OVERLAP_MS = 2_000;
+/** A refused copy dials about once a second. */
+const COPY_SHOWN_MS = 10_000;
+
+export type DiskVerdict = Omit<DiskRefusal, 'by'> & { readonly hint: string };
+
+export interface PeerDisksOptions {
+  readonly known: ReadonlyMap<NodeId, KnownDisk>;
+  readonly now: () => number;
+  readonly view: (peer: NodeId) => JudgeView;
+  /** Called when `known` should be saved at once: a peer has begun a new run, or its connection has ended. */
+  readonly onMilestone: () => void;
+  readonly onFull: (peer: NodeId, isFull: boolean) => void;
+}
+
+/** The process from which this node accepts a member's messages. */
+export interface AdmittedProcess {
+  readonly applicant: Applicant;
+  heardAt: number;
+  report: DiskReport | null;
+  /** Null until the process has shown that it hears this node and has data. */
+  disk: KnownDisk | null;
+}
+
+interface Refused {
+  readonly process: string;
+  readonly firstAt: number;
+  readonly lastAt: number;
+  readonly copy: RefusedCopy | null;
+}
+
+export class PeerDisks {
+  readonly #options: PeerDisksOptions;
+  readonly #known: Map<NodeId, KnownDisk>;
+  readonly #admitted = new Map<NodeId, AdmittedProcess>();
+  readonly #refused = new Map<NodeId, readonly Refused[]>();
+
+  constructor(options: PeerDisksOptions) {
+    this.#options = options;
+    this.#known = new Map(options.known);
+  }
+
+  get known(): ReadonlyMap<NodeId, KnownDisk> {
+    return this.#known;
+  }
+
+  /** Returns why a process may not connect as `peer`; null if it may. */
+  judge(peer: NodeId, applicant: Applicant): DiskVerdict | null {
+    const halt = applicant.claim?.halt;
+    if (halt !== undefined && halt !== 'older-disk' && halt !== 'second-copy') return { hint: `${peer} has stopped serving` };
+    const holder = this.#holder(peer);
+    const isOlder = halt !== undefined || this.isOlder(peer, applicant);
+    const isSameProcess = holder !== null && processOf(holder.applicant) === processOf(applicant);
+    // A handshake that was given up may arrive after the one that replaced it.
+    if (isSameProcess && halt === undefined) return isOlder ? { hint: `this handshake of ${peer} is out of date` } : null;
+    if (holder === null && !isOlder) return null;
+
+    const member = holder?.applicant ?? this.#known.get(peer) ?? applicant;
+    const earlier = this.#recent(peer).find(({ process }) => process === processOf(applicant));
+    const hasOverlap = holder !== null && earlier !== undefined && holder.heardAt - earlier.firstAt > OVERLAP_MS;
+    const isSecond = hasOverlap || (holder !== null && !isSameAddress(member, applicant));
+    const isProven = hasOverlap || (isOlder && earlier !== undefined);
+    const copy = { kind: isSecond ? 'second' : 'older', copy: addressOf(applicant), member: addressOf(member) } as const;
+    this.#noteRefusal(peer, applicant, earlier, isProven ? copy : null);
+
+    const hint =
+      holder === null
+        ? `a newer state of the disk of ${peer} was seen at ${member.url}`
+        : `another process of ${peer} is connected from ${member.ip}, with the address ${member.url}`;
+    // An empty disk on either side has promised nothing, so the applicant may follow when the holder has gone.
+    const isRival = hasOverlap && holder.disk?.disk != null && applicant.claim?.state !== 'empty';
+    return isOlder || isRival ? { hint, cause: isSecond ? 'second-copy' : 'older-disk', url: member.url } : { hint };
+  }
+
+  isOlder(peer: NodeId, applicant: Applicant): boolean {
+    return judgeDisk(this.#known.get(peer), applicant, this.#options.view(peer)) === 'older';
+  }
+
+  /** Called for an accepted connection. It replaces the member's earlier one. */
+  admit(peer: NodeId, applicant: Applicant): AdmittedProcess {
+    const before = this.#admitted.get(peer);
+    if (before !== undefined) this.closed(peer, before);
+    const admitted = { applicant, heardAt: this.#options.now(), report: null, disk: null };
+    this.#admitted.set(peer, admitted);
+    this.#refused.set(
+      peer,
+      this.#recent(peer).filter(({ process }) => process !== processOf(applicant)),
+    );
+    if (applicant.claim === null) this.#reached(peer, admitted, { term: 0, index: 0 });
+    return admitted;
+  }
+
+  /** Notes what a message promises about the sender's disk. */
+  received(admitted: AdmittedProcess, message: RaftMessage): void {
+    if (message.type === 'append-reply' && message.matched !== null)
+      this.#reached(message.from, admitted, { term: message.term, index: message.matched });
+    else if (message.type === 'vote-reply' && message.granted && !message.preVote)
+      this.#reached(message.from, admitted, { term: message.term, index: 0 });
+  }
+
+  reported(peer: NodeId, admitted: AdmittedProcess, report: DiskReport): void {
+    if (report.isFull !== (admitted.report?.isFull ?? false)) this.#options.onFull(peer, report.isFull);
+    admitted.report = report;
+    if (report.state !== 'empty') this.#reached(peer, admitted, report);
+  }
+
+  closed(peer: NodeId, admitted: AdmittedProcess): void {
+    if (this.#admitted.get(peer) !== admitted) return;
+    this.#admitted.delete(peer);
+    if (admitted.report?.isFull === true) this.#options.onFull(peer, false);
+    this.#options.onMilestone();
+  }
+
+  /** Called for a node that has left the cluster. */
+  forget(peer: NodeId): void {
+    this.#known.delete(peer);
+    this.#refused.delete(peer);
+  }
+
+  /** The state of the disk of a peer that is connected and was heard lately; null for any other. */
+  stateOf(peer: NodeId): DiskReport['state'] | null {
+    const holder = this.#holder(peer);
+    return holder === null ? null : (holder.report?.state ?? 'whole');
+  }
+
+  status(peer: NodeId): { readonly refusedCopy?: RefusedCopy; readonly isFull?: boolean } {
+    const refusedCopy = this.#recent(peer).find(({ copy }) => copy !== null)?.copy;
+    return { ...(refusedCopy && { refusedCopy }), ...(this.#admitted.get(peer)?.report?.isFull === true && { isFull: true }) };
+  }
+
+  /** A process reports only while this node is connected to it, so a clone that cannot be reached never holds the name. */
+  #holder(peer: NodeId): AdmittedProcess | null {
+    const admitted = this.#admitted.get(peer);
+    if (admitted === undefined || (admitted.report === null && admitted.disk === null)) return null;
+    return this.#options.now() - admitted.heardAt > MAX_SILENT_MS ? null : admitted;
+  }
+
+  #reached(peer: NodeId, admitted: AdmittedProcess, position: DiskPosition): void {
+    const { applicant, disk } = admitted;
+    if (disk === null) {
+      const before = this.#known.get(peer);
+      const adopted = adoptDisk(before, applicant, position);
+      // A new connection of the same run may report less than the run has acknowledged.
+      const isSameRun = before?.run != null && before.run.id === adopted.run?.id && isAtLeast(before, position);
+      admitted.disk = isSameRun ? { ...adopted, term: before.term, index: before.index } : adopted;
+      this.#known.set(peer, admitted.disk);
+      this.#options.onMilestone();
+    } else if (!isAtLeast(disk, position)) {
+      disk.term = position.term;
+      disk.index = position.index;
+    }
+  }
+
+  #recent(peer: NodeId): readonly Refused[] {
+    return (this.#refused.get(peer) ?? []).filter(({ lastAt }) => this.#options.now() - lastAt < COPY_SHOWN_MS);
+  }
+
+  #noteRefusal(peer: NodeId, applicant: Applicant, earlier: Refused | undefined, copy: RefusedCopy | null): void {
+    const lastAt = this.#options.now();
+    const noted = { process: processOf(applicant), firstAt: earlier?.firstAt ?? lastAt, lastAt, copy };
+    const recent = this.#recent(peer);
+    this.#refused.set(peer, earlier === undefined ? [...recent, noted] : recent.map((each) => (each === earlier ? noted : each)));
+  }
+}
+
+/** A virtual machine that was cloned with its memory has the same process id, and older releases send none. */
+const processOf = ({ claim, ip, url }: Applicant): string => `${claim?.process ?? url} ${ip}`;
+const addressOf = ({ url, ip }: ProcessAddress): ProcessAddress => ({ url, ip });
+const isSameAddress = (one: ProcessAddress, other: ProcessAddress): boolean => sameUrl(one.url, other.url) && one.ip === other.ip;

@@ -1,0 +1,24 @@
+/**
+ * A release that stores something which older ones would skip or take for damage first writes format.json into the data
+ * directory: `{"format":5,"release":"0.5.0"}`. No release up to this one needs to. A directory without the file is readable.
+ */
+import { z } from 'zod';
+import { StorageError } from './storage-error.ts';
+
+export const FORMAT_FILE = 'format.json';
+/** The newest format that this release reads; see the table in docs/architecture.md. */
+export const STORED_FORMAT = 4;
+
+/** Returns why this release must not open a directory with this mark; null if it may. */
+export function checkFormatMark(bytes: Buffer, file: string): StorageError | null {
+  const refuse = (detail: string): StorageError => new StorageError({ kind: 'version', file, offset: null, detail });
+  let mark: { readonly format: number; readonly release?: string | undefined };
+  try {
+    mark = z.object({ format: z.int(), release: z.string().max(64).optional() }).parse(JSON.parse(bytes.toString()));
+  } catch {
+    return refuse('a newer release has marked these data, and this one cannot read the mark');
+  }
+  if (mark.format <= STORED_FORMAT) return null;
+  const writer = mark.release === undefined ? 'a newer release' : `release ${mark.release}`;
+  return refuse(`${writer} has stored data of format ${mark.format} here, and this release reads formats up to ${STORED_FORMAT}`);
+}
