@@ -1,7 +1,9 @@
 /** Rules of the source that no linter knows: imports between folders, where time and I/O may be used, sizes of files. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { PANES } from '../src/console/panes/all.ts';
 
 const SRC = resolve(import.meta.dirname, '../src');
 
@@ -29,6 +31,9 @@ const ROWS: readonly (readonly string[])[] = [
   ['console/launch'],
   ['cli'],
 ];
+/** Within the console, from the ground up. */
+const CONSOLE_LAYERS = ['drawing', 'input', 'state', 'actions', 'widgets', 'frame', 'panes', 'terminal'];
+const PANE_LIST = 'console/panes/all.ts';
 const PURE = [
   'store/storage',
   'base',
@@ -167,10 +172,10 @@ describe('the source', () => {
         ? []
         : imports.filter((target) => target === 'ink' || target === 'react' || target.startsWith('react/')),
     );
-    const engines = offences(({ folder, imports }) =>
-      folder === 'console'
-        ? imports.filter((target) =>
-            /cluster\/(?!driver\.ts|recording\/|trace\/)|\/(?:raft|net|node|storage|wire)\//.test(target),
+    const engines = offences((file) =>
+      file.folder === 'console'
+        ? importedFiles(file).filter((target) =>
+            /^ops\/cluster\/(?!driver\.ts|recording\/|trace\/)|^store\/(?:raft|net|node|storage|wire)\//.test(target),
           )
         : [],
     );
@@ -189,6 +194,46 @@ describe('the source', () => {
       ['c', ['a']],
     ];
     expect(findImportCircles(new Map(circle))).toEqual(['a > c > a', 'b > c > a > b', 'c > a > c']);
+  });
+
+  it('has panes that import no other pane, and that only panes/all.ts imports', () => {
+    const paneOf = (path: string): string | undefined => /^console\/panes\/([^/]+)\//.exec(path)?.[1];
+    const mayListPanes = ({ path }: SourceFile): boolean => path.startsWith('console/terminal/');
+    const found = offences((file) =>
+      importedFiles(file).filter((target) =>
+        target === PANE_LIST
+          ? !mayListPanes(file)
+          : file.path !== PANE_LIST && ![undefined, paneOf(file.path)].includes(paneOf(target)),
+      ),
+    );
+    expect(found).toEqual([]);
+  });
+
+  it('has a frame that knows no pane by name', () => {
+    const names = [...PANES.views.map(({ id }) => id), ...PANES.overlays.map(({ type }) => type)].join('|');
+    const naming = new RegExp(
+      `(?:\\b(?:view|previous|\\.id|overlay\\??\\.type) [!=]==|\\b(?:view|previous):|\\b(?:goTo|viewOf)\\(\\w+,) '(?:${names})'`,
+      'g',
+    );
+    const isFrame = ({ path, folder }: SourceFile): boolean => folder === 'console' && !path.startsWith('console/panes/');
+    expect(offences((file) => (isFrame(file) ? (file.code.match(naming) ?? []) : []))).toEqual([]);
+    expect("state.view === 'keys' || overlay?.type !== 'help' || goTo(state, 'log')".match(naming)).toHaveLength(3);
+  });
+
+  it('has console folders that import only downwards', () => {
+    const layerOf = (path: string): number => CONSOLE_LAYERS.findIndex((layer) => path.startsWith(`console/${layer}/`));
+    const isUpward = (from: string, to: string): boolean => layerOf(to) > layerOf(from);
+    const found = offences((file) =>
+      file.folder === 'console' ? importedFiles(file).filter((target) => isUpward(file.path, target)) : [],
+    );
+    expect(found).toEqual([]);
+    expect(
+      offences((file) =>
+        /^console\/panes\/.+\//.test(file.path)
+          ? importedFiles(file).filter((target) => target.startsWith('console/frame/'))
+          : [],
+      ),
+    ).toEqual([]);
   });
 
   it('has the test of src/a/b.ts at test/a/b.test.ts', () => {

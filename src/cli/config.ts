@@ -5,13 +5,13 @@ import { editedText } from '../base/text/edited-text.ts';
 import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
 import {
-  buildConsoleKeymap,
+  buildKeymap,
   KeyBindingError,
   listKeyBindings,
-  parseShortcutKeyNames,
-  REBINDABLE_CONSOLE_ACTIONS,
-  rebindConsoleAction,
-} from '../console/input/key-preferences.ts';
+  parseKeys,
+  REBINDABLE_ACTIONS,
+  rebind,
+} from '../console/terminal/key-preferences.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 import { printLinesOrJson } from '../ops/terminal/print.ts';
 import {
@@ -84,7 +84,7 @@ async function show({ io, globals }: CliCommandInvocation, store: Conf<Values>):
 }
 
 async function showKeys({ io, globals }: CliCommandInvocation, store: Conf<Values>): Promise<void> {
-  const { keymap, problems } = buildConsoleKeymap(chosenKeys(store));
+  const { keymap, problems } = buildKeymap(chosenKeys(store));
   const rows = listKeyBindings(keymap);
   await printLinesOrJson(
     io,
@@ -113,9 +113,9 @@ const chosenKeys = (store: Conf<Values>): ReadonlyMap<string, string> => keyBind
 
 function actionOf(name: string): string {
   const action = name.slice(KEYS.length);
-  if (REBINDABLE_CONSOLE_ACTIONS.some((each) => each === action)) return action;
+  if (REBINDABLE_ACTIONS.some((each) => each === action)) return action;
   throw new UsageError(`there is no "${name}"`, {
-    next: didYouMean(action, REBINDABLE_CONSOLE_ACTIONS) ?? 'config keys lists them',
+    next: didYouMean(action, REBINDABLE_ACTIONS) ?? 'config keys lists them',
   });
 }
 
@@ -125,7 +125,7 @@ function setKeys(store: Conf<Values>, action: string, text: string | undefined):
     throw new UsageError(`config set keys.${action} needs keys`, { next: 'z, Ctrl-X, or several with commas; none' });
   try {
     const others = new Map([...chosenKeys(store)].filter(([each]) => each !== action));
-    rebindConsoleAction(buildConsoleKeymap(others).keymap, action, parseShortcutKeyNames(text));
+    rebind(buildKeymap(others).keymap, action, parseKeys(text));
   } catch (error) {
     if (error instanceof KeyBindingError) throw new UsageError(error.message, { next: error.next });
     throw error;

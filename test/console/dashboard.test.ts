@@ -1,10 +1,11 @@
 /** The overview at three sizes: idle, under traffic and partitioned. UPDATE_GOLDENS=1 rewrites the screens. */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { asNodeId, asRevision } from '../../src/base/brand.ts';
-import { renderRowAsAnsi, selectTerminalTheme, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
-import type { TrafficSample } from '../../src/console/traffic/traffic-generator.ts';
-import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import { selectTheme, toAnsi, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
+import { renderFrame } from '../../src/console/frame/frame.ts';
+import type { TrafficSample } from '../../src/console/state/traffic-generator.ts';
 import { ConsoleSession } from '../support/console-session.ts';
 import { fakeChecks } from '../support/fake-checks.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeRows, withNode } from '../support/fake-picture.ts';
@@ -56,8 +57,8 @@ it.each(CASES)('draws the overview: $name at $columns x $rows', async ({ name, c
     wall: FAKE_NOW,
   });
   const terminal = new FakeOutput(columns, rows);
-  const theme = selectTerminalTheme('dark', false);
-  const lines = renderConsoleFrame(session.state, UTF8_GLYPHS).rows.map((row) => renderRowAsAnsi(row, theme));
+  const theme = selectTheme('dark', false);
+  const lines = renderFrame(session.state, UTF8_GLYPHS).rows.map((row) => toAnsi(row, theme));
   await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));
   const file = `dashboard-${name}-${columns}x${rows}.golden.txt`;
   expect(text).toMatch(samples.length > 0 ? /TRAFFIC 50\/s(.|\n)*traffic\/1fce\/k1/ : /start traffic/);

@@ -6,13 +6,13 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asWallClockTime } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
-import { measureRowWidth, terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
+import { plainText, rowWidth } from '../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
-import type { ConsoleEffect, ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
-import { ClusterRecordingNavigator } from '../../src/console/state/recording-navigator.ts';
-import type { ConsoleState } from '../../src/console/state/state.ts';
-import { updateConsoleState } from '../../src/console/update/update.ts';
-import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import { renderFrame } from '../../src/console/frame/frame.ts';
+import { update } from '../../src/console/frame/update.ts';
+import type { Effect, Message } from '../../src/console/state/messages.ts';
+import { Traveller } from '../../src/console/state/recording-navigator.ts';
+import type { State } from '../../src/console/state/state.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { withMembers } from '../support/any-members.ts';
@@ -91,7 +91,7 @@ const KEYS = [
 ];
 
 /** What stands in for effects: the past is travelled, everything else gets some answer or none. */
-function answer(effect: ConsoleEffect, traveller: ClusterRecordingNavigator, random: RandomSource): ConsoleUpdateMessage | null {
+function answer(effect: Effect, traveller: Traveller, random: RandomSource, { now, wall }: State): Message | null {
   switch (effect.type) {
     case 'travel':
       return { type: 'moment', move: effect.move, moment: traveller.go(effect.move) };
@@ -123,14 +123,17 @@ function answer(effect: ConsoleEffect, traveller: ClusterRecordingNavigator, ran
           ],
         },
       };
-    case 'await-link-edit':
-      return random.next() < 0.5 ? { type: 'link-edit-due', id: effect.id } : null;
-    case 'load-key':
-      return { type: 'key-detail', id: effect.id, history: null, problem: pick(random, HOSTILE), answers: new Map() };
-    case 'load-keys':
-      return { type: 'keys-page', request: effect.request, page: { ok: false, problem: pick(random, HOSTILE) } };
-    case 'load-log':
-      return { type: 'log-page', window: effect.window, loaded: new Map() };
+    case 'task': {
+      const problem = pick(random, HOSTILE);
+      const results = new Map<string, unknown>([
+        ['key', { history: null, problem, answers: new Map() }],
+        ['keys', { ok: false, problem }],
+        ['logs', new Map()],
+        ['tree', problem],
+      ]);
+      if (effect.name === 'link-edit' ? random.next() < 0.5 : !results.has(effect.name)) return null;
+      return { type: 'task-done', task: effect, result: results.get(effect.name), now, wall };
+    }
     default:
       return null;
   }
@@ -140,14 +143,14 @@ describe(`a monkey with seed ${SEED}`, () => {
   it('finds no state that cannot be drawn within the terminal', () => {
     const random = createSeededRandom(SEED);
     const recording = new ClusterRecording(400_000);
-    const traveller = new ClusterRecordingNavigator(recording);
-    let state: ConsoleState = { ...consoleState(), capabilities: EVERY_CAPABILITY };
-    const send = (message: ConsoleUpdateMessage): void => {
-      const step = updateConsoleState(state, message);
+    const traveller = new Traveller(recording);
+    let state: State = { ...consoleState(), capabilities: EVERY_CAPABILITY };
+    const send = (message: Message): void => {
+      const step = update(state, message);
       state = step.state;
       for (const effect of step.effects) {
         if (effect.type === 'present') traveller.return();
-        const reply = answer(effect, traveller, random);
+        const reply = answer(effect, traveller, random, state);
         if (reply !== null) send(reply);
       }
     };
@@ -165,12 +168,12 @@ describe(`a monkey with seed ${SEED}`, () => {
       else if (chance < 0.27) send({ type: 'key', key: { type: 'paste', text: pick(random, HOSTILE) }, now, wall });
       else for (const key of keys(pick(random, KEYS))) send({ type: 'key', key, now, wall });
       const { columns, rows } = state.size;
-      const drawn = renderConsoleFrame(state, random.next() < 0.5 ? UTF8_GLYPHS : ASCII_GLYPHS).rows;
+      const drawn = renderFrame(state, random.next() < 0.5 ? UTF8_GLYPHS : ASCII_GLYPHS).rows;
       const told = `turn ${turn}, ${state.view} at ${columns}x${rows}, ${state.overlay?.type ?? 'no overlay'}`;
       expect(drawn.length, told).toBe(rows);
       for (const row of drawn) {
-        expect(measureRowWidth(row), `${told}: ${terminalRowToPlainText(row)}`).toBeLessThanOrEqual(columns);
-        expect(terminalRowToPlainText(row), told).not.toMatch(/\p{Cc}/u);
+        expect(rowWidth(row), `${told}: ${plainText(row)}`).toBeLessThanOrEqual(columns);
+        expect(plainText(row), told).not.toMatch(/\p{Cc}/u);
       }
     }
   }, 60_000);

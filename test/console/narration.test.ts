@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { ASCII_GLYPHS } from '../../src/console/drawing/theme.ts';
-import { renderConsoleStatusLine } from '../../src/console/views/chrome.ts';
+import { renderStatusLine } from '../../src/console/frame/status-line.ts';
 import { consoleState, send } from '../support/console-state.ts';
 import { FAKE_NOW } from '../support/fake-picture.ts';
 
 const shown = (state: ReturnType<typeof consoleState>): string =>
-  renderConsoleStatusLine(state, 40, ASCII_GLYPHS, FAKE_NOW)
+  renderStatusLine(state, 40, ASCII_GLYPHS, FAKE_NOW)
     .row.map(({ text }) => text)
     .join('');
 

@@ -1,15 +1,16 @@
 /** What a console that only looks says, and what it does not offer. */
+
 import { expect, it } from 'vitest';
-import { terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
+import { plainText } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
-import type { ConsoleState } from '../../src/console/state/state.ts';
-import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import { renderFrame } from '../../src/console/frame/frame.ts';
+import type { State } from '../../src/console/state/state.ts';
 import { consoleState } from '../support/console-state.ts';
 import { fakeClusterStatus } from '../support/fake-picture.ts';
 
-const screen = (change: Partial<ConsoleState>): string =>
-  renderConsoleFrame({ ...consoleState({ columns: 120, rows: 40 }, fakeClusterStatus(3)), ...change }, UTF8_GLYPHS)
-    .rows.map(terminalRowToPlainText)
+const screen = (change: Partial<State>): string =>
+  renderFrame({ ...consoleState({ columns: 120, rows: 40 }, fakeClusterStatus(3)), ...change }, UTF8_GLYPHS)
+    .rows.map(plainText)
     .join('\n');
 
 it('does not tell how to break something, nor that links can be edited', () => {

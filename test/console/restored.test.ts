@@ -1,11 +1,12 @@
 /** The console after `restore` and `recover`: indexes of 13 digits, empty nodes and outdated folders. */
+
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision } from '../../src/base/brand.ts';
-import { createTextSpan, terminalRowToPlainText, truncateRowToWidth } from '../../src/console/drawing/rows.ts';
+import { plainText, span, truncateRow } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
-import { addMetricsSample, EMPTY_METRICS_HISTORY } from '../../src/console/state/metrics.ts';
-import { updateConsoleCommitRate } from '../../src/console/state/rate.ts';
-import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import { renderFrame } from '../../src/console/frame/frame.ts';
+import { addMetricsSample, NO_METRICS } from '../../src/console/state/metrics.ts';
+import { updateRate } from '../../src/console/state/rate.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { listFindings } from '../../src/ops/explain/findings.ts';
 import { explainNodeState } from '../../src/ops/explain/why-node.ts';
@@ -43,8 +44,8 @@ describe.each([
   [200, 60],
 ])('at %i x %i', (columns, rows) => {
   const screen = (status: ClusterStatus, key = '1'): string =>
-    renderConsoleFrame(press(consoleState({ columns, rows }, status), [key]).state, UTF8_GLYPHS)
-      .rows.map(terminalRowToPlainText)
+    renderFrame(press(consoleState({ columns, rows }, status), [key]).state, UTF8_GLYPHS)
+      .rows.map(plainText)
       .join('\n');
 
   it.each(['1', '2', 'enter'])('shows whole numbers and the rate after the key %s', (key) => {
@@ -67,16 +68,15 @@ describe.each([
 });
 
 it('cuts a row before a long number', () => {
-  const cut = (width: number): string =>
-    terminalRowToPlainText(truncateRowToWidth([createTextSpan(`entry ${LAST} of n1`)], width, '…'));
+  const cut = (width: number): string => plainText(truncateRow([span(`entry ${LAST} of n1`)], width, '…'));
   expect([cut(10), cut(20)]).toEqual(['entry …   ', `entry ${LAST}…`]);
 });
 
 it('does not take the first commit index for a rate', () => {
   const silent = fakeIds(3).reduce(withoutStatus, RESTORED);
-  const before = updateConsoleCommitRate(consoleState(undefined, silent));
-  expect(updateConsoleCommitRate({ ...before, now: before.now + 500, status: RESTORED }).rate.perSecond).toBe(0);
-  const { samples } = addMetricsSample(addMetricsSample(EMPTY_METRICS_HISTORY, silent, 0), RESTORED, 1_000);
+  const before = updateRate(consoleState(undefined, silent));
+  expect(updateRate({ ...before, now: before.now + 500, status: RESTORED }).rate.perSecond).toBe(0);
+  const { samples } = addMetricsSample(addMetricsSample(NO_METRICS, silent, 0), RESTORED, 1_000);
   expect(samples).toMatchObject([{ commitsPerSecond: 0 }]);
 });
 

@@ -1,4 +1,5 @@
 /** Every view at three sizes, as a terminal shows it. UPDATE_GOLDENS=1 rewrites the pictures; read the difference. */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../src/base/brand.ts';

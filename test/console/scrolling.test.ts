@@ -1,20 +1,21 @@
 /** What is longer than its room: it scrolls to its end and not beyond, so that the first key back moves it. */
+
 import { describe, expect, it } from 'vitest';
-import { terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
+import { plainText } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
-import type { ConsoleShellTranscriptEntry, ConsoleState } from '../../src/console/state/state.ts';
-import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import { renderFrame } from '../../src/console/frame/frame.ts';
+import { shell } from '../../src/console/panes/shell/shell.ts';
+import type { State, TranscriptEntry } from '../../src/console/state/state.ts';
 import type { CommandResult } from '../../src/ops/commands/command.ts';
 import { consoleState, press, send } from '../support/console-state.ts';
 
-const screen = (state: ConsoleState): string =>
-  renderConsoleFrame(state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
+const screen = (state: State): string => renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
 
 /** Sixty answers of a line each. */
-function longShell(): ConsoleState {
+function longShell(): State {
   const transcript = Array.from(
     { length: 60 },
-    (_, id): ConsoleShellTranscriptEntry => ({
+    (_, id): TranscriptEntry => ({
       id,
       prompt: '> ',
       line: `get k${id}`,
@@ -48,13 +49,13 @@ describe('the shell', () => {
     const running = { id: 60, prompt: '> ', line: 'watch', soFar: [], result: null };
     const { state } = press({ ...shell, transcript: [...shell.transcript, running] }, ['page-up', 'page-up']);
     const before = screen(state).split('\n').slice(3, 12);
-    const after = send(state, { type: 'told', id: 60, lines: ['one', 'two'] }).state;
+    const after = send(state, { type: 'output', id: 60, lines: ['one', 'two'] }).state;
     expect(screen(after).split('\n').slice(3, 12)).toEqual(before);
   });
 
   it('ends a search of the history with Ctrl-C, and does not take it for a wish to quit', () => {
     const { state } = press(press(consoleState(), ['8']).state, ['ctrl-r', 'ctrl-c']);
-    expect(state.prompt.line.search).toBeNull();
+    expect(shell.get(state).prompt.line.search).toBeNull();
     expect(state.quitArmedUntil).toBeNull();
   });
 
@@ -67,7 +68,7 @@ describe('the shell', () => {
 });
 
 describe('an answer over a view', () => {
-  const answered = (lines: readonly string[], prose: boolean): ConsoleState => {
+  const answered = (lines: readonly string[], prose: boolean): State => {
     const result: CommandResult = { lines, json: null, exit: 0, ...(prose ? { prose } : {}) };
     return send(consoleState(), { type: 'finished', id: 99, line: 'x', result, where: 'command', change: null }).state;
   };

@@ -1,12 +1,14 @@
 /** Moving through what was recorded, and what the screen shows then. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../src/base/brand.ts';
-import { EMPTY_METRICS_HISTORY } from '../../src/console/state/metrics.ts';
-import { ClusterRecordingNavigator, type RecordedClusterMoment } from '../../src/console/state/recording-navigator.ts';
-import { EMPTY_FAULT_EXPERIMENT_HISTORY } from '../../src/console/state/trials.ts';
+import { keyList } from '../../src/console/panes/keys/pages.ts';
+import { NO_METRICS } from '../../src/console/state/metrics.ts';
+import { type Moment, Traveller } from '../../src/console/state/recording-navigator.ts';
+import { NO_TRIALS } from '../../src/console/state/trials.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../src/ops/cluster/recording/past-driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
@@ -64,7 +66,7 @@ function recording(): ClusterRecording {
 
 describe('travelling', () => {
   it('steps from event to event, each with the picture that came with it', () => {
-    const traveller = new ClusterRecordingNavigator(recording());
+    const traveller = new Traveller(recording());
     const steps = ['event-back', 'event-back', 'event-back', 'event-back', 'event-back', 'event-on', 'event-on'] as const;
     const seen = steps.map((move) => {
       const moment = traveller.go(move);
@@ -75,7 +77,7 @@ describe('travelling', () => {
   });
 
   it('jumps from election to election', () => {
-    const traveller = new ClusterRecordingNavigator(recording());
+    const traveller = new Traveller(recording());
     const terms = (['election-back', 'election-back', 'election-back', 'election-on', 'election-on'] as const).map(
       (move) => traveller.go(move)?.status.term ?? null,
     );
@@ -83,7 +85,7 @@ describe('travelling', () => {
   });
 
   it('scrubs by seconds and stops at both ends', () => {
-    const traveller = new ClusterRecordingNavigator(recording());
+    const traveller = new Traveller(recording());
     const back = Array.from({ length: 6 }, () => traveller.go('time-back')?.wall ?? null);
     expect(back).toEqual([3_000, 2_000, 1_000, 0, null, null].map((ms) => (ms === null ? null : FAKE_NOW + ms)));
     expect(traveller.go('time-on')?.events.map(({ seq }) => seq)).toEqual([1, 2]);
@@ -92,7 +94,7 @@ describe('travelling', () => {
 
   it('keeps its place while the recording goes on', () => {
     const made = recording();
-    const traveller = new ClusterRecordingNavigator(made);
+    const traveller = new Traveller(made);
     expect(traveller.go('event-back')?.events.at(-1)?.seq).toBe(5);
     made.append(led('n3', 3), [won(6, 4_900, 'n3', 3)], 5_000, FAKE_NOW + 5_000);
     expect(traveller.go('event-on')?.events.at(-1)?.seq).toBe(6);
@@ -103,8 +105,7 @@ describe('travelling', () => {
 describe('the past in the state', () => {
   const frozen = () => {
     const start = consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3));
-    return send(start, { type: 'moment', move: 'here', moment: new ClusterRecordingNavigator(recording()).go('event-back') })
-      .state;
+    return send(start, { type: 'moment', move: 'here', moment: new Traveller(recording()).go('event-back') }).state;
   };
 
   it('stands still while the present goes on, and returns to what the present has become', () => {
@@ -123,7 +124,7 @@ describe('the past in the state', () => {
     expect(back.state.status.leader).toBe('n3');
     expect(back.state.events.items.map(({ text }) => text)).toContain('meanwhile');
     expect(back.state.moment).toBeNull();
-    expect(back.effects).toMatchObject([{ type: 'present' }, { type: 'load-recent' }]);
+    expect(back.effects).toMatchObject([{ type: 'present' }, { name: 'recent-keys' }]);
   });
 
   it('says where the recording begins, to one who looks for more', () => {
@@ -146,11 +147,10 @@ describe('the past in the state', () => {
   it('reads keys as they were then, and no logs of the present', () => {
     const then = Math.max(...frozen().status.nodes.map(({ status }) => status?.revision ?? 0));
     const keys = press(frozen(), ['4']);
-    expect(keys.effects).toEqual([{ type: 'load-keys', request: expect.objectContaining({ kind: 'from', at: then }) }]);
-    expect(press(keys.state, ['escape']).effects).toContainEqual({
-      type: 'load-keys',
-      request: expect.objectContaining({ kind: 'from', at: null }),
-    });
+    const live = press(keys.state, ['escape']);
+    expect(keys.effects).toMatchObject([{ type: 'task', name: 'keys' }]);
+    expect(live.effects).toMatchObject([{ type: 'present' }, { type: 'task', name: 'keys' }]);
+    expect([keys, live].map(({ state }) => keyList.get(state).at)).toEqual([then, null]);
     expect(press({ ...frozen(), replay: true }, ['4']).effects).toEqual([]);
     expect(press(frozen(), ['2']).effects).toEqual([]);
   });
@@ -159,9 +159,9 @@ describe('the past in the state', () => {
     const now = fakeChecks({ 'one-vote': 'n1 voted twice' });
     const live = { ...consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3)), checks: now };
     const moment = {
-      ...new ClusterRecordingNavigator(recording()).go('event-back'),
+      ...new Traveller(recording()).go('event-back'),
       checks: fakeChecks(),
-    } as RecordedClusterMoment;
+    } as Moment;
     const { state } = send(live, { type: 'moment', move: 'here', moment });
     expect(state.checks).toEqual(fakeChecks());
     const later = fakeChecks({ 'log-matching': 'two logs' });
@@ -247,7 +247,7 @@ describe('the past on the screen', () => {
       const end = replay.span?.to ?? 0;
       const past = new RecordedClusterDriver(replay.statusAt(replay.frameAt(end)), []);
       const again = new ConsoleBench(past, 120, 40, {
-        replay: { recording: replay, metrics: EMPTY_METRICS_HISTORY, trials: EMPTY_FAULT_EXPERIMENT_HISTORY },
+        replay: { recording: replay, metrics: NO_METRICS, trials: NO_TRIALS },
       });
       await again.output.until(has('REPLAY', 'n2 leads'));
       await again.type('9', has('1 invariant VIOLATED', 'n1 voted twice', 'linearizable'));

@@ -1,4 +1,5 @@
 /** What the console states about a cluster, checked against the real logs of simulated nodes under random faults. */
+
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';

@@ -1,8 +1,9 @@
 /** The text between `<!-- NAME -->` and `<!-- /NAME -->` in the manual comes from the source. `npm run docs` writes it. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { DEFAULT_KEY_BINDINGS, formatKeyboardKeyLabel, NON_REBINDABLE_CONSOLE_ACTIONS } from '../../src/console/input/keymap.ts';
-import { CONSOLE_VIEWS } from '../../src/console/state/screen.ts';
+import { FIXED_ACTIONS, keyLabel } from '../../src/console/input/keymap.ts';
+import { DEFAULT_KEYMAP, VIEWS } from '../../src/console/panes/all.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
@@ -12,13 +13,13 @@ import { code, table } from './markdown.ts';
 import { settingsTable } from './settings-reference.ts';
 
 function keyTable(): string {
-  const titles = new Map(CONSOLE_VIEWS.map(({ id, title }) => [id, title]));
-  const keys = DEFAULT_KEY_BINDINGS.filter(({ action }) => !CONSOLE_VIEWS.some(({ id }) => action === `view-${id}`)).map(
+  const titles = new Map(VIEWS.map(({ id, title }) => [id, title]));
+  const keys = DEFAULT_KEYMAP.filter(({ action }) => !VIEWS.some(({ id }) => action === `view-${id}`)).map(
     ({ action, keys: names, summary, views }) => [
-      names.map((name) => code(formatKeyboardKeyLabel(name))).join(' '),
+      names.map((name) => code(keyLabel(name))).join(' '),
       summary,
       views === null ? 'everywhere' : views.map((id) => titles.get(id) ?? id).join(', '),
-      NON_REBINDABLE_CONSOLE_ACTIONS.includes(action) ? '-' : code(action),
+      FIXED_ACTIONS.includes(action) ? '-' : code(action),
     ],
   );
   return table(

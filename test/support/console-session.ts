@@ -1,12 +1,11 @@
 /** The reducer with its real effects on a fake driver, without a terminal. */
 
 import { KvClient } from '../../src/client/kv-client.ts';
-import type { EditorOutcome } from '../../src/console/edit/key-edit.ts';
-import type { ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
-import { ClusterRecordingNavigator } from '../../src/console/state/recording-navigator.ts';
-import type { ConsoleState } from '../../src/console/state/state.ts';
-import { ConsoleStateStore } from '../../src/console/state/store.ts';
-import { ConsoleEffectRunner } from '../../src/console/update/effects.ts';
+import { EffectRunner } from '../../src/console/frame/effects.ts';
+import { Store } from '../../src/console/frame/store.ts';
+import type { EditorOutcome, Message } from '../../src/console/state/messages.ts';
+import { Traveller } from '../../src/console/state/recording-navigator.ts';
+import type { State } from '../../src/console/state/state.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { createDriverWithReplacedMethods } from '../../src/ops/cluster/driver-with.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
@@ -23,15 +22,15 @@ export class ConsoleSession {
   editor: (text: string) => EditorOutcome = (text) => ({ text });
   readonly cluster: FakeDriver = new FakeDriver();
   readonly driver: ClusterDriver;
-  readonly #console: ConsoleStateStore;
+  readonly #console: Store;
 
-  constructor(changes: Partial<ConsoleState> = {}) {
+  constructor(changes: Partial<State> = {}) {
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
     const gate = createClusterDriverWriteProtection({ isOpen: changes.writable !== false, pinned: null });
     this.driver = addWriteGateToClusterDriver(createDriverWithReplacedMethods(this.cluster, { kv }), gate);
     this.cluster.capabilities = changes.capabilities ?? this.cluster.capabilities;
     const nothing = (): void => {};
-    const effects = new ConsoleEffectRunner({
+    const effects = new EffectRunner({
       driver: this.driver,
       history: new ShellCommandHistory(null),
       dispatch: (message) => this.#console.dispatch(message),
@@ -39,19 +38,19 @@ export class ConsoleSession {
       state: () => this.state,
       clock: { now: () => this.state.now, wall: () => this.state.wall },
       openEditor: async (text) => this.editor(text),
-      traveller: new ClusterRecordingNavigator(new ClusterRecording()),
+      traveller: new Traveller(new ClusterRecording()),
       ...{ quit: nothing, suspend: nothing, redraw: nothing, copy: nothing, lesson: nothing, record: nothing },
       ...{ openLesson: async () => '', playScenario: async () => '', saveRecording: async () => '' },
     });
     const start = { ...consoleState(undefined, this.driver.status()), ...changes };
-    this.#console = new ConsoleStateStore(
+    this.#console = new Store(
       start,
       () => ({ lines: [], cursor: null }),
       (effect) => effects.carryOut(effect),
     );
   }
 
-  get state(): ConsoleState {
+  get state(): State {
     return this.#console.state;
   }
 
@@ -67,7 +66,7 @@ export class ConsoleSession {
     return this.send({ type: 'click', x: rows[y]?.indexOf(text) ?? 0, y, now: this.state.now, wall: this.state.wall });
   }
 
-  async send(message: ConsoleUpdateMessage): Promise<string> {
+  async send(message: Message): Promise<string> {
     this.#console.dispatch(message);
     await new Promise((resolve) => setImmediate(resolve));
     return this.text;

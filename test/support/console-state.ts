@@ -1,23 +1,22 @@
 /** States of the console for tests of reducers and views: a scene, a size, and keys pressed in it. */
 
-import { terminalRowToPlainText } from '../../src/console/drawing/rows.ts';
+import type { Size } from '../../src/console/drawing/layout.ts';
+import { plainText } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
-import type { ConsoleEffect, ConsoleUpdateMessage } from '../../src/console/state/messages.ts';
-import type { TerminalSize } from '../../src/console/state/screen.ts';
-import { type ConsoleState, createConsoleState } from '../../src/console/state/state.ts';
-import { updateConsoleState } from '../../src/console/update/update.ts';
-import { renderConsoleFrame } from '../../src/console/views/frame.ts';
+import { renderFrame } from '../../src/console/frame/frame.ts';
+import { createState } from '../../src/console/frame/registry.ts';
+import { update } from '../../src/console/frame/update.ts';
+import { PANES } from '../../src/console/panes/all.ts';
+import type { Effect, Message, Task } from '../../src/console/state/messages.ts';
+import type { State } from '../../src/console/state/state.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import type { LineEditorInputEvent } from '../../src/ops/shell/line-editor.ts';
 import { ALL_CAPABILITIES } from './fake-driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 import { sceneStatus } from './fake-scene.ts';
 
-export function consoleState(
-  size: TerminalSize = { columns: 80, rows: 24 },
-  status: ClusterStatus = sceneStatus(),
-): ConsoleState {
-  return createConsoleState({
+export function consoleState(size: Size = { columns: 80, rows: 24 }, status: ClusterStatus = sceneStatus()): State {
+  return createState(PANES, {
     size,
     status,
     capabilities: ALL_CAPABILITIES,
@@ -45,33 +44,44 @@ export function keys(...names: readonly string[]): readonly LineEditorInputEvent
 }
 
 export interface Played {
-  readonly state: ConsoleState;
-  readonly effects: readonly ConsoleEffect[];
+  readonly state: State;
+  readonly effects: readonly Effect[];
 }
 
 /** Presses keys one after the other, `gapMs` apart. */
-export function press(start: ConsoleState, names: readonly string[], gapMs = 300): Played {
+export function press(start: State, names: readonly string[], gapMs = 300): Played {
   let state = start;
-  const effects: ConsoleEffect[] = [];
+  const effects: Effect[] = [];
   for (const key of keys(...names)) {
-    const step = updateConsoleState(state, { type: 'key', key, now: state.now + gapMs, wall: state.wall + gapMs });
+    const step = update(state, { type: 'key', key, now: state.now + gapMs, wall: state.wall + gapMs });
     state = step.state;
     effects.push(...step.effects);
   }
   return { state, effects };
 }
 
-export function send(start: ConsoleState, ...messages: readonly ConsoleUpdateMessage[]): Played {
+export function send(start: State, ...messages: readonly Message[]): Played {
   let state = start;
-  const effects: ConsoleEffect[] = [];
+  const effects: Effect[] = [];
   for (const message of messages) {
-    const step = updateConsoleState(state, message);
+    const step = update(state, message);
     state = step.state;
     effects.push(...step.effects);
   }
   return { state, effects };
 }
 
-export function screenText(state: ConsoleState): string {
-  return renderConsoleFrame(state, UTF8_GLYPHS).rows.map(terminalRowToPlainText).join('\n');
+export function screenText(state: State): string {
+  return renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
+}
+/** The newest task of this name among the effects. */
+export function lastTask(effects: readonly Effect[], name: string): Task | undefined {
+  return effects.filter((effect) => effect.type === 'task').findLast((task) => task.name === name);
+}
+
+/** Ends a task with this result, without running it. */
+export function finish(state: State, task: Task | undefined, result: unknown): Played {
+  return task === undefined
+    ? { state, effects: [] }
+    : send(state, { type: 'task-done', task, result, now: state.now, wall: state.wall });
 }

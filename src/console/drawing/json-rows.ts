@@ -2,6 +2,7 @@
  * Renders a stored value as terminal rows: indented JSON coloured by type, bytes as a hex dump, other text escaped. The
  * number of rows is limited.
  */
+
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByGrapheme } from '../../base/text/cell-width.ts';
@@ -11,7 +12,7 @@ import {
   parseKubernetesObjectName,
 } from '../../base/text/kubernetes-object.ts';
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
-import { createTextSpan, type StyledTextSpan, type TerminalRow } from './rows.ts';
+import { dim, type Row, type Span, span } from './rows.ts';
 
 /** Values with more characters than this are shown as plain text and not parsed as JSON. */
 const MAX_JSON = 65_536;
@@ -19,14 +20,14 @@ const MAX_TEXT = 16_384;
 const MAX_ROWS = 500;
 const OFFSET_CELLS = 8;
 
-export interface RenderedStoredValue {
+export interface ValueRows {
   readonly kind: 'JSON' | 'text' | 'bytes' | 'empty' | 'Kubernetes object';
-  readonly rows: readonly TerminalRow[];
+  readonly rows: readonly Row[];
   /** True if `rows` shows only the beginning of the stored value, because it is too long. */
   readonly cut: boolean;
 }
 
-export function renderStoredValue(value: string, width: number): RenderedStoredValue {
+export function valueRows(value: string, width: number): ValueRows {
   if (value === '') return { kind: 'empty', rows: [], cut: false };
   const object = parseKubernetesObjectName(value);
   if (object !== null) return { kind: 'Kubernetes object', rows: objectRows(object), cut: false };
@@ -39,47 +40,44 @@ export function renderStoredValue(value: string, width: number): RenderedStoredV
 }
 
 /** Summarizes a stored value in one line of at most `width` characters. */
-export function summarizeStoredValue(value: string, width: number): string {
+export function summarizeValue(value: string, width: number): string {
   const object = parseKubernetesObjectName(value);
   if (object !== null) return sanitizeUntrustedText(formatKubernetesObject(object), width);
   return isNonUtf8ByteText(value) ? `(${describeStoredBinaryValue(value)})` : sanitizeUntrustedText(value, width);
 }
 
 /** Renders a stored value that is not text as a description and a hex dump: `0010  89 50 4e 47 …  .PNG`. */
-function byteRows(value: string, width: number): RenderedStoredValue {
+function byteRows(value: string, width: number): ValueRows {
   const bytes = textToBytes(value);
   // Number of bytes in one row of a hex dump. A row has the offset, three cells per byte for the hex digits, two spaces, and one
   // cell per byte for its character.
   const perRow = width >= OFFSET_CELLS + 4 * 16 ? 16 : 8;
-  const rows: TerminalRow[] = [[createTextSpan(describeStoredBinaryValue(value))]];
+  const rows: Row[] = [[span(describeStoredBinaryValue(value))]];
   for (let at = 0; at < bytes.length && rows.length < MAX_ROWS; at += perRow) {
     const part = bytes.subarray(at, at + perRow);
     const hex = (part.toString('hex').match(/../g) ?? []).join(' ').padEnd(3 * perRow);
     rows.push([
-      createTextSpan(
+      span(
         at
           .toString(16)
           .padStart(4, '0')
           .padEnd(OFFSET_CELLS - 2),
         'dim',
       ),
-      createTextSpan(hex, 'number'),
-      createTextSpan(` ${part.toString('latin1').replace(/[^ -~]/g, '.')}`, 'dim'),
+      span(hex, 'number'),
+      dim(` ${part.toString('latin1').replace(/[^ -~]/g, '.')}`),
     ]);
   }
   return { kind: 'bytes', rows, cut: perRow * (rows.length - 1) < bytes.length };
 }
 
-function objectRows({ apiVersion, kind, name, namespace }: KubernetesObjectName): readonly TerminalRow[] {
+function objectRows({ apiVersion, kind, name, namespace }: KubernetesObjectName): readonly Row[] {
   const fields = [
     ['kind', `${kind} (${apiVersion})`],
     ['namespace', namespace ?? 'none'],
     ['name', name],
   ] as const;
-  return fields.map(([label, text]) => [
-    createTextSpan(label.padEnd(11), 'title'),
-    createTextSpan(escapeForTerminal(text), 'string'),
-  ]);
+  return fields.map(([label, text]) => [span(label.padEnd(11), 'title'), span(escapeForTerminal(text), 'string')]);
 }
 
 function parsed(value: string): { readonly value: unknown } | null {
@@ -91,30 +89,26 @@ function parsed(value: string): { readonly value: unknown } | null {
 }
 
 /** Renders a stored value that is text: line breaks start a new row, and control characters are escaped. */
-function textRows(value: string, width: number): RenderedStoredValue {
+function textRows(value: string, width: number): ValueRows {
   const head = value.slice(0, MAX_TEXT);
   const lines = head
     .split(/\r?\n/)
     .flatMap((line) => (line === '' ? [''] : wrapTextByGrapheme(escapeForTerminal(line), width, MAX_ROWS)));
   const cut = head.length < value.length || lines.length > MAX_ROWS;
-  return { kind: 'text', rows: lines.slice(0, MAX_ROWS).map((line) => [createTextSpan(line)]), cut };
+  return { kind: 'text', rows: lines.slice(0, MAX_ROWS).map((line) => [span(line)]), cut };
 }
 
-function wrapJson(line: string, width: number): readonly TerminalRow[] {
+function wrapJson(line: string, width: number): readonly Row[] {
   const harmless = escapeForTerminal(line);
-  if (harmless.length > width)
-    return wrapTextByGrapheme(harmless, width, MAX_ROWS).map((part) => [createTextSpan(part, 'string')]);
+  if (harmless.length > width) return wrapTextByGrapheme(harmless, width, MAX_ROWS).map((part) => [span(part, 'string')]);
   return [coloured(harmless)];
 }
 
-function coloured(line: string): TerminalRow {
+function coloured(line: string): Row {
   const match = /^(\s*)("(?:[^"\\]|\\.)*")?(:\s)?(.*)$/.exec(line);
   const [, indent = '', name, colon = '', rest = ''] = match ?? [];
-  const spans: StyledTextSpan[] = [createTextSpan(indent)];
-  if (name !== undefined) spans.push(createTextSpan(name, colon === '' ? 'string' : 'title'));
-  spans.push(
-    createTextSpan(colon, 'dim'),
-    createTextSpan(rest, /^"/.test(rest) ? 'string' : /^[-\dtfn]/.test(rest) ? 'number' : 'dim'),
-  );
+  const spans: Span[] = [span(indent)];
+  if (name !== undefined) spans.push(span(name, colon === '' ? 'string' : 'title'));
+  spans.push(dim(colon), span(rest, /^"/.test(rest) ? 'string' : /^[-\dtfn]/.test(rest) ? 'number' : 'dim'));
   return spans.filter(({ text }) => text !== '');
 }

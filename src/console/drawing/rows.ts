@@ -2,9 +2,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { isSingleWidthText, measureTextWidth, textPrefixOfWidth } from '../../base/text/cell-width.ts';
-import type { ConsoleViewId } from '../state/screen.ts';
 
-export type TerminalTextStyle =
+export type Style =
   | 'plain'
   | 'dim'
   | 'bold'
@@ -25,11 +24,11 @@ export type TerminalTextStyle =
   | 'term4'
   | 'term5';
 
-export interface StyledTextSpan {
+export interface Span {
   readonly text: string;
   /** Width of the span's text in terminal cells. */
   readonly cells: number;
-  readonly style: TerminalTextStyle;
+  readonly style: Style;
   /** True draws the text in bold, such as committed, selected or changed text. */
   readonly strong: boolean;
   /** True if the span belongs to the row under the cursor, which is highlighted. */
@@ -41,46 +40,46 @@ export interface StyledTextSpan {
 
 /** What a click on a span selects. `row`: a position in the view's list; `item`: one in an open menu or page. */
 export type ClickTarget =
-  | { readonly type: 'view'; readonly view: ConsoleViewId }
+  | { readonly type: 'view'; readonly view: string }
   | { readonly type: 'node'; readonly node: NodeId; readonly to?: NodeId }
   | { readonly type: 'key'; readonly key: string }
   | { readonly type: 'event'; readonly seq: number }
   | { readonly type: 'row' | 'item'; readonly index: number };
 
-export type TerminalRow = readonly StyledTextSpan[];
+export type Row = readonly Span[];
 
-export const EMPTY_TERMINAL_ROW: TerminalRow = [];
+export const EMPTY_ROW: Row = [];
 
 /** Creates a span of escaped text. All spans are created here, so that drawn text contains no control characters. */
-export function createTextSpan(text: string, style: TerminalTextStyle = 'plain', strong = false): StyledTextSpan {
+export function span(text: string, style: Style = 'plain', strong = false): Span {
   if (isSingleWidthText(text)) return { text, cells: text.length, style, strong, selected: false, inverse: false };
   const harmless = escapeForTerminal(text);
   return { text: harmless, cells: measureTextWidth(harmless), style, strong, selected: false, inverse: false };
 }
 
+export const dim = (text: string): Span => span(text, 'dim');
+
 /** Returns a copy of the span with other text, such as a part of its own text. */
-export function replaceSpanText(each: StyledTextSpan, text: string): StyledTextSpan {
+export function withText(each: Span, text: string): Span {
   return { ...each, text, cells: measureTextWidth(text) };
 }
 
-export const createTextRow = (text: string, style: TerminalTextStyle = 'plain'): TerminalRow => [createTextSpan(text, style)];
+export const textRow = (text: string, style: Style = 'plain'): Row => [span(text, style)];
 
 /** Creates a row from plain strings, spans, and pairs of text and style. */
-export function createStyledRow(
-  ...pieces: readonly (string | StyledTextSpan | readonly [string, TerminalTextStyle])[]
-): TerminalRow {
+export function styledRow(...pieces: readonly (string | Span | readonly [string, Style])[]): Row {
   return pieces.map((piece) => {
-    if (typeof piece === 'string') return createTextSpan(piece);
-    return 'text' in piece ? piece : createTextSpan(piece[0], piece[1]);
+    if (typeof piece === 'string') return span(piece);
+    return 'text' in piece ? piece : span(piece[0], piece[1]);
   });
 }
 
 /** Makes the spans of a row clickable, except those that have a target of their own. */
-export function withClickTarget(line: TerminalRow, target: ClickTarget): TerminalRow {
+export function clickable(line: Row, target: ClickTarget): Row {
   return line.map((span) => (span.target === undefined ? { ...span, target } : span));
 }
 
-export function findClickTarget(line: TerminalRow, x: number): ClickTarget | null {
+export function findClickTarget(line: Row, x: number): ClickTarget | null {
   let end = 0;
   for (const { cells, target } of line) {
     end += cells;
@@ -89,21 +88,21 @@ export function findClickTarget(line: TerminalRow, x: number): ClickTarget | nul
   return line.at(-1)?.target ?? null;
 }
 
-export function measureRowWidth(line: TerminalRow): number {
+export function rowWidth(line: Row): number {
   let sum = 0;
   for (const { cells } of line) sum += cells;
   return sum;
 }
 
 /** Truncates a terminal row to `width` cells. If text is cut off, the last cell shows `ellipsis`. */
-export function truncateRowToWidth(line: TerminalRow, width: number, ellipsis: string): TerminalRow {
-  if (width <= 0) return EMPTY_TERMINAL_ROW;
-  if (measureRowWidth(line) <= width) return line;
-  const kept: StyledTextSpan[] = [];
+export function truncateRow(line: Row, width: number, ellipsis: string): Row {
+  if (width <= 0) return EMPTY_ROW;
+  if (rowWidth(line) <= width) return line;
+  const kept: Span[] = [];
   let room = width - 1;
   for (const each of line) {
     if (each.cells > room) {
-      kept.push(replaceSpanText(each, cutText(each.text, room, ellipsis)));
+      kept.push(withText(each, cutText(each.text, room, ellipsis)));
       break;
     }
     kept.push(each);
@@ -122,50 +121,49 @@ function cutText(text: string, width: number, ellipsis: string): string {
 }
 
 /** Truncates a terminal row, or pads it with spaces, to exactly `width` cells. */
-export function fitRowToWidth(line: TerminalRow, width: number, ellipsis: string): TerminalRow {
-  const cut = truncateRowToWidth(line, width, ellipsis);
-  const missing = width - measureRowWidth(cut);
+export function fitRow(line: Row, width: number, ellipsis: string): Row {
+  const cut = truncateRow(line, width, ellipsis);
+  const missing = width - rowWidth(cut);
   if (missing <= 0) return cut;
-  const [blanks, target] = [createTextSpan(' '.repeat(missing)), cut.at(-1)?.target];
+  const [blanks, target] = [span(' '.repeat(missing)), cut.at(-1)?.target];
   return [...cut, target === undefined ? blanks : { ...blanks, target }];
 }
 
 /** Places `left` and `right` at the two ends of a row of `width` cells. If both do not fit, only `left` is shown. */
-export function alignLeftAndRight(left: TerminalRow, right: TerminalRow, width: number, ellipsis: string): TerminalRow {
-  const need = measureRowWidth(right);
-  if (need === 0 || measureRowWidth(left) + need + 2 > width) return truncateRowToWidth(left, width, ellipsis);
-  return [...fitRowToWidth(left, width - need, ellipsis), ...right];
+export function spread(left: Row, right: Row, width: number, ellipsis: string): Row {
+  const need = rowWidth(right);
+  if (need === 0 || rowWidth(left) + need + 2 > width) return truncateRow(left, width, ellipsis);
+  return [...fitRow(left, width - need, ellipsis), ...right];
 }
 
 /** Highlights the row under the cursor across its whole width. */
-export function highlightSelectedRow(line: TerminalRow, width: number, ellipsis: string): TerminalRow {
-  return fitRowToWidth(line, width, ellipsis).map((each) => ({ ...each, selected: true }));
+export function highlight(line: Row, width: number, ellipsis: string): Row {
+  return fitRow(line, width, ellipsis).map((each) => ({ ...each, selected: true }));
 }
 
 /** Draws panels side by side, with a divider of three cells between them. */
-export function joinPanelsSideBySide(
-  panels: readonly { readonly rows: readonly TerminalRow[]; readonly width: number }[],
-  line: PanelDividerGlyphs,
-): readonly TerminalRow[] {
+export function sideBySide(
+  panels: readonly { readonly rows: readonly Row[]; readonly width: number }[],
+  line: DividerGlyphs,
+): readonly Row[] {
   const height = Math.max(0, ...panels.map((panel) => panel.rows.length));
-  const isRule = (span: StyledTextSpan | undefined, text: string | undefined): boolean =>
-    span?.style === 'dim' && text === line.horizontal;
+  const isRule = (span: Span | undefined, text: string | undefined): boolean => span?.style === 'dim' && text === line.horizontal;
   return Array.from({ length: height }, (_, y) =>
-    panels.reduce((before: TerminalRow, panel, x) => {
-      const cells = fitRowToWidth(panel.rows[y] ?? EMPTY_TERMINAL_ROW, panel.width, line.ellipsis);
+    panels.reduce((before: Row, panel, x) => {
+      const cells = fitRow(panel.rows[y] ?? EMPTY_ROW, panel.width, line.ellipsis);
       if (x === 0) return cells;
       // The divider joins the rules of the titles on both sides.
       const [left, right] = [isRule(before.at(-1), before.at(-1)?.text.at(-1)), isRule(cells[0], cells[0]?.text[0])];
       const { top, cross, toLeft, toRight } = line.junctions;
       const middle = left && right ? (y === 0 ? top : cross) : left ? toLeft : right ? toRight : line.vertical;
       const divider = `${left ? line.horizontal : ' '}${middle}${right ? line.horizontal : ' '}`;
-      return before.concat(createTextSpan(divider, 'dim'), cells);
-    }, EMPTY_TERMINAL_ROW),
+      return before.concat(dim(divider), cells);
+    }, EMPTY_ROW),
   );
 }
 
 /** Characters that mark truncated text (`ellipsis`) and draw the divider between panels (`vertical`). */
-export interface PanelDividerGlyphs {
+export interface DividerGlyphs {
   readonly ellipsis: string;
   readonly vertical: string;
   readonly horizontal: string;
@@ -173,12 +171,12 @@ export interface PanelDividerGlyphs {
 }
 
 /** Returns exactly `height` terminal rows: further rows are cut off, and missing ones are added empty. */
-export function fitRowsToHeight(rows: readonly TerminalRow[], height: number): readonly TerminalRow[] {
+export function fitRows(rows: readonly Row[], height: number): readonly Row[] {
   if (rows.length >= height) return rows.slice(0, Math.max(0, height));
-  return [...rows, ...Array.from({ length: height - rows.length }, () => EMPTY_TERMINAL_ROW)];
+  return [...rows, ...Array.from({ length: height - rows.length }, () => EMPTY_ROW)];
 }
 
 /** Returns the text of a terminal row without its styles, for tests and for screen readers. */
-export function terminalRowToPlainText(line: TerminalRow): string {
+export function plainText(line: Row): string {
   return line.map(({ text }) => text).join('');
 }

@@ -2,16 +2,16 @@
 import stringWidth from 'string-width';
 import { isSingleWidthText, measureTextWidth, splitByWidthCertainty } from '../../base/text/cell-width.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
-import type { PanelDividerGlyphs, StyledTextSpan, TerminalRow, TerminalTextStyle } from './rows.ts';
+import type { DividerGlyphs, Row, Span, Style } from './rows.ts';
 
 /** SGR parameters (ECMA-48 §8.3.117), which set colours and bold text, for each semantic style. */
-export interface TerminalTheme {
-  readonly styles: Readonly<Record<TerminalTextStyle, string>>;
+export interface Theme {
+  readonly styles: Readonly<Record<Style, string>>;
   /** SGR parameters added to every text style in the row under the cursor, to highlight it. */
   readonly selected: string;
 }
 
-const DARK: TerminalTheme = {
+const DARK: Theme = {
   styles: {
     plain: '',
     dim: '90',
@@ -40,7 +40,7 @@ const DARK: TerminalTheme = {
  * Colours for a light terminal background. Each has a contrast of at least 4.5 to 1 on white, on cream and on the row under the
  * cursor.
  */
-const LIGHT: TerminalTheme = {
+const LIGHT: Theme = {
   styles: {
     plain: '',
     dim: '38;5;240',
@@ -69,13 +69,13 @@ const LIGHT: TerminalTheme = {
  * Theme with the 16 standard terminal colours, which users can redefine in their terminal. The row under the cursor is
  * underlined.
  */
-const SIXTEEN: TerminalTheme = { styles: { ...DARK.styles, dim: '', ghost: '2', term5: '1' }, selected: '1;4' };
+const SIXTEEN: Theme = { styles: { ...DARK.styles, dim: '', ghost: '2', term5: '1' }, selected: '1;4' };
 
 /**
  * Colours for colour-blind readers on a dark background: Okabe and Ito's palette, told apart by all common kinds of colour
  * vision, in the nearest of 256 colours; no red against green.
  */
-const COLOUR_BLIND: TerminalTheme = {
+const COLOUR_BLIND: Theme = {
   styles: {
     ...DARK.styles,
     good: '38;5;74',
@@ -96,7 +96,7 @@ const COLOUR_BLIND: TerminalTheme = {
 };
 
 /** Colours for colour-blind readers on a light background: dark blue, brown and purplish red. */
-const COLOUR_BLIND_ON_LIGHT: TerminalTheme = {
+const COLOUR_BLIND_ON_LIGHT: Theme = {
   styles: {
     ...LIGHT.styles,
     good: '38;5;25',
@@ -111,7 +111,7 @@ const COLOUR_BLIND_ON_LIGHT: TerminalTheme = {
   selected: '48;5;254',
 };
 
-const MONO: TerminalTheme = {
+const MONO: Theme = {
   styles: {
     plain: '',
     dim: '',
@@ -137,9 +137,9 @@ const MONO: TerminalTheme = {
 };
 
 /** Whether the terminal's own background is dark or light, which determines the colours of the console's texts. */
-export type TerminalBackground = 'dark' | 'light';
+export type Background = 'dark' | 'light';
 
-const THEMES: Readonly<Record<ThemeName, Readonly<Record<TerminalBackground, TerminalTheme>>>> = {
+const THEMES: Readonly<Record<ThemeName, Readonly<Record<Background, Theme>>>> = {
   auto: { dark: DARK, light: LIGHT },
   dark: { dark: DARK, light: DARK },
   light: { dark: LIGHT, light: LIGHT },
@@ -149,12 +149,12 @@ const THEMES: Readonly<Record<ThemeName, Readonly<Record<TerminalBackground, Ter
 };
 
 /** Returns the theme for a background. `noColor` (NO_COLOR) removes colours but keeps bold and inverse, which show the cursor. */
-export function selectTerminalTheme(name: ThemeName, noColor: boolean, background: TerminalBackground = 'dark'): TerminalTheme {
+export function selectTheme(name: ThemeName, noColor: boolean, background: Background = 'dark'): Theme {
   return noColor ? MONO : THEMES[name][background];
 }
 
 /** Renders a row as text with SGR sequences and no other control characters. */
-export function renderRowAsAnsi(line: TerminalRow, theme: TerminalTheme): string {
+export function toAnsi(line: Row, theme: Theme): string {
   let painted = '';
   let open = '';
   let visible = false;
@@ -177,19 +177,19 @@ function reserveCells(text: string): string {
     .join('');
 }
 
-function isBlank(each: StyledTextSpan): boolean {
+function isBlank(each: Span): boolean {
   return !showsOnBlanks(each) && /^ *$/.test(each.text);
 }
 
 /** Whether a text style is visible on spaces, as a background, an underline or inverse video is. */
-function showsOnBlanks({ style, selected, inverse }: StyledTextSpan): boolean {
+function showsOnBlanks({ style, selected, inverse }: Span): boolean {
   return selected || inverse || style === 'active';
 }
 
 /** SGR sequences cached by theme and text style: a screen needs thousands, with a few dozen different values. */
-const SGRS = new WeakMap<TerminalTheme, Map<TerminalTextStyle, string[]>>();
+const SGRS = new WeakMap<Theme, Map<Style, string[]>>();
 
-function sgrOf(each: StyledTextSpan, theme: TerminalTheme): string {
+function sgrOf(each: Span, theme: Theme): string {
   const { style, strong, selected, inverse } = each;
   const ofStyle = sgrsOf(theme, style);
   const place = (strong ? 1 : 0) + (selected ? 2 : 0) + (inverse ? 4 : 0);
@@ -197,7 +197,7 @@ function sgrOf(each: StyledTextSpan, theme: TerminalTheme): string {
   return ofStyle[place];
 }
 
-function sgrsOf(theme: TerminalTheme, style: TerminalTextStyle): string[] {
+function sgrsOf(theme: Theme, style: Style): string[] {
   const ofTheme = SGRS.get(theme);
   const known = ofTheme?.get(style);
   if (known !== undefined) return known;
@@ -207,14 +207,14 @@ function sgrsOf(theme: TerminalTheme, style: TerminalTextStyle): string[] {
   return ofStyle;
 }
 
-function sgrText({ style, strong, selected, inverse }: StyledTextSpan, theme: TerminalTheme): string {
+function sgrText({ style, strong, selected, inverse }: Span, theme: Theme): string {
   return [theme.styles[style], strong ? '1' : '', selected ? theme.selected : '', inverse ? '7' : '']
     .filter((part) => part !== '')
     .join(';');
 }
 
 /** Symbols that the console draws for node roles, states and marks. Each is one cell wide in every terminal. */
-export interface TerminalGlyphs extends PanelDividerGlyphs {
+export interface Glyphs extends DividerGlyphs {
   readonly leader: string;
   readonly follower: string;
   readonly candidate: string;
@@ -248,7 +248,7 @@ export interface TerminalGlyphs extends PanelDividerGlyphs {
   readonly braille: boolean;
 }
 
-export const UTF8_GLYPHS: TerminalGlyphs = {
+export const UTF8_GLYPHS: Glyphs = {
   leader: '●',
   follower: '○',
   candidate: '◐',
@@ -283,7 +283,7 @@ export const UTF8_GLYPHS: TerminalGlyphs = {
   braille: true,
 };
 
-export const ASCII_GLYPHS: TerminalGlyphs = {
+export const ASCII_GLYPHS: Glyphs = {
   leader: '*',
   follower: 'o',
   candidate: 'c',

@@ -1,6 +1,6 @@
 /** Converts Ink's input events to key names. */
+
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
-import type { Key } from '../terminal/ink.ts';
 
 /** Special keys that Ink reports as flags, each with its name in the key map. The first flag that is set counts. */
 const FLAGS = [
@@ -15,7 +15,7 @@ const FLAGS = [
   ['delete', 'delete'],
   ['backspace', 'backspace'],
   ['escape', 'escape'],
-] as const satisfies readonly (readonly [keyof Key, string])[];
+] as const;
 
 const CONTROL_NAMES: Readonly<Record<number, string>> = { 13: 'enter', 10: 'enter', 9: 'tab', 8: 'backspace', 127: 'backspace' };
 
@@ -23,7 +23,7 @@ const CONTROL_NAMES: Readonly<Record<number, string>> = { 13: 'enter', 10: 'ente
  * Converts one input event to key presses. Fast typing, and pastes without bracketed-paste marks, arrive as one event, so the
  * text is split by code point; a carriage return becomes Enter. Keys that Ink does not identify, such as F-keys, are ignored.
  */
-export function parseKeyPresses(input: string, key: Key): readonly LineEditorInputEvent[] {
+export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEditorInputEvent[] {
   if (key.return) return [named('enter')];
   if (key.tab) return [named(key.shift ? 'shift-tab' : 'tab')];
   for (const [flag, name] of FLAGS) {
@@ -37,7 +37,7 @@ export function parseKeyPresses(input: string, key: Key): readonly LineEditorInp
 
 const named = (name: string): LineEditorInputEvent => ({ type: 'key', name });
 
-function modified(name: string, key: Key): string {
+function modified(name: string, key: KeyFlags): string {
   if (key.ctrl && (name === 'left' || name === 'right')) return `ctrl-${name}`;
   if (key.meta && (name === 'backspace' || name === 'delete')) return 'alt-backspace';
   return name;
@@ -59,7 +59,7 @@ function splitText(input: string): readonly LineEditorInputEvent[] {
 const FULL_WIDTH_KEYS: Readonly<Record<string, string>> = { '：': ':', '？': '?', '／': '/' };
 
 /** Returns the name of a key in the key map: the character itself, `space`, or a name such as `escape`. */
-export function keyPressName(key: LineEditorInputEvent): string | null {
+export function keyName(key: LineEditorInputEvent): string | null {
   if (key.type === 'paste') return null;
   if (key.type === 'key') return key.name;
   return key.text === ' ' ? 'space' : (FULL_WIDTH_KEYS[key.text] ?? key.text);
@@ -67,3 +67,5 @@ export function keyPressName(key: LineEditorInputEvent): string | null {
 
 /** A new question ignores keys for this long, so that a key that is still held down does not answer it. */
 export const QUESTION_DEAD_MS = 200;
+/** The part of Ink's `Key` that is read here. */
+export type KeyFlags = Readonly<Record<(typeof FLAGS)[number][0] | 'return' | 'tab' | 'shift' | 'ctrl' | 'meta', boolean>>;

@@ -1,6 +1,6 @@
 /** Explains a key that has no function: what it is, and where all keys are listed. */
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
-import { formatKeyboardKeyLabel } from './keymap.ts';
+import { keyLabel } from './keymap.ts';
 
 /**
  * Characters that a user may type by mistake, because another keyboard layout or an input method is active. They explain why the
@@ -17,10 +17,10 @@ const FOREIGN_SCRIPTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Explains why a pressed key does nothing. `helpKey`: the key that lists all keys. */
-export function explainUnboundKeyPress(key: LineEditorInputEvent, helpKey: string): string {
+export function explainUnboundKey(key: LineEditorInputEvent, helpKey: string): string {
   const help = `Press ${helpKey} for all keys.`;
   if (key.type === 'paste') return `Text was pasted where keys are commands. Open the command line first. ${help}`;
-  if (key.type === 'key') return `${formatKeyboardKeyLabel(key.name)} has no function here. ${help}`;
+  if (key.type === 'key') return `${keyLabel(key.name)} has no function here. ${help}`;
   const script = /^[\x20-\x7e]$/.test(key.text) ? undefined : FOREIGN_SCRIPTS.find(([pattern]) => pattern.test(key.text));
   if (script === undefined) return `${key.text === ' ' ? 'Space' : key.text} has no function here. ${help}`;
   return `${key.text} is ${script[1]}, and keys are Latin letters: switch the keyboard layout. ${help}`;

@@ -1,4 +1,5 @@
 /** `debug [COUNT | SCENARIO]`: the console on a virtual cluster whose time the user owns. */
+
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { readScenarioScript, resolveScenarioPath } from '../../lab/commands/scenario-files.ts';
@@ -8,7 +9,7 @@ import { DebugSession } from '../../lab/debug/session.ts';
 import { Timeline } from '../../lab/debug/timeline.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { SYSTEM_CLOCK_AND_TIMERS } from '../state/feed.ts';
+import { SYSTEM_CLOCKWORK } from '../frame/feed.ts';
 import { hasInteractiveTerminal, preloadConsole, runFullScreenConsole } from './open-console.ts';
 
 export async function runDebugCommand(invocation: CliCommandInvocation<'debug'>): Promise<number> {
@@ -21,7 +22,7 @@ export async function runDebugCommand(invocation: CliCommandInvocation<'debug'>)
   preloadConsole(invocation);
   const session = new DebugSession(await open());
   const driver = new DebugDriver(session);
-  const clockwork = { ...SYSTEM_CLOCK_AND_TIMERS, wall: () => session.timeline.run.world.now };
+  const clockwork = { ...SYSTEM_CLOCKWORK, wall: () => session.timeline.run.world.now };
   try {
     return await runFullScreenConsole(invocation, driver, { clockwork });
   } finally {

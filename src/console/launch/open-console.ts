@@ -7,9 +7,9 @@ import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { TrafficGenerator } from '../state/traffic-generator.ts';
 import { importConsoleModule } from '../terminal/load-console.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
-import { TrafficGenerator } from '../traffic/traffic-generator.ts';
 import { printClusterEventsUntilSignal } from './event-stream.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
@@ -115,10 +115,7 @@ export async function runFullScreenConsole(
 ): Promise<number> {
   const settings = readUserSettings(io.env);
   if (io.input.isTTY) io.input.setRawMode(true);
-  const [{ runConsole }, { buildConsoleKeymap }] = await Promise.all([
-    importConsoleModule(),
-    import('../input/key-preferences.ts'),
-  ]);
+  const [{ runConsole }, { buildKeymap }] = await Promise.all([importConsoleModule(), import('../terminal/key-preferences.ts')]);
   // Moves the cursor to the first column: keys that the terminal echoed would otherwise shift the first row of the console.
   io.out.write('\r');
   const { exitCode, reason } = await runConsole(driver, {
@@ -126,7 +123,7 @@ export async function runFullScreenConsole(
     theme: flags.theme ?? THEME_NAMES.find((name) => name === settings.theme) ?? 'auto',
     noColor: !globals.color,
     mouse: settings.mouse ?? true,
-    keys: buildConsoleKeymap(settings.keys),
+    keys: buildKeymap(settings.keys),
     historyFile: shellCommandHistoryPath(io.env),
     ...more,
   });

@@ -6,19 +6,19 @@ import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.t
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
-import { addMetricsSample, EMPTY_METRICS_HISTORY } from '../state/metrics.ts';
-import { EMPTY_FAULT_EXPERIMENT_HISTORY, updateFaultExperiments } from '../state/trials.ts';
+import { addMetricsSample, NO_METRICS } from '../state/metrics.ts';
+import { NO_TRIALS, updateTrials } from '../state/trials.ts';
 import { formatStreamedClusterEvent } from './event-stream.ts';
 import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
 
 export async function runReplayRecordingCommand(invocation: CliCommandInvocation<'replay'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const file = args[0] ?? '';
-  let metrics = EMPTY_METRICS_HISTORY;
-  let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
+  let metrics = NO_METRICS;
+  let trials = NO_TRIALS;
   const recording = await readable(file, (status, time) => {
     metrics = addMetricsSample(metrics, status, time);
-    trials = updateFaultExperiments(trials, status, time);
+    trials = updateTrials(trials, status, time);
   });
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {

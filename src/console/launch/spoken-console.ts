@@ -6,7 +6,7 @@ import { listFindings } from '../../ops/explain/findings.ts';
 import { InteractiveShell } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
-import { summarizeClusterHealth } from '../state/diagnosis.ts';
+import { healthOf } from '../state/diagnosis.ts';
 import { createFaultPredictionAnnouncer, type ScreenReaderFaultPredictionAnnouncer } from './spoken-predictions.ts';
 
 /** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
@@ -97,7 +97,7 @@ export class ScreenReaderAnnouncer {
 
   #diagnosis(): string {
     const context = { status: this.#driver.status(), events: [], wall: Date.now(), now: performance.now() };
-    return summarizeClusterHealth(context, listFindings(context)).texts[0];
+    return healthOf(context, listFindings(context)).texts[0];
   }
 
   #sayState(): void {

@@ -2,13 +2,9 @@
 
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
-import { evaluateFaultExperiment, formatFaultPredictionResult } from '../state/outcome.ts';
-import { EMPTY_FAULT_EXPERIMENT_HISTORY, updateFaultExperiments } from '../state/trials.ts';
-import {
-  canFaultExperimentOutcomeChange,
-  findUnreportedFaultExperimentOutcomes,
-  markFaultExperimentReported,
-} from '../update/update-trials.ts';
+import { evaluateTrial, formatOutcome } from '../state/outcome.ts';
+import { canOutcomeChange, markReported, unreportedOutcomes } from '../state/trial-reports.ts';
+import { NO_TRIALS, updateTrials } from '../state/trials.ts';
 
 /**
  * Interval in milliseconds at which pending forecasts of faults are checked without an event: an outcome may be that nothing
@@ -49,7 +45,7 @@ export function createFaultPredictionAnnouncer(
   say: (text: string) => void,
   wall: () => number = Date.now,
 ): ScreenReaderFaultPredictionAnnouncer {
-  let trials = EMPTY_FAULT_EXPERIMENT_HISTORY;
+  let trials = NO_TRIALS;
   let events: readonly ClusterEvent[] = [];
   let timer: NodeJS.Timeout | null = null;
   const periods = new Map<number, MeasuredPeriod>();
@@ -58,19 +54,17 @@ export function createFaultPredictionAnnouncer(
     for (const trial of trials.list) {
       const period = periods.get(trial.fault.id);
       if (period === undefined || period.to !== null) continue;
-      const isOpen =
-        canFaultExperimentOutcomeChange(trial, wall()) && evaluateFaultExperiment(trial, events, wall()).verdict === 'open';
+      const isOpen = canOutcomeChange(trial, wall()) && evaluateTrial(trial, events, wall()).verdict === 'open';
       if (trial.told !== null || !isOpen) periods.set(trial.fault.id, { ...period, to: wall() });
     }
   };
   const observe = (): void => {
-    for (const { trial, outcome, verdict } of findUnreportedFaultExperimentOutcomes(trials, events, wall())) {
-      trials = markFaultExperimentReported(trials, trial, verdict);
-      say(`${formatFaultPredictionResult(trial, outcome)}.`);
+    for (const { trial, outcome, verdict } of unreportedOutcomes(trials, events, wall())) {
+      trials = markReported(trials, trial, verdict);
+      say(`${formatOutcome(trial, outcome)}.`);
     }
     closePeriods();
-    if (timer !== null || !trials.list.some((trial) => trial.told === null && canFaultExperimentOutcomeChange(trial, wall())))
-      return;
+    if (timer !== null || !trials.list.some((trial) => trial.told === null && canOutcomeChange(trial, wall()))) return;
     timer = setTimeout(() => {
       timer = null;
       observe();
@@ -81,7 +75,7 @@ export function createFaultPredictionAnnouncer(
   return {
     status: (status) => {
       const before = trials.list;
-      trials = updateFaultExperiments(trials, status, wall());
+      trials = updateTrials(trials, status, wall());
       for (const { fault, forecast } of trials.list) {
         if (before.some((trial) => trial.fault.id === fault.id)) continue;
         periods.set(fault.id, { from: fault.since - CLOCK_TOLERANCE_MS, to: null });

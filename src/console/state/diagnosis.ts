@@ -4,22 +4,21 @@ import { formatRemedy, type RemedyTarget } from '../../ops/commands/remedy.ts';
 import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
 import type { Finding } from '../../ops/explain/finding.ts';
 import { type DiagnosisContext, listFindings } from '../../ops/explain/findings.ts';
-import { memoizeRenderingByStateFields } from './memoize.ts';
-import type { ConsoleState } from './state.ts';
+import { memoize } from './memoize.ts';
+import type { State } from './state.ts';
 
-export const listConsoleFindings = memoizeRenderingByStateFields(['status', 'events', 'wall', 'now'], ({ events, ...moment }) =>
+export const findingsOf = memoize(['status', 'events', 'wall', 'now'], ({ events, ...moment }) =>
   listFindings({ status: moment.status, events: events.items, wall: moment.wall, now: moment.now }),
 );
 
-export const listConsoleProblems = (state: ConsoleState): readonly Finding[] =>
-  listConsoleFindings(state).filter(({ severity }) => severity !== 'info');
+export const problemsOf = (state: State): readonly Finding[] => findingsOf(state).filter(({ severity }) => severity !== 'info');
 
-export const consoleRemedyTarget = ({ status }: Pick<DiagnosisContext, 'status'>): RemedyTarget => ({
+export const remedyTarget = ({ status }: Pick<DiagnosisContext, 'status'>): RemedyTarget => ({
   commands: COMMAND_REGISTRY,
   status,
 });
 
 /** The health of the cluster in one line, with a remedy as it is typed at the prompt. */
-export function summarizeClusterHealth(context: Pick<DiagnosisContext, 'status'>, findings: readonly Finding[]): HealthSummary {
-  return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, consoleRemedyTarget(context)));
+export function healthOf(context: Pick<DiagnosisContext, 'status'>, findings: readonly Finding[]): HealthSummary {
+  return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, remedyTarget(context)));
 }

@@ -2,6 +2,7 @@
  * Merges events into rows: all steps of an election take one, and so do repeated pre-votes, which a node that cannot win asks for
  * once a second. Pure.
  */
+
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
@@ -72,7 +73,7 @@ const CACHE = new WeakMap<readonly ClusterEvent[], readonly ClusterEvent[]>();
  * Merges consecutive pre-vote attempts of a node in one term into a single event at the position of the newest. Other events end
  * a run, so causes and effects keep their order.
  */
-export function collapsePreVoteEvents(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
+export function collapsePreVotes(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const known = CACHE.get(events);
   if (known !== undefined) return known;
   const collapsed = collapse(events);
@@ -162,4 +163,14 @@ function summary({ term, asked, grantedBy, refusedBy }: Run): ClusterEvent {
     fault: null,
     ...(last?.raft === undefined ? {} : { raft: last.raft }),
   };
+}
+/** Drops an event that reports a fault if the list also contains the command that injected it. */
+export function withoutDuplicateFaults(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
+  const set = new Set(events.filter(({ kind }) => kind === 'command').map(({ fault }) => fault));
+  set.delete(null);
+  return set.size === 0 ? events : events.filter((event) => !set.has(event.fault) || !isSetting(event, event.fault));
+}
+
+export function isSetting({ kind, severity, fault }: ClusterEvent, id: number | null): boolean {
+  return kind === 'fault' && severity === 'warn' && fault === id;
 }

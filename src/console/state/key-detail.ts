@@ -1,90 +1,144 @@
-/** Loads the details of one key while it is displayed: its history, and its value on each node. One request at a time. */
+/** The history of one key and its value on each node, loaded while a pane shows them. */
 
 import type { NodeId } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
 import type { KeyHistoryWithOptionalOrigins } from '../../client/kv-client.ts';
+import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
+import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
-import { classifyTerminalSize } from '../drawing/layout.ts';
-import { canReadKeysAtShownMoment, findRevisionsAtDisplayedMoment } from './key-moment.ts';
-import type { ConsoleStoredKeyDetailState, RecordedNodeRevisions } from './loaded-key.ts';
-import type { ConsoleUpdateMessage, ConsoleUpdateResult } from './messages.ts';
-import type { ConsoleState } from './state.ts';
+import { canReadKeys, type Revisions, shownRevisions } from './key-moment.ts';
+import { describeReadError, isStoreNewer, type Loading, load, NOT_LOADED, READ_DEADLINE_MS, reloadMs } from './load.ts';
+import { slot } from './slot.ts';
+import type { State } from './state.ts';
 
-export type ReplicaKeyStatus = 'same' | 'behind' | 'ahead' | 'differs' | 'silent';
+/** One node's local version of a key, or the reason why the node did not return it. */
+export type ReplicaAnswer =
+  | { readonly kv: KeyValue | null; readonly revision: number }
+  /** Why the node did not return its version of the key: `down`, `paused` or `no answer`. */
+  | { readonly problem: string };
 
-export interface ReplicaKeyComparison {
+interface LoadedKeyDetail {
+  readonly history: KeyHistoryWithOptionalOrigins | null;
+  readonly problem: string | null;
+  readonly answers: ReadonlyMap<NodeId, ReplicaAnswer>;
+}
+
+export interface KeyDetail extends Loading, LoadedKeyDetail {
+  readonly key: string | null;
+  /** The past moment that is loaded; null for the present. */
+  readonly at: Revisions | null;
+}
+
+export const keyDetail = slot<KeyDetail>({
+  ...NOT_LOADED,
+  key: null,
+  at: null,
+  history: null,
+  problem: null,
+  answers: new Map(),
+});
+
+export function loadDetail(state: State, key: string): State {
+  if (!canReadKeys(state) || keyDetail.get(state).loading !== null) return state;
+  const [at, known] = [shownRevisions(state), findDetail(state, key)];
+  if (known !== null && !isOld(known, state)) return state;
+  return load(known === null ? keyDetail.reset(state, { key, at }) : state, keyDetail, {
+    name: 'key',
+    run: ({ driver }) => readDetail(driver, key, at),
+    done: (later, loaded) => keyDetail.set(later, loaded),
+  });
+}
+
+/** The details of a key at the shown moment; null if none are loaded. */
+export function findDetail(state: State, key: string): KeyDetail | null {
+  const detail = keyDetail.get(state);
+  return detail.key === key && JSON.stringify(detail.at) === JSON.stringify(shownRevisions(state)) ? detail : null;
+}
+
+/** Details are old if the store has changed, or if a node has not answered or lags. Those of a past moment never are. */
+function isOld({ at, loadedAt, history, answers }: KeyDetail, state: State): boolean {
+  if (at !== null || loadedAt === null || state.now - loadedAt < reloadMs(state)) return loadedAt === null;
+  const seen = history?.revision ?? 0;
+  return isStoreNewer(state, seen) || [...answers.values()].some((answer) => 'problem' in answer || answer.revision < seen);
+}
+
+interface AskedNode {
+  readonly id: NodeId;
+  readonly state: NodeProcessState;
+  /**
+   * Past revision at which the key is read from this node. Absent: the newest revision. Null: the node's revision at that moment
+   * is not known.
+   */
+  readonly revision?: number | null;
+}
+
+const REPLICA_DEADLINE_MS = 800;
+/** Maximum number of versions of a key that the console loads; the command `history KEY` lists all. */
+const MAX_VERSIONS = 200;
+
+/**
+ * Loads the history of a key and its value on each node, as they are in the present or, with `at`, as they were at that past
+ * moment.
+ */
+export async function readDetail(driver: ClusterDriver, key: string, at: Revisions | null): Promise<LoadedKeyDetail> {
+  const nodes = at?.nodes ?? driver.status().nodes.map(({ id, state }) => ({ id, state }));
+  const answers = nodes.map(async (node) => [node.id, await askReplica(driver, node, key)] as const);
+  const [history, replicas] = await Promise.all([askHistory(driver, key, at), Promise.all(answers)]);
+  return { ...history, answers: new Map(replicas) };
+}
+
+/**
+ * Requests a key's history with a quorum; if that fails, from any node. The history at a past revision can be read from any node.
+ */
+async function askHistory(
+  { kv }: ClusterDriver,
+  key: string,
+  at: Revisions | null,
+): Promise<Pick<LoadedKeyDetail, 'history' | 'problem'>> {
+  const page = { limit: MAX_VERSIONS };
+  const options = { deadlineMs: READ_DEADLINE_MS };
+  try {
+    if (at !== null) return { history: await atRevision(kv, at.revision).history(key, page, options), problem: null };
+    return { history: await kv.history(key, page, options), problem: null };
+  } catch (first) {
+    if (at !== null) return { history: null, problem: describeReadError(first) };
+    try {
+      return { history: await kv.history(key, page, { ...options, consistency: 'stale' }), problem: null };
+    } catch (error) {
+      return { history: null, problem: describeReadError(error) };
+    }
+  }
+}
+
+/**
+ * Reads a key from one node. For a past moment, reads the newest revision that the node had applied then, unless it is compacted.
+ */
+async function askReplica({ kv }: ClusterDriver, { id, state, revision: past }: AskedNode, key: string): Promise<ReplicaAnswer> {
+  if (state !== 'up') return { problem: state };
+  if (past === null) return { problem: 'not known' };
+  const asOf = past === undefined ? {} : { revision: past };
+  try {
+    const answer = await kv.get(key, { consistency: 'stale', node: id, deadlineMs: REPLICA_DEADLINE_MS, ...asOf });
+    return { ...answer, ...asOf };
+  } catch (error) {
+    return { problem: error instanceof RpcError && error.kind === 'COMPACTED' ? 'forgotten' : 'no answer' };
+  }
+}
+
+export type ReplicaVerdict = 'same' | 'behind' | 'ahead' | 'differs' | 'silent';
+
+export interface ReplicaComparison {
   readonly node: NodeId;
-  readonly verdict: ReplicaKeyStatus;
+  readonly verdict: ReplicaVerdict;
   readonly text: string;
   /** The version of the key that this node has, if it differs from the newest version; null otherwise. */
   readonly other: KeyValue | null;
 }
 
-const RELOAD_MS = 1_000;
-/** Interval in milliseconds at which the details of a displayed key are reloaded from clusters that are polled. */
-const POLLED_RELOAD_MS = 5_000;
-
-/**
- * Returns the key whose details the console shows: the opened key, or on a large screen the key under the cursor; null if there
- * is none.
- */
-function lookedAt({ overlay, view, size, keys }: ConsoleState): string | null {
-  if (overlay?.type === 'value') return overlay.key;
-  if (view !== 'keys' || classifyTerminalSize(size) !== 'L') return null;
-  return keys.rows[keys.cursor - keys.first]?.key ?? null;
-}
-
-export function requestConsoleStoredKeyDetail(state: ConsoleState): ConsoleUpdateResult<ConsoleState> {
-  const { detail, nextId } = state;
-  const key = lookedAt(state);
-  if (key === null || !canReadKeysAtShownMoment(state) || (detail !== null && detail.loading !== null))
-    return { state, effects: [] };
-  const moment = findRevisionsAtDisplayedMoment(state);
-  const known = findConsoleStoredKeyDetail(state, key);
-  if (known !== null && !isOld(known, state)) return { state, effects: [] };
-  const fresh = { key, at: moment, loadedAt: null, history: null, problem: null, answers: new Map() };
-  const asking: ConsoleStoredKeyDetailState = { ...(known ?? fresh), loading: nextId };
-  return {
-    state: { ...state, nextId: nextId + 1, detail: asking },
-    effects: [{ type: 'load-key', id: nextId, key, at: moment }],
-  };
-}
-
-function isSameMoment(a: RecordedNodeRevisions | null, b: RecordedNodeRevisions | null): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
-}
-
-/** Returns the loaded details of a key at the moment that the console displays; null if none are loaded. */
-export function findConsoleStoredKeyDetail(state: ConsoleState, key: string): ConsoleStoredKeyDetailState | null {
-  const { detail } = state;
-  return detail?.key === key && isSameMoment(detail.at, findRevisionsAtDisplayedMoment(state)) ? detail : null;
-}
-
-/**
- * Whether the loaded details of a key must be loaded again: the store has newer changes, or a node has not answered or lags
- * behind. Details of a past moment never change.
- */
-function isOld({ at, loadedAt, history, answers }: ConsoleStoredKeyDetailState, { now, status: cluster }: ConsoleState): boolean {
-  if (at !== null) return loadedAt === null;
-  const reloadMs = cluster.polling === undefined ? RELOAD_MS : POLLED_RELOAD_MS;
-  if (loadedAt === null || now - loadedAt < reloadMs) return loadedAt === null;
-  const seen = history?.revision ?? 0;
-  if (cluster.nodes.some(({ status }) => (status?.revision ?? 0) > seen)) return true;
-  return [...answers.values()].some((answer) => 'problem' in answer || answer.revision < seen);
-}
-
-export function applyStoredKeyDetailToConsole(
-  state: ConsoleState,
-  { id, history, problem, answers }: ConsoleUpdateMessage & { type: 'key-detail' },
-): ConsoleState {
-  const { detail, now } = state;
-  if (detail?.loading !== id) return state;
-  return { ...state, detail: { ...detail, loading: null, loadedAt: now, history, problem, answers } };
-}
-
 /** Compares the version of a key that each node has with the newest known version. */
-export function compareKeyReplicas({ history, answers }: ConsoleStoredKeyDetailState): readonly ReplicaKeyComparison[] {
+export function compareReplicas({ history, answers }: KeyDetail): readonly ReplicaComparison[] {
   const newest = newestOf(history, answers);
-  return [...answers].map(([node, answer]): ReplicaKeyComparison => {
+  return [...answers].map(([node, answer]): ReplicaComparison => {
     if ('problem' in answer) return { node, verdict: 'silent', text: answer.problem, other: null };
     const { kv, revision } = answer;
     const has = kv === null ? 'not there' : `rev ${kv.modRevision}  v${kv.version}`;
@@ -106,7 +160,7 @@ interface Newest {
   readonly seenAt: number;
 }
 
-function newestOf(history: KeyHistoryWithOptionalOrigins | null, answers: ConsoleStoredKeyDetailState['answers']): Newest {
+function newestOf(history: KeyHistoryWithOptionalOrigins | null, answers: KeyDetail['answers']): Newest {
   if (history !== null) {
     const version = history.versions[0];
     return {

@@ -3,27 +3,36 @@
  * current.
  */
 
+import type { NodeId } from '../../base/brand.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { NodeProcessState } from '../../ops/cluster/driver.ts';
 import { atRevision, pastClient } from '../../ops/cluster/recording/past-keys.ts';
 import type { CommandResult, CommandSpec } from '../../ops/commands/command.ts';
 import { isFailedCommandResult } from '../../ops/commands/failure.ts';
-import type { RecordedNodeRevisions } from './loaded-key.ts';
-import type { RecordedClusterMoment } from './recording-navigator.ts';
-import type { ConsoleState } from './state.ts';
+import type { Moment } from './recording-navigator.ts';
+import type { State } from './state.ts';
+
+export interface Revisions {
+  /** The newest store revision that any node had applied at the recorded moment. */
+  readonly revision: number;
+  readonly nodes: readonly {
+    readonly id: NodeId;
+    readonly state: NodeProcessState;
+    /** Store revision of this node at the recorded moment; null if the node had reported none. */
+    readonly revision: number | null;
+  }[];
+}
 
 /**
  * Returns the revisions that the nodes had at the displayed past moment; null in the present, in an opened recording, or if no
  * revision is known.
  */
-export function findRevisionsAtDisplayedMoment({
-  moment,
-  replay,
-}: Pick<ConsoleState, 'moment' | 'replay'>): RecordedNodeRevisions | null {
+export function shownRevisions({ moment, replay }: Pick<State, 'moment' | 'replay'>): Revisions | null {
   return moment === null || replay ? null : newestIn(moment);
 }
 
-function newestIn(moment: RecordedClusterMoment): RecordedNodeRevisions | null {
+function newestIn(moment: Moment): Revisions | null {
   const nodes = moment.status.nodes.map(({ id, state, status }) => ({ id, state, revision: status?.revision ?? null }));
   const known = nodes.flatMap(({ revision }) => (revision === null ? [] : [revision]));
   return known.length === 0 ? null : { revision: Math.max(...known), nodes };
@@ -33,19 +42,15 @@ function newestIn(moment: RecordedClusterMoment): RecordedNodeRevisions | null {
  * Whether keys can be read at the moment that the console displays. A recording contains revisions but no keys or values, so the
  * nodes must be asked for those.
  */
-export function canReadKeysAtShownMoment(state: Pick<ConsoleState, 'moment' | 'replay'>): boolean {
-  return state.moment === null || findRevisionsAtDisplayedMoment(state) !== null;
+export function canReadKeys(state: Pick<State, 'moment' | 'replay'>): boolean {
+  return state.moment === null || shownRevisions(state) !== null;
 }
 
 /**
  * Creates a client that reads keys at a past moment from old revisions on the nodes. If that is impossible, its errors
  * say what to do instead.
  */
-export function createReadClientAtPastMoment(
-  state: Pick<ConsoleState, 'replay'>,
-  moment: RecordedClusterMoment,
-  kv: KvClient,
-): KvClient {
+export function clientAt(state: Pick<State, 'replay'>, moment: Moment, kv: KvClient): KvClient {
   const known = newestIn(moment);
   const time = formatClockTime(moment.wall, false);
   if (known === null) return pastClient(`At ${time} no node had reported its keys yet. Go to a later time, or return to live.`);
@@ -56,11 +61,7 @@ export function createReadClientAtPastMoment(
 }
 
 /** Adds the displayed past moment and its revision to the result of a command that reads keys, since the values are from then. */
-export function markConsoleOutputAsPastMoment(
-  result: CommandResult,
-  spec: CommandSpec | null,
-  moment: RecordedClusterMoment | null,
-): CommandResult {
+export function markAsPast(result: CommandResult, spec: CommandSpec | null, moment: Moment | null): CommandResult {
   if (moment === null || spec?.group !== 'keys and values' || spec.effect !== 'reads' || isFailedCommandResult(result))
     return result;
   const known = newestIn(moment);

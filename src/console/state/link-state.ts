@@ -3,13 +3,13 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { computeConnectivity } from '../../ops/explain/connectivity.ts';
 import { observeLink } from '../../ops/explain/diagnosis/reports.ts';
 import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
-import { memoizeRenderingByStateFields } from './memoize.ts';
+import { memoize } from './memoize.ts';
 
 /** State of a link as the nodes observe it. `impaired`: it works, and a fault is set on it, whose effect may be yet to show. */
-export type NodeLinkState = 'self' | 'ok' | 'impaired' | 'cut' | 'down' | 'lost' | 'unknown';
+export type LinkState = 'self' | 'ok' | 'impaired' | 'cut' | 'down' | 'lost' | 'unknown';
 
-export interface NodeLinkSummary {
-  readonly state: NodeLinkState;
+export interface LinkSummary {
+  readonly state: LinkState;
   readonly rttMs: number | null;
   readonly queuedBytes: number;
   /** Why the last connection failed. */
@@ -17,18 +17,15 @@ export interface NodeLinkSummary {
 }
 
 /** Computes the state of the network link between every two nodes, by `from>to`. */
-export const summarizeNodeLinks = memoizeRenderingByStateFields(
-  ['status', 'roundTrips'],
-  ({ status, roundTrips }): ReadonlyMap<string, NodeLinkSummary> => {
-    const { cuts } = computeConnectivity(status);
-    const links = new Map<string, NodeLinkSummary>();
-    for (const from of status.nodes) {
-      for (const to of status.nodes)
-        links.set(`${from.id}>${to.id}`, linkOf(status, from, to, cuts, roundTrips.get(`${from.id}>${to.id}`) ?? null));
-    }
-    return links;
-  },
-);
+export const linksOf = memoize(['status', 'roundTrips'], ({ status, roundTrips }): ReadonlyMap<string, LinkSummary> => {
+  const { cuts } = computeConnectivity(status);
+  const links = new Map<string, LinkSummary>();
+  for (const from of status.nodes) {
+    for (const to of status.nodes)
+      links.set(`${from.id}>${to.id}`, linkOf(status, from, to, cuts, roundTrips.get(`${from.id}>${to.id}`) ?? null));
+  }
+  return links;
+});
 
 function linkOf(
   status: ClusterStatus,
@@ -36,9 +33,9 @@ function linkOf(
   to: ObservedNode,
   cuts: ReadonlySet<string>,
   rttMs: number | null,
-): NodeLinkSummary {
+): LinkSummary {
   const told = from.status?.links.find(({ peer }) => peer === to.id);
-  const view = (state: NodeLinkState): NodeLinkSummary => ({
+  const view = (state: LinkState): LinkSummary => ({
     state,
     rttMs,
     queuedBytes: told?.queuedBytes ?? 0,

@@ -1,15 +1,15 @@
 /** Caches parts of the console's screen, which are requested ten times a second but rarely change. */
-import type { ConsoleState } from './state.ts';
+import type { State } from './state.ts';
 
 /**
  * Caches the result of a function that draws a part of the console: it is reused while the named fields of the state and all
  * other arguments are identical. The function cannot read other fields.
  */
-export function memoizeRenderingByStateFields<Name extends keyof ConsoleState, More extends readonly unknown[], Drawn>(
+export function memoize<Name extends keyof State, More extends readonly unknown[], Drawn>(
   names: readonly Name[],
-  draw: (state: Pick<ConsoleState, Name>, ...more: More) => Drawn,
-): (state: Pick<ConsoleState, Name>, ...more: More) => Drawn {
-  let known: { readonly state: Pick<ConsoleState, Name>; readonly more: More; readonly drawn: Drawn } | null = null;
+  draw: (state: Pick<State, Name>, ...more: More) => Drawn,
+): (state: Pick<State, Name>, ...more: More) => Drawn {
+  let known: { readonly state: Pick<State, Name>; readonly more: More; readonly drawn: Drawn } | null = null;
   return (state, ...more) => {
     const old = known;
     if (old !== null && names.every((name) => state[name] === old.state[name]) && more.every((each, i) => each === old.more[i]))

@@ -6,7 +6,7 @@ import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/l
 const MAX_SAMPLES = 600;
 const SECOND_MS = 1_000;
 
-export interface ClusterMetricsSample {
+export interface MetricsSample {
   /** The second that the metrics sample describes, counted since 1970. */
   readonly second: number;
   readonly commitsPerSecond: number;
@@ -30,9 +30,9 @@ export interface ClusterMetricsSample {
 /** Calls since the start of each node. */
 type CallCounts = ReadonlyMap<string, number>;
 
-export interface ClusterMetricsHistory {
+export interface MetricsHistory {
   /** Metrics samples, oldest first, at most one a second. Seconds without data have no sample. */
-  readonly samples: readonly ClusterMetricsSample[];
+  readonly samples: readonly MetricsSample[];
   /** Values collected in the current second. They become a metrics sample when the second is over. */
   readonly open: {
     readonly second: number;
@@ -43,10 +43,10 @@ export interface ClusterMetricsHistory {
   } | null;
 }
 
-export const EMPTY_METRICS_HISTORY: ClusterMetricsHistory = { samples: [], open: null };
+export const NO_METRICS: MetricsHistory = { samples: [], open: null };
 
 /** Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. */
-export function addMetricsSample(metrics: ClusterMetricsHistory, cluster: ClusterStatus, wall: number): ClusterMetricsHistory {
+export function addMetricsSample(metrics: MetricsHistory, cluster: ClusterStatus, wall: number): MetricsHistory {
   const second = Math.floor(wall / SECOND_MS);
   const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
   const leader = findLeaderNode(cluster)?.status;
@@ -73,10 +73,10 @@ function countEtcdCalls({ nodes }: ClusterStatus): CallCounts {
 
 function sampleOf(
   cluster: ClusterStatus,
-  open: NonNullable<ClusterMetricsHistory['open']>,
+  open: NonNullable<MetricsHistory['open']>,
   commit: number,
   seconds: number,
-): ClusterMetricsSample {
+): MetricsSample {
   const up = cluster.nodes.flatMap(({ state, status }) => (state === 'up' && status !== null ? [status] : []));
   // 0 means that no node had reported.
   const commitsPerSecond = open.commit === 0 ? 0 : Math.max(0, commit - open.commit) / seconds;
@@ -93,11 +93,11 @@ function sampleOf(
 }
 
 /** Returns one metric for each of the last `count` seconds before `wall`; null for seconds without a sample. */
-export function extractMetricSeriesFromHistory(
-  { samples }: ClusterMetricsHistory,
+export function metricSeries(
+  { samples }: MetricsHistory,
   wall: number,
   count: number,
-  pick: (sample: ClusterMetricsSample) => number | null,
+  pick: (sample: MetricsSample) => number | null,
 ): readonly (number | null)[] {
   const bySecond = new Map(samples.map((sample) => [sample.second, sample]));
   const last = Math.floor(wall / SECOND_MS) - 1;

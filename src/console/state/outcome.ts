@@ -1,9 +1,10 @@
 /** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. Pure. */
+
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
-import { type CommitIndexSample, FAULT_OBSERVATION_MS, type FaultExperiment } from './trials.ts';
+import { type CommitSample, FAULT_OBSERVATION_MS, type Trial } from './trials.ts';
 
 /**
  * For this many milliseconds after a fault, commits do not contradict the forecast that writes stop: they may be proposals from
@@ -21,7 +22,7 @@ const SETTLED_MS = 2_500;
  */
 const STEADY_GAP_MS = 400;
 
-export interface FaultExperimentOutcome {
+export interface TrialOutcome {
   /**
    * Whether the forecast of a fault's effects was right (`kept`) or wrong (`broken`). `open`: too early to say. `cut short`:
    * another action on the cluster came first.
@@ -35,7 +36,7 @@ export interface FaultExperimentOutcome {
 
 /** What was observed of a fault's effects until the time `end`. */
 interface Seen {
-  readonly trial: FaultExperiment;
+  readonly trial: Trial;
   readonly end: number;
   readonly elected: readonly { readonly node: NodeId; readonly at: number; readonly term: number }[];
   /** Times at which the cluster's commit index grew, beginning one second before the fault. */
@@ -52,18 +53,14 @@ interface Seen {
  * Compares the effects of a fault with its forecast. `events`: sorted by time, at least all since the fault began.
  * `wall`: time of the evaluation.
  */
-export function evaluateFaultExperiment(
-  trial: FaultExperiment,
-  events: readonly ClusterEvent[],
-  wall: number,
-): FaultExperimentOutcome {
+export function evaluateTrial(trial: Trial, events: readonly ClusterEvent[], wall: number): TrialOutcome {
   const seen = seenOf(trial, events, wall);
   const wrong = contradictions(seen);
   const predicted = formatFaultForecast(trial.forecast);
   return { verdict: verdictOf(seen, wrong, wall), predicted, observed: observedText(seen), wrong };
 }
 
-function seenOf(trial: FaultExperiment, events: readonly ClusterEvent[], wall: number): Seen {
+function seenOf(trial: Trial, events: readonly ClusterEvent[], wall: number): Seen {
   const { since } = trial.fault;
   const after = events.slice(events.findLastIndex(({ time }) => time < since) + 1);
   const meddled = after.find((event) => event.time > since && meddles(event, trial))?.time ?? Number.POSITIVE_INFINITY;
@@ -80,7 +77,7 @@ function seenOf(trial: FaultExperiment, events: readonly ClusterEvent[], wall: n
   return { trial, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, steady };
 }
 
-function growths(samples: readonly CommitIndexSample[], of: 'commit' | 'revision'): readonly number[] {
+function growths(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
   return samples.flatMap((sample, i) => (i > 0 && sample[of] > (samples[i - 1]?.[of] ?? 0) ? [sample.at] : []));
 }
 
@@ -88,7 +85,7 @@ function growths(samples: readonly CommitIndexSample[], of: 'commit' | 'revision
  * Whether an event is another action on the cluster and no effect of the observed fault. The observation then ends, since later
  * effects may have other causes.
  */
-function meddles(event: ClusterEvent, { fault }: FaultExperiment): boolean {
+function meddles(event: ClusterEvent, { fault }: Trial): boolean {
   if (isRaftEventOfType(event, 'transfer')) return true;
   if (event.kind === 'process') return event.node !== null && !fault.nodes.includes(event.node);
   return (
@@ -125,7 +122,7 @@ function stoppedSince({ trial, grown, waits, end }: Seen): number | null {
   return waits && end - from > Math.max(SETTLED_MS, trial.forecast.withinMs + GRACE_MS) ? from : null;
 }
 
-function verdictOf(seen: Seen, wrong: readonly string[], wall: number): FaultExperimentOutcome['verdict'] {
+function verdictOf(seen: Seen, wrong: readonly string[], wall: number): TrialOutcome['verdict'] {
   if (wrong.length > 0) return 'broken';
   const { trial, end, elected, grown, waits } = seen;
   const { fault, forecast } = trial;
@@ -176,10 +173,7 @@ function longestGap(grown: readonly number[], since: number): number {
 }
 
 /** Formats for the event list whether a fault had the predicted effects. */
-export function formatFaultPredictionResult(
-  { fault }: FaultExperiment,
-  { verdict, predicted, observed, wrong }: FaultExperimentOutcome,
-): string {
+export function formatOutcome({ fault }: Trial, { verdict, predicted, observed, wrong }: TrialOutcome): string {
   if (verdict === 'kept') return `${fault.command}: result as predicted: ${observed}`;
   return `${fault.command}: result not as predicted: ${wrong.join(', ')}; predicted: ${predicted}; observed: ${observed}`;
 }

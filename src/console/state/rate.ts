@@ -1,6 +1,7 @@
 /** Computes the cluster's commits per second from the commit indexes in the received statuses. */
+
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
-import type { ConsoleState } from './state.ts';
+import type { State } from './state.ts';
 
 /** Milliseconds over which the commit rate is averaged. For polled nodes it spans several polls, also slowed ones. */
 const WINDOW_MS = { subscribed: 2_000, polled: 10_000 };
@@ -8,11 +9,10 @@ const WINDOW_MS = { subscribed: 2_000, polled: 10_000 };
 const STEADY_PER_SECOND = 10;
 
 /** Whether commits are so frequent that frames follow each other anyway, and other news can wait for the next one. */
-export const isUnderSteadyLoad = ({ rate, moment }: ConsoleState): boolean =>
-  rate.perSecond >= STEADY_PER_SECOND && moment === null;
+export const isUnderSteadyLoad = ({ rate, moment }: State): boolean => rate.perSecond >= STEADY_PER_SECOND && moment === null;
 
-export function updateConsoleCommitRate(state: ConsoleState): ConsoleState {
-  const commit = highestReportedCommitIndex(state);
+export function updateRate(state: State): State {
+  const commit = highestCommit(state);
   const { samples } = state.rate;
   const newest = samples.at(-1);
   if (newest !== undefined && newest.commit === commit && samples.length === 1) return state;
@@ -32,10 +32,10 @@ export function updateConsoleCommitRate(state: ConsoleState): ConsoleState {
 /**
  * Returns the commit index that the console shows for the cluster: the leader's, or without a leader the highest of all nodes.
  */
-export function findClusterCommitIndex({ status }: Pick<ConsoleState, 'status'>): number {
-  return findLeaderNode(status)?.status?.commitIndex ?? highestReportedCommitIndex({ status });
+export function clusterCommit({ status }: Pick<State, 'status'>): number {
+  return findLeaderNode(status)?.status?.commitIndex ?? highestCommit({ status });
 }
 
-function highestReportedCommitIndex({ status }: Pick<ConsoleState, 'status'>): number {
+function highestCommit({ status }: Pick<State, 'status'>): number {
   return Math.max(0, ...status.nodes.map((node) => node.status?.commitIndex ?? 0));
 }

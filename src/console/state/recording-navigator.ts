@@ -2,20 +2,12 @@
 import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
-import { removeDuplicateFaultEvents } from './event-list.ts';
+import { withoutDuplicateFaults } from './event-runs.ts';
 
-export type RecordingNavigationStep =
-  | 'here'
-  | 'event-back'
-  | 'event-on'
-  | 'election-back'
-  | 'election-on'
-  | 'time-back'
-  | 'time-on'
-  | 'end';
+export type TimeStep = 'here' | 'event-back' | 'event-on' | 'election-back' | 'election-on' | 'time-back' | 'time-on' | 'end';
 
 /** The recorded state of the cluster at a past moment. Times in `status` are wall-clock milliseconds, like `wall`. */
-export interface RecordedClusterMoment {
+export interface Moment {
   readonly wall: number;
   readonly status: ClusterStatus;
   /** Cluster events until the displayed past moment, sorted by time. */
@@ -28,7 +20,7 @@ export interface RecordedClusterMoment {
 
 const SCRUB_MS = 1_000;
 
-export class ClusterRecordingNavigator {
+export class Traveller {
   readonly #recording: ClusterRecording;
   /** Displayed position in the recording; null in the present. `seq`: the selected event at that time; null between events. */
   #at: { readonly time: number; readonly seq: number | null } | null = null;
@@ -51,7 +43,7 @@ export class ClusterRecordingNavigator {
   /**
    * Moves to another moment of the recording and returns it; null if there is none in that direction, or if nothing is recorded.
    */
-  go(move: RecordingNavigationStep): RecordedClusterMoment | null {
+  go(move: TimeStep): Moment | null {
     const recorded = this.#recording.span;
     if (recorded === null) return null;
     const events = this.#recording.events();
@@ -66,7 +58,7 @@ export class ClusterRecordingNavigator {
   }
 
   #next(
-    move: RecordingNavigationStep,
+    move: TimeStep,
     from: { readonly time: number; readonly seq: number | null },
     events: readonly RecordedClusterEvent[],
     span: { readonly from: number; readonly to: number },
@@ -95,10 +87,7 @@ export class ClusterRecordingNavigator {
     }
   }
 
-  #moment(
-    at: { readonly time: number; readonly seq: number | null },
-    events: readonly RecordedClusterEvent[],
-  ): RecordedClusterMoment {
+  #moment(at: { readonly time: number; readonly seq: number | null }, events: readonly RecordedClusterEvent[]): Moment {
     const count = happened(events, at);
     const last = events[count - 1];
     // A selected event is shown with the cluster status that was recorded just after it.
@@ -107,7 +96,7 @@ export class ClusterRecordingNavigator {
       wall: at.time,
       status: this.#recording.statusAt(frame),
       checks: this.#recording.checksAt(frame),
-      events: removeDuplicateFaultEvents(events.slice(0, count).map(({ event }) => event)),
+      events: withoutDuplicateFaults(events.slice(0, count).map(({ event }) => event)),
       place: { count, of: events.length },
     };
   }

@@ -13,14 +13,14 @@ const JITTER_MS = 3;
  * Between two refreshes of the displayed round-trip times, changes up to this many milliseconds are ignored: a busy machine may
  * cause them.
  */
-export const RTT_JITTER_TOLERANCE_MS = 12;
+export const RTT_JITTER_MS = 12;
 /**
  * Interval in milliseconds between refreshes of the displayed round-trip times. A refresh also shows small changes that were
  * ignored before.
  */
-export const DISPLAYED_RTT_REFRESH_INTERVAL_MS = 10_000;
+export const RTT_REFRESH_MS = 10_000;
 
-export function suppressRoundTripJitter(
+export function steadyRoundTrips(
   shown: ReadonlyMap<string, number>,
   cluster: ClusterStatus,
   jitterMs: number = JITTER_MS,

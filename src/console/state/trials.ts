@@ -17,7 +17,7 @@ const MAX_TRIALS = 32;
  * The cluster's commit index at one moment, in wall-clock milliseconds. A new sample is stored when the index changes,
  * or whether entries wait.
  */
-export interface CommitIndexSample {
+export interface CommitSample {
   readonly at: number;
   readonly commit: number;
   /** Revision of the store. It grows only with writes; the commit index also grows with elections and sessions. */
@@ -26,38 +26,34 @@ export interface CommitIndexSample {
   readonly waits: boolean;
 }
 
-export interface FaultExperiment {
+export interface Trial {
   readonly fault: ActiveFault;
   readonly forecast: FaultForecast;
   /** When and why the observation of the fault ended early: the fault was healed, or another fault began. Null until then. */
   readonly over: { readonly at: number; readonly by: 'healed' | 'another fault' } | null;
   /** Samples of the commit index from one second before the fault until the end of its observation. */
-  readonly samples: readonly CommitIndexSample[];
+  readonly samples: readonly CommitSample[];
   /**
    * Whether the fault's forecast was right (`kept`) or wrong (`broken`), as last reported in the event list; null before that.
    */
   readonly told: 'kept' | 'broken' | null;
 }
 
-export interface FaultExperimentHistory {
+export interface Trials {
   /** The observed faults with their forecasts, oldest first. */
-  readonly list: readonly FaultExperiment[];
-  readonly samples: readonly CommitIndexSample[];
+  readonly list: readonly Trial[];
+  readonly samples: readonly CommitSample[];
   /** Cluster statuses of the last seconds, oldest first. */
   readonly statuses: readonly { readonly at: number; readonly status: ClusterStatus }[];
 }
 
-export const EMPTY_FAULT_EXPERIMENT_HISTORY: FaultExperimentHistory = { list: [], samples: [], statuses: [] };
+export const NO_TRIALS: Trials = { list: [], samples: [], statuses: [] };
 
 /**
  * Updates the observation of all faults. A fault older than this console is not observed, because its forecast needs
  * the cluster status from before it.
  */
-export function updateFaultExperiments(
-  trials: FaultExperimentHistory,
-  status: ClusterStatus,
-  wall: number,
-): FaultExperimentHistory {
+export function updateTrials(trials: Trials, status: ClusterStatus, wall: number): Trials {
   const samples = withCommit(trials.samples, status, wall);
   const last = trials.statuses.at(-1)?.status ?? null;
   const kept = trials.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
@@ -68,7 +64,7 @@ export function updateFaultExperiments(
   return { list: changed ? [...open, ...begun].slice(-MAX_TRIALS) : trials.list, samples, statuses };
 }
 
-function withCommit(samples: readonly CommitIndexSample[], cluster: ClusterStatus, wall: number): readonly CommitIndexSample[] {
+function withCommit(samples: readonly CommitSample[], cluster: ClusterStatus, wall: number): readonly CommitSample[] {
   const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
   const leader = findLeaderNode(cluster)?.status;
@@ -79,12 +75,7 @@ function withCommit(samples: readonly CommitIndexSample[], cluster: ClusterStatu
 }
 
 /** Adds new samples to the observation of a fault, or ends it if the fault was healed or another fault began. */
-function watched(
-  trial: FaultExperiment,
-  samples: readonly CommitIndexSample[],
-  { faults }: ClusterStatus,
-  wall: number,
-): FaultExperiment {
+function watched(trial: Trial, samples: readonly CommitSample[], { faults }: ClusterStatus, wall: number): Trial {
   const { fault, over } = trial;
   if (over !== null || wall > fault.since + FAULT_OBSERVATION_MS) return trial;
   const ended = endOf(fault, faults, wall);
@@ -92,7 +83,7 @@ function watched(
   return ended === null && seen === trial.samples ? trial : { ...trial, over: ended, samples: seen };
 }
 
-function endOf(fault: ActiveFault, faults: readonly ActiveFault[], wall: number): FaultExperiment['over'] {
+function endOf(fault: ActiveFault, faults: readonly ActiveFault[], wall: number): Trial['over'] {
   if (!faults.some(({ id, command }) => id === fault.id && command === fault.command)) {
     const due = fault.until !== null && fault.until <= wall;
     return { at: Math.max(fault.since, due ? fault.until : wall - SEEN_LATE_MS), by: 'healed' };
@@ -101,19 +92,15 @@ function endOf(fault: ActiveFault, faults: readonly ActiveFault[], wall: number)
   return later === undefined ? null : { at: later.since, by: 'another fault' };
 }
 
-const samplesSince = (samples: readonly CommitIndexSample[], since: number): readonly CommitIndexSample[] =>
+const samplesSince = (samples: readonly CommitSample[], since: number): readonly CommitSample[] =>
   samples.filter(({ at }, i) => at >= since - 1_000 || (samples[i + 1]?.at ?? Number.POSITIVE_INFINITY) >= since - 1_000);
 
 /** Starts to observe new faults, each with a forecast from the cluster status before it. */
-function begin(
-  { list, samples, statuses }: FaultExperimentHistory,
-  last: ClusterStatus,
-  status: ClusterStatus,
-): readonly FaultExperiment[] {
+function begin({ list, samples, statuses }: Trials, last: ClusterStatus, status: ClusterStatus): readonly Trial[] {
   const fresh = status.faults.filter(
     ({ id }) => !last.faults.some((each) => each.id === id) && !list.some((trial) => trial.fault.id === id),
   );
-  return fresh.flatMap((fault): readonly FaultExperiment[] => {
+  return fresh.flatMap((fault): readonly Trial[] => {
     const before = statuses.findLast(({ at }) => at <= fault.since)?.status;
     if (before === undefined || before.faults.some(({ id }) => id === fault.id)) return [];
     const others = status.faults.filter(({ id }) => id < fault.id);

@@ -1,15 +1,16 @@
 /** Draws the screen with Ink: one text element for each row. `frame.ts` computes the rows. */
+
 import { memo, type ReactElement, useEffect, useSyncExternalStore } from 'react';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import type { Size } from '../drawing/layout.ts';
+import type { Store } from '../frame/store.ts';
 import { parseKeyPresses } from '../input/key-input.ts';
-import type { TerminalSize } from '../state/screen.ts';
-import type { ConsoleStateStore } from '../state/store.ts';
 import { Box, type Key, Text, Transform, useApp, useCursor, useInput, usePaste, useWindowSize } from './ink.ts';
 
 export interface ConsoleAppProps {
-  readonly store: ConsoleStateStore;
+  readonly store: Store;
   readonly onKeys: (keys: readonly LineEditorInputEvent[]) => void;
-  readonly onSize: (size: TerminalSize) => void;
+  readonly onSize: (size: Size) => void;
   /** Called once the console's app is mounted, with functions that exist only from then on. */
   readonly onMounted: (app: MountedConsoleApp) => void;
 }
@@ -28,7 +29,7 @@ interface RowProps {
  * Ink measures and parses the content of every `Text` in every frame, and then parses the result again. A row already has its
  * size, so Ink lays out blanks, and gets the row as their transform. That halves the cost of a frame.
  */
-const Row = memo(
+const FittedRow = memo(
   ({ line, columns }: RowProps): ReactElement => (
     <Transform transform={() => line} accessibilityLabel={line}>
       <Text>{' '.repeat(columns)}</Text>
@@ -49,7 +50,7 @@ export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps
   useInput((input: string, key: Key) => onKeys(parseKeyPresses(input, key)));
   usePaste((text: string) => onKeys([{ type: 'paste', text }]));
   setCursorPosition(screen.cursor ?? undefined);
-  const Line = store.state.size.columns > columns ? TruncatedRow : Row;
+  const Line = store.state.size.columns > columns ? TruncatedRow : FittedRow;
   return (
     <Box width={columns} flexDirection="column">
       {screen.lines.slice(0, rows).map((line, y) => (

@@ -8,7 +8,7 @@ import { StringDecoder } from 'node:string_decoder';
 export type TerminalInputStream = NodeJS.ReadableStream & { readonly isTTY?: boolean; setRawMode(raw: boolean): unknown };
 
 /** Callbacks for terminal input other than keys: the mouse, and replies to the console's queries. */
-export interface TerminalNonKeyInputCallbacks {
+export interface InputCallbacks {
   /** Called when the left button is pressed. `x` and `y` count from 0. */
   readonly onClick?: (x: number, y: number) => void;
   readonly onWheel: (direction: 'up' | 'down') => void;
@@ -59,7 +59,7 @@ const MOUSE = /^\x1b\[<(\d+);(\d+);(\d+)([Mm])$/u;
 export class ConsoleInputStream extends PassThrough {
   readonly isTTY = true;
   readonly #terminal: TerminalInputStream;
-  readonly #reports: TerminalNonKeyInputCallbacks;
+  readonly #reports: InputCallbacks;
   readonly #decoder = new StringDecoder('utf8');
   /** The incomplete escape sequence that is held back until more terminal input arrives. */
   #held = '';
@@ -69,7 +69,7 @@ export class ConsoleInputStream extends PassThrough {
   #timer: NodeJS.Timeout | undefined;
   #listens = false;
 
-  constructor(terminal: TerminalInputStream, reports: TerminalNonKeyInputCallbacks) {
+  constructor(terminal: TerminalInputStream, reports: InputCallbacks) {
     super();
     this.#terminal = terminal;
     this.#reports = reports;

@@ -50,7 +50,7 @@ export class ConsoleOutputStream extends Writable {
   }
 
   override _write(chunk: string | Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
-    const text = addCursorMovesForUncertainWidth(String(chunk));
+    const text = placeUncertainText(String(chunk));
     // Ink writes an empty chunk to learn when all earlier output is written. Other chunks are reported as written at
     // once, because an exiting process cannot wait.
     if (text === '') this.#terminal.write(text, () => done());
@@ -76,7 +76,7 @@ function withModes(text: string, capturesMouse: boolean): string {
  * Repositions the cursor after each text of uncertain width, since a terminal may use fewer or more cells for it. Such a text and
  * the blanks after it are written first. Ink begins each write at the left edge or with a move to a column.
  */
-export function addCursorMovesForUncertainWidth(output: string): string {
+export function placeUncertainText(output: string): string {
   let column = 0;
   return output.replace(PIECES, (piece, parameters: string | undefined, final: string | undefined) => {
     if (piece === '\r' || piece === '\n') column = 0;

@@ -1,11 +1,12 @@
 /** Edits a text in the user's editor: `$VISUAL`, else `$EDITOR`, else vi. The caller releases the terminal meanwhile. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import type { EditorOutcome } from '../edit/key-edit.ts';
+import type { EditorOutcome } from '../state/messages.ts';
 
 const NOT_FOUND = 127;
 

@@ -5,9 +5,9 @@ import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
 import type { Keymap } from '../input/keymap.ts';
-import type { ConsoleClockAndTimers } from '../state/feed.ts';
-import type { ClusterMetricsHistory } from '../state/metrics.ts';
-import type { FaultExperimentHistory } from '../state/trials.ts';
+import type { MetricsHistory } from '../state/metrics.ts';
+import type { Clockwork } from '../state/pane.ts';
+import type { Trials } from '../state/trials.ts';
 import type { TerminalInputStream } from './console-input.ts';
 import type { TerminalOutput } from './console-output.ts';
 
@@ -39,13 +39,13 @@ export interface ConsoleOptions {
   /** The recording that the console displays instead of live data; the driver then has the cluster's state at its end. */
   readonly replay?: {
     readonly recording: ClusterRecording;
-    readonly metrics: ClusterMetricsHistory;
-    readonly trials: FaultExperimentHistory;
+    readonly metrics: MetricsHistory;
+    readonly trials: Trials;
   };
   /** The terminal's input; by default the standard input of this process. */
   readonly stdin?: TerminalInputStream;
   readonly stdout?: TerminalOutput;
-  readonly clockwork?: ConsoleClockAndTimers;
+  readonly clockwork?: Clockwork;
 }
 
 /** Starts, controls and ends lessons and scenarios in a console. */

@@ -8,27 +8,23 @@ import { saveClusterRecording } from '../../ops/cluster/recording/recording-file
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/job-control.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { ShellCommandHistory } from '../../ops/shell/line-history.ts';
-import { ASCII_GLYPHS, renderRowAsAnsi, selectTerminalTheme, type TerminalBackground, UTF8_GLYPHS } from '../drawing/theme.ts';
-import type { EditorOutcome } from '../edit/key-edit.ts';
-import {
-  type ConsoleClockAndTimers,
-  computeConsoleFrameIntervalMs,
-  SYSTEM_CLOCK_AND_TIMERS,
-  startConsoleDataFeed,
-} from '../state/feed.ts';
-import { ClusterRecordingNavigator } from '../state/recording-navigator.ts';
-import type { TerminalSize } from '../state/screen.ts';
-import { createConsoleState, readConsoleStateFromDriver } from '../state/state.ts';
-import { ConsoleStateStore, type RenderedConsoleScreen } from '../state/store.ts';
-import { startTraceFeed } from '../trace/trace-feed.ts';
-import { ConsoleEffectRunner } from '../update/effects.ts';
-import { renderConsoleFrame } from '../views/frame.ts';
+import type { Size } from '../drawing/layout.ts';
+import { ASCII_GLYPHS, type Background, selectTheme, toAnsi, UTF8_GLYPHS } from '../drawing/theme.ts';
+import { EffectRunner } from '../frame/effects.ts';
+import { frameIntervalMs, SYSTEM_CLOCKWORK, startFeed } from '../frame/feed.ts';
+import { renderFrame } from '../frame/frame.ts';
+import { createState } from '../frame/registry.ts';
+import { type Screen, Store } from '../frame/store.ts';
+import { PANES } from '../panes/all.ts';
+import type { EditorOutcome } from '../state/messages.ts';
+import type { Clockwork } from '../state/pane.ts';
+import { Traveller } from '../state/recording-navigator.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
-import { parseTerminalBackgroundReply, TERMINAL_BACKGROUND_QUERY, terminalBackgroundFromEnvironment } from './background.ts';
+import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './background.ts';
 import { formatClipboardSequence } from './clipboard.ts';
 import { ConsoleInputStream, type TerminalInputStream } from './console-input.ts';
 import { ConsoleOutputStream, type TerminalOutput } from './console-output.ts';
-import { formatConsoleCrashReport } from './crash-card.ts';
+import { formatCrashReport } from './crash-card.ts';
 import { editInExternalEditor } from './external-editor.ts';
 import { render } from './ink.ts';
 import type { ConsoleExitResult, ConsoleOptions, LessonController } from './options.ts';
@@ -56,23 +52,23 @@ class Session {
   readonly #driver: ClusterDriver;
   readonly #stdin: TerminalInputStream;
   readonly #stdout: TerminalOutput;
-  readonly #clockwork: ConsoleClockAndTimers;
+  readonly #clockwork: Clockwork;
   readonly #narration: ConsoleOptions['narration'] | null;
   readonly #torture: ConsoleOptions['torture'] | null;
   readonly #lessons: LessonController | null;
   readonly #resolve: (end: ConsoleExitResult) => void;
-  readonly #store: ConsoleStateStore;
+  readonly #store: Store;
   readonly #recording: ClusterRecording;
-  readonly #traveller: ClusterRecordingNavigator;
+  readonly #traveller: Traveller;
   readonly #replay: boolean;
-  readonly #effects: ConsoleEffectRunner;
+  readonly #effects: EffectRunner;
   #app: MountedConsoleApp | null = null;
   /**
    * Moving average of the time that Ink takes to render a frame, in milliseconds. Slow machines and large screens get fewer
    * frames.
    */
   #frameCostMs = 0;
-  #background: TerminalBackground = terminalBackgroundFromEnvironment(process.env);
+  #background: Background = backgroundFromEnv(process.env);
   #drawCostMs = 0;
   #ended = false;
   /**
@@ -100,29 +96,32 @@ class Session {
     this.#stdin = stdin;
     this.#stdout = stdout;
     this.#resolve = resolve;
-    this.#clockwork = options.clockwork ?? SYSTEM_CLOCK_AND_TIMERS;
+    this.#clockwork = options.clockwork ?? SYSTEM_CLOCKWORK;
     this.#narration = options.narration ?? null;
     this.#torture = options.torture ?? null;
     this.#lessons = options.lessons ?? null;
     this.#recording = options.replay?.recording ?? new ClusterRecording();
     this.#replay = options.replay !== undefined;
-    this.#traveller = new ClusterRecordingNavigator(this.#recording);
+    this.#traveller = new Traveller(this.#recording);
     const history = new ShellCommandHistory(options.historyFile);
     this.#effects = this.#createEffectRunner(history);
     const glyphs = options.ascii ? ASCII_GLYPHS : UTF8_GLYPHS;
-    const draw = (state: Parameters<typeof renderConsoleFrame>[0]): RenderedConsoleScreen => {
+    const draw = (state: Parameters<typeof renderFrame>[0]): Screen => {
       const from = performance.now();
-      const { rows, cursor } = renderConsoleFrame(state, glyphs);
-      const lines = rows.map((row) => renderRowAsAnsi(row, selectTerminalTheme(state.theme, options.noColor, this.#background)));
+      const { rows, cursor } = renderFrame(state, glyphs);
+      const lines = rows.map((row) => toAnsi(row, selectTheme(state.theme, options.noColor, this.#background)));
       this.#drawCostMs += (performance.now() - from - this.#drawCostMs) / 8;
       return { lines, cursor };
     };
-    const start = createConsoleState({
+    const start = createState(PANES, {
       size: { columns: stdout.columns, rows: stdout.rows },
-      ...readConsoleStateFromDriver(driver),
+      status: driver.status(),
+      capabilities: driver.capabilities,
+      ownsNodes: driver.ownsNodes,
+      pinned: driver.gate?.pinned ?? null,
       replay: this.#replay,
       writable: options.writable !== false && options.torture === undefined,
-      tortured: options.torture !== undefined,
+      torture: options.torture === undefined ? null : { progress: null, end: null },
       theme: options.theme,
       ...(options.keys === undefined ? {} : { keymap: options.keys.keymap }),
       ...(options.replay === undefined ? {} : { metrics: options.replay.metrics, trials: options.replay.trials }),
@@ -130,12 +129,12 @@ class Session {
       now: this.#clockwork.now(),
       wall: this.#clockwork.wall(),
     });
-    this.#store = new ConsoleStateStore(start, draw, (effect) => this.#effects.carryOut(effect));
+    this.#store = new Store(start, draw, (effect) => this.#effects.carryOut(effect));
     this.#tellKeyProblem(options.keys?.problems[0]);
   }
 
-  #createEffectRunner(history: ShellCommandHistory): ConsoleEffectRunner {
-    return new ConsoleEffectRunner({
+  #createEffectRunner(history: ShellCommandHistory): EffectRunner {
+    return new EffectRunner({
       driver: this.#driver,
       history,
       dispatch: (message) => this.#guarded(() => this.#store.dispatch(message)),
@@ -169,11 +168,12 @@ class Session {
   #start(capturesMouse: boolean): void {
     this.#listen();
     // Before the first frame, which must know of virtual time.
-    if (!this.#replay) this.#cleanups.push(startTraceFeed(this.#driver, this.#store, this.#clockwork, this.#recording));
+    for (const { feed } of this.#replay ? [] : PANES.all)
+      if (feed !== undefined) this.#cleanups.push(feed(this.#driver, this.#store, this.#clockwork, this.#recording));
     const stdin = new ConsoleInputStream(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
-      onReply: (reply) => this.#takeBackground(parseTerminalBackgroundReply(reply)),
+      onReply: (reply) => this.#takeBackground(parseBackgroundReply(reply)),
     });
     const stdout = new ConsoleOutputStream(this.#stdout, capturesMouse);
     this.#cleanups.push(() => stdout.release());
@@ -183,7 +183,7 @@ class Session {
     this.#cleanups.push(() => stdin.setRawMode(false));
     // Asks the terminal for its background colour, except the text console of Linux, which would print the query instead of
     // answering it.
-    if (process.env['TERM'] !== 'linux') this.#stdout.write(TERMINAL_BACKGROUND_QUERY);
+    if (process.env['TERM'] !== 'linux') this.#stdout.write(BACKGROUND_QUERY);
     const app = (
       <ConsoleApp
         store={this.#store}
@@ -226,18 +226,12 @@ class Session {
   #feed(): void {
     const record = this.#recording.append.bind(this.#recording);
     this.#cleanups.push(
-      startConsoleDataFeed(
-        this.#driver,
-        this.#store,
-        this.#clockwork,
-        () => computeConsoleFrameIntervalMs(this.#frameCostMs + this.#drawCostMs),
-        record,
-      ),
+      startFeed(this.#driver, this.#store, this.#clockwork, () => frameIntervalMs(this.#frameCostMs + this.#drawCostMs), record),
     );
     const ends = [
       this.#narration?.((text) => this.#guarded(() => this.#store.dispatch({ type: 'narration', text }))),
       this.#lessons?.show((shown) => this.#guarded(() => this.#store.dispatch({ type: 'lesson', shown }))),
-      this.#torture?.((told) => this.#guarded(() => this.#store.dispatch({ type: 'torture', told }))),
+      this.#torture?.((run) => this.#guarded(() => this.#store.dispatch({ type: 'torture', run }))),
     ];
     this.#cleanups.push(...ends.filter((end) => end !== undefined));
   }
@@ -282,13 +276,13 @@ class Session {
   readonly #takeClick = (x: number, y: number): void =>
     this.#guarded(() => this.#store.dispatch({ type: 'click', x, y, now: this.#clockwork.now(), wall: this.#clockwork.wall() }));
 
-  #takeBackground(background: TerminalBackground | null): void {
+  #takeBackground(background: Background | null): void {
     if (background === null || background === this.#background) return;
     this.#background = background;
     this.#guarded(() => this.#store.dispatch());
   }
 
-  readonly #takeSize = (size: TerminalSize): void => this.#guarded(() => this.#store.dispatch({ type: 'resize', size }));
+  readonly #takeSize = (size: Size): void => this.#guarded(() => this.#store.dispatch({ type: 'resize', size }));
 
   /** Runs a callback of the console. If it throws, the console ends in order and restores the terminal. */
   #guarded(run: () => void): void {
@@ -375,9 +369,9 @@ class Session {
     if (this.#ended) return;
     let card: string;
     try {
-      card = formatConsoleCrashReport(error, this.#store.state);
+      card = formatCrashReport(error, this.#store.state);
     } catch {
-      card = formatConsoleCrashReport(error, null);
+      card = formatCrashReport(error, null);
     }
     this.#end({ exitCode: EXIT_CRASH, reason: card });
   }

@@ -1,16 +1,8 @@
 /** Frames with a title, and the small shapes that the widgets share. */
+
 import { measureTextWidth, padEndToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
-import {
-  createTextSpan,
-  fitRowsToHeight,
-  fitRowToWidth,
-  measureRowWidth,
-  type StyledTextSpan,
-  type TerminalRow,
-  type TerminalTextStyle,
-  truncateRowToWidth,
-} from '../drawing/rows.ts';
-import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { fitRow, fitRows, type Row, rowWidth, type Span, type Style, span, truncateRow } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
 
 /** A frame is its four corners, then its horizontal and its vertical line. */
 const SHAPES = {
@@ -18,52 +10,51 @@ const SHAPES = {
   ascii: { light: '++++-|', heavy: '####=#', wall: 'X', yes: '*', no: 'o', from: '<', lasting: '-', down: 'v', gap: '_' },
 } as const;
 
-export const shapesOf = (glyphs: TerminalGlyphs): (typeof SHAPES)[keyof typeof SHAPES] =>
-  SHAPES[glyphs.braille ? 'unicode' : 'ascii'];
+export const shapesOf = (glyphs: Glyphs): (typeof SHAPES)[keyof typeof SHAPES] => SHAPES[glyphs.braille ? 'unicode' : 'ascii'];
 
 export interface Box {
   readonly width: number;
   readonly height: number;
-  readonly title: TerminalRow;
+  readonly title: Row;
   /** At the right of the title, if there is room. */
-  readonly remark?: TerminalRow;
+  readonly remark?: Row;
   /** In the bottom line. */
-  readonly note?: TerminalRow;
-  readonly style?: TerminalTextStyle;
+  readonly note?: Row;
+  readonly style?: Style;
   readonly isHeavy?: boolean;
 }
 
 /** Draws a frame around `rows`, which get `width - 2` cells. */
-export function drawBox(box: Box, rows: readonly TerminalRow[], glyphs: TerminalGlyphs): readonly TerminalRow[] {
+export function drawBox(box: Box, rows: readonly Row[], glyphs: Glyphs): readonly Row[] {
   const { width, height, title, remark = [], note = [], style = 'dim' } = box;
   if (height < 2) return [];
   const [topLeft, topRight, bottomLeft, bottomRight, line = '', side = ''] = shapesOf(glyphs)[box.isHeavy ? 'heavy' : 'light'];
-  const ink = (text: string): StyledTextSpan => createTextSpan(text, style);
-  const edge = (start: string, left: TerminalRow, right: TerminalRow, end: string): TerminalRow => {
-    const head = left.length === 0 ? [] : [ink(`${line} `), ...truncateRowToWidth(left, width - 5, glyphs.ellipsis), ink(' ')];
-    const room = width - 2 - measureRowWidth(head);
-    const tail = right.length > 0 && measureRowWidth(right) + 4 <= room ? [ink(' '), ...right, ink(` ${line}`)] : [];
-    return [ink(start), ...head, ink(line.repeat(Math.max(0, room - measureRowWidth(tail)))), ...tail, ink(end)];
+  const ink = (text: string): Span => span(text, style);
+  const edge = (start: string, left: Row, right: Row, end: string): Row => {
+    const head = left.length === 0 ? [] : [ink(`${line} `), ...truncateRow(left, width - 5, glyphs.ellipsis), ink(' ')];
+    const room = width - 2 - rowWidth(head);
+    const tail = right.length > 0 && rowWidth(right) + 4 <= room ? [ink(' '), ...right, ink(` ${line}`)] : [];
+    return [ink(start), ...head, ink(line.repeat(Math.max(0, room - rowWidth(tail)))), ...tail, ink(end)];
   };
   return [
     edge(`${topLeft}`, title, remark, `${topRight}`),
-    ...fitRowsToHeight(rows, height - 2).map((row) => [ink(side), ...fitRowToWidth(row, width - 2, glyphs.ellipsis), ink(side)]),
+    ...fitRows(rows, height - 2).map((row) => [ink(side), ...fitRow(row, width - 2, glyphs.ellipsis), ink(side)]),
     edge(`${bottomLeft}`, note, [], `${bottomRight}`),
   ];
 }
 
 /** Joins blocks of rows from left to right. All rows of a block have the same width. */
-export function beside(blocks: readonly (readonly TerminalRow[])[]): readonly TerminalRow[] {
+export function beside(blocks: readonly (readonly Row[])[]): readonly Row[] {
   return Array.from({ length: Math.max(0, ...blocks.map(({ length }) => length)) }, (_, y) =>
     blocks.flatMap((rows) => rows[y] ?? []),
   );
 }
 
-export const blanks = (cells: number): StyledTextSpan => createTextSpan(' '.repeat(Math.max(0, cells)));
+export const blanks = (cells: number): Span => span(' '.repeat(Math.max(0, cells)));
 
 /** Text on a background in the colour of `style`. It stays solid without colours. */
-export const solid = (text: string, style: TerminalTextStyle): StyledTextSpan => ({
-  ...createTextSpan(text, style),
+export const solid = (text: string, style: Style): Span => ({
+  ...span(text, style),
   inverse: true,
 });
 
@@ -71,18 +62,18 @@ export const solid = (text: string, style: TerminalTextStyle): StyledTextSpan =>
 export const firstFitting = (texts: readonly string[], width: number): string =>
   texts.find((text) => measureTextWidth(text) <= width) ?? '';
 
-export function centre(text: string, width: number, glyphs: TerminalGlyphs): string {
+export function centre(text: string, width: number, glyphs: Glyphs): string {
   const cut = truncateTextToWidth(text, width, glyphs.ellipsis);
   return padEndToWidth(' '.repeat(Math.max(0, Math.floor((width - measureTextWidth(cut)) / 2))) + cut, width);
 }
 
 export interface Label {
   readonly x: number;
-  readonly span: StyledTextSpan;
+  readonly span: Span;
 }
 
 /** Puts labels on a row. Of two that would touch, the earlier in the list stays. */
-export function placeLabels(labels: readonly Label[], width: number): TerminalRow {
+export function placeLabels(labels: readonly Label[], width: number): Row {
   const placed: Label[] = [];
   for (const { span, x: wanted } of labels) {
     const x = Math.max(0, Math.min(wanted, width - span.cells));

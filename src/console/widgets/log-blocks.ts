@@ -1,4 +1,5 @@
 /** Draws each node's log as blocks in the colour of their term: solid if committed, in brackets if not. */
+
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
@@ -10,15 +11,15 @@ import {
   lacksSnapshot,
 } from '../../ops/explain/log-cells.ts';
 import type { LogRow } from '../../store/replica/status.ts';
-import { createTextSpan, measureRowWidth, type StyledTextSpan, type TerminalRow, withClickTarget } from '../drawing/rows.ts';
-import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { clickable, dim, type Row, rowWidth, type Span, span } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
 import { blanks, centre, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
 import { cellAt, type LogColumn, planLogColumns } from './log-columns.ts';
 import { termStyle } from './node-state.ts';
 
 export interface LogScene {
   readonly logs: ClusterStatusWithLogEntries;
-  readonly glyphs: TerminalGlyphs;
+  readonly glyphs: Glyphs;
   readonly width: number;
   /** The index that the ruler marks. A click on a block then selects its last entry. */
   readonly cursor?: number | null;
@@ -32,7 +33,7 @@ type Block = LogColumn & LogMatrixCell;
 export function drawLogBlocks(
   scene: LogScene,
   nodes: readonly ObservedNode[],
-): { readonly ruler: TerminalRow; readonly rows: readonly TerminalRow[] } {
+): { readonly ruler: Row; readonly rows: readonly Row[] } {
   const { logs, width, cursor = null, slack = 0 } = scene;
   const wanted = (index: number): number => {
     const labels = nodes.map((node) => entryLabels(scene, index, cellAt(node, index, logs))[0] ?? '');
@@ -43,15 +44,15 @@ export function drawLogBlocks(
     const blocks = blocksOf(node, columns, logs);
     const row = blocks.flatMap((block) => {
       const spans = [drawBlock(scene, node, block), blanks(1)];
-      return cursor === null ? spans : withClickTarget(spans, { type: 'row', index: block.last });
+      return cursor === null ? spans : clickable(spans, { type: 'row', index: block.last });
     });
     const remark = remarksOf(scene, node, blocks);
-    return [...row, createTextSpan(firstFitting(remark, width - measureRowWidth(row)), node.status === null ? 'dim' : 'warn')];
+    return [...row, span(firstFitting(remark, width - rowWidth(row)), node.status === null ? 'dim' : 'warn')];
   });
   return { ruler: drawRuler(scene, columns), rows };
 }
 
-export const drawLogLegend = (): TerminalRow => [solid(' committed ', 'dim'), createTextSpan(' [not committed]', 'dim')];
+export const drawLogLegend = (): Row => [solid(' committed ', 'dim'), dim(' [not committed]')];
 
 /** Joins the neighbouring stretches in which a node's log is the same. */
 function blocksOf(node: ObservedNode, columns: readonly LogColumn[], logs: ClusterStatusWithLogEntries): readonly Block[] {
@@ -71,7 +72,7 @@ function blocksOf(node: ObservedNode, columns: readonly LogColumn[], logs: Clust
   return blocks;
 }
 
-function drawBlock(scene: LogScene, node: ObservedNode, block: Block): StyledTextSpan {
+function drawBlock(scene: LogScene, node: ObservedNode, block: Block): Span {
   const { glyphs } = scene;
   const room = block.width - 3;
   const mark = block.state === 'doomed' ? glyphs.broken : '';
@@ -82,7 +83,7 @@ function drawBlock(scene: LogScene, node: ObservedNode, block: Block): StyledTex
   const label = isCut ? (marked[0] ?? '') : firstFitting([...marked, mark], room);
   const text = centre(label, room, glyphs);
   if (block.state === 'committed' || block.state === 'compacted') return solid(` ${text} `, termStyle(block.term));
-  return createTextSpan(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
+  return span(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
 }
 
 function entryLabels({ logs }: LogScene, index: number, { state, term }: LogMatrixCell): readonly string[] {
@@ -121,20 +122,20 @@ function remarksOf({ logs: { status }, slack = 0 }: LogScene, node: ObservedNode
   return [[conflict, ...behind].join('; '), conflict, 'conflicts'];
 }
 
-function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly LogColumn[]): TerminalRow {
-  if (columns.length === 0) return [createTextSpan('The logs are empty.', 'dim')];
+function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly LogColumn[]): Row {
+  if (columns.length === 0) return [dim('The logs are empty.')];
   let x = 0;
   const labels = columns.flatMap(({ first, last, type, width: cells }, i): (Label & { readonly rank: number })[] => {
     const start = x;
     x += cells;
-    if (first === cursor) return [{ x: start, span: createTextSpan(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
+    if (first === cursor) return [{ x: start, span: span(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
     if (type === 'tip') return [];
     const head = {
       x: start + Number(type === 'entry'),
-      span: createTextSpan(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`, 'dim'),
+      span: dim(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`),
       rank: 1,
     };
-    const end = createTextSpan(String(last), 'dim');
+    const end = dim(String(last));
     return last === first || columns[i + 1]?.type === 'stretch' || head.span.cells + end.cells + 2 > cells
       ? [head]
       : [head, { x: x - 1 - end.cells, span: end, rank: 2 }];

@@ -1,4 +1,5 @@
 /** Divides the logs into columns: stretches in which no node's log changes, and single entries at the end or the cursor. Pure. */
+
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,

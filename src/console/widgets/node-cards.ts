@@ -1,4 +1,5 @@
 /** Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table if cards do not fit. */
+
 import type { NodeId } from '../../base/brand.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
@@ -8,24 +9,15 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { isOutdated } from '../../ops/explain/connectivity.ts';
 import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
 import { clampLogPositionsToLeader, countLaggingEntries, lacksSnapshot } from '../../ops/explain/log-cells.ts';
-import {
-  createTextRow,
-  createTextSpan,
-  fitRowToWidth,
-  highlightSelectedRow,
-  measureRowWidth,
-  type TerminalRow,
-  type TerminalTextStyle,
-  withClickTarget,
-} from '../drawing/rows.ts';
-import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
 import { beside, blanks, drawBox, firstFitting, shapesOf } from './box.ts';
 import { groupNodes, isCut, type NodeGroup } from './node-groups.ts';
 import { countVotes, electionTimer, formatTally, nodeState } from './node-state.ts';
 
 export interface NodesScene {
   readonly status: ClusterStatus;
-  readonly glyphs: TerminalGlyphs;
+  readonly glyphs: Glyphs;
   /** On the clock of `seenAt`. */
   readonly now: number;
   readonly cursor: NodeId | null;
@@ -43,7 +35,7 @@ export interface NodesScene {
 /** Alternatives for one statement, the longest first. */
 interface Phrase {
   readonly texts: readonly string[];
-  readonly style: TerminalTextStyle;
+  readonly style: Style;
 }
 
 const CARD = { least: 13, most: 28, shortHeight: 5, height: 6 };
@@ -52,7 +44,7 @@ const WALL_CELLS = 3;
 const CLOSE_ENTRIES = 64;
 
 /** Takes at most `height` rows: 5 for short cards, and 7 for whole ones with the captions of their groups. */
-export function drawNodes(scene: NodesScene, width: number, height: number): readonly TerminalRow[] {
+export function drawNodes(scene: NodesScene, width: number, height: number): readonly Row[] {
   const { status, shown = status.nodes } = scene;
   const all = groupNodes(status);
   const groups = all
@@ -64,8 +56,8 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
   const spare = width - cardWidth * shown.length - WALL_CELLS * (groups.length - 1);
   const gap = spare >= shown.length + groups.length - 2 ? 1 : 0;
   const hasCaptions = height > cardHeight;
-  const column = (text: string, style: TerminalTextStyle): readonly TerminalRow[] =>
-    Array.from({ length: cardHeight + Number(hasCaptions) }, () => createTextRow(text, style));
+  const column = (text: string, style: Style): readonly Row[] =>
+    Array.from({ length: cardHeight + Number(hasCaptions) }, () => textRow(text, style));
   const wall = ' '.repeat(gap);
   const blocks = groups.flatMap((group, i) => {
     const cards = beside(
@@ -73,13 +65,13 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
         drawCard(scene, node, cardWidth, cardHeight).map((row) => [blanks(k === 0 ? 0 : gap), ...row]),
       ),
     );
-    const cells = measureRowWidth(cards[0] ?? []);
+    const cells = rowWidth(cards[0] ?? []);
     const caption = all.length === 1 ? [] : [blanks(1), ...say(captionOf(status, group), cells - 1)];
-    const rows = hasCaptions ? [fitRowToWidth(caption, cells, ''), ...cards] : cards;
+    const rows = hasCaptions ? [fitRow(caption, cells, ''), ...cards] : cards;
     return i === 0 ? [rows] : [column(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
   });
   const rows = beside(blocks);
-  return rows.map((row) => [blanks(Math.floor((width - measureRowWidth(row)) / 2)), ...row]);
+  return rows.map((row) => [blanks(Math.floor((width - rowWidth(row)) / 2)), ...row]);
 }
 
 /** The rows that `drawNodes` needs at least, and can use at most. */
@@ -99,7 +91,7 @@ function fitCards({ nodes }: ClusterStatus, count: number, groups: number, width
   return cells < least ? null : Math.min(CARD.most, cells);
 }
 
-const say = ({ texts, style }: Phrase, width: number): TerminalRow => createTextRow(firstFitting(texts, width), style);
+const say = ({ texts, style }: Phrase, width: number): Row => textRow(firstFitting(texts, width), style);
 
 function captionOf({ leader }: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phrase {
   const leads = nodes.some(({ id }) => id === leader);
@@ -117,10 +109,10 @@ function nameOf({ status, glyphs }: NodesScene, id: string, width: number): stri
   );
 }
 
-function titleOf(scene: NodesScene, { id, state }: ObservedNode, width: number): TerminalRow {
+function titleOf(scene: NodesScene, { id, state }: ObservedNode, width: number): Row {
   const { glyphs, cursor, marked = [] } = scene;
   const marks = `${id === cursor ? glyphs.cursor : ''}${marked.includes(id) ? glyphs.mark : ''}`;
-  return createTextRow(marks + nameOf(scene, id, width - marks.length), marks !== '' ? 'key' : state === 'up' ? 'bold' : 'dim');
+  return textRow(marks + nameOf(scene, id, width - marks.length), marks !== '' ? 'key' : state === 'up' ? 'bold' : 'dim');
 }
 
 function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
@@ -133,15 +125,15 @@ function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
   return { texts: [`${name} ${tally}`, `${short} ${tally}`, `${short} ${votes.join('/')}`], style };
 }
 
-function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number): readonly TerminalRow[] {
+function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number): readonly Row[] {
   const { status, glyphs } = scene;
   const { word, style } = nodeState(node, status);
   const commit = String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-');
   const pad = width >= Math.max(CARD.least, 'commit '.length + commit.length + 2) + 2 ? 1 : 0;
   const room = width - 2 - 2 * pad;
-  const pair = (label: string, value: string): TerminalRow => [
-    createTextSpan(label.padEnd(room - value.length), 'dim'),
-    createTextSpan(value, node.state === 'up' ? 'plain' : 'dim'),
+  const pair = (label: string, value: string): Row => [
+    dim(label.padEnd(room - value.length)),
+    span(value, node.state === 'up' ? 'plain' : 'dim'),
   ];
   const trouble = troubleOf(scene, node);
   const rows = [
@@ -158,11 +150,11 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     rows.map((row) => [blanks(pad), ...row]),
     glyphs,
   );
-  return card.map((row) => withClickTarget(row, { type: 'node', node: node.id }));
+  return card.map((row) => clickable(row, { type: 'node', node: node.id }));
 }
 
 /** The voters that a leader reaches, the leader that a follower hears, or the election timer. */
-function contactOf(scene: NodesScene, node: ObservedNode, width: number): TerminalRow {
+function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   const { status: cluster, glyphs, now, roundTrips } = scene;
   const { id, status } = node;
   if (node.state !== 'up' || status === null || node.unknown !== undefined || node.silence !== undefined) return [];
@@ -180,13 +172,9 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Termin
   if (timer !== null) {
     const cells = Math.min(12, width - 6);
     const run = Math.round(timer * cells);
-    return [
-      createTextSpan('timer ', 'dim'),
-      createTextSpan(glyphs.fold.repeat(run), 'warn'),
-      createTextSpan(glyphs.dot.repeat(cells - run), 'dim'),
-    ];
+    return [dim('timer '), span(glyphs.fold.repeat(run), 'warn'), dim(glyphs.dot.repeat(cells - run))];
   }
-  if (status.leader === null) return createTextRow('no leader', 'dim');
+  if (status.leader === null) return textRow('no leader', 'dim');
   const rttMs = roundTrips?.get(`${status.leader}>${id}`);
   const leader = `${shapesOf(glyphs).from} ${nameOf(scene, status.leader, width - 2)}`;
   const timed = rttMs === undefined ? [] : [`${leader} ${formatDurationMs(rttMs).padStart(width - leader.length - 1)}`];
@@ -222,42 +210,38 @@ function troubleOf(scene: NodesScene, node: ObservedNode): Phrase | null {
 export function drawNodeLines(
   scene: NodesScene,
   nodes: readonly ObservedNode[],
-  more: (node: ObservedNode) => readonly TerminalRow[],
-): readonly TerminalRow[] {
+  more: (node: ObservedNode) => readonly Row[],
+): readonly Row[] {
   const cells = nodes.map((node) => [
     [blanks(node.id === scene.cursor ? 0 : 1), ...titleOf(scene, node, 26)],
     [...say(roleOf(scene, node), 18)],
-    [createTextSpan('term ', 'dim'), createTextSpan(String(node.status?.term ?? '-'))],
+    [dim('term '), span(String(node.status?.term ?? '-'))],
     ...more(node),
   ]);
   // A role has room for the votes of an election, so that the columns stay in place.
-  const widthOf = (x: number): number => 2 + Math.max(x === 1 ? 17 : 0, ...cells.map((row) => measureRowWidth(row[x] ?? [])));
-  return cells.map((row) => row.flatMap((cell, x) => fitRowToWidth(cell, widthOf(x), '')));
+  const widthOf = (x: number): number => 2 + Math.max(x === 1 ? 17 : 0, ...cells.map((row) => rowWidth(row[x] ?? [])));
+  return cells.map((row) => row.flatMap((cell, x) => fitRow(cell, widthOf(x), '')));
 }
 
-function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: number, height: number): readonly TerminalRow[] {
+function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: number, height: number): readonly Row[] {
   const { status, glyphs, cursor } = scene;
   const nodes = groups.flatMap((group) => group.nodes);
   const lines = drawNodeLines(scene, nodes, (node) => [
-    [createTextSpan('commit ', 'dim'), createTextSpan(String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-'))],
+    [dim('commit '), span(String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-'))],
     say(troubleOf(scene, node) ?? { texts: [], style: 'dim' }, width / 3),
     contactOf(scene, node, 18),
   ]);
   const rows = nodes.flatMap((node, i) => {
-    const line = withClickTarget(fitRowToWidth(lines[i] ?? [], width - 2, ' '), { type: 'node', node: node.id });
+    const line = clickable(fitRow(lines[i] ?? [], width - 2, ' '), { type: 'node', node: node.id });
     const group = groups.slice(1).find((each) => each.nodes[0] === node);
     const caption = group === undefined ? '' : ` ${captionOf(status, group).texts[0]} `;
     const { wall } = shapesOf(glyphs);
-    const rule = createTextRow(
-      ` ${wall.repeat(3)}${caption}${wall.repeat(Math.max(0, width - 7 - measureTextWidth(caption)))}`,
-      'bad',
-    );
-    return [...(group === undefined ? [] : [rule]), node.id === cursor ? highlightSelectedRow(line, width - 2, '') : line];
+    const rule = textRow(` ${wall.repeat(3)}${caption}${wall.repeat(Math.max(0, width - 7 - measureTextWidth(caption)))}`, 'bad');
+    return [...(group === undefined ? [] : [rule]), node.id === cursor ? highlight(line, width - 2, '') : line];
   });
-  if (rows.length === 0)
-    rows.push(createTextRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'));
+  if (rows.length === 0) rows.push(textRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'));
   const room = Math.min(rows.length, height - 2);
   const top = Math.max(0, Math.min(rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2), rows.length - room));
-  const remark = room < rows.length ? createTextRow(`${rows.length - room} more`, 'dim') : [];
-  return drawBox({ width, height: room + 2, title: createTextRow('NODES', 'title'), remark }, rows.slice(top), glyphs);
+  const remark = room < rows.length ? textRow(`${rows.length - room} more`, 'dim') : [];
+  return drawBox({ width, height: room + 2, title: textRow('NODES', 'title'), remark }, rows.slice(top), glyphs);
 }

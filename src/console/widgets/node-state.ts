@@ -1,18 +1,19 @@
 /** The state of a node as a word, a glyph and a colour. */
+
 import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import type { TerminalTextStyle } from '../drawing/rows.ts';
-import type { TerminalGlyphs } from '../drawing/theme.ts';
+import type { Style } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
 import { shapesOf } from './box.ts';
 
 export interface NodeState {
   readonly word: string;
   readonly glyph: 'leader' | 'follower' | 'candidate' | 'learner' | 'down' | 'paused' | 'unknown';
-  readonly style: TerminalTextStyle;
+  readonly style: Style;
 }
 
-const state = (word: string, glyph: NodeState['glyph'], style: TerminalTextStyle): NodeState => ({ word, glyph, style });
+const state = (word: string, glyph: NodeState['glyph'], style: Style): NodeState => ({ word, glyph, style });
 
 export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'leader'>): NodeState {
   const { silence, status, unknown } = node;
@@ -31,7 +32,7 @@ export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'l
 }
 
 /** `●●○ 2/3` */
-export function formatTally(count: number, of: number, glyphs: TerminalGlyphs): string {
+export function formatTally(count: number, of: number, glyphs: Glyphs): string {
   const { yes, no } = shapesOf(glyphs);
   return `${yes.repeat(Math.min(count, of))}${no.repeat(Math.max(0, of - count))} ${count}/${of}`;
 }
@@ -59,5 +60,4 @@ export function electionTimer({ state, status, seenAt }: ObservedNode, now: numb
 const TERM_STYLES = ['term0', 'term1', 'term2', 'term3'] as const;
 
 /** The colours repeat, so the number of a term is always shown as well. 0 is an unknown term. */
-export const termStyle = (term: number): TerminalTextStyle =>
-  term === 0 ? 'dim' : (TERM_STYLES[term % TERM_STYLES.length] ?? 'dim');
+export const termStyle = (term: number): Style => (term === 0 ? 'dim' : (TERM_STYLES[term % TERM_STYLES.length] ?? 'dim'));

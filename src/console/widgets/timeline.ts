@@ -1,8 +1,9 @@
 /** Draws writes, leaders and faults on one time axis, one column for each second. */
+
 import { padEndToWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
-import { createTextSpan, type StyledTextSpan, type TerminalRow, type TerminalTextStyle } from '../drawing/rows.ts';
-import type { TerminalGlyphs } from '../drawing/theme.ts';
+import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
 import { blanks, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
 import { termStyle } from './node-state.ts';
 import type { Phase } from './outage.ts';
@@ -30,7 +31,7 @@ const HEADROOM = 1.25;
 const LEAST_PEAK = 8;
 
 /** Two rows show writes and leaders, the third faults, the fourth the axis. Further rows make the bars taller. */
-export function drawTimeline(timeline: Timeline, width: number, height: number, glyphs: TerminalGlyphs): readonly TerminalRow[] {
+export function drawTimeline(timeline: Timeline, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const { phases, end, cursor } = timeline;
   const count = Math.max(1, width - TIMELINE_LABEL_CELLS - 1);
   const now = Math.floor(end / 1_000);
@@ -50,7 +51,7 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
     };
   });
   const x = shown === null ? null : shown - first;
-  const rows: readonly (readonly [string, TerminalRow])[] = [
+  const rows: readonly (readonly [string, Row])[] = [
     ...drawWrites(timeline, columns, Math.max(1, height - 3), x, glyphs).map(
       (row, y, all) => [y === all.length - 1 ? 'writes' : '', row] as const,
     ),
@@ -58,7 +59,7 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
     ['faults', drawFaults(columns, glyphs)],
     ['', drawAxis(timeline, columns, x, glyphs)],
   ];
-  return rows.slice(0, height).map(([label, row]) => [createTextSpan(` ${label}`.padEnd(TIMELINE_LABEL_CELLS), 'dim'), ...row]);
+  return rows.slice(0, height).map(([label, row]) => [dim(` ${label}`.padEnd(TIMELINE_LABEL_CELLS)), ...row]);
 }
 
 /** Splits a list wherever the key changes. */
@@ -82,10 +83,10 @@ function drawWrites(
   columns: readonly Column[],
   height: number,
   cursor: number | null,
-  glyphs: TerminalGlyphs,
-): readonly TerminalRow[] {
+  glyphs: Glyphs,
+): readonly Row[] {
   const peak = HEADROOM * Math.max(LEAST_PEAK, ...columns.map(({ second }) => writes.get(second) ?? 0));
-  const cell = (column: Column, x: number, y: number): readonly [string, TerminalTextStyle] => {
+  const cell = (column: Column, x: number, y: number): readonly [string, Style] => {
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
     const failure = failures.get(column.second);
     if (failure !== undefined) return [y > 0 ? ' ' : failure, failure === 'x' ? 'bad' : 'warn'];
@@ -99,20 +100,20 @@ function drawWrites(
     runsOf(
       columns.map((column, x) => cell(column, x, height - 1 - row)),
       ([, style]) => style,
-    ).map(({ items }) => createTextSpan(items.map(([text]) => text).join(''), items[0][1])),
+    ).map(({ items }) => span(items.map(([text]) => text).join(''), items[0][1])),
   );
 }
 
-function drawLeaders(columns: readonly Column[], glyphs: TerminalGlyphs): TerminalRow {
+function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
   const runs = runsOf(
     columns.map(({ phases }) => phases.at(-1)),
     (phase) => phase && `${phase.leader} ${phase.term}`,
   );
   const names = [...new Set(runs.flatMap(({ items: [phase] }) => phase?.leader ?? []))];
-  return runs.flatMap(({ items: [phase], items: { length } }, i): readonly StyledTextSpan[] => {
+  return runs.flatMap(({ items: [phase], items: { length } }, i): readonly Span[] => {
     if (phase === undefined) return [blanks(length)];
     if (phase.leader === null)
-      return [createTextSpan(firstFitting([' none', 'none'], length).padEnd(length), phase.isStopped ? 'bad' : 'dim')];
+      return [span(firstFitting([' none', 'none'], length).padEnd(length), phase.isStopped ? 'bad' : 'dim')];
     const name = shortenName(phase.leader, names, 20, glyphs.ellipsis);
     // A blank parts two leaders also without colours.
     const cells = length > 1 && runs[i + 1]?.items[0]?.leader ? length - 1 : length;
@@ -122,7 +123,7 @@ function drawLeaders(columns: readonly Column[], glyphs: TerminalGlyphs): Termin
 }
 
 /** Each fault begins with a mark and its command. The line continues while any fault is active. */
-function drawFaults(columns: readonly Column[], glyphs: TerminalGlyphs): TerminalRow {
+function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
   const newest = columns.map(({ phases }) =>
     phases
       .flatMap(({ faults }) => faults)
@@ -140,16 +141,11 @@ function drawFaults(columns: readonly Column[], glyphs: TerminalGlyphs): Termina
       : '';
     const text = truncateTextToWidth(label.padEnd(length, shapesOf(glyphs).lasting), next - x, glyphs.ellipsis);
     const lead = runs.slice(0, i).every(({ items }) => items[0] === undefined) ? x : 0;
-    return [blanks(lead), createTextSpan(padEndToWidth(text, next - x), 'bad')];
+    return [blanks(lead), span(padEndToWidth(text, next - x), 'bad')];
   });
 }
 
-function drawAxis(
-  { phases, end }: Timeline,
-  columns: readonly Column[],
-  cursor: number | null,
-  glyphs: TerminalGlyphs,
-): TerminalRow {
+function drawAxis({ phases, end }: Timeline, columns: readonly Column[], cursor: number | null, glyphs: Glyphs): Row {
   const first = columns[0]?.second ?? 0;
   const ago = (x: number): string => {
     const seconds = Math.floor(end / 1_000) - first - x;
@@ -161,9 +157,9 @@ function drawAxis(
     // The header has the length of an outage that continues.
     if (!isStopped || i === 0 || until === undefined || until < first * 1_000 || at >= (first + columns.length) * 1_000)
       return [];
-    const span = createTextSpan(`no writes for ${Math.max(0.1, (until - at) / 1_000).toFixed(1)} s`, 'bad');
-    const x = Math.floor((at + until) / 2_000) - first - Math.floor(span.cells / 2);
-    return [{ x: Math.min(x, columns.length - span.cells - 5), span }];
+    const label = span(`no writes for ${Math.max(0.1, (until - at) / 1_000).toFixed(1)} s`, 'bad');
+    const x = Math.floor((at + until) / 2_000) - first - Math.floor(label.cells / 2);
+    return [{ x: Math.min(x, columns.length - label.cells - 5), span: label }];
   });
   const mark =
     cursor === null
@@ -171,9 +167,9 @@ function drawAxis(
       : [
           {
             x: cursor,
-            span: createTextSpan(cursor + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(cursor)}`, 'key'),
+            span: span(cursor + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(cursor)}`, 'key'),
           },
         ];
-  const ends = [columns.length - 1, 0].map((x) => ({ x, span: createTextSpan(ago(x), 'dim') }));
+  const ends = [columns.length - 1, 0].map((x) => ({ x, span: dim(ago(x)) }));
   return placeLabels([...mark, ...gaps.toReversed(), ...ends], columns.length);
 }

@@ -1,26 +1,26 @@
 import { describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
-import { renderStoredValue, summarizeStoredValue } from '../../../src/console/drawing/json-rows.ts';
+import { summarizeValue, valueRows } from '../../../src/console/drawing/json-rows.ts';
 
 const textsOf = (value: string, width: number): readonly string[] =>
-  renderStoredValue(value, width).rows.map((row) => row.map(({ text }) => text).join(''));
+  valueRows(value, width).rows.map((row) => row.map(({ text }) => text).join(''));
 
 describe('a value that is not UTF-8', () => {
   const status = bytesToText(Buffer.from('\x89PNG\r\n\x1a\n\0IHDR\xff\0\0\x01', 'latin1'));
 
   it('is shown by type, size and bytes, never as it is', () => {
-    expect(summarizeStoredValue(status, 40)).toBe('(PNG image, 17 B)');
+    expect(summarizeValue(status, 40)).toBe('(PNG image, 17 B)');
     expect(textsOf(status, 80)).toEqual([
       'PNG image, 17 B',
       '0000  89 50 4e 47 0d 0a 1a 0a 00 49 48 44 52 ff 00 00  .PNG.....IHDR...',
       `0010  01${' '.repeat(46)} .`,
     ]);
     expect(textsOf(status, 40)).toHaveLength(4);
-    expect(renderStoredValue(status, 40)).toMatchObject({ kind: 'bytes', cut: false });
+    expect(valueRows(status, 40)).toMatchObject({ kind: 'bytes', cut: false });
   });
 
   it('takes bounded work', () => {
-    const large = renderStoredValue(bytesToText(Buffer.alloc(1_048_576, 0xff)), 80);
+    const large = valueRows(bytesToText(Buffer.alloc(1_048_576, 0xff)), 80);
     expect([large.rows.length, large.cut]).toEqual([500, true]);
   });
 });

@@ -2,14 +2,8 @@
 import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { createTextSpan, measureRowWidth } from '../../../src/console/drawing/rows.ts';
-import {
-  ASCII_GLYPHS,
-  renderRowAsAnsi,
-  selectTerminalTheme,
-  type TerminalTheme,
-  UTF8_GLYPHS,
-} from '../../../src/console/drawing/theme.ts';
+import { rowWidth, span } from '../../../src/console/drawing/rows.ts';
+import { ASCII_GLYPHS, selectTheme, type Theme, toAnsi, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 
 type Colour = readonly [number, number, number];
 
@@ -45,7 +39,7 @@ const foreground = (sgr: string): Colour | null => {
 };
 const backgroundOf = (sgr: string): Colour => colour(Number(/48;5;(\d+)/.exec(sgr)?.[1]));
 
-function minContrast({ styles, selected }: TerminalTheme, paper: readonly Colour[]): number {
+function minContrast({ styles, selected }: Theme, paper: readonly Colour[]): number {
   const values = Object.entries(styles).flatMap(([name, sgr]) => {
     const ink = foreground(sgr);
     const behind = name === 'active' ? [] : [...paper, backgroundOf(selected)];
@@ -64,8 +58,8 @@ describe('a painted row', () => {
     });
     fc.assert(
       fc.property(texts, (parts) => {
-        const row = [...parts.map((part) => createTextSpan(part, 'good')), createTextSpan('|')];
-        expect(stringWidth(renderRowAsAnsi(row, selectTerminalTheme('dark', false)))).toBe(measureRowWidth(row));
+        const row = [...parts.map((part) => span(part, 'good')), span('|')];
+        expect(stringWidth(toAnsi(row, selectTheme('dark', false)))).toBe(rowWidth(row));
       }),
       { seed: 23, numRuns: 300 },
     );
@@ -74,11 +68,11 @@ describe('a painted row', () => {
 
 describe('themes for a light background', () => {
   it.each(['light', 'auto', 'colour-blind'] as const)('%s has a contrast of at least 4.5 to 1', (name) => {
-    expect(minContrast(selectTerminalTheme(name, false, 'light'), [colour(231), CREAM])).toBeGreaterThanOrEqual(4.5);
+    expect(minContrast(selectTheme(name, false, 'light'), [colour(231), CREAM])).toBeGreaterThanOrEqual(4.5);
   });
 
   it('auto is the dark theme on a dark background', () => {
-    expect(selectTerminalTheme('auto', false, 'dark')).toBe(selectTerminalTheme('dark', false, 'light'));
+    expect(selectTheme('auto', false, 'dark')).toBe(selectTheme('dark', false, 'light'));
   });
 });
 
@@ -108,7 +102,7 @@ function lab(seen: Colour): Colour {
 
 describe.each(['dark', 'light'] as const)('the palette for colour-blind eyes on a %s background', (background) => {
   it.each(Object.entries(COLOUR_VISION))('keeps good, warning and bad apart with %s', (_, matrix) => {
-    const { good, warn, bad } = selectTerminalTheme('colour-blind', false, background).styles;
+    const { good, warn, bad } = selectTheme('colour-blind', false, background).styles;
     const seen = [good, warn, bad].map((sgr) => {
       const [red, green, blue] = foreground(sgr) ?? [0, 0, 0];
       return lab(matrix.map((row) => row[0] * red + row[1] * green + row[2] * blue) as unknown as Colour);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { keyPressName, parseKeyPresses } from '../../../src/console/input/key-input.ts';
+import { keyName, parseKeyPresses } from '../../../src/console/input/key-input.ts';
 import type { Key } from '../../../src/console/terminal/ink.ts';
 
 const NO_KEY: Key = {
@@ -26,7 +26,7 @@ const NO_KEY: Key = {
 };
 
 const names = (input: string, flags: Partial<Key> = {}): (string | null)[] =>
-  parseKeyPresses(input, { ...NO_KEY, ...flags }).map(keyPressName);
+  parseKeyPresses(input, { ...NO_KEY, ...flags }).map(keyName);
 
 describe('key names', () => {
   it('splits what was typed fast into single keys', () => {
@@ -62,6 +62,6 @@ describe('key names', () => {
   });
 
   it('has no name for a paste: it never triggers anything', () => {
-    expect(keyPressName({ type: 'paste', text: 'q' })).toBeNull();
+    expect(keyName({ type: 'paste', text: 'q' })).toBeNull();
   });
 });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { buildFaultMenu } from '../../../src/console/input/fault-menu.ts';
-import { DEFAULT_KEY_BINDINGS, keyBindingsForView } from '../../../src/console/input/keymap.ts';
-import { CONSOLE_VIEWS } from '../../../src/console/state/screen.ts';
-import { selectedConsoleNodeIds } from '../../../src/console/state/state.ts';
-import { handleConsoleAction } from '../../../src/console/update/update-actions.ts';
+import { perform } from '../../../src/console/actions/keys.ts';
+import { bindingsIn } from '../../../src/console/input/keymap.ts';
+import { DEFAULT_KEYMAP, VIEWS } from '../../../src/console/panes/all.ts';
+import { buildFaultMenu } from '../../../src/console/panes/fault-menu/items.ts';
+import { selectedNodes } from '../../../src/console/state/filter.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';
@@ -28,8 +28,8 @@ const PAUSED = {
 
 describe('the key map', () => {
   it('gives each key one meaning in each view', () => {
-    for (const { id } of CONSOLE_VIEWS) {
-      const used = keyBindingsForView(DEFAULT_KEY_BINDINGS, id, ALL_CAPABILITIES).flatMap(({ keys }) => keys);
+    for (const { id } of VIEWS) {
+      const used = bindingsIn(DEFAULT_KEYMAP, id, ALL_CAPABILITIES).flatMap(({ keys }) => keys);
       expect(
         used.filter((key, i) => used.indexOf(key) !== i),
         id,
@@ -38,7 +38,7 @@ describe('the key map', () => {
   });
 
   it('has no dead key: each does something in some state', () => {
-    const dead = DEFAULT_KEY_BINDINGS.filter(({ action, views }) => {
+    const dead = DEFAULT_KEYMAP.filter(({ action, views }) => {
       const view = views?.[0] ?? 'overview';
       const states = ['j', 'k', 'G'].map((key) => ({
         ...press(consoleState(), ['2', 'h', 'h', 'h', key]).state,
@@ -53,10 +53,14 @@ describe('the key map', () => {
         marked: [consoleState().nodeCursor].filter((id) => id !== null),
       };
       const far = { ...press(consoleState(), ['2', 'g']).state, view };
-      const virtual = { ...consoleState(), view, debug: PAUSED };
+      const virtual = {
+        ...consoleState(),
+        view,
+        debug: PAUSED,
+        capabilities: new Set([...ALL_CAPABILITIES, 'virtual-time'] as const),
+      };
       return [...states, fresh, far, virtual].every((state) => {
-        const { state: next, effects } = handleConsoleAction(state, action);
-        return next === state && effects.length === 0;
+        return perform(state, action) === state;
       });
     });
     // These act on a list that is empty in these states; other tests show them at work.
@@ -68,13 +72,12 @@ describe('the key map', () => {
   });
 
   it('answers each key of a footer, also where there is nothing to act on', () => {
-    const silent = CONSOLE_VIEWS.flatMap(({ id }) =>
-      keyBindingsForView(DEFAULT_KEY_BINDINGS, id, ALL_CAPABILITIES)
+    const silent = VIEWS.flatMap(({ id }) =>
+      bindingsIn(DEFAULT_KEYMAP, id, ALL_CAPABILITIES)
         .filter(({ hint }) => hint !== null)
         .filter(({ action }) => {
           const state = { ...consoleState(undefined, fakeClusterStatus(0)), view: id };
-          const { state: next, effects } = handleConsoleAction(state, action);
-          return next === state && effects.length === 0;
+          return perform(state, action) === state;
         })
         .map(({ action }) => `${id} ${action}`),
     );
@@ -84,7 +87,7 @@ describe('the key map', () => {
   it('has different letters for all lines of the fault menu', () => {
     for (const marks of [[], ['space', 'j', 'space'], ['a']]) {
       const { state } = press(consoleState(undefined, fakeClusterStatus(5)), marks);
-      const letters = buildFaultMenu(state, selectedConsoleNodeIds(state)).map(({ key }) => key);
+      const letters = buildFaultMenu(state, selectedNodes(state)).map(({ key }) => key);
       expect(new Set(letters).size).toBe(letters.length);
     }
   });

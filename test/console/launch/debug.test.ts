@@ -1,4 +1,5 @@
 /** The debugger by keys alone, at 80x24. Each run is saved, and its file replays to the same hash. */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
-import { summarizeClusterHealth } from '../../../src/console/state/diagnosis.ts';
-import { formatNodeStateOrRole } from '../../../src/console/views/parts.ts';
+import { healthOf } from '../../../src/console/state/diagnosis.ts';
+import { roleName } from '../../../src/console/widgets/nodes.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { fakeClusterStatus, fakeFault, fakeIds, fakeLog, fakePeer, withNode } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 import { examine } from '../../support/findings.ts';
 
 function summarize(status: ClusterStatus) {
-  const { severity, texts } = summarizeClusterHealth({ status }, examine(status));
+  const { severity, texts } = healthOf({ status }, examine(status));
   return { severity, text: texts[0] };
 }
 
@@ -80,7 +80,7 @@ describe('the standing diagnosis', () => {
       text: "n2 does not serve: its data differ from the majority's. Next: refill n2",
     });
     const [, row] = status.nodes;
-    expect(row === undefined ? '' : formatNodeStateOrRole(row)).toBe('diverged');
+    expect(row === undefined ? '' : roleName(row)).toBe('diverged');
     const undecided = withNode(
       fakeClusterStatus(2),
       'n2',

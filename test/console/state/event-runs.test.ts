@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import { collapsePreVoteEvents, foldEvents } from '../../../src/console/state/event-runs.ts';
+import { collapsePreVotes, foldEvents } from '../../../src/console/state/event-runs.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { consoleState, press, screenText } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeEvent } from '../../support/fake-picture.ts';
@@ -28,8 +28,7 @@ const attempt = (ms: number, node: string): ClusterEvent[] => [
   refuses(ms + 3, node, 'n2'),
   refuses(ms + 5, node, 'n4'),
 ];
-const texts = (events: readonly ClusterEvent[]): string[] =>
-  collapsePreVoteEvents(events).map(({ node, text }) => `${node} ${text}`);
+const texts = (events: readonly ClusterEvent[]): string[] => collapsePreVotes(events).map(({ node, text }) => `${node} ${text}`);
 
 describe('repeated pre-votes', () => {
   it('become one row with their number, their time and who refused', () => {
@@ -66,13 +65,13 @@ describe('repeated pre-votes', () => {
   it('keep the number of their first event while they grow', () => {
     const events = [...attempt(0, 'n3'), ...attempt(700, 'n3')];
     const grown = [...events, ...attempt(1_400, 'n3')];
-    expect(collapsePreVoteEvents(grown)[0]?.seq).toBe(collapsePreVoteEvents(events)[0]?.seq);
-    expect(collapsePreVoteEvents(grown)[0]?.seq).toBe(events[0]?.seq);
+    expect(collapsePreVotes(grown)[0]?.seq).toBe(collapsePreVotes(events)[0]?.seq);
+    expect(collapsePreVotes(grown)[0]?.seq).toBe(events[0]?.seq);
   });
 
   it('leave a list without any as it is', () => {
     const events = [at(0, 'n1', 'leads'), asks(1, 'n3')];
-    expect(collapsePreVoteEvents(events)).toBe(events);
+    expect(collapsePreVotes(events)).toBe(events);
   });
 });
 

@@ -4,16 +4,24 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import type { HistoryPage, ReadOptions } from '../../../src/client/kv-client.ts';
-import { createTextSpan, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { plainText, span } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
-import { compareKeyReplicas } from '../../../src/console/state/key-detail.ts';
-import type { ConsoleStoredKeyDetailState, ReplicaKeyResponse } from '../../../src/console/state/loaded-key.ts';
-import type { ConsoleState } from '../../../src/console/state/state.ts';
-import { loadKeyDetail } from '../../../src/console/update/load-key.ts';
-import { renderKeyDetailView, renderValueVersionDiff } from '../../../src/console/views/key-detail-view.ts';
+import { keyPage } from '../../../src/console/panes/key/key.ts';
+import { renderKeyDetailView } from '../../../src/console/panes/key/view.ts';
+import { keyList } from '../../../src/console/panes/keys/pages.ts';
+import {
+  compareReplicas,
+  type KeyDetail,
+  keyDetail,
+  type ReplicaAnswer,
+  readDetail,
+} from '../../../src/console/state/key-detail.ts';
+import { ownState } from '../../../src/console/state/pane.ts';
+import type { State } from '../../../src/console/state/state.ts';
+import { diffRows } from '../../../src/console/widgets/key-parts.ts';
 import type { KeyValue } from '../../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../../src/store/kv/history.ts';
-import { consoleState, press, send } from '../../support/console-state.ts';
+import { consoleState, finish, lastTask, type Played, press, send } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
@@ -40,8 +48,8 @@ const gone = (at: number): KeyVersion => ({
 function detailOf(
   versions: readonly KeyVersion[] | null,
   at: number,
-  answers: Readonly<Record<string, ReplicaKeyResponse>>,
-): ConsoleStoredKeyDetailState {
+  answers: Readonly<Record<string, ReplicaAnswer>>,
+): KeyDetail {
   const history = versions === null ? null : { versions, more: false, compactedBelow: asRevision(0), revision: asRevision(at) };
   return {
     key: 'k',
@@ -53,8 +61,8 @@ function detailOf(
     answers: new Map(Object.entries(answers).map(([node, answer]) => [asNodeId(node), answer])),
   };
 }
-const verdicts = (detail: ConsoleStoredKeyDetailState): Readonly<Record<string, string>> =>
-  Object.fromEntries(compareKeyReplicas(detail).map(({ node, verdict }) => [node, verdict]));
+const verdicts = (detail: KeyDetail): Readonly<Record<string, string>> =>
+  Object.fromEntries(compareReplicas(detail).map(({ node, verdict }) => [node, verdict]));
 
 describe('what each node has', () => {
   it('is the same, behind, ahead, something else, or not known', () => {
@@ -76,7 +84,7 @@ describe('what each node has', () => {
       n6: 'differs',
       n7: 'same',
     });
-    expect(compareKeyReplicas(detail)[1]).toMatchObject({ text: 'rev 4  v4  has applied up to rev 6', other: { value: 'a' } });
+    expect(compareReplicas(detail)[1]).toMatchObject({ text: 'rev 4  v4  has applied up to rev 6', other: { value: 'a' } });
   });
 
   it('is held against a deletion too', () => {
@@ -109,7 +117,7 @@ describe('asking for a key', () => {
       asked.push(options ?? {});
       return options?.node === asNodeId('n2') ? Promise.reject(new RpcError('NO_QUORUM')) : get(key);
     };
-    const { history, problem, answers } = await loadKeyDetail(driver, 'k', null);
+    const { history, problem, answers } = await readDetail(driver, 'k', null);
     expect(asked.map(({ node, consistency }) => [node, consistency])).toEqual([
       ['n1', 'stale'],
       ['n2', 'stale'],
@@ -144,7 +152,7 @@ describe('asking for a key', () => {
       { id: asNodeId('n3'), state: 'paused', revision: 6 },
       { id: asNodeId('n4'), state: 'up', revision: null },
     ] as const;
-    const { history, answers } = await loadKeyDetail(driver, 'k', { revision: 8, nodes });
+    const { history, answers } = await readDetail(driver, 'k', { revision: 8, nodes });
     expect(asked.map(({ node, revision: at, before }) => [node, at ?? before])).toEqual([
       ['n1', 7],
       ['n2', 8],
@@ -160,44 +168,45 @@ describe('asking for a key', () => {
   });
 
   it('happens when it is opened, again after writes, and one question at a time', () => {
-    let state = opened();
-    expect(state.detail).toMatchObject({ key: 'k', loading: expect.any(Number) });
-    const id = state.detail?.loading ?? -1;
-    expect(send(state, { type: 'clock', now: state.now + 5_000, wall: 0 }).effects).not.toContainEqual(
-      expect.objectContaining({ type: 'load-key' }),
-    );
-    state = answered(state, id, [put('b', 2), put('a', 1)]);
-    expect(state.detail).toMatchObject({ loading: null, history: { versions: { length: 2 } } });
-    // Late answers to other questions change nothing.
-    expect(answered(state, id + 100, []).detail).toEqual(state.detail);
+    const asked = opened();
+    expect(keyDetail.get(asked.state)).toMatchObject({ key: 'k', loading: expect.any(Number) });
+    expect(lastTask(send(asked.state, { type: 'clock', now: asked.state.now + 5_000, wall: 0 }).effects, 'key')).toBeUndefined();
+    const state = answered(asked, [put('b', 2), put('a', 1)]);
+    expect(keyDetail.get(state)).toMatchObject({ loading: null, history: { versions: { length: 2 } } });
+    // A late answer changes nothing.
+    expect(keyDetail.get(answered({ ...asked, state }, []))).toEqual(keyDetail.get(state));
   });
 });
 
 /** The keys view with one key, which is opened. */
-function opened(size = { columns: 120, rows: 40 }): ConsoleState {
-  const state = consoleState(size, fakeClusterStatus(3));
-  const kv = kvOf('b', 2);
-  const keys = { ...state.keys, rows: [kv], total: 1, loadedAt: state.now, revision: 2 };
-  return press({ ...state, view: 'keys', keys }, ['enter']).state;
+function opened(size = { columns: 120, rows: 40 }): Played {
+  const state = keyList.set(consoleState(size, fakeClusterStatus(3)), {
+    rows: [kvOf('b', 2)],
+    total: 1,
+    loadedAt: 0,
+    revision: 2,
+  });
+  return press({ ...state, view: 'keys' }, ['enter']);
 }
 
-function answered(state: ConsoleState, id: number, versions: readonly KeyVersion[]): ConsoleState {
+function answered({ state, effects }: Played, versions: readonly KeyVersion[]): State {
   const { history, answers } = detailOf(versions, 2, {
     n1: { kv: kvOf('b', 2), revision: 2 },
     n2: { kv: kvOf('a', 1), revision: 1 },
   });
-  return send(state, { type: 'key-detail', id, history, problem: null, answers }).state;
+  return finish(state, lastTask(effects, 'key'), { history, problem: null, answers }).state;
 }
 
 describe('a key that is open', () => {
-  const shown = (state: ConsoleState): string => {
-    if (state.overlay?.type !== 'value') return expect.fail('no key is open');
+  const shown = (state: State): string => {
+    const own = ownState(state, keyPage);
+    if (own === null) return expect.fail('no key is open');
     const area = { width: state.size.columns, height: state.size.rows - 5 };
-    return renderKeyDetailView(state, state.overlay, area, UTF8_GLYPHS).map(terminalRowToPlainText).join('\n');
+    return renderKeyDetailView(state, own, area, UTF8_GLYPHS).map(plainText).join('\n');
   };
-  const loaded = (size?: { columns: number; rows: number }): ConsoleState => {
+  const loaded = (size?: { columns: number; rows: number }): State => {
     const state = opened(size);
-    return answered(state, state.detail?.loading ?? -1, [put('{"a": 1, "b": 3}', 3), put('{"a": 1, "b": 2}', 2), gone(1)]);
+    return answered(state, [put('{"a": 1, "b": 3}', 3), put('{"a": 1, "b": 2}', 2), gone(1)]);
   };
 
   it.each([
@@ -227,10 +236,10 @@ describe('a key that is open', () => {
 
 describe('the changes between two versions', () => {
   const mark = (before: readonly string[], after: readonly string[]): string[] =>
-    renderValueVersionDiff(
-      before.map((line) => [createTextSpan(line)]),
-      after.map((line) => [createTextSpan(line)]),
-    ).map(terminalRowToPlainText);
+    diffRows(
+      before.map((line) => [span(line)]),
+      after.map((line) => [span(line)]),
+    ).map(plainText);
 
   it('lead from the one to the other', () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 12 });

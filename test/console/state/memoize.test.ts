@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { memoizeRenderingByStateFields } from '../../../src/console/state/memoize.ts';
+import { memoize } from '../../../src/console/state/memoize.ts';
 import { consoleState } from '../../support/console-state.ts';
 
 it('draws again when a part that is named, or what else is given, is another', () => {
   let drawn = 0;
-  const draw = memoizeRenderingByStateFields(['view', 'events'], ({ view }, width: number) => {
+  const draw = memoize(['view', 'events'], ({ view }, width: number) => {
     drawn += 1;
     return `${view} ${width}`;
   });

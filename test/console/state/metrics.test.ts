@@ -1,12 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../../src/base/text/braille.ts';
-import {
-  addMetricsSample,
-  type ClusterMetricsHistory,
-  EMPTY_METRICS_HISTORY,
-  extractMetricSeriesFromHistory,
-} from '../../../src/console/state/metrics.ts';
+import { addMetricsSample, type MetricsHistory, metricSeries, NO_METRICS } from '../../../src/console/state/metrics.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
@@ -14,11 +9,8 @@ import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-pictur
 const at = (commit: number, waiting: number): ClusterStatus =>
   withNode(fakeClusterStatus(3), 'n1', {}, { commitIndex: asLogIndex(commit), lastIndex: asLogIndex(commit + waiting) });
 
-const fold = (looks: readonly (readonly [number, ClusterStatus])[]): ClusterMetricsHistory =>
-  looks.reduce(
-    (metrics, [ms, status]) => addMetricsSample(metrics, status, FAKE_NOW - (FAKE_NOW % 1_000) + ms),
-    EMPTY_METRICS_HISTORY,
-  );
+const fold = (looks: readonly (readonly [number, ClusterStatus])[]): MetricsHistory =>
+  looks.reduce((metrics, [ms, status]) => addMetricsSample(metrics, status, FAKE_NOW - (FAKE_NOW % 1_000) + ms), NO_METRICS);
 
 describe('metrics', () => {
   it('make one sample a second: what left, what waited, and how long by Little’s law', () => {
@@ -44,19 +36,9 @@ describe('metrics', () => {
     ]);
     expect(metrics.samples.map(({ commitsPerSecond }) => commitsPerSecond)).toEqual([100, 0]);
     const wall = FAKE_NOW - (FAKE_NOW % 1_000) + 5_000;
-    expect(extractMetricSeriesFromHistory(metrics, wall, 6, ({ commitsPerSecond }) => commitsPerSecond)).toEqual([
-      null,
-      100,
-      null,
-      null,
-      null,
-      0,
-    ]);
+    expect(metricSeries(metrics, wall, 6, ({ commitsPerSecond }) => commitsPerSecond)).toEqual([null, 100, null, null, null, 0]);
     // An earlier moment shows nothing of what came after it.
-    expect(extractMetricSeriesFromHistory(metrics, wall - 4_000, 2, ({ commitsPerSecond }) => commitsPerSecond)).toEqual([
-      null,
-      100,
-    ]);
+    expect(metricSeries(metrics, wall - 4_000, 2, ({ commitsPerSecond }) => commitsPerSecond)).toEqual([null, 100]);
   });
 
   it('keep ten minutes, and take a clock that goes back', () => {

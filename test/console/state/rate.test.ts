@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
-import { updateConsoleCommitRate } from '../../../src/console/state/rate.ts';
+import { updateRate } from '../../../src/console/state/rate.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
@@ -11,7 +11,7 @@ it('shows the commit rate of nodes that are polled every four seconds', () => {
   const rates: number[] = [];
   for (let second = 0; second < 30; second += 1) {
     const commitIndex = asLogIndex(10 + 400 * Math.floor(second / 4));
-    state = updateConsoleCommitRate({ ...state, now: second * 1_000, status: withNode(polled, 'n1', {}, { commitIndex }) });
+    state = updateRate({ ...state, now: second * 1_000, status: withNode(polled, 'n1', {}, { commitIndex }) });
     if (second >= 12) rates.push(state.rate.perSecond);
   }
   expect(rates.filter((rate) => rate < 75 || rate > 125)).toEqual([]);

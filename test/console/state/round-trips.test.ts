@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { DISPLAYED_RTT_REFRESH_INTERVAL_MS, RTT_JITTER_TOLERANCE_MS } from '../../../src/console/state/round-trips.ts';
-import type { ConsoleState } from '../../../src/console/state/state.ts';
+import { RTT_JITTER_MS, RTT_REFRESH_MS } from '../../../src/console/state/round-trips.ts';
+import type { State } from '../../../src/console/state/state.ts';
 import { consoleState, send } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
@@ -10,7 +10,7 @@ const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
 /** What n1 tells of its way to n2, so many milliseconds after the start. */
 const statusAt = (rttMs: number) =>
   withNode(fakeClusterStatus(3), n1, {}, { links: [{ peer: n2, connected: true, rttMs, queuedBytes: 0 }] });
-const told = (state: ConsoleState, rttMs: number, now: number): ConsoleState =>
+const told = (state: State, rttMs: number, now: number): State =>
   send(state, {
     type: 'data',
     status: statusAt(rttMs),
@@ -21,16 +21,16 @@ const told = (state: ConsoleState, rttMs: number, now: number): ConsoleState =>
     now,
     wall: FAKE_NOW,
   }).state;
-const shown = (state: ConsoleState): number | undefined => state.roundTrips.get('n1>n2');
+const shown = (state: State): number | undefined => state.roundTrips.get('n1>n2');
 
 describe('round trips on the screen', () => {
   it('stand still while they only jitter, and are brought up to date now and then', () => {
     const start = consoleState({ columns: 80, rows: 24 }, statusAt(1));
-    const busy = told(start, RTT_JITTER_TOLERANCE_MS, 1_000);
+    const busy = told(start, RTT_JITTER_MS, 1_000);
     expect(shown(busy)).toBe(1);
-    const settled = told(busy, RTT_JITTER_TOLERANCE_MS, DISPLAYED_RTT_REFRESH_INTERVAL_MS);
-    expect(shown(settled)).toBe(RTT_JITTER_TOLERANCE_MS);
-    expect(shown(told(settled, 1, DISPLAYED_RTT_REFRESH_INTERVAL_MS + 1))).toBe(RTT_JITTER_TOLERANCE_MS);
+    const settled = told(busy, RTT_JITTER_MS, RTT_REFRESH_MS);
+    expect(shown(settled)).toBe(RTT_JITTER_MS);
+    expect(shown(told(settled, 1, RTT_REFRESH_MS + 1))).toBe(RTT_JITTER_MS);
   });
 
   it('follow a leap at once', () => {

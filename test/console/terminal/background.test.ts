@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseTerminalBackgroundReply, terminalBackgroundFromEnvironment } from '../../../src/console/terminal/background.ts';
+import { backgroundFromEnv, parseBackgroundReply } from '../../../src/console/terminal/background.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';
@@ -13,14 +13,14 @@ describe('the background of a terminal', () => {
     [']10;rgb:ffff/ffff/ffff\x07', null],
     [']11;what\x07', null],
   ])('is told by %j', (reply, background) => {
-    expect(parseTerminalBackgroundReply(reply)).toBe(background);
+    expect(parseBackgroundReply(reply)).toBe(background);
   });
 
   it('is guessed from COLORFGBG, else dark', () => {
-    expect(terminalBackgroundFromEnvironment({ COLORFGBG: '0;15' })).toBe('light');
-    expect(terminalBackgroundFromEnvironment({ COLORFGBG: '0;default;7' })).toBe('light');
-    expect(terminalBackgroundFromEnvironment({ COLORFGBG: '15;0' })).toBe('dark');
-    expect(terminalBackgroundFromEnvironment({})).toBe('dark');
+    expect(backgroundFromEnv({ COLORFGBG: '0;15' })).toBe('light');
+    expect(backgroundFromEnv({ COLORFGBG: '0;default;7' })).toBe('light');
+    expect(backgroundFromEnv({ COLORFGBG: '15;0' })).toBe('dark');
+    expect(backgroundFromEnv({})).toBe('dark');
   });
 
   it('is asked for, and the answer changes the colours of the screen', async () => {

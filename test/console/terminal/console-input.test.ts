@@ -1,4 +1,5 @@
 /** A key is one key, however slowly its bytes come. */
+
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ConsoleInputStream } from '../../../src/console/terminal/console-input.ts';
 import { FakeInput } from '../../support/screen.ts';

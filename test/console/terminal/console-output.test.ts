@@ -1,7 +1,7 @@
 /** Whatever a terminal makes of a value, the rest of the screen stands. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { addCursorMovesForUncertainWidth } from '../../../src/console/terminal/console-output.ts';
+import { placeUncertainText } from '../../../src/console/terminal/console-output.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';
@@ -50,20 +50,18 @@ describe.each([
 describe('placing by column', () => {
   it('leaves alone what every terminal measures in the same way', () => {
     const frame = '\x1b[3A\x1b[5G\x1b[K\x1b[1;32mn1 ● leads\x1b[0m │ 12\r\n── ▲\x1b[E';
-    expect(addCursorMovesForUncertainWidth(frame)).toBe(frame);
+    expect(placeUncertainText(frame)).toBe(frame);
   });
 
   it('blanks the cells of other text, and goes on behind them', () => {
-    expect(addCursorMovesForUncertainWidth('\x1b[4Gab漢c')).toBe('\x1b[4Gab  \x1b[6G漢\x1b[8Gc');
+    expect(placeUncertainText('\x1b[4Gab漢c')).toBe('\x1b[4Gab  \x1b[6G漢\x1b[8Gc');
   });
 
   it('puts the last column of any row where it belongs', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme', maxLength: 12 }), fc.constantFrom(NARROW, WIDE), (text, widthOf) => {
         const harmless = text.replace(/\p{C}/gu, '');
-        const terminal = new PlainTerminal(40, 2, widthOf).write(
-          `\x1b[?7l${addCursorMovesForUncertainWidth(`${harmless}\x1b[39G|x`)}`,
-        );
+        const terminal = new PlainTerminal(40, 2, widthOf).write(`\x1b[?7l${placeUncertainText(`${harmless}\x1b[39G|x`)}`);
         expect(terminal.cells[0]?.slice(38)).toEqual(['|', 'x']);
       }),
       { seed: 23, numRuns: 200 },

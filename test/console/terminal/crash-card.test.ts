@@ -1,7 +1,8 @@
 /** When the console itself fails: the terminal is the user's again, and what happened is told. */
+
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { formatConsoleCrashReport } from '../../../src/console/terminal/crash-card.ts';
+import { formatCrashReport } from '../../../src/console/terminal/crash-card.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
@@ -45,11 +46,11 @@ it('holds nothing that a terminal would obey', () => {
   const state = consoleState();
   const told = { seq: 1, time: 0, kind: 'note', severity: 'info', fault: null } as const;
   const hostile = { ...told, text: '\x1b[2J', node: asNodeId('\x9b1m') };
-  const card = formatConsoleCrashReport(new Error('\x1b]0;title\x07'), {
+  const card = formatCrashReport(new Error('\x1b]0;title\x07'), {
     ...state,
     events: { ...state.events, items: [hostile] },
   });
   expect(card).toContain('the last events:');
   expect(card.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
-  expect(formatConsoleCrashReport('only words', null)).toContain('only words');
+  expect(formatCrashReport('only words', null)).toContain('only words');
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { measureRowWidth, type TerminalRow, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { plainText, type Row, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { drawLogBlocks, type LogScene } from '../../../src/console/widgets/log-blocks.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
@@ -9,7 +9,7 @@ import { sceneStatus } from '../../support/fake-scene.ts';
 import { MAJORITY_TERMS, partitionedUnderLoad } from '../../support/loaded-scenes.ts';
 
 /** Solid blocks are written in angle brackets. */
-const show = (row: TerminalRow): string =>
+const show = (row: Row): string =>
   row
     .map(({ text, inverse }) => (inverse ? `<${text.trim()}>` : text.replace(/\[ +/, '[').replace(/ +\]/, ']')))
     .join('')
@@ -58,7 +58,7 @@ it('shows the cursor at every index and width, and stays within the width', () =
   for (const width of [30, 70, 190])
     for (const cursor of [1, 2, 600, 1_266, 1_267, 1_280, 1_286]) {
       const { ruler, rows } = draw(sceneStatus(), [], { width, cursor });
-      expect(terminalRowToPlainText(ruler)).toMatch(new RegExp(`▼${cursor}\\b`));
-      expect(Math.max(...[ruler, ...rows].map(measureRowWidth))).toBeLessThanOrEqual(width);
+      expect(plainText(ruler)).toMatch(new RegExp(`▼${cursor}\\b`));
+      expect(Math.max(...[ruler, ...rows].map(rowWidth))).toBeLessThanOrEqual(width);
     }
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { findClickTarget, measureRowWidth, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { findClickTarget, plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { drawNodes, measureNodes } from '../../../src/console/widgets/node-cards.ts';
 import { groupNodes } from '../../../src/console/widgets/node-groups.ts';
@@ -12,7 +12,7 @@ const draw = (status: ClusterStatus, width = 120, height = 7, glyphs = UTF8_GLYP
   drawNodes({ status, glyphs, now: 0, cursor: asNodeId('n2') }, width, height);
 const text = (...args: Parameters<typeof draw>): string =>
   draw(...args)
-    .map(terminalRowToPlainText)
+    .map(plainText)
     .join('\n');
 const withFaults = (...commands: readonly string[]): ClusterStatus => ({
   ...fakeClusterStatus(5),
@@ -66,9 +66,9 @@ describe('the cards', () => {
         const status = { ...fakeClusterStatus(count), faults: count < 2 ? [] : [fakeFault(1, 'isolate n2')] };
         const { least } = measureNodes(status, width);
         const rows = draw(status, width, least, ASCII_GLYPHS);
-        const drawn = rows.map(terminalRowToPlainText).join('\n');
+        const drawn = rows.map(plainText).join('\n');
         expect(rows.length).toBeLessThanOrEqual(least);
-        expect(Math.max(...rows.map(measureRowWidth))).toBeLessThanOrEqual(width);
+        expect(Math.max(...rows.map(rowWidth))).toBeLessThanOrEqual(width);
         expect(drawn).toMatch(/^[ -~\n]+$/);
         for (const { id } of status.nodes) expect(drawn).toContain(id);
       }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
-import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { addPhase, type Phase, stoppedSince, whyWritesStop } from '../../../src/console/widgets/outage.ts';
 import { drawTimeline } from '../../../src/console/widgets/timeline.ts';
@@ -20,7 +20,7 @@ const phases = (
 const writes = new Map(Array.from({ length: 59 }, (_, second) => [second, 50]));
 const draw = (cursor: number | null, end = 59_500): readonly string[] =>
   drawTimeline({ phases, writes, failures: new Map([[31, '?']]), end, cursor }, 69, 4, UTF8_GLYPHS).map((row) =>
-    terminalRowToPlainText(row).trimEnd(),
+    plainText(row).trimEnd(),
   );
 
 it('draws writes, leaders and faults on one axis, with the gap of an outage', () => {

@@ -1,8 +1,9 @@
 /** Every lesson goes through, in virtual time, with any winner and any prediction; and its data is whole. */
+
 import { describe, expect, it } from 'vitest';
-import { measureRowWidth, terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
-import { renderLessonPane } from '../../../src/console/views/lesson-pane.ts';
+import { renderLessonPane } from '../../../src/console/panes/lesson/view.ts';
 import {
   LESSON_NAMES,
   type Lesson,
@@ -125,9 +126,9 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
 
 function expectToFit(shown: LessonPage): void {
   const rows = renderLessonPane({ shown, typed: '', folded: false }, 80, 20, UTF8_GLYPHS);
-  const text = rows.map(terminalRowToPlainText);
+  const text = rows.map(plainText);
   const { step, figure } = shown;
   expect(rows.length, `${step}: ${text.join('\n')}`).toBeLessThanOrEqual(figure === null ? MAX_ROWS + 1 : 20);
   expect(text.filter((line) => line.trim() === UTF8_GLYPHS.ellipsis)).toEqual([]);
-  expect(rows.filter((row) => measureRowWidth(row) > 80).map(terminalRowToPlainText)).toEqual([]);
+  expect(rows.filter((row) => rowWidth(row) > 80).map(plainText)).toEqual([]);
 }

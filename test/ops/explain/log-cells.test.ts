@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
-import { terminalRowToPlainText } from '../../../src/console/drawing/rows.ts';
+import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
-import { renderConsoleFrame } from '../../../src/console/views/frame.ts';
+import { renderFrame } from '../../../src/console/frame/frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { clampLogPositionsToLeader, logMatrixCellAt } from '../../../src/ops/explain/log-cells.ts';
 import { consoleState } from '../../support/console-state.ts';
@@ -28,8 +28,8 @@ it('never shows a follower ahead of its leader', () => {
   ] as const) {
     const state = consoleState({ columns, rows }, later);
     for (const view of ['overview', 'log'] as const) {
-      const frame = renderConsoleFrame({ ...state, view, nodeCursor: later.nodes[1]?.id ?? null }, UTF8_GLYPHS);
-      expect(frame.rows.map(terminalRowToPlainText).join('\n')).not.toContain('903');
+      const frame = renderFrame({ ...state, view, nodeCursor: later.nodes[1]?.id ?? null }, UTF8_GLYPHS);
+      expect(frame.rows.map(plainText).join('\n')).not.toContain('903');
     }
   }
   expect(formatClusterStatus(later).join('\n')).not.toContain('903');

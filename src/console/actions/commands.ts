@@ -1,0 +1,160 @@
+/** Runs commands, asks before harmful ones, and shows their results. */
+
+import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import type { ClusterAction, ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { CommandResult } from '../../ops/commands/command.ts';
+import { extractLastFailedConsoleCommand } from '../../ops/commands/failure.ts';
+import { predictActionConsequence } from '../../ops/explain/consequence.ts';
+import { keyFor } from '../input/keymap.ts';
+import { addOwnEvent } from '../state/events.ts';
+import { emit, type Message, type Origin, type Question } from '../state/messages.ts';
+import { overlayOf, show, viewOf } from '../state/pane.ts';
+import { closed, notify, refuseChange, type State, type TranscriptEntry } from '../state/state.ts';
+
+const MAX_ENTRIES = 300;
+const MAX_RUNNING_LINES = 500;
+const MAX_LINES = 1_000;
+
+export const promptText = ({ status }: State): string => `${status.name} ${status.leader ?? '(no leader)'}> `;
+
+export const openCommandLine = (state: State, text: string): State => show(state, 'command', { text });
+
+/** A typed command is added to the history; a command that a key runs is not. */
+export function runLine(state: State, line: string, where: Origin): State {
+  const next = addEntry(where === 'key' ? state : emit(state, { type: 'remember', line }), line);
+  return emit(next, { type: 'run-line', id: state.nextId, line, where, marked: state.marked, cursor: state.nodeCursor });
+}
+
+/** Runs the action of a key, and records it as `line`. The user confirms it first if it is harmful, or if `asks` is true. */
+export function act(state: State, line: string, action: ClusterAction, asks = false): State {
+  const refused = refuseChange(closed(state));
+  if (refused !== null) return refused;
+  const command = { id: state.nextId, line, action, where: 'key' } as const;
+  const consequence = predictActionConsequence(state.status, action);
+  if (consequence.level > 0 || asks) return ask(addEntry(state, line), { ...command, consequence });
+  return emit(showPending(closed(addEntry(state, line)), line), { type: 'act', ...command });
+}
+
+const pendingText = (line: string): string => `Running: ${line}`;
+
+/** An action may take seconds on a busy machine. Its result replaces this message. */
+export function showPending(state: State, line: string): State {
+  return { ...state, flash: { text: pendingText(line), severity: 'info', until: Number.POSITIVE_INFINITY } };
+}
+
+function addEntry(state: State, line: string): State {
+  const entry = { id: state.nextId, wall: state.wall, prompt: promptText(state), line, result: null };
+  return { ...state, transcript: [...state.transcript, entry].slice(-MAX_ENTRIES), nextId: state.nextId + 1 };
+}
+
+export const changeEntry = (state: State, id: number, change: Partial<TranscriptEntry>): State => ({
+  ...state,
+  transcript: state.transcript.map((entry) => (entry.id === id ? { ...entry, ...change } : entry)),
+});
+
+export const cancelEntry = (state: State, id: number): State =>
+  changeEntry(state, id, { result: { lines: ['cancelled'], trailer: '', exit: 1 } });
+
+export function ask(state: State, { id, line, action, consequence, where }: Question): State {
+  if (overlayOf(state)?.isModal) return cancelEntry(state, id);
+  const nodes = implicitTargets(line, action);
+  return show(state, 'confirm', {
+    question: nodes === '' ? line : `${line} (${nodes})`,
+    detail: consequence.text,
+    expected: consequence.level === 2 ? state.status.name : null,
+    yes:
+      action === null
+        ? { type: 'run-line', id, line, where, marked: state.marked, cursor: state.nodeCursor, isConfirmed: true }
+        : { type: 'act', id, line, action, where },
+  });
+}
+
+/**
+ * Returns the target nodes (`n1,n2`) of a command line that does not name them itself, such as `kill leader`; empty if
+ * it names them.
+ */
+export function implicitTargets(line: string, action: ClusterAction | null): string {
+  if (action === null || !('nodes' in action)) return '';
+  const words = line.split(/[\s,]+/);
+  return action.nodes.every((id) => words.includes(id)) ? '' : action.nodes.join(',');
+}
+
+/** Prefixes the predicted consequence of a command with the affected nodes, unless the command line or the text names them. */
+export function withTargets(line: string, action: ClusterAction | null, text: string): string {
+  const nodes = implicitTargets(line, action);
+  return nodes === '' || text.startsWith(`${nodes} `) ? text : `${nodes}: ${text}`;
+}
+
+export function appendOutput(state: State, id: number, lines: readonly string[]): State {
+  const soFar = [...(state.transcript.find((entry) => entry.id === id)?.soFar ?? []), ...lines].slice(-MAX_RUNNING_LINES);
+  const [next, newest] = [changeEntry(state, id, { soFar }), lines.at(-1)];
+  return viewOf(state).shows?.(state) === 'output' || newest === undefined ? next : notify(next, newest);
+}
+
+export function finishCommand(state: State, message: Message & { type: 'finished' }): State {
+  const { change, result } = message;
+  const shown = showResult(state.flash?.text === pendingText(message.line) ? { ...state, flash: null } : state, message);
+  if (change === null) return shown;
+  const failed = result.exit !== 0 && result.exit !== 3;
+  // A command is listed before its effects, which may be reported before it ends.
+  const time = state.transcript.find(({ id }) => id === message.id)?.wall ?? state.wall;
+  const text = failed ? `${change}: ${result.lines[0] ?? 'failed'}` : change;
+  return recordChange(shown, text, { severity: failed ? 'error' : 'info', fault: faultSetBy(result), time });
+}
+
+/** A short result appears on the status line and a longer one in a panel, unless the command was typed in the shell. */
+function showResult(state: State, message: Message & { type: 'finished' }): State {
+  const { result, where, line } = message;
+  const cut = result.lines.length > MAX_LINES;
+  const lines = cut ? [...result.lines.slice(0, MAX_LINES), `(${result.lines.length - MAX_LINES} more lines)`] : result.lines;
+  const prose = result.prose === true;
+  const shown = changeEntry(state, message.id, { result: { lines, trailer: result.trailer ?? '', exit: result.exit, prose } });
+  const next = { ...shown, lastFailure: extractLastFailedConsoleCommand(line, result, state.wall) ?? state.lastFailure };
+  if (where === 'shell') return next;
+  const soFar = shown.transcript.find(({ id }) => id === message.id)?.soFar ?? [];
+  const all = [...soFar, ...lines];
+  if (all.length === 0) return next;
+  const severity = result.exit === 0 ? 'info' : result.exit === 3 ? 'warn' : 'error';
+  const trailer = result.trailer === undefined ? '' : `   ${result.trailer}`;
+  const flash = `${lines.join('  ')}${trailer}`;
+  const fits = measureTextWidth(sanitizeUntrustedText(flash, state.size.columns)) <= state.size.columns - 2;
+  // Whether the result of a command needs a panel instead of the status line. After a successful key action one line is enough: a
+  // panel would block the next key press, and the shell shows the whole result.
+  const isLong = all.length > 2 || soFar.length > 0 || !(fits || (where === 'key' && result.exit === 0));
+  // In virtual time a request fails while the user steps, and a panel would take the next keys.
+  const isLate = state.debug !== null && result.exit !== 0 && result.exit !== 2;
+  if ((isLong || (prose && result.exit === 0)) && next.overlay === null && !isLate) {
+    const remark = result.trailer === undefined ? [] : ['', `(${result.trailer})`];
+    return show(next, 'output', { title: line, lines: [...all, ...remark], prose });
+  }
+  return notify(next, isLate ? `${line}: ${flash}` : flash, severity);
+}
+
+function faultSetBy({ json }: CommandResult): number | null {
+  return typeof json === 'object' && json !== null && 'fault' in json && typeof json.fault === 'number' ? json.fault : null;
+}
+
+export function recordChange(
+  state: State,
+  text: string,
+  { severity = 'info', fault = null, time = state.wall }: Partial<ClusterEvent> = {},
+): State {
+  // In virtual time the driver lists the commands, since a step back takes them away.
+  return state.debug === null ? addOwnEvent(state, { time, kind: 'command', severity, text, fault }) : state;
+}
+
+/** Asks first only if quitting would stop nodes or an unfinished torture run. */
+export function askToQuit(state: State): State {
+  const { torture } = state;
+  const yes = { type: 'quit', detach: false } as const;
+  if (torture === null ? !state.ownsNodes : torture.end !== null) return emit(state, yes);
+  const detail = torture === null ? whatStops(state) : 'all faults end, the nodes stop, and the report is printed';
+  return show(state, 'confirm', { question: torture === null ? 'quit' : 'end the run', detail, expected: null, yes });
+}
+
+function whatStops({ status, capabilities, lesson, keymap }: State): string {
+  const count = status.nodes.length;
+  if (!capabilities.has('detach'))
+    return lesson === null ? 'the nodes stop' : 'the nodes stop; your place in the lesson is saved';
+  return `the ${count === 1 ? 'node stops' : `${count} nodes stop`}, the data stays on disk; ${keyFor(keymap, 'detach')} quits and keeps ${count === 1 ? 'it' : 'them'} running`;
+}

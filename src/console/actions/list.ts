@@ -1,0 +1,78 @@
+/** The one list cursor: keys, the wheel and clicks move it in the same way in every view and overlay. */
+
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import { bodyRows, clampIndex } from '../drawing/layout.ts';
+import { keyName } from '../input/key-input.ts';
+import { type Binding, type Hint, type List, viewOf } from '../state/pane.ts';
+import { closed, type OverlayState, type State, withOverlay } from '../state/state.ts';
+
+const MOVES = [
+  { action: 'down', keys: ['j', 'down'], summary: 'Move down.', by: () => 1 },
+  { action: 'up', keys: ['k', 'up'], summary: 'Move up.', by: () => -1 },
+  { action: 'first', keys: ['g', 'home'], summary: 'Go to the beginning; gg does the same.', by: () => -Infinity },
+  { action: 'last', keys: ['G', 'end'], summary: 'Go to the end; log and events then follow new entries.', by: () => Infinity },
+  { action: 'page-down', keys: ['page-down', 'ctrl-d'], summary: 'One page down.', by: (page: number) => page },
+  { action: 'page-up', keys: ['page-up', 'ctrl-u'], summary: 'One page up.', by: (page: number) => -page },
+];
+
+export function moveBy({ cursor, count, select }: List, rows: number): State {
+  return select(clampIndex(cursor + rows, count), cursor + rows >= count);
+}
+
+const pageOf = (state: State, list: List): number => Math.max(1, list.page ?? bodyRows(state.size) - 2);
+
+/** Moves by the default keys, as overlays do; null for other keys. */
+export function moveByKey(state: State, list: List, name: string | null): State | null {
+  const move = MOVES.find(({ keys }) => keys.includes(name ?? ''));
+  return move === undefined ? null : moveBy(list, move.by(pageOf(state, list)));
+}
+
+type ListOf = (state: State) => List | undefined;
+
+function mover({ by, ...binding }: (typeof MOVES)[number], listOf: ListOf): Binding {
+  const run = (state: State): State => {
+    const list = listOf(state);
+    return list === undefined ? state : moveBy(list, by(pageOf(state, list)));
+  };
+  return { ...binding, hint: null, run };
+}
+
+const viewList: ListOf = (state) => viewOf(state).list?.(state);
+
+export const UP_DOWN = MOVES.slice(0, 2).map((move) => mover(move, viewList));
+
+/** The keys for the ends of a list and for its pages. */
+export const jumps = (listOf = viewList): readonly Binding[] => MOVES.slice(2).map((move) => mover(move, listOf));
+
+export const MOVE_KEYS: readonly Binding[] = [...UP_DOWN, ...jumps()];
+
+export const sideways = (listOf: ListOf): readonly Binding[] => [
+  mover(
+    { action: 'left', keys: ['h', 'left'], summary: 'Move left: to an older entry, or to another link or lane.', by: () => -1 },
+    listOf,
+  ),
+  mover(
+    { action: 'right', keys: ['l', 'right'], summary: 'Move right: to a newer entry, or to another link or lane.', by: () => 1 },
+    listOf,
+  ),
+];
+
+/** A page of text as a list whose cursor is the first visible row. `last` is the greatest such row. */
+export const scrolling = <T extends OverlayState & { readonly top: number }>(state: State, own: T, last: number): List => ({
+  cursor: own.top,
+  count: last + 1,
+  page: state.size.rows - 8,
+  select: (top) => withOverlay(state, { ...own, top }),
+});
+
+export const SCROLL_HINTS: readonly Hint[] = [
+  ['j k', 'scroll'],
+  ['Esc', 'close'],
+];
+
+/** The other keys of a page of text: Space turns the page, and Esc, `q` and Enter close it. */
+export function pageKey(state: State, list: List, key: LineEditorInputEvent): State {
+  const name = keyName(key);
+  if (name === 'escape' || name === 'q' || name === 'enter') return closed(state);
+  return moveByKey(state, list, name === 'space' ? 'page-down' : name) ?? state;
+}

@@ -1,0 +1,98 @@
+/** Typing a command, with completion and a preview: in the shell and on the command line. */
+import { type CompletionCandidate, suggestLineFromCommandHistory } from '../../ops/shell/completion.ts';
+import {
+  applyLineEditorInput,
+  EMPTY_LINE_EDITOR_STATE,
+  type LineEditorInputEvent,
+  type LineEditorResult,
+  type LineEditorState,
+  replaceEditorText,
+} from '../../ops/shell/line-editor.ts';
+import { keyName } from '../input/key-input.ts';
+import { emit, type Message, type Origin } from '../state/messages.ts';
+import type { Hint } from '../state/pane.ts';
+import type { Severity, State } from '../state/state.ts';
+import { askToQuit, runLine } from './commands.ts';
+
+export interface Prompt {
+  readonly line: LineEditorState;
+  readonly candidates: readonly CompletionCandidate[];
+  /** The predicted effect of the typed command, or a hint for its next words. */
+  readonly preview: { readonly text: string; readonly severity: Severity } | null;
+}
+
+export const EMPTY_PROMPT: Prompt = { line: EMPTY_LINE_EDITOR_STATE, candidates: [], preview: null };
+
+/** A prompt, and how its pane stores it, submits it and leaves it. */
+export interface PromptField {
+  readonly prompt: Prompt;
+  set(prompt: Prompt): State;
+  submit(text: string): State;
+  leave(): State;
+}
+
+export const PROMPT_HINTS: readonly Hint[] = [
+  ['Tab', 'complete'],
+  ['Up', 'history'],
+  ['Ctrl-R', 'search'],
+];
+
+export const askPreview = (state: State, line: string): State =>
+  emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
+
+export function typeKey(state: State, { prompt, set, submit, leave }: PromptField, key: LineEditorInputEvent): State {
+  const { text, cursor } = prompt.line;
+  const { state: line, effect } = edited(state, prompt, key);
+  if (effect === 'submit') return submit(text);
+  if (effect === 'end-of-input') return leave();
+  if (effect === 'complete') return emit(state, { type: 'complete', line: text, cursor });
+  if (effect === 'redraw') return emit(state, { type: 'redraw' });
+  if (line.text === text) return set({ ...prompt, line, candidates: [] });
+  return askPreview(set({ ...EMPTY_PROMPT, line }), line.text);
+}
+
+/**
+ * Applies a key press to the typed command. At the end of the line, the right arrow accepts the dimmed suggestion from the
+ * history.
+ */
+function edited(state: State, { line }: Prompt, key: LineEditorInputEvent): LineEditorResult {
+  const name = keyName(key);
+  const atEnd = line.search === null && line.cursor === line.text.length;
+  if (atEnd && (name === 'right' || name === 'ctrl-e' || name === 'end')) {
+    const ghost = suggestLineFromCommandHistory(line.text, state.history);
+    if (ghost !== '') return { state: replaceEditorText(line, line.text + ghost), effect: null };
+  }
+  return applyLineEditorInput(line, key, state.history);
+}
+
+/** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
+const QUIT_WORDS: readonly string[] = ['q', 'quit', 'exit'];
+
+export function submitLine(state: State, text: string, where: Origin): State {
+  if (QUIT_WORDS.includes(text.trim())) return askToQuit(state);
+  return text.trim() === '' ? state : runLine(state, text, where);
+}
+
+/** Applies a preview or a completion, unless the line has changed since. Several candidates insert their common prefix. */
+export function updatePrompt(state: State, { prompt, set }: PromptField, message: Message): State {
+  if ((message.type !== 'previewed' && message.type !== 'completed') || message.line !== prompt.line.text) return state;
+  if (message.type === 'previewed') return set({ ...prompt, preview: message.text === '' ? null : message });
+  const {
+    line,
+    completion: { from, to, candidates },
+  } = message;
+  const [only, second] = candidates;
+  if (only === undefined) return state;
+  const put = second === undefined ? `${only.text} ` : sharedBeginning(candidates, line.slice(from, to));
+  const text = line.slice(0, from) + put + line.slice(to);
+  const completed = replaceEditorText(prompt.line, text, from + put.length);
+  return askPreview(set({ line: completed, candidates: second === undefined ? [] : candidates, preview: null }), text);
+}
+
+function sharedBeginning(candidates: readonly CompletionCandidate[], typedPart: string): string {
+  let shared = candidates[0]?.text ?? '';
+  for (const { text } of candidates) {
+    while (!text.startsWith(shared)) shared = shared.slice(0, -1);
+  }
+  return shared.length > typedPart.length ? shared : typedPart;
+}

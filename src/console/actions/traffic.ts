@@ -1,0 +1,52 @@
+/** The keys for background traffic. Each runs the command `traffic`, so it passes the same gate as a typed one. */
+
+import { MAX_TRAFFIC_RATE } from '../../ops/commands/console-commands.ts';
+import { keyFor } from '../input/keymap.ts';
+import { type Binding, homeOf } from '../state/pane.ts';
+import { notify, refuseChange, type State } from '../state/state.ts';
+import { runLine } from './commands.ts';
+import { canChange } from './keys.ts';
+
+const RATES = [2, 10, 20, 50, 100, 200, 500, MAX_TRAFFIC_RATE];
+
+const refuse = (state: State): State | null =>
+  state.capabilities.has('virtual-time')
+    ? notify(state, 'Virtual time has no background traffic. Type a request: put x 1')
+    : refuseChange(state);
+
+function changeRate(state: State, isFaster: boolean): State {
+  const { isRunning, rate } = state.traffic;
+  if (!isRunning) return notify(state, `No traffic is running. Press ${keyFor(state.keymap, 'traffic')} to start it.`);
+  const next = isFaster ? RATES.find((each) => each > rate) : RATES.findLast((each) => each < rate);
+  if (next === undefined) return notify(state, `${rate} writes/s is the ${isFaster ? 'highest' : 'lowest'} rate.`);
+  return runLine({ ...state, traffic: { ...state.traffic, rate: next } }, `traffic ${next}`, 'key');
+}
+
+const rateKey = (action: string, key: string, summary: string, isFaster: boolean): Binding => ({
+  action,
+  keys: [key],
+  hint: null,
+  summary,
+  yields: true,
+  run: (state) => refuse(state) ?? changeRate(state, isFaster),
+});
+
+export const RATE_KEYS: readonly Binding[] = [
+  rateKey('traffic-faster', ')', 'Raise the rate of the traffic.', true),
+  rateKey('traffic-slower', '(', 'Lower the rate of the traffic.', false),
+];
+
+export const TRAFFIC_KEYS: readonly Binding[] = [
+  {
+    action: 'traffic',
+    keys: ['t'],
+    hint: 'traffic',
+    summary: 'Start or stop background traffic.',
+    yields: true,
+    isOffered: (state) =>
+      canChange(state) && state.view === homeOf(state) && state.status.faults.length === 0 && state.lesson === null,
+    run: (state) =>
+      state.traffic.isRunning ? runLine(state, 'traffic off', 'key') : (refuse(state) ?? runLine(state, 'traffic on', 'key')),
+  },
+  ...RATE_KEYS,
+];

@@ -1,0 +1,86 @@
+/** Time travel: every view shows a past moment, while live data are collected. In virtual time the same keys step. */
+
+import { formatClockTime } from '../../base/text/wording.ts';
+import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
+import { withoutDuplicateFaults } from '../state/event-runs.ts';
+import { onVisibleNode } from '../state/filter.ts';
+import { logEntries } from '../state/logs.ts';
+import { emit, type Message } from '../state/messages.ts';
+import type { Binding } from '../state/pane.ts';
+import type { TimeStep } from '../state/recording-navigator.ts';
+import { steadyRoundTrips } from '../state/round-trips.ts';
+import { notify, type State } from '../state/state.ts';
+import { isPresent } from './keys.ts';
+
+export const askDebugger = (state: State, request: DebuggerRequest): State =>
+  emit({ ...state, flash: null }, { type: 'debug', request });
+
+const travelKey = (move: TimeStep, key: string, summary: string, unit: 'step' | 'news' | 'second'): Binding => ({
+  action: move,
+  keys: [key],
+  hint: null,
+  summary,
+  run: (state) =>
+    state.debug === null
+      ? emit(state, { type: 'travel', move })
+      : askDebugger(state, { type: 'go', unit, count: move.endsWith('back') ? -1 : 1 }),
+});
+
+function freeze(state: State): State {
+  if (state.debug !== null) return askDebugger(state, { type: 'run-or-pause' });
+  if (state.moment !== null && !state.replay) return returnToLive(state);
+  return emit(state, { type: 'travel', move: state.replay ? 'end' : 'here' });
+}
+
+export const TRAVEL_KEYS: readonly Binding[] = [
+  {
+    action: 'freeze',
+    keys: ['p'],
+    hint: 'pause view',
+    summary: 'Pause the display, or return to live. Recording continues.',
+    isOffered: isPresent,
+    run: freeze,
+  },
+  travelKey('event-back', ',', 'Go to the previous event, in every view.', 'step'),
+  travelKey('event-on', '.', 'Go to the next event.', 'step'),
+  travelKey('election-back', '<', 'Go to the previous election of a leader.', 'news'),
+  travelKey('election-on', '>', 'Go to the next election of a leader.', 'news'),
+  travelKey('time-back', '[', 'Go back by one second.', 'second'),
+  travelKey('time-on', ']', 'Go forward by one second.', 'second'),
+  {
+    action: 'save-recording',
+    keys: ['ctrl-s'],
+    hint: null,
+    summary: 'Save the recording to a file in this folder, for replay or a bug report.',
+    run: (state) =>
+      state.debug === null
+        ? emit(state, { type: 'save-recording', file: null })
+        : askDebugger(state, { type: 'save', file: null }),
+  },
+];
+
+export function showMoment(state: State, { moment, move, begins = null }: Message & { type: 'moment' }): State {
+  if (moment === null) {
+    const back = move.endsWith('back');
+    const since = back && begins !== null ? `: the recording starts at ${formatClockTime(begins, false)}` : '';
+    return notify(
+      state,
+      `No ${back ? 'earlier' : 'later'} ${move.startsWith('election') ? 'election' : 'event'} is recorded${since}.`,
+    );
+  }
+  const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
+  return showData({ ...state, live, moment, flash: null }, moment);
+}
+
+export function returnToLive(state: State): State {
+  const { live } = state;
+  if (live === null) return state;
+  return emit(showData({ ...state, moment: null, live: null }, { ...live, events: withoutDuplicateFaults(live.events) }), {
+    type: 'present',
+  });
+}
+
+function showData(state: State, { status, checks, events }: NonNullable<State['live']>): State {
+  const roundTrips = steadyRoundTrips(new Map(), status);
+  return onVisibleNode(logEntries.reset({ ...state, status, checks, roundTrips, events: { ...state.events, items: events } }));
+}

@@ -1,0 +1,303 @@
+/** Executes the console's effects. No other module of the console calls the driver; results return as messages. */
+
+import { assertUnreachable } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { LessonUserInput } from '../../lab/lesson/shown.ts';
+import type { ClusterAction, ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
+import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
+import type { CommandContext, CommandResult, ConsoleFunctionsForCommands } from '../../ops/commands/command.ts';
+import { runTypedLine } from '../../ops/commands/debug-commands.ts';
+import { commandResultFromError } from '../../ops/commands/failure.ts';
+import { runAction } from '../../ops/commands/gate.ts';
+import { createOutputFormatSetting } from '../../ops/commands/output.ts';
+import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
+import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
+import type { ShellCommandHistory } from '../../ops/shell/line-history.ts';
+import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
+import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import { withTargets } from '../actions/commands.ts';
+import { keyFor } from '../input/keymap.ts';
+import { clientAt, markAsPast } from '../state/key-moment.ts';
+import type { EditorOutcome, Effect, Message, Task } from '../state/messages.ts';
+import type { Clockwork } from '../state/pane.ts';
+import { isUnderSteadyLoad } from '../state/rate.ts';
+import type { TimeStep, Traveller } from '../state/recording-navigator.ts';
+import { readOnlyReason, type State } from '../state/state.ts';
+import { TrafficGenerator } from '../state/traffic-generator.ts';
+import { OutputBatcher } from './output-batcher.ts';
+
+/** What the console's effects need to run: the cluster driver, and functions of the console. */
+export interface EffectContext {
+  readonly driver: ClusterDriver;
+  readonly history: ShellCommandHistory;
+  dispatch(message: Message): void;
+  /** Applies a message without drawing, for data that the next frame brings soon enough. */
+  take(message: Message): void;
+  quit(detach: boolean): void;
+  suspend(): void;
+  redraw(): void;
+  openEditor(text: string): Promise<EditorOutcome>;
+  readonly clock: Pick<Clockwork, 'now' | 'wall'>;
+  copy(text: string): void;
+  state(): State;
+  readonly traveller: Traveller;
+  record(event: ClusterEvent): void;
+  /** Passes the learner's input to the running lesson; null leaves the lesson. */
+  lesson(input: LessonUserInput | null): void;
+  /** Opens a lesson in the console and resolves with a message in one line. */
+  openLesson(name: string | null): Promise<string>;
+  playScenario(name: string | null): Promise<string>;
+  readonly previewPlay?: ConsoleFunctionsForCommands['previewPlay'];
+  /** Saves the recording of the cluster and resolves with the file's path. `file`: null chooses a name. */
+  saveRecording(file: string | null): Promise<string>;
+}
+
+const MAX_SHOWN = 200;
+
+export class EffectRunner {
+  readonly traffic: TrafficGenerator;
+  readonly #world: EffectContext;
+  /** Functions of the console that typed commands can call. */
+  readonly #controls: ConsoleFunctionsForCommands = {
+    saveRecording: (file) => this.#world.saveRecording(file),
+    setTheme: (theme) => this.#world.dispatch({ type: 'theme', theme }),
+    setWritable: (on) => {
+      this.#openGate(on);
+      this.#world.dispatch({ type: 'writable', on });
+    },
+    isTrafficRunning: () => this.traffic.isRunning,
+    setTraffic: async (setting) => {
+      if (setting === 'off') return this.traffic.stop();
+      if (this.#world.state().lesson !== null)
+        throw new UsageError('a lesson needs a quiet cluster', { next: 'Q leaves the lesson' });
+      return this.traffic.start(setting === 'on' ? undefined : setting);
+    },
+    openLesson: (name) => this.#stopTrafficFor(name).then(() => this.#world.openLesson(name)),
+    previewPlay: async (kind, name) => (await this.#world.previewPlay?.(kind, name)) ?? null,
+    playScenario: (name) => this.#stopTrafficFor(name).then(() => this.#world.playScenario(name)),
+  };
+  readonly #output = createOutputFormatSetting({ json: false });
+  #running = new AbortController();
+  readonly #injecting = new Set<Promise<unknown>>();
+  readonly #tasks = new Map<string, AbortController>();
+
+  constructor(world: EffectContext) {
+    this.#world = world;
+    this.traffic = new TrafficGenerator(world.driver.kv, (report) => {
+      const message = { type: 'traffic', report } as const;
+      if (report.isRunning === world.state().traffic.isRunning) world.take(message);
+      else world.dispatch(message);
+    });
+  }
+
+  /** Lessons and scenarios wait for a quiet cluster, and compare logs and keys. */
+  async #stopTrafficFor(name: string | null): Promise<void> {
+    if (name !== null && name !== 'ls') await this.traffic.stop();
+  }
+
+  /** Traffic deletes its keys before the gate closes. The console refuses other changes meanwhile. */
+  #openGate(on: boolean): void {
+    const { driver, state } = this.#world;
+    if (on || !this.traffic.isRunning) driver.gate?.setOpen(on);
+    else later(() => void this.traffic.stop().then(() => driver.gate?.setOpen(state().writable)));
+  }
+
+  /** Cancels all requests and commands that the console is still running. */
+  cancel(): void {
+    this.#running.abort();
+    this.#running = new AbortController();
+  }
+
+  carryOut(effect: Effect): unknown {
+    const world = this.#world;
+    switch (effect.type) {
+      case 'run-line':
+        return this.#runLine(effect);
+      case 'act':
+        return this.#act(effect);
+      case 'task':
+        return this.#runTask(effect);
+      case 'cancel':
+        return this.cancel();
+      case 'debug':
+        return this.#debug(effect.request);
+      case 'remember':
+        return this.#remember(effect.line);
+      case 'complete':
+        return this.#complete(effect);
+      case 'preview':
+        return this.#preview(effect);
+      case 'travel':
+        return this.#travel(effect.move);
+      case 'present':
+        return world.traveller.return();
+      case 'record':
+        return world.record(effect.event);
+      case 'save-recording':
+        return this.#save(effect.file);
+      case 'lesson':
+        return world.lesson(effect.input);
+      case 'open-gate':
+        return this.#openGate(effect.on);
+      case 'suspend':
+      case 'redraw':
+        return world[effect.type]();
+      case 'copy':
+        return world.copy(effect.text);
+      case 'quit':
+        return world.quit(effect.detach);
+      default:
+        return assertUnreachable(effect);
+    }
+  }
+
+  async #runTask(task: Task): Promise<void> {
+    const { driver, openEditor, clock, state } = this.#world;
+    const running = new AbortController();
+    this.#tasks.get(task.name)?.abort();
+    this.#tasks.set(task.name, running);
+    const result = await task.run({ driver, signal: running.signal, openEditor });
+    const message = { type: 'task-done', task, result, now: clock.now(), wall: clock.wall() } as const;
+    this.#world[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
+  }
+
+  async #debug(request: DebuggerRequest): Promise<void> {
+    const { dispatch, driver } = this.#world;
+    try {
+      const text = (await driver.debugger?.request(request)) ?? '';
+      if (text !== '') dispatch({ type: 'flash', text, severity: 'info' });
+    } catch (error) {
+      dispatch({ type: 'flash', text: errorMessageOf(error), severity: 'warn' });
+    }
+  }
+
+  #remember(line: string): void {
+    const { dispatch, history } = this.#world;
+    history.add(line);
+    later(() => dispatch({ type: 'history', lines: history.lines }));
+  }
+
+  #travel(move: TimeStep): void {
+    const moment = this.#world.traveller.go(move);
+    const { begins } = this.#world.traveller;
+    later(() => this.#world.dispatch({ type: 'moment', move, moment, begins }));
+  }
+
+  async #save(file: string | null): Promise<void> {
+    const told = await this.#world.saveRecording(file).then(
+      (path) => ({ text: `Saved ${path}. Open it with: raftkv-tui replay`, severity: 'info' as const }),
+      (error: unknown) => ({
+        text: `Not saved: ${errorMessageOf(error)}`,
+        severity: 'error' as const,
+      }),
+    );
+    this.#world.dispatch({ type: 'flash', ...told });
+  }
+
+  async #complete({ line, cursor }: Effect & { type: 'complete' }): Promise<void> {
+    const completion = await completeCommandLine(line, cursor, this.#world.driver, 'console');
+    this.#world.dispatch({ type: 'completed', line, completion });
+  }
+
+  #context(marked: readonly NodeId[], cursor: NodeId | null): CommandContext {
+    const { moment, status, events, lastFailure, ...state } = this.#world.state();
+    const { driver: present } = this.#world;
+    const driver =
+      moment === null ? present : new RecordedClusterDriver(status, events.items, clientAt(state, moment, present.kv));
+    const readOnly = readOnlyReason({ ...state, moment });
+    return {
+      driver,
+      marked,
+      cursor,
+      signal: this.#running.signal,
+      console: this.#controls,
+      output: this.#output,
+      ...(moment === null ? { lastFailure } : { wall: moment.wall, lastFailure: refusedBy(moment.wall, lastFailure) }),
+      ...(present.debugger === undefined ? {} : { wall: state.wall }),
+      ...(readOnly === null ? {} : { readOnly }),
+    };
+  }
+
+  async #runLine(effect: Effect & { type: 'run-line' }): Promise<void> {
+    const { id, line, where } = effect;
+    const telling = new OutputBatcher((lines) => this.#world.dispatch({ type: 'output', id, lines }));
+    const { moment } = this.#world.state();
+    const context = { ...this.#context(effect.marked, effect.cursor), emit: telling.emit };
+    const prepared = parseShellLineToCommand(line, context, 'console');
+    const finish = (result: CommandResult, change: string | null = null): void =>
+      this.#world.dispatch({ type: 'finished', id, line, result, where, change });
+    if (!prepared.ok) return later(() => finish(prepared.problem));
+    const { action, question, spec } = prepared.line;
+    const consequence = effect.isConfirmed ? null : await question('prompt');
+    if (consequence !== null) {
+      return later(() => this.#world.dispatch({ type: 'ask', id, line, action, consequence, where }));
+    }
+    const changes = prepared.line.effect !== 'reads' && spec?.group !== 'views';
+    if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#sayWhere(line);
+    const result = await this.#inOrder(action, () => runTypedLine(prepared.line, line, context));
+    telling.flush();
+    finish(
+      markAsPast(result, spec, moment),
+      changes ? shownCommand(line, this.#world.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
+    );
+  }
+
+  /** Healing waits for the faults that were asked for before it. */
+  async #inOrder(action: ClusterAction | null, run: () => Promise<CommandResult>): Promise<CommandResult> {
+    if ((action?.type === 'heal' || action?.type === 'undo') && this.#injecting.size > 0)
+      await Promise.allSettled(this.#injecting);
+    const result = run();
+    if (action !== null && isLastingFaultAction(action)) this.#injecting.add(result);
+    return result.finally(() => this.#injecting.delete(result));
+  }
+
+  /** Shows a notice that says where the output of a long-running command appears. */
+  #sayWhere(line: string): void {
+    const { state, dispatch } = this.#world;
+    const text = `${line}: changes appear here and in the shell (${keyFor(state().keymap, 'view-shell')}). Ctrl-C stops it.`;
+    later(() => dispatch({ type: 'flash', text, severity: 'info' }));
+  }
+
+  async #act({ id, line, action, where }: Effect & { type: 'act' }): Promise<void> {
+    const result = await this.#inOrder(action, () => runAction(this.#world.driver, action)).catch((error: unknown) =>
+      commandResultFromError(error, true),
+    );
+    this.#world.dispatch({ type: 'finished', id, line, result, where, change: line });
+  }
+
+  /** Shows what a partly typed command would do, or hints at its remaining words. */
+  #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {
+    const told = (text: string, severity: 'info' | 'warn'): void =>
+      later(() => this.#world.dispatch({ type: 'previewed', line, text, severity }));
+    const hint = remainingArgumentsHint(line, 'console');
+    const prepared = line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor), 'console');
+    if (prepared?.ok === true && prepared.line.consequence !== null) {
+      const { level, text } = prepared.line.consequence;
+      told(withTargets(line, prepared.line.action, text), level > 0 ? 'warn' : 'info');
+    } else told(hint, 'info');
+  }
+}
+
+/** Returns the last failed command, which the command `why` explains, unless it failed after the displayed past moment. */
+function refusedBy(wall: number, failure: LastFailedConsoleCommand | null): LastFailedConsoleCommand | null {
+  return failure !== null && failure.time <= wall ? failure : null;
+}
+
+/** Runs a callback after the current dispatch: effects may run while the store is dispatching, and their messages must wait. */
+function later(run: () => void): void {
+  queueMicrotask(run);
+}
+
+/**
+ * Formats a typed command for the event list. If it was kept out of the history, only its command and its key are shown, not the
+ * value. The same holds for all values on etcd, since recordings keep the events.
+ */
+function shownCommand(line: string, hidesValues: boolean): string {
+  const words = line.trim().split(/\s+/);
+  const isSecret =
+    /^\s/.test(line) || /\s--secret\b/.test(line) || (hidesValues && words.length > 2 && !/^(del|lease)$/.test(words[0] ?? ''));
+  return isSecret ? `${words.slice(0, words[0] === 'txn' ? 1 : 2).join(' ')} ...` : line.slice(0, MAX_SHOWN);
+}

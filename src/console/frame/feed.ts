@@ -1,0 +1,212 @@
+/**
+ * Forwards changes from the cluster driver to the console's state: at most ten times a second, less often while only numbers
+ * change, and never while idle.
+ */
+
+import { LIMITS } from '../../base/limits.ts';
+import type { ClusterDriver, ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { Clockwork } from '../state/pane.ts';
+import { isUnderSteadyLoad } from '../state/rate.ts';
+import { isTimeDependent, nextRedrawDelayMs } from './clock.ts';
+import { classifyStatusChange } from './status-change.ts';
+import type { Store } from './store.ts';
+
+const FRAME_MS = 100;
+/** Minimum interval between frames while only counters change. */
+const RUNNING_MS = 250;
+/**
+ * Minimum interval at which the status is taken and recorded under steady load; every second one is drawn. It is a little shorter
+ * than the interval of busy nodes, so that the console keeps in step with them.
+ */
+const STEADY_MS = 450;
+/** Busy nodes send their statuses within this time of each other. */
+const STATUS_SPREAD_MS = 110;
+/** For this many milliseconds after an event, the console draws at its normal interval, even if only counters change. */
+const LIVELY_MS = 5_000;
+/** Interval in milliseconds between updates of the console while only measurements change. */
+const QUIET_MS = 1_000;
+/** Interval in milliseconds at which the console is redrawn while only measurements change, in views that show no times. */
+const DRAW_QUIET_MS = 5_000;
+/**
+ * The console draws new data at intervals of this many times the cost of drawing one frame, which limits the processor time.
+ * Pressed keys are drawn at once.
+ */
+const SHARE = 20;
+
+/** Returns the interval between the console's frames in milliseconds, when drawing one takes `frameCostMs`. */
+export function frameIntervalMs(frameCostMs: number): number {
+  return Math.max(FRAME_MS, Math.min(5 * FRAME_MS, frameCostMs * SHARE));
+}
+
+/**
+ * Returns the interval between the console's frames in milliseconds while only counters change; `liveMs` is the normal interval.
+ */
+const runningInterval = (liveMs: number): number => Math.max(RUNNING_MS, Math.min(5 * FRAME_MS, 2 * liveMs));
+
+export const SYSTEM_CLOCKWORK: Clockwork = {
+  now: () => performance.now(),
+  wall: () => Date.now(),
+  after: (delayMs, run) => {
+    let turn: NodeJS.Immediate | null = null;
+    // A timer's callback runs in a later phase of the event loop, so that a pressed key is processed first.
+    const timer = setTimeout(() => {
+      turn = setImmediate(run);
+    }, delayMs);
+    return () => {
+      clearTimeout(timer);
+      if (turn !== null) clearImmediate(turn);
+    };
+  },
+};
+
+/** Combines several requests to call `run` into one timer, which fires at the earliest requested time. */
+function alarm(clockwork: Clockwork, run: () => void): { readonly by: (due: number) => void; readonly cancel: () => void } {
+  let waiting: { readonly due: number; readonly cancel: () => void } | null = null;
+  const cancel = (): void => {
+    waiting?.cancel();
+    waiting = null;
+  };
+  const by = (due: number): void => {
+    if (waiting !== null && waiting.due <= due) return;
+    cancel();
+    const end = clockwork.after(Math.max(0, due - clockwork.now()), () => {
+      waiting = null;
+      run();
+    });
+    waiting = { due, cancel: end };
+  };
+  return { by, cancel };
+}
+
+/** Callback that receives each cluster status and the events before it, to add them to the console's recording. */
+type Record = (
+  status: ClusterStatus,
+  events: readonly ClusterEvent[],
+  now: number,
+  wall: number,
+  checks: ClusterSafetyCheckResults | null,
+) => void;
+
+/** Starts to forward the cluster driver's data to the console. Returns a function that stops it. */
+export function startFeed(
+  driver: ClusterDriver,
+  store: Store,
+  clockwork: Clockwork,
+  intervalMs: () => number = () => FRAME_MS,
+  record: Record = () => {},
+): () => void {
+  const waiting = new WaitingEvents();
+  const clock = startClock(store, clockwork, intervalMs);
+  let flushedAt = Number.NEGATIVE_INFINITY;
+  let flushed: ClusterStatus | null = null;
+  let livelyUntil = Number.NEGATIVE_INFINITY;
+  let hasNews = true;
+  let drawnAt = Number.NEGATIVE_INFINITY;
+
+  const isLively = (): boolean => clockwork.now() < livelyUntil;
+  const isWorthDrawing = (status: ClusterStatus, ageMs: number): boolean => {
+    const motion = classifyStatusChange(flushed, status);
+    if (hasNews || motion === 'turns') return true;
+    if (motion === 'still') return ageMs >= DRAW_QUIET_MS || isTimeDependent(store.state);
+    return isLively() || !isUnderSteadyLoad(store.state) || ageMs >= 1.5 * STEADY_MS;
+  };
+  const flush = (): void => {
+    const now = clockwork.now();
+    const { events, dropped } = waiting.take();
+    const [status, checks, wall] = [driver.status(), driver.checks(), clockwork.wall()];
+    const isDrawn = isWorthDrawing(status, now - drawnAt);
+    flushedAt = now;
+    flushed = status;
+    hasNews = false;
+    record(status, events, now, wall, checks);
+    const message = { type: 'data', status, ownsNodes: driver.ownsNodes, checks, events, dropped, now, wall } as const;
+    if (isDrawn) {
+      drawnAt = now;
+      store.dispatch(message);
+    } else store.take(message);
+    // New data also set the time that the console shows, so the timer that redraws ages and countdowns starts anew.
+    clock.rewind();
+  };
+  const next = alarm(clockwork, flush);
+  const soon = (): void => {
+    hasNews = true;
+    next.by(flushedAt + intervalMs());
+  };
+  const atLeisure = (): void => {
+    if (isLively()) next.by(flushedAt + intervalMs());
+    else if (isUnderSteadyLoad(store.state)) next.by(Math.max(flushedAt + STEADY_MS, clockwork.now() + STATUS_SPREAD_MS));
+    else next.by(flushedAt + runningInterval(intervalMs()));
+  };
+  const observe = (): void => {
+    const motion = classifyStatusChange(flushed, driver.status());
+    if (motion === 'turns') soon();
+    else if (motion === 'runs') atLeisure();
+    else next.by(flushedAt + QUIET_MS);
+  };
+  const take = (event: ClusterEvent): void => {
+    waiting.add(event);
+    // Nodes repeat their past events to a new console.
+    const ageMs = Math.max(0, clockwork.wall() - event.time);
+    livelyUntil = Math.max(livelyUntil, clockwork.now() - ageMs + LIVELY_MS);
+    soon();
+  };
+  const stops = [driver.onStatus(observe), driver.onChecks(soon), driver.onEvent(take), clock.stop];
+  flush();
+  return () => {
+    for (const stop of stops) stop();
+    next.cancel();
+  };
+}
+
+/** Buffers cluster events until the console draws its next frame; when the buffer is full, the oldest event is dropped. */
+class WaitingEvents {
+  #events: ClusterEvent[] = [];
+  #dropped = 0;
+
+  add(event: ClusterEvent): void {
+    if (this.#events.length >= LIMITS.eventRing) {
+      this.#events.shift();
+      this.#dropped += 1;
+    }
+    this.#events.push(event);
+  }
+
+  take(): { readonly events: readonly ClusterEvent[]; readonly dropped: number } {
+    const taken = { events: this.#events, dropped: this.#dropped };
+    this.#events = [];
+    this.#dropped = 0;
+    return taken;
+  }
+}
+
+/**
+ * Starts the timer that redraws ages and countdowns. It runs only while the console shows some, so an idle console uses no
+ * processor time.
+ */
+function startClock(store: Store, clockwork: Clockwork, intervalMs: () => number): { rewind(): void; stop(): void } {
+  let cancel: (() => void) | null = null;
+  const wind = (): void => {
+    const interval = nextRedrawDelayMs(store.state);
+    if (interval === null || cancel !== null) return;
+    cancel = clockwork.after(Math.max(interval, intervalMs()), () => {
+      cancel = null;
+      store.dispatch({ type: 'clock', now: clockwork.now(), wall: clockwork.wall() });
+      wind();
+    });
+  };
+  const end = (): void => {
+    cancel?.();
+    cancel = null;
+  };
+  const unsubscribe = store.subscribe(wind);
+  return {
+    rewind: () => {
+      end();
+      wind();
+    },
+    stop: () => {
+      unsubscribe();
+      end();
+    },
+  };
+}

@@ -1,0 +1,71 @@
+/** Hints for the keys that work at present, the most useful first. */
+
+import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { activeBindings } from '../actions/keys.ts';
+import { dim, type Row, span, textRow, truncateRow } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+import { type KeyBinding, keyFor, keyLabel } from '../input/keymap.ts';
+import { type Hint, overlayOf, registry, type View, viewOf } from '../state/pane.ts';
+import type { State } from '../state/state.ts';
+import { NOTICE_STYLES } from './status-line.ts';
+import { debugHints } from './virtual-time.ts';
+
+export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
+  const [view, overlay] = [viewOf(state), overlayOf(state)];
+  if (overlay !== undefined && state.overlay !== null) {
+    const note = overlay.footer?.(state.overlay) ?? null;
+    if (note === null) return hints(overlay.hints(state, state.overlay), [], width, glyphs);
+    return textRow(
+      ` ${sanitizeUntrustedText(note.text, width)}`,
+      note.severity === 'info' ? 'dim' : NOTICE_STYLES[note.severity],
+    );
+  }
+  if (view.onKey !== undefined) return hints(view.hints?.(state, []) ?? [], [], width, glyphs);
+  const pinned = activeBindings(state).filter(({ isPinned }) => isPinned);
+  const usual = usualHints(state, view);
+  return hints([...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)], pinned.flatMap(hintOf), width, glyphs);
+}
+
+const keysFor = ({ keymap }: State, ...actions: readonly string[]): string =>
+  actions.map((each) => keyFor(keymap, each)).join(' ');
+
+function usualHints(state: State, { isLong }: View): readonly Hint[] {
+  const offered = activeBindings(state).filter((each) => !each.isPinned && each.isOffered?.(state) !== false);
+  const sorted = isLong ? offered : offered.toSorted((a, b) => Number(a.action === 'filter') - Number(b.action === 'filter'));
+  const has = (action: string): boolean => offered.some((each) => each.action === action);
+  const move = has('left') && !isLong ? keysFor(state, 'left', 'down', 'up', 'right') : keysFor(state, 'down', 'up');
+  return [...sorted.flatMap(hintOf), ...(has('down') ? [[move, 'move'] as const] : [])];
+}
+
+/** The hints for a lesson, for time travel and for a read-only console come before those of the view. */
+function leadingHints(state: State): readonly Hint[] {
+  const all = registry.get(state).docks.flatMap((dock) => dock.hints(state));
+  if (state.moment !== null) {
+    all.push([keysFor(state, 'event-back', 'event-on'), 'event']);
+    all.push([keysFor(state, 'election-back', 'election-on'), 'election']);
+    all.push([keysFor(state, 'time-back', 'time-on'), 'second']);
+    return state.replay ? all : [...all, ['Esc', 'live']];
+  }
+  if (state.capabilities.has('virtual-time')) all.push(...debugHints(state.keymap));
+  if (!state.writable && !state.replay && state.torture === null) all.push([keysFor(state, 'write'), 'allow changes']);
+  return all;
+}
+
+function hintOf({ hint, keys }: KeyBinding): readonly Hint[] {
+  return hint === null || keys[0] === undefined ? [] : [[keyLabel(keys[0]), hint]];
+}
+
+function hints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, glyphs: Glyphs): Row {
+  const needs = ([key, text]: Hint): number => key.length + measureTextWidth(text) + 3;
+  const drawn = ([key, text]: Hint): Row => [span(` ${key}`, 'key'), dim(` ${text} `)];
+  let room = width - fixed.reduce((sum, hint) => sum + needs(hint), 0);
+  const shown: Hint[] = [];
+  for (const [i, hint] of pairs.entries()) {
+    const reserve = i === pairs.length - 1 ? 0 : 2;
+    if (needs(hint) > room - reserve) break;
+    shown.push(hint);
+    room -= needs(hint);
+  }
+  const more: Row = shown.length < pairs.length ? [dim(` ${glyphs.ellipsis}`)] : [];
+  return truncateRow([...shown.flatMap(drawn), ...more, ...fixed.flatMap(drawn)], width, glyphs.ellipsis);
+}

@@ -1,0 +1,84 @@
+/** The keys that work in every view and belong to no pane. */
+
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { THEME_NAMES, type ThemeName } from '../../ops/commands/command.ts';
+import { askToQuit } from '../actions/commands.ts';
+import { bind, isPresent } from '../actions/keys.ts';
+import { returnToLive } from '../actions/travel.ts';
+import { keyFor } from '../input/keymap.ts';
+import { emit } from '../state/messages.ts';
+import { type Binding, homeOf, overlayOf, tabOf, tabsOf, viewOf } from '../state/pane.ts';
+import { closed, goTo, notify, readOnlyReason, type State } from '../state/state.ts';
+
+/** Milliseconds after a first Ctrl-C within which a second one quits the console. */
+const QUIT_ARMED_MS = 1_500;
+
+export function setTheme(state: State, theme: ThemeName): State {
+  return notify({ ...state, theme }, `Theme ${theme}. To keep it: config set theme ${theme}`);
+}
+
+/** Allows or forbids changes to the cluster from this console. */
+export function setWritable(state: State, on: boolean): State {
+  if (state.torture !== null) return notify(state, readOnlyReason(state) ?? '', 'warn');
+  const text = on
+    ? `Changes are allowed. Press ${keyFor(state.keymap, 'write')} for read-only.`
+    : `Read-only. Press ${keyFor(state.keymap, 'write')} to allow changes.`;
+  return notify({ ...state, writable: on }, text, on ? 'warn' : 'info');
+}
+
+function toggleWritable(state: State): State {
+  if (state.replay || state.torture !== null) return notify(state, readOnlyReason(state) ?? '', 'warn');
+  if (state.pinned !== null) return notify(state, state.pinned, 'warn');
+  return emit(setWritable(state, !state.writable), { type: 'open-gate', on: !state.writable });
+}
+
+function nextView(state: State, step: 1 | -1): State {
+  const tabs = tabsOf(state);
+  return goTo(state, tabs.at((tabs.indexOf(tabOf(state)) + step) % tabs.length)?.id ?? state.view);
+}
+
+/** Esc undoes one thing: a filter, the selection, time travel, the notice, or the view. */
+function goBack(state: State): State {
+  const filter = viewOf(state).filters?.findLast((each) => each.get(state) !== '');
+  if (filter !== undefined) return filter.set(state, '');
+  if (state.marked.length > 0) return { ...state, marked: [] };
+  if (state.moment !== null && !state.replay) return returnToLive(state);
+  return state.flash === null ? goTo(state, homeOf(state)) : { ...state, flash: null };
+}
+
+/** Ctrl-C closes the overlay, else clears typed text, else stops running commands, else asks for a second press to quit. */
+export function interrupt(state: State): State {
+  if (state.overlay !== null) return overlayOf(state)?.cancel?.(state, state.overlay) ?? closed(state);
+  const cleared = viewOf(state).onKey?.(state, { type: 'key', name: 'ctrl-c' }) ?? null;
+  if (cleared !== null) return cleared;
+  const running = state.transcript.filter(({ result }) => result === null).map(({ line }) => line.trim().split(/\s+/)[0]);
+  if (running.length > 0) return emit(notify(state, `${running.join(', ')} stopped`, 'warn'), { type: 'cancel' });
+  if (state.quitArmedUntil !== null) return emit(state, { type: 'quit', detach: false });
+  const nodes = formatCountWithNoun(state.status.nodes.length, 'node');
+  const stops = state.ownsNodes ? ` and stops ${nodes} (${keyFor(state.keymap, 'detach')} leaves them running)` : '';
+  const text = `Ctrl-C again quits${state.torture === null ? stops : ' and ends the run'}.`;
+  return notify({ ...state, quitArmedUntil: state.now + QUIT_ARMED_MS }, text, 'warn');
+}
+
+const nextTheme = (state: State): State =>
+  setTheme(state, THEME_NAMES[(THEME_NAMES.indexOf(state.theme) + 1) % THEME_NAMES.length] ?? 'auto');
+
+export const GENERAL_KEYS: readonly Binding[] = [
+  { ...bind('view-next', 'tab', 'Open the next view.', (state) => nextView(state, 1)), leavesPage: true },
+  { ...bind('view-before', 'shift-tab', 'Open the previous view.', (state) => nextView(state, -1)), leavesPage: true },
+  bind('back', 'escape', 'Close what is open, then clear the filter, then the selection, then return to live.', goBack),
+  {
+    ...bind('detach', 'd', 'Quit and keep the nodes running.', (state) => emit(state, { type: 'quit', detach: true })),
+    hint: 'detach',
+    needs: 'detach',
+    isOffered: isPresent,
+  },
+  bind('theme', 'T', 'Change the theme: auto, dark, light, 16, colour-blind, mono.', nextTheme),
+  bind('write', 'W', 'Allow changes, or make this console read-only.', toggleWritable),
+  { ...bind('quit', 'q', 'Quit, as :q does; nodes that this console started stop.', askToQuit), hint: 'quit', isPinned: true },
+  bind('interrupt', 'ctrl-c', 'Stop a running command; pressed twice, quit.', interrupt),
+  bind('suspend', 'ctrl-z', 'Put the console into the background; the nodes keep running.', (state) =>
+    emit(state, { type: 'suspend' }),
+  ),
+  bind('redraw', 'ctrl-l', 'Redraw the screen.', (state) => emit(state, { type: 'redraw' })),
+];

@@ -1,0 +1,37 @@
+/**
+ * Batches the output lines of a long-running command and displays them a few times a second, so that many lines do not cause many
+ * frames of the console.
+ */
+import type { PartialCommandResult } from '../../ops/commands/command.ts';
+
+const EVERY_MS = 50;
+/** Maximum number of output lines that a command may print between two updates of the screen; a faster command has to wait. */
+const MAX_WAITING = 500;
+
+export class OutputBatcher {
+  readonly #show: (lines: readonly string[]) => void;
+  #waiting: string[] = [];
+  #timer: NodeJS.Timeout | null = null;
+  #full = Promise.withResolvers<void>();
+
+  constructor(show: (lines: readonly string[]) => void) {
+    this.#show = show;
+  }
+
+  readonly emit = ({ lines }: Pick<PartialCommandResult, 'lines'>): Promise<void> | undefined => {
+    this.#waiting.push(...lines);
+    this.#timer ??= setTimeout(() => this.flush(), EVERY_MS);
+    return this.#waiting.length < MAX_WAITING ? undefined : this.#full.promise;
+  };
+
+  /** Displays all buffered output lines of the running command at once. */
+  flush(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+    const lines = this.#waiting;
+    this.#waiting = [];
+    if (lines.length > 0) this.#show(lines);
+    this.#full.resolve();
+    this.#full = Promise.withResolvers<void>();
+  }
+}

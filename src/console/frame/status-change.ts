@@ -1,0 +1,53 @@
+/**
+ * Classifies how much two cluster statuses differ, which determines how soon the console redraws. Small fluctuations of
+ * measurements are ignored. Pure.
+ */
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { type MemberStatus, problemSignature } from '../../store/replica/status.ts';
+
+/**
+ * How much two cluster statuses differ. `still`: nothing important has changed. `runs`: only log indexes and counters have grown,
+ * as under any load. `turns`: a leader, term, role, fault or connection has changed.
+ */
+export type Motion = 'still' | 'runs' | 'turns';
+
+export function classifyStatusChange(before: ClusterStatus | null, after: ClusterStatus): Motion {
+  if (before === null || before.leader !== after.leader || before.term !== after.term || before.faults !== after.faults)
+    return 'turns';
+  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced) return 'turns';
+  let motion: Motion = 'still';
+  for (const [i, node] of after.nodes.entries()) {
+    const moved = node === before.nodes[i] ? 'still' : nodeMotion(before.nodes[i], node);
+    if (moved === 'turns') return moved;
+    if (moved === 'runs') motion = moved;
+  }
+  return motion;
+}
+
+function nodeMotion(before: ObservedNode | undefined, after: ObservedNode): Motion {
+  if (before === undefined || before.id !== after.id || before.state !== after.state || before.pid !== after.pid) return 'turns';
+  if (before.unknown !== after.unknown || before.exitReason !== after.exitReason) return 'turns';
+  if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length) return 'turns';
+  if (before.status === null || after.status === null) return before.status === after.status ? 'still' : 'turns';
+  return statusMotion(before.status, after.status);
+}
+
+const STANDING = ['role', 'term', 'leader', 'repairing', 'transferTo'] as const satisfies readonly (keyof MemberStatus)[];
+const RUNNING = [
+  'lastIndex',
+  'commitIndex',
+  'appliedIndex',
+  'durableIndex',
+  'snapshotIndex',
+  'compactedIndex',
+  'revision',
+  'keys',
+  'sessions',
+] as const satisfies readonly (keyof MemberStatus)[];
+
+function statusMotion(before: MemberStatus, after: MemberStatus): Motion {
+  if (STANDING.some((field) => before[field] !== after[field])) return 'turns';
+  if (before.divergence?.stopped !== after.divergence?.stopped) return 'turns';
+  if (problemSignature(before) !== problemSignature(after)) return 'turns';
+  return RUNNING.some((field) => before[field] !== after[field]) ? 'runs' : 'still';
+}

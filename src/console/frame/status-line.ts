@@ -1,0 +1,60 @@
+/** The row above the footer: a prompt or question, else the latest notice, else the health of the cluster. */
+
+import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatAge } from '../../base/text/duration.ts';
+import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import type { HealthSummary } from '../../ops/explain/diagnosis/summary.ts';
+import { dim, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+import { keyFor } from '../input/keymap.ts';
+import { findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
+import { overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
+import type { Moment } from '../state/recording-navigator.ts';
+import type { Severity, State } from '../state/state.ts';
+import { renderTortureLine } from '../widgets/torture.ts';
+
+export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain', warn: 'warn', error: 'bad' };
+
+/** `wall` is the present time, even if a past moment is shown. */
+export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): StatusLine {
+  const own = state.overlay && overlayOf(state)?.statusLine?.(state, state.overlay, width, glyphs);
+  return own ?? { row: truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis), x: null };
+}
+
+function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): Row {
+  const { flash, moment, narration, torture } = state;
+  const health = healthOf(state, findingsOf(state));
+  const alarm = health.severity === 'error' ? textRow(`  ${sanitizeUntrustedText(health.texts.at(-1) ?? '', width)}`, 'bad') : [];
+  const withAlarm = (text: string, style: Style): Row => {
+    const row = [span(' '), span(sanitizeUntrustedText(text, width), style)];
+    return rowWidth([...row, ...alarm]) <= width ? [...row, ...alarm] : row;
+  };
+  const shown = viewOf(state).shows?.(state);
+  if (flash !== null) return withAlarm(flash.text, NOTICE_STYLES[flash.severity]);
+  if (moment !== null) return textRow(` ${momentText(state, moment, wall)}`, 'warn');
+  if (narration !== null && shown !== 'narration') return withAlarm(narration, 'bold');
+  if (torture !== null && shown !== 'torture')
+    return [span(' '), ...renderTortureLine(torture, width, glyphs, keyFor(state.keymap, 'quit'))];
+  return healthRow(state, health, width, glyphs);
+}
+
+/** The longest form of the cluster's health that fits, and the key that lists the problems if there is room. */
+function healthRow(state: State, health: HealthSummary, width: number, glyphs: Glyphs): Row {
+  const problems = problemsOf(state);
+  // The header already counts faults that have no other effect.
+  const count = problems.every(({ kind }) => kind === 'faults') ? 0 : problems.length;
+  const key =
+    count === 0 ? [] : [span(`${keyFor(state.keymap, 'findings')} `, 'key'), dim(`${formatCountWithNoun(count, 'problem')} `)];
+  const said = health.texts.find((text) => measureTextWidth(text) < width) ?? health.texts.at(-1) ?? '';
+  const row = [span(` ${sanitizeUntrustedText(said, width)}`, NOTICE_STYLES[health.severity])];
+  const hasRoom = count > 0 && rowWidth([...row, ...key]) + 2 <= width;
+  return hasRoom ? spread(row, key, width, glyphs.ellipsis) : row;
+}
+
+/** Describes the displayed past moment for the status line, and names the key that returns to the present. */
+function momentText({ replay }: State, moment: Moment, wall: number): string {
+  const { count, of } = moment.place;
+  const where = `Showing ${formatClockTime(moment.wall)}`;
+  const place = `${formatWithCommas(count)} of ${formatCountWithNoun(of, 'event')}`;
+  return replay ? `${where}, ${place}` : `${where}, ${formatAge(wall - moment.wall)} ago, ${place}; Esc returns to live`;
+}

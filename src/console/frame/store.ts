@@ -1,0 +1,70 @@
+/** Holds the console's state, runs the reducer, and notifies the renderer only if the screen changes. */
+import type { Effect, Message } from '../state/messages.ts';
+import type { State } from '../state/state.ts';
+import { update } from './update.ts';
+
+export interface Screen {
+  /** The rendered screen of the console, one string per row. */
+  readonly lines: readonly string[];
+  readonly cursor: { readonly x: number; readonly y: number } | null;
+}
+
+export class Store {
+  #state: State;
+  #screen: Screen;
+  readonly #draw: (state: State) => Screen;
+  readonly #carryOut: (effect: Effect) => void;
+  readonly #listeners = new Set<() => void>();
+
+  constructor(state: State, draw: (state: State) => Screen, carryOut: (effect: Effect) => void) {
+    this.#state = state;
+    this.#draw = draw;
+    this.#carryOut = carryOut;
+    this.#screen = draw(state);
+  }
+
+  get state(): State {
+    return this.#state;
+  }
+
+  /** Applies messages to the console's state, then draws a single frame for all of them. */
+  dispatch(...messages: readonly Message[]): void {
+    this.take(...messages);
+    this.#refresh();
+  }
+
+  /** Applies messages to the console's state without drawing; the next `dispatch` draws the result. */
+  take(...messages: readonly Message[]): void {
+    const effects: Effect[] = [];
+    for (const message of messages) {
+      const step = update(this.#state, message);
+      this.#state = step.state;
+      effects.push(...step.effects);
+    }
+    for (const effect of effects) this.#carryOut(effect);
+  }
+
+  // `subscribe` and `screen` are passed to React's useSyncExternalStore as plain functions. They are arrow functions, so that
+  // they keep their `this`.
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  };
+  readonly screen = (): Screen => this.#screen;
+
+  #refresh(): void {
+    const next = this.#draw(this.#state);
+    if (isSame(next, this.#screen)) return;
+    this.#screen = next;
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+function isSame(a: Screen, b: Screen): boolean {
+  return (
+    a.cursor?.x === b.cursor?.x &&
+    a.cursor?.y === b.cursor?.y &&
+    a.lines.length === b.lines.length &&
+    a.lines.every((line, i) => line === b.lines[i])
+  );
+}

@@ -1,0 +1,70 @@
+/** What the rows around every view show in virtual time. */
+
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
+import { type Row, textRow } from '../drawing/rows.ts';
+import { type KeyBinding, type Keymap, keyFor } from '../input/keymap.ts';
+import { keyDetail } from '../state/key-detail.ts';
+import { leaseData } from '../state/leases.ts';
+import { logEntries } from '../state/logs.ts';
+import { NO_METRICS } from '../state/metrics.ts';
+import { isRewound, type State } from '../state/state.ts';
+import { NO_TRIALS } from '../state/trials.ts';
+
+export function takeDebugStatus(before: State, debug: DebuggerStatus, items: readonly ClusterEvent[]): State {
+  const state = { ...before, debug, narration: describeDebugStatus(debug, before.keymap), events: { ...before.events, items } };
+  if (!isRewound(state, before)) return state;
+  const cleared: State = { ...state, metrics: NO_METRICS, trials: NO_TRIALS, rate: { perSecond: 0, samples: [] } };
+  return logEntries.reset(leaseData.reset(keyDetail.reset(cleared)));
+}
+
+/** Nodes in virtual time are never late, and their timers do not run with the real clock. */
+export function withFreshNodes(state: State): State {
+  if (state.debug === null) return state;
+  return { ...state, status: { ...state.status, nodes: state.status.nodes.map((node) => ({ ...node, seenAt: state.now })) } };
+}
+
+export function renderDebugLabel({ isRunning, speed, step, lastStep }: DebuggerStatus): Row {
+  const place = `step ${formatWithCommas(step)}${lastStep > step ? `/${formatWithCommas(lastStep)}` : ''}`;
+  return textRow(`${place} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `, isRunning ? 'good' : 'warn');
+}
+
+/** The text for the status line; null leaves it to the cluster's health. */
+function describeDebugStatus({ violation, narration, step, lastStep, isRunning }: DebuggerStatus, keymap: Keymap): string | null {
+  if (violation !== null) return `INVARIANT VIOLATED: ${violation}`;
+  if (narration !== null || step > 0 || isRunning) return narration;
+  const key = (action: string): string => keyFor(keymap, action);
+  if (lastStep > 0)
+    return `${formatCountWithNoun(lastStep, 'step')} ahead: ${key('freeze')} plays, ${key('election-on')} steps. An action of yours takes another way.`;
+  return `Time stands still: ${key('freeze')} runs, ${key('event-on')} steps, ${key('election-on')} skips heartbeats. Try ${key('command')}kill leader`;
+}
+
+export function debugHints(keymap: Keymap): readonly (readonly [string, string])[] {
+  const key = (action: string): string => keyFor(keymap, action);
+  return [
+    [`${key('event-back')} ${key('event-on')}`, 'step'],
+    [key('freeze'), 'run'],
+  ];
+}
+
+const IN_VIRTUAL_TIME: Partial<Record<string, string>> = {
+  traffic: 'Not available in virtual time.',
+  'traffic-faster': 'Not available in virtual time.',
+  'traffic-slower': 'Not available in virtual time.',
+  freeze: 'Run or pause virtual time.',
+  'event-back': 'Step back.',
+  'event-on': 'Step to the next message or timer.',
+  'election-back': 'Step back, skipping heartbeats.',
+  'election-on': 'Step on, skipping heartbeats.',
+  'time-back': 'Go back by one second of virtual time.',
+  'time-on': 'Go forward by one second of virtual time.',
+  'save-recording': 'Save what was done as a scenario file in this folder.',
+};
+
+export function inVirtualTime(keymap: readonly KeyBinding[]): readonly KeyBinding[] {
+  return keymap.map((binding) => {
+    const summary = IN_VIRTUAL_TIME[binding.action];
+    return summary === undefined ? binding : { ...binding, summary, hint: null };
+  });
+}

@@ -1,0 +1,61 @@
+/** All panes. No other file imports one, so a new pane takes its folder and one line here. */
+
+import { register } from '../frame/registry.ts';
+import { checksView } from './checks/checks.ts';
+import { clusterView } from './cluster/cluster.ts';
+import { commandLine } from './command/command.ts';
+import { confirmation } from './confirm/confirm.ts';
+import { valueEditor } from './edit/edit.ts';
+import { eventPage } from './event/event.ts';
+import { eventsView } from './events/events.ts';
+import { faultMenu } from './fault-menu/fault-menu.ts';
+import { faultsView } from './faults/faults.ts';
+import { filterPrompt } from './filter/filter.ts';
+import { helpPage } from './help/help.ts';
+import { keyPage } from './key/key.ts';
+import { keyTree } from './key-tree/key-tree.ts';
+import { keysView } from './keys/keys.ts';
+import { leasesView } from './leases/leases.ts';
+import { lessonDock } from './lesson/lesson.ts';
+import { linksView } from './links/links.ts';
+import { logView } from './log/log.ts';
+import { messagesView } from './messages/messages.ts';
+import { metricsView } from './metrics/metrics.ts';
+import { nodePage } from './node/node.ts';
+import { outputPage } from './output/output.ts';
+import { problemsPage } from './problems/problems.ts';
+import { shellView } from './shell/shell.ts';
+
+export const PANES = register({
+  views: [
+    clusterView,
+    logView,
+    linksView,
+    keysView,
+    leasesView,
+    eventsView,
+    metricsView,
+    faultsView,
+    shellView,
+    checksView,
+    messagesView,
+  ],
+  overlays: [
+    commandLine,
+    confirmation,
+    filterPrompt,
+    outputPage,
+    problemsPage,
+    helpPage,
+    faultMenu,
+    nodePage,
+    eventPage,
+    keyPage,
+    keyTree,
+    valueEditor,
+  ],
+  docks: [lessonDock],
+});
+
+export const VIEWS = PANES.views.filter(({ parent }) => parent === undefined);
+export const DEFAULT_KEYMAP = PANES.keymap;

@@ -1,0 +1,189 @@
+/** The Checks view: the invariants, and the results of checking them continuously. */
+
+import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
+import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { renderOperationTimelineText } from '../../../check/timeline.ts';
+import type {
+  ClusterSafetyCheckResults,
+  InvariantCheckResult,
+  LiveLinearizabilityCheckResult,
+  LogRangeComparedBetweenNodes,
+} from '../../../ops/cluster/driver.ts';
+import { FILTER, HEAL_KEYS, LAST_VIEW, OPEN } from '../../actions/keys.ts';
+import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
+import { TRAVEL_KEYS } from '../../actions/travel.ts';
+import { filterRemark, labelled, panelTitle } from '../../drawing/panel.ts';
+import { dim, EMPTY_ROW, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
+import { type Columns, column, DIM, rightColumn, table } from '../../drawing/table.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { type Keymap, keyFor } from '../../input/keymap.ts';
+import { filtered, filterOf, wordFilter } from '../../state/filter.ts';
+import { show, type View } from '../../state/pane.ts';
+import { notify, type State } from '../../state/state.ts';
+import { renderTorturePanel } from '../../widgets/torture.ts';
+
+export const checksView: View = {
+  id: 'checks',
+  title: 'Checks',
+  shortTitle: 'Chk',
+  key: '9',
+  keys: [...TRAFFIC_KEYS, OPEN, FILTER, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
+  filters: [wordFilter('checks')],
+  isLive: true,
+  isStart: ({ torture }) => torture !== null,
+  shows: () => 'torture',
+  open: (state) => (state.checks === null ? notify(state, 'This cluster is not checked.') : openReport(state, state.checks)),
+  render: (state, { width }, glyphs) => [
+    ...(state.torture === null ? [] : renderTorturePanel(state.torture, width, glyphs, keyFor(state.keymap, 'quit'))),
+    ...promisesAndTraffic(state, width, glyphs),
+  ],
+};
+
+function openReport(state: State, checks: ClusterSafetyCheckResults): State {
+  const { culprit, drawn = [] } = checks.traffic;
+  const status =
+    culprit === null ? drawn : renderOperationTimelineText(culprit, { width: Math.max(40, state.size.columns - 8), ascii: true });
+  return show(state, 'output', { title: 'checks', lines: formatInvariantReport(checks, status), prose: false });
+}
+
+/** Formats the results of all invariant checks, violated ones first, as lines for a full page. */
+function formatInvariantReport(
+  { promises, coverage, traffic }: ClusterSafetyCheckResults,
+  status: readonly string[],
+): readonly string[] {
+  const { from, to, behind, skipped } = coverage;
+  const entries = `Entries ${from} to ${to} were compared one by one; ${skipped} skipped, ${behind} left to check.`;
+  return [
+    ...[...promises.filter(isBroken), ...promises.filter((each) => !isBroken(each))].flatMap(
+      ({ id, promise, source, state, checked, detail }) => [
+        `${id}: ${state === 'not-yet' ? 'nothing to compare yet' : `${state}, compared ${formatCountWithNoun(checked, 'time')}`}`,
+        `  ${promise} (${source})`,
+        ...(detail === null ? [] : [`  ${detail}`]),
+      ],
+    ),
+    '',
+    entries,
+    'Hashes of the whole state are compared at every 256th index, and whenever two nodes are at the same index.',
+    '',
+    `Operations of this console: ${traffic.verdict === 'none' ? 'none yet' : `${traffic.verdict}, ${traffic.checked} checked`}`,
+    ...(traffic.detail === null ? [] : [`  ${traffic.detail}`]),
+    ...(status.length === 0 ? [] : ['', ...status]),
+  ];
+}
+
+const isBroken = ({ state }: InvariantCheckResult): boolean => state === 'broken';
+
+function promisesAndTraffic(
+  { checks, moment, torture, keymap, filters, debug }: State,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
+  if (checks === null) {
+    const why = moment === null ? 'This cluster is not checked.' : 'No checks were recorded before this moment.';
+    return [panelTitle('CHECKS', width, glyphs), [dim(` ${why}`)]];
+  }
+  const { coverage, traffic } = checks;
+  const shown = filtered(
+    { filters },
+    'checks',
+    checks.promises,
+    ({ id, promise, state, source }) => `${id.replaceAll('-', ' ')} ${promise} ${state} ${source}`,
+  );
+  const lines = [
+    panelTitle(titleOf(checks), width, glyphs, [
+      ...filterRemark(filterOf({ filters }, 'checks')),
+      ...(checks.promises.length === 0 ? [] : coverageWords(coverage)),
+    ]),
+    ...(checks.promises.length === 0
+      ? [textRow(' This engine does not show its logs, so no invariant is checked.', 'dim')]
+      : table(shown, columnsOf(width, glyphs), width, glyphs)),
+    // Separates two panels by an empty row, except during a torture run, whose progress takes the space.
+    ...(torture === null ? [EMPTY_ROW] : []),
+    ...(debug === null
+      ? [panelTitle('OPERATIONS OF THIS CONSOLE', width, glyphs), ...trafficRows(traffic, width, glyphs, keymap)]
+      : []),
+  ];
+  return lines.map((line) => truncateRow(line, width, glyphs.ellipsis));
+}
+
+function titleOf({ promises }: ClusterSafetyCheckResults): string {
+  if (promises.length === 0) return 'CHECKS';
+  const broken = promises.filter(({ state }) => state === 'broken').length;
+  if (broken > 0) return `CHECKS ${formatCountWithNoun(broken, 'invariant')} VIOLATED`;
+  const holding = promises.filter(({ state }) => state === 'holds').length;
+  return `CHECKS ${holding} of ${formatCountWithNoun(promises.length, 'invariant')} verified`;
+}
+
+/** Describes which part of the logs the invariant checks have compared entry by entry. */
+function coverageWords({ from, to, behind, skipped }: LogRangeComparedBetweenNodes): Row {
+  if (to === 0) return [dim('no entries read yet')];
+  const late: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} left`, 'warn')];
+  const gone: Row = skipped === 0 ? [] : [dim(`, ${formatWithCommas(skipped)} by hash only`)];
+  return [span(`entries ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...late, ...gone];
+}
+
+const columnsOf = (width: number, glyphs: Glyphs): Columns<InvariantCheckResult> => [
+  column('   INVARIANT', 100, ({ id, state }) => [
+    span(` ${glyphOf(state, glyphs)} `, STYLES[state]),
+    span(id.replaceAll('-', ' '), state === 'broken' ? 'bad' : 'plain'),
+  ]),
+  rightColumn('CHECKED', 90, ({ checked }) => textRow(formatWithCommas(checked), checked === 0 ? 'dim' : 'plain')),
+  column('LAST', 80, ({ lastAt }) => (lastAt === null ? '-' : formatClockTime(lastAt, false)), DIM),
+  column(
+    'MEANS',
+    70,
+    ({ promise, detail }) => (detail === null ? promise : textRow(sanitizeUntrustedText(detail, width), 'bad')),
+    { style: 'dim', shrinkTo: 20 },
+  ),
+  column('SOURCE', 50, ({ source }) => source, DIM),
+];
+
+const STYLES: Readonly<Record<InvariantCheckResult['state'], Style>> = {
+  holds: 'good',
+  broken: 'bad',
+  'not-yet': 'dim',
+};
+
+function glyphOf(state: InvariantCheckResult['state'], glyphs: Glyphs): string {
+  if (state === 'broken') return glyphs.broken;
+  return state === 'holds' ? glyphs.holds : glyphs.ellipsis;
+}
+
+function trafficRows(traffic: LiveLinearizabilityCheckResult, width: number, glyphs: Glyphs, keymap: Keymap): readonly Row[] {
+  const { verdict, checked, waiting, unknown, leftOut, lastAt, detail } = traffic;
+  if (verdict === 'none') {
+    const none: Row =
+      waiting === 0
+        ? [dim('No operations yet: press '), span(keyFor(keymap, 'command'), 'key'), dim(' and run put or get.')]
+        : [dim('Checking the first operations.')];
+    return [[dim(` ${glyphs.ellipsis} `), ...none]];
+  }
+  const counts = labelled([
+    ['  checked', formatWithCommas(checked)],
+    ['waiting', formatWithCommas(waiting)],
+    ['unknown', formatWithCommas(unknown)],
+    ['skipped', formatWithCommas(leftOut)],
+    ['last', lastAt === null ? '-' : formatClockTime(lastAt, false)],
+  ]);
+  const [glyph, words, style] = VERDICTS[verdict](glyphs);
+  const line: Row = [span(` ${glyph} `, style), span(words, style), ...counts];
+  return detail === null
+    ? [line]
+    : [line, [span(`   ${sanitizeUntrustedText(detail, width)}`, 'bad')], [span('   '), ...howToSee(keymap)]];
+}
+
+const howToSee = (keymap: Keymap): Row => [
+  span(keyFor(keymap, 'open'), 'key'),
+  dim(' shows the operations that contradict each other'),
+];
+
+const VERDICTS: Readonly<
+  Record<
+    Exclude<LiveLinearizabilityCheckResult['verdict'], 'none'>,
+    (glyphs: Glyphs) => readonly [glyph: string, words: string, style: Style]
+  >
+> = {
+  linearizable: (glyphs) => [glyphs.holds, 'linearizable', 'good'],
+  'not-linearizable': (glyphs) => [glyphs.broken, 'NOT LINEARIZABLE', 'bad'],
+  'gave-up': (glyphs) => [glyphs.unknown, 'undecided', 'warn'],
+};

@@ -1,0 +1,74 @@
+/** The command line: every command of the shell, from every view. */
+
+import { escapeForTerminal } from '../../../base/safe.ts';
+import { suggestLineFromCommandHistory } from '../../../ops/shell/completion.ts';
+import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
+import { openCommandLine, promptText } from '../../actions/commands.ts';
+import { bind } from '../../actions/keys.ts';
+import {
+  askPreview,
+  EMPTY_PROMPT,
+  PROMPT_HINTS,
+  type Prompt,
+  type PromptField,
+  submitLine,
+  typeKey,
+  updatePrompt,
+} from '../../actions/prompt.ts';
+import { keyName } from '../../input/key-input.ts';
+import { type Overlay, ownState } from '../../state/pane.ts';
+import { closed, type State, withOverlay } from '../../state/state.ts';
+import { renderCandidates, renderPromptLine } from '../../widgets/prompt.ts';
+
+interface CommandLine {
+  readonly type: 'command';
+  readonly prompt: Prompt;
+}
+
+const withPrompt = (state: State, prompt: Prompt): State => withOverlay<CommandLine>(state, { type: 'command', prompt });
+
+const fieldOf = (state: State, { prompt }: CommandLine): PromptField => ({
+  prompt,
+  set: (next) => withPrompt(state, next),
+  submit: (text) => submitLine(closed(state), text, 'command'),
+  leave: () => closed(state),
+});
+
+export const commandLine: Overlay<CommandLine> = {
+  type: 'command',
+  kind: 'prompt',
+  globalKeys: [
+    {
+      ...bind('command', ':', 'Open the command line: every command of the shell, from every view.', (state) =>
+        openCommandLine(state, ''),
+      ),
+      hint: 'command',
+      isPinned: true,
+      leavesPage: true,
+    },
+  ],
+  opens: {
+    command: (state, { text }) =>
+      askPreview(withPrompt(state, { ...EMPTY_PROMPT, line: replaceEditorText(EMPTY_PROMPT.line, text) }), text),
+  },
+  render: (_, { prompt }, { width, height }, glyphs) => renderCandidates(prompt, width, Math.min(8, height), glyphs),
+  statusLine: (state, { prompt: { line } }, width, glyphs) =>
+    renderPromptLine(
+      `:${escapeForTerminal(promptText(state))}`,
+      line,
+      width,
+      glyphs,
+      suggestLineFromCommandHistory(line.text, state.history),
+    ),
+  footer: ({ prompt }) => prompt.preview,
+  hints: () => [['Enter', 'run'], ...PROMPT_HINTS, ['Esc', 'close']],
+  onKey: (state, own, key) => {
+    const [name, { line }] = [keyName(key), own.prompt];
+    if ((name === 'escape' && line.search === null) || (name === 'backspace' && line.text === '')) return closed(state);
+    return typeKey(state, fieldOf(state, own), key);
+  },
+  update: (state, message) => {
+    const own = ownState(state, commandLine);
+    return own === null ? state : updatePrompt(state, fieldOf(state, own), message);
+  },
+};

@@ -1,0 +1,100 @@
+/** A question before a harmful action. It is on the status line, and in a panel too if it does not fit there. */
+
+import { escapeForTerminal } from '../../../base/safe.ts';
+import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
+import { ask, cancelEntry, changeEntry, showPending } from '../../actions/commands.ts';
+import type { Area } from '../../drawing/layout.ts';
+import { panelTitle } from '../../drawing/panel.ts';
+import { type Row, span, spread, styledRow, textRow } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { keyName, QUESTION_DEAD_MS } from '../../input/key-input.ts';
+import { emit } from '../../state/messages.ts';
+import type { Overlay, Requests, StatusLine } from '../../state/pane.ts';
+import { closed, notify, type State, withOverlay } from '../../state/state.ts';
+
+type Confirmation = Requests['confirm'] & { readonly type: 'confirm'; readonly typed: string; readonly since: number };
+
+export const confirmation: Overlay<Confirmation> = {
+  type: 'confirm',
+  kind: 'prompt',
+  isModal: true,
+  opens: {
+    confirm: (state, asked) => withOverlay<Confirmation>(state, { ...asked, type: 'confirm', typed: '', since: state.now }),
+  },
+  render: (_, own, area, glyphs) => questionRows(own, area, glyphs),
+  statusLine: (_, own, width, glyphs) => questionLine(own, width, glyphs),
+  // The answers come first, so that they stay readable when the text is cut.
+  tinyText: ({ question, detail, expected, typed }) =>
+    expected === null ? `y/N ${question}: ${detail}` : `Type ${expected}: ${typed} (${question}: ${detail})`,
+  hints: (_, { expected }) =>
+    expected === null
+      ? [
+          ['y', 'yes'],
+          ['n', 'no (or Enter, Esc)'],
+        ]
+      : [
+          ['Enter', 'confirm'],
+          ['Esc', 'cancel'],
+        ],
+  cancel: decline,
+  onKey: (state, own, key) => {
+    const name = keyName(key) ?? '';
+    if (state.now - own.since < QUESTION_DEAD_MS) return state;
+    if (own.expected === null ? name === 'y' || name === 'Y' : name === 'enter' && own.typed === own.expected)
+      return accept(state, own);
+    if (name === 'escape' || name === 'enter') return decline(state, own);
+    if (own.expected === null) return ['n', 'N', 'q'].includes(name) ? decline(state, own) : state;
+    const typed = name === 'backspace' ? own.typed.slice(0, -1) : own.typed + (key.type === 'text' ? key.text : '');
+    return withOverlay(state, { ...own, typed });
+  },
+};
+
+/** If the predicted harm has changed since the question, the user is asked again. */
+function accept(before: State, { detail, yes }: Confirmation): State {
+  const state = 'id' in yes ? changeEntry(closed(before), yes.id, { wall: before.wall }) : closed(before);
+  if (yes.type !== 'act') return emit(state, yes);
+  const consequence = predictActionConsequence(state.status, yes.action);
+  const isAsAsked = consequence.harm === undefined ? consequence.text === detail : detail.includes(consequence.harm);
+  return consequence.level > 0 && !isAsAsked ? ask(state, { ...yes, consequence }) : emit(showPending(state, yes.line), yes);
+}
+
+function decline(state: State, { yes }: Confirmation): State {
+  return 'id' in yes ? notify(cancelEntry(closed(state), yes.id), `Cancelled: ${yes.line}`) : closed(state);
+}
+
+const YES_NO = ' y/N ';
+
+/**
+ * Whether a question fits on the console's status line. If not, the view shows the question, and the status line only takes the
+ * answer.
+ */
+function fitsOnLine({ question: asked, detail, expected }: Confirmation, width: number): boolean {
+  return expected === null && measureTextWidth(escapeForTerminal(`${asked}: ${detail}`)) + YES_NO.length + 3 <= width;
+}
+
+function questionLine(overlay: Confirmation, width: number, glyphs: Glyphs): StatusLine {
+  const { question: asked, detail, expected, typed } = overlay;
+  if (expected === null) {
+    const told = fitsOnLine(overlay, width)
+      ? styledRow([` ${asked}: `, 'bold'], [detail, 'warn'])
+      : styledRow([` ${asked}?`, 'bold']);
+    const row = spread(told, [span(YES_NO, 'active')], width, glyphs.ellipsis);
+    return { row, x: null };
+  }
+  const lead = ` Type ${sanitizeUntrustedText(expected, 20)} to confirm: `;
+  const text = textPrefixOfWidth(sanitizeUntrustedText(typed, width), Math.max(1, width - lead.length - 1));
+  return { row: [span(lead, 'warn'), span(text, 'bold')], x: lead.length + text.length };
+}
+
+/** Draws the whole question that the user must answer, if the status line is too short for it. */
+function questionRows(overlay: Confirmation, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  if (fitsOnLine(overlay, width)) return [];
+  const text = `${escapeForTerminal(overlay.question)}: ${escapeForTerminal(overlay.detail)}.`;
+  return [
+    panelTitle('CONFIRM', width, glyphs),
+    ...wrapTextByWord(text, width - 2, glyphs.ellipsis)
+      .slice(0, height - 1)
+      .map((line) => textRow(` ${line}`, 'warn')),
+  ];
+}

@@ -1,0 +1,63 @@
+/** One event with its causes, and the votes of an election. */
+
+import { escapeForTerminal } from '../../../base/safe.ts';
+import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { formatClockTime } from '../../../base/text/wording.ts';
+import type { ClusterEvent } from '../../../ops/cluster/driver.ts';
+import { explainClusterEventCause } from '../../../ops/explain/why-event.ts';
+import { copy } from '../../actions/keys.ts';
+import type { Area } from '../../drawing/layout.ts';
+import { panelTitle } from '../../drawing/panel.ts';
+import { type Row, textRow } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { keyName } from '../../input/key-input.ts';
+import type { EventRow } from '../../state/event-runs.ts';
+import { visibleEvents } from '../../state/events.ts';
+import type { Overlay } from '../../state/pane.ts';
+import { closed, type State, withOverlay } from '../../state/state.ts';
+import { renderEventRow } from '../../widgets/event-row.ts';
+import { describeTrial } from '../../widgets/trials.ts';
+
+const findEvent = (state: State, seq: number): EventRow | undefined => visibleEvents(state).find((each) => each.seq === seq);
+
+export const eventPage: Overlay<{ readonly type: 'event'; readonly seq: number }> = {
+  type: 'event',
+  kind: 'menu',
+  opens: { event: (state, { seq }) => withOverlay(state, { type: 'event', seq }) },
+  render: (state, { seq }, area, glyphs) => eventRows(state, seq, area, glyphs),
+  onKey: (state, { seq }, key) =>
+    keyName(key) === 'y' ? copy(state, { name: 'event', text: findEvent(state, seq)?.text }) : closed(state),
+  hints: () => [['any key', 'close']],
+};
+
+function eventRows(state: State, seq: number, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const event = findEvent(state, seq);
+  if (event === undefined) return [panelTitle('EVENT', width, glyphs), textRow(' This event is no longer stored.', 'dim')];
+  const about = [event.node ?? 'cluster', event.kind, event.severity, formatClockTime(event.time)]
+    .map((part) => escapeForTerminal(part))
+    .join('   ');
+  const wrapped = (text: string): readonly string[] =>
+    wrapTextByWord(sanitizeUntrustedText(text, width * 6), width - 2, glyphs.ellipsis);
+  const context = { status: state.status, events: state.events.items, wall: state.wall, failure: null };
+  const causes = [...describeTrial(state, event.fault), ...explainClusterEventCause(context, event)].flatMap(wrapped);
+  const rows = [
+    panelTitle('EVENT', width, glyphs),
+    textRow(` ${about}`, 'dim'),
+    ...wrapped(event.text)
+      .slice(0, 8)
+      .map((line) => textRow(` ${line}`)),
+    ...(causes.length === 0 ? [] : [panelTitle('WHY', width, glyphs), ...causes.slice(0, 12).map((line) => textRow(` ${line}`))]),
+  ];
+  if (event.steps === undefined) return rows;
+  // Where the steps do not fit, the votes matter most.
+  const room = Math.max(Math.floor(height / 2), height - rows.length - 1);
+  const isVote = ({ raft }: ClusterEvent): boolean =>
+    (raft?.type === 'vote-received' || raft?.type === 'election') && !raft.preVote;
+  const kept = new Set(event.steps.toSorted((a, b) => Number(isVote(b)) - Number(isVote(a))).slice(0, room));
+  const remark = kept.size < event.steps.length ? `${kept.size} of ${event.steps.length} steps; the filter /term lists all` : '';
+  return [
+    ...rows.slice(0, Math.max(0, height - kept.size - 1)),
+    panelTitle('VOTES', width, glyphs, textRow(remark, 'dim')),
+    ...event.steps.filter((step) => kept.has(step)).map((step) => renderEventRow(step, [...kept], width, glyphs, false)),
+  ];
+}

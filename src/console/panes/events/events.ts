@@ -1,0 +1,105 @@
+/** The Events view: what has happened, the newest last. */
+
+import { formatWithCommas } from '../../../base/text/wording.ts';
+import { COPY, FILTER, followKey, HEAL_KEYS, LAST_VIEW, OPEN, WHY } from '../../actions/keys.ts';
+import { MOVE_KEYS } from '../../actions/list.ts';
+import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
+import { TRAVEL_KEYS } from '../../actions/travel.ts';
+import type { Area } from '../../drawing/layout.ts';
+import { filterRemark, panelTitle } from '../../drawing/panel.ts';
+import { dim, highlight, type Row, span, textRow, withText } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { keyFor } from '../../input/keymap.ts';
+import type { EventRow } from '../../state/event-runs.ts';
+import { visibleEvents } from '../../state/events.ts';
+import { filterOf, wordFilter } from '../../state/filter.ts';
+import { show, type View } from '../../state/pane.ts';
+import { slot } from '../../state/slot.ts';
+import { isRewound, notify, type State } from '../../state/state.ts';
+import { NO_EVENTS, renderEventRow } from '../../widgets/event-row.ts';
+
+/** The number of the selected event; null follows the newest. */
+const selection = slot<{ readonly seq: number | null }>({ seq: null });
+
+function cursorIn(state: State, rows: readonly EventRow[]): number {
+  const { seq } = selection.get(state);
+  if (seq === null) return rows.length - 1;
+  return Math.max(
+    0,
+    rows.findIndex((row) => row.seq === seq || row.steps?.some((step) => step.seq === seq)),
+  );
+}
+
+function chosenEvent(state: State): EventRow | undefined {
+  const rows = visibleEvents(state);
+  return rows[cursorIn(state, rows)];
+}
+
+function openEvent(state: State): State {
+  const event = chosenEvent(state);
+  return event === undefined ? notify(state, 'No event under the cursor.') : show(state, 'event', event);
+}
+
+const toggleFollowing = (state: State): State =>
+  selection.set(state, { seq: selection.get(state).seq === null ? (chosenEvent(state)?.seq ?? null) : null });
+
+export const eventsView: View = {
+  id: 'events',
+  title: 'Events',
+  shortTitle: 'Ev',
+  key: '5',
+  keys: [
+    ...TRAFFIC_KEYS,
+    OPEN,
+    FILTER,
+    { ...WHY, run: openEvent },
+    COPY,
+    ...HEAL_KEYS,
+    ...MOVE_KEYS,
+    followKey(toggleFollowing),
+    ...TRAVEL_KEYS,
+    LAST_VIEW,
+  ],
+  filters: [wordFilter('events', selection.reset)],
+  isLong: true,
+  list: (state) => {
+    const rows = visibleEvents(state);
+    const select = (to: number, isPastEnd: boolean): State =>
+      selection.set(state, { seq: isPastEnd ? null : (rows[to]?.seq ?? null) });
+    return { cursor: cursorIn(state, rows), count: rows.length, select };
+  },
+  open: openEvent,
+  copy: (state) => ({ name: 'event', text: chosenEvent(state)?.text }),
+  click: (state, target) => (target.type === 'event' ? selection.set(state, { seq: target.seq }) : null),
+  update: (state, _, before) => (state.moment !== before.moment || isRewound(state, before) ? selection.reset(state) : state),
+  render,
+};
+
+function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const [all, filter, { items, dropped }] = [visibleEvents(state), filterOf(state, 'events'), state.events];
+  const [room, at] = [Math.max(1, height - 1), cursorIn(state, all)];
+  const top = Math.max(0, Math.min(all.length - room, at - Math.floor(room / 2)));
+  const shown = all.slice(top, top + room);
+  const title = panelTitle(
+    `EVENTS ${formatWithCommas(all.length)}${filter === '' ? '' : ` of ${formatWithCommas(items.length)}`}`,
+    width,
+    glyphs,
+    [
+      ...(dropped > 0 ? [span(`${formatWithCommas(dropped)} dropped  `, 'warn')] : []),
+      ...filterRemark(filter),
+      dim(selection.get(state).seq === null ? 'following' : `press ${keyFor(state.keymap, 'follow')} to follow`),
+    ],
+  );
+  if (all.length === 0) return [title, textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim')];
+  const rows = shown.map((event, i) => {
+    const line = renderEventRow(event, shown, width, glyphs);
+    return top + i === at ? highlight([span(glyphs.cursor, 'key'), ...trimmed(line)], width, glyphs.ellipsis) : line;
+  });
+  return [title, ...rows];
+}
+
+/** Removes the leading space of an event's row to make room for the cursor. */
+function trimmed(line: Row): Row {
+  const [first, ...others] = line;
+  return first === undefined ? line : [withText(first, first.text.slice(1)), ...others];
+}

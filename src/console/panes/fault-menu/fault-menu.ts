@@ -1,0 +1,126 @@
+/** The fault menu: a list with the effect of each item, or one column for each group where the list does not fit. */
+
+import type { NodeId } from '../../../base/brand.ts';
+import { escapeForTerminal } from '../../../base/safe.ts';
+import { padEndToWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import type { LineEditorInputEvent } from '../../../ops/shell/line-editor.ts';
+import { act, openCommandLine } from '../../actions/commands.ts';
+import { moveByKey } from '../../actions/list.ts';
+import { type Area, scrollTop } from '../../drawing/layout.ts';
+import { panelTitle } from '../../drawing/panel.ts';
+import { clickable, dim, fitRow, fitRows, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { keyName } from '../../input/key-input.ts';
+import type { List, Overlay } from '../../state/pane.ts';
+import { closed, notify, type State, withOverlay } from '../../state/state.ts';
+import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from './items.ts';
+
+interface Menu {
+  readonly type: 'menu';
+  /** The nodes that were selected when the menu opened. */
+  readonly nodes: readonly NodeId[];
+  /** The letter of the item under the cursor. */
+  readonly selected: string;
+}
+
+export const faultMenu: Overlay<Menu> = {
+  type: 'menu',
+  kind: 'menu',
+  opens: {
+    faults: (state, { nodes }) => {
+      const [first] = buildFaultMenu(state, nodes);
+      if (first === undefined) return notify(state, 'No faults can be injected: this cluster does not run on this machine.');
+      return withOverlay<Menu>(state, { type: 'menu', nodes, selected: first.key });
+    },
+  },
+  render: renderFaultMenu,
+  // A narrow menu may cut the prediction, so the status line repeats it.
+  statusLine: (state, { nodes, selected }) => {
+    const item = buildFaultMenu(state, nodes).find(({ key }) => key === selected);
+    return {
+      row: item === undefined ? [] : [span(` ${item.line}: `, 'bold'), span(item.preview, item.level > 0 ? 'warn' : 'plain')],
+      x: null,
+    };
+  },
+  list,
+  onKey,
+  hints: () => [
+    ['letter', 'choose'],
+    ['j k', 'move'],
+    ['Enter', 'choose'],
+    ['Esc', 'close'],
+  ],
+};
+
+function list(state: State, own: Menu, items = buildFaultMenu(state, own.nodes)): List {
+  const select = (to: number): State => withOverlay(state, { ...own, selected: items[to]?.key ?? own.selected });
+  return { cursor: faultMenuCursor(items, own.selected), count: items.length, select };
+}
+
+function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
+  const [name, items] = [keyName(key) ?? '', buildFaultMenu(state, own.nodes)];
+  if (name === 'escape' || name === 'q') return closed(state);
+  if (items.length === 0) return notify(closed(state), 'The members have changed. Nothing was done.', 'warn');
+  const chosen = items.find((item) => item.key === (name === 'enter' ? own.selected : name));
+  if (chosen !== undefined)
+    return chosen.action === null ? openCommandLine(state, chosen.line) : act(closed(state), chosen.line, chosen.action);
+  const rows = list(state, own, items);
+  if (name === 'left' || name === 'right') {
+    const firsts = items.filter(({ group }, i) => group !== items[i - 1]?.group);
+    const next = firsts[firsts.findIndex(({ group }) => group === items[rows.cursor]?.group) + (name === 'left' ? -1 : 1)];
+    return next === undefined ? state : rows.select(items.indexOf(next), false);
+  }
+  // If the menu stayed open, the user's next key would inject a fault.
+  if (name.length === 1 && name !== 'j')
+    return notify(closed(state), `The menu does not offer ${name} now. Nothing was done.`, 'warn');
+  return moveByKey(state, rows, name === 'tab' ? 'down' : name === 'shift-tab' ? 'up' : name) ?? state;
+}
+
+const COLUMN_WIDTH = 19;
+
+const PREVIEW_ROWS = 2;
+
+const GROUP_WIDTH = 16;
+
+function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const items = buildFaultMenu(state, nodes);
+  const title = (remark: string): Row => panelTitle(`FAULT ON ${nodes.join(' ')}`, width, glyphs, [dim(remark)]);
+  if (items.length === 0) return [title(''), textRow(' The members have changed. Esc closes this menu.', 'warn')];
+  const labels = Math.max(8, ...items.map(({ label }) => label.length));
+  const draw = (item: FaultMenuItem, cells: number, rest: Row = []): Row => {
+    const row = [
+      span(item.key === selected ? `${glyphs.cursor} ` : '  ', 'key'),
+      span(item.key, 'key'),
+      span(`  ${padEndToWidth(item.label, labels)}  `, item.level > 0 ? 'warn' : 'bold'),
+      ...rest,
+    ];
+    const fitted = (item.key === selected ? highlight : fitRow)(row, cells, glyphs.ellipsis);
+    return clickable(fitted, { type: 'item', index: items.indexOf(item) });
+  };
+  const groups = [...Map.groupBy(items, ({ group }) => group)];
+  const hint = 'press a letter, or j/k and Enter';
+  // The node table stays visible above the list.
+  if (items.length + state.status.nodes.length + 3 > height && groups.length * COLUMN_WIDTH <= width) {
+    const rows = Array.from({ length: Math.max(...groups.map(([, own]) => own.length)) }, (_, y) =>
+      groups.flatMap(([, own]) => (own[y] === undefined ? [span(' '.repeat(COLUMN_WIDTH))] : draw(own[y], COLUMN_WIDTH))),
+    );
+    const header = groups.map(([group]) => span(padEndToWidth(`  ${group.toUpperCase()}`, COLUMN_WIDTH), 'dim'));
+    // The status line is too short for most predictions.
+    const preview = escapeForTerminal(items[faultMenuCursor(items, selected)]?.preview ?? '');
+    const words = wrapTextByWord(preview, width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, 'dim'));
+    const below = fitRows(words, Math.max(0, Math.min(PREVIEW_ROWS, height - rows.length - 2)));
+    if (rows.length + 2 <= height) return [title(hint), header, ...rows, ...below];
+  }
+  const groupWidth = width >= 110 ? GROUP_WIDTH : 0;
+  const rows = items.map((item, i) => [
+    span(
+      padEndToWidth(groupWidth === 0 || item.group === items[i - 1]?.group ? '' : ` ${item.group.toUpperCase()}`, groupWidth),
+      'dim',
+    ),
+    ...draw(item, width - groupWidth, [span(escapeForTerminal(item.preview), item.level > 0 ? 'warn' : 'dim')]),
+  ]);
+  const room = Math.max(1, height - 1);
+  const cursor = faultMenuCursor(items, selected);
+  const top = scrollTop(rows.length, cursor, room);
+  return [title(rows.length > room ? `${cursor + 1} of ${rows.length}` : hint), ...rows.slice(top, top + room)];
+}

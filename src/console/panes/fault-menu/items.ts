@@ -1,0 +1,174 @@
+/** Builds the console's menu of faults to inject (`f`): key, command and predicted effect of each item. Pure. */
+
+import type { NodeId } from '../../../base/brand.ts';
+import type { ClusterAction, ClusterDriverCapability } from '../../../ops/cluster/driver.ts';
+import { parsePartitionGroups } from '../../../ops/commands/node-set.ts';
+import { listVoters } from '../../../ops/explain/connectivity.ts';
+import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
+import { type DiskOrClockFaultAction, formatFaultCommand } from '../../../store/fault/cluster-faults.ts';
+import { parseDiskOrClockFaultFlags } from '../../../store/fault/node-fault-effect.ts';
+import type { State } from '../../state/state.ts';
+
+export interface FaultMenuItem {
+  readonly group: string;
+  readonly key: string;
+  readonly label: string;
+  /** The equivalent command, as a user would type it. */
+  readonly line: string;
+  /** Runs at once; null puts `line` on the command line to be edited first. */
+  readonly action: ClusterAction | null;
+  readonly preview: string;
+  readonly level: 0 | 1 | 2;
+}
+
+type MenuState = Pick<State, 'status' | 'capabilities'>;
+type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action'>;
+
+const STALL_MS = 2_000;
+
+/** Key, label, fault, flag and value of each fault inside a node. */
+const NODE_FAULTS = [
+  ['s', 'slow disk', 'disk', 'slow', '20ms..80ms'],
+  ['w', 'hung disk', 'disk', 'hang', true],
+  ['u', 'full disk', 'disk', 'full', true],
+  ['y', 'failing sync', 'disk', 'fail', 'sync'],
+  ['C', 'fast clock', 'clock', 'rate', '2'],
+  ['J', 'clock jump', 'clock', 'jump', '1h'],
+] as const;
+
+/** Lists the items for `nodes`. The menu is empty if one of them has left the cluster. */
+export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[]): readonly FaultMenuItem[] {
+  const [first] = nodes;
+  if (first === undefined || !nodes.every((node) => state.status.nodes.some(({ id }) => id === node))) return [];
+  const can = (capability: ClusterDriverCapability): boolean => state.capabilities.has(capability);
+  const groups: Readonly<Record<string, readonly Choice[]>> = {
+    process: can('process-faults') ? processChoices(state, nodes) : [],
+    network: can('link-faults') ? linkChoices(state, nodes, first) : [],
+    'disk and clock': can('node-faults') ? nodeFaultChoices(nodes) : [],
+    cluster: [
+      ...(nodes.length === 1 ? raftChoices(state, first) : []),
+      ...(can('defragmentation') ? databaseChoices(state, nodes) : []),
+      ...(nodes.length === 1 && can('member-changes') ? memberChoices(state, first) : []),
+    ],
+  };
+  const isNew = ({ action, line }: Choice): boolean =>
+    action === null ||
+    action.type === 'kill' ||
+    action.type === 'pause' ||
+    state.status.faults.every(({ command }) => command !== line);
+  return Object.entries(groups).flatMap(([group, choices]) =>
+    choices.filter(isNew).map((choice): FaultMenuItem => {
+      if (choice.action === null) return { ...choice, group, preview: `opens the command line: ${choice.line}`, level: 0 };
+      const { level, text } = predictActionConsequence(state.status, choice.action);
+      return { ...choice, group, preview: text, level };
+    }),
+  );
+}
+
+/** Position of the selected item. The selection is a letter, since items come and go with the state of the cluster. */
+export function faultMenuCursor(items: readonly FaultMenuItem[], selected: string): number {
+  return items.findIndex(({ key }) => key === selected);
+}
+
+function processChoices({ status, capabilities }: MenuState, nodes: readonly NodeId[]): readonly Choice[] {
+  const names = nodes.join(',');
+  const states = new Set(status.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state));
+  const isAlive = states.has('up') || states.has('paused');
+  return [
+    ...(isAlive ? [runs('k', 'kill -9', `kill ${names}`, { type: 'kill', nodes, forMs: null })] : []),
+    ...(states.has('down') ? [runs('r', 'restart', `restart ${names}`, { type: 'restart', nodes })] : []),
+    ...(states.has('up') ? [runs('z', 'pause', `pause ${names}`, { type: 'pause', nodes, forMs: null })] : []),
+    ...(states.has('paused') ? [runs('g', 'resume', `resume ${names}`, { type: 'resume', nodes })] : []),
+    ...(states.has('up') && capabilities.has('node-faults')
+      ? [runs('S', 'stall', `stall ${names} ${STALL_MS / 1_000}s`, { type: 'stall', nodes, stallMs: STALL_MS })]
+      : []),
+    ...(isAlive && capabilities.has('power-loss')
+      ? [runs('P', 'power loss', `power-loss ${names}`, { type: 'power-loss', nodes, seed: null, forMs: null })]
+      : []),
+    ...(capabilities.has('node-faults')
+      ? [runs('B', 'bit rot', `rot ${names}`, { type: 'rot', nodes, seed: null, force: false })]
+      : []),
+  ];
+}
+
+function nodeFaultChoices(nodes: readonly NodeId[]): readonly Choice[] {
+  return NODE_FAULTS.map(([key, label, type, flag, value]) => {
+    const effect = parseDiskOrClockFaultFlags(type, new Map([[flag, value]]));
+    const action = { type, nodes, effect, forMs: null } as DiskOrClockFaultAction;
+    return runs(key, label, formatFaultCommand(action), action);
+  });
+}
+
+function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId): readonly Choice[] {
+  const names = nodes.join(',');
+  const rest = state.status.nodes.map(({ id }) => id).filter((id) => !nodes.includes(id));
+  const far = nodes[1] ?? rest.find((id) => id === state.status.leader) ?? rest[0];
+  if (far === undefined) return [];
+  const partition: ClusterAction = { type: 'partition', groups: [nodes, rest], forMs: null };
+  return [
+    runs('i', 'isolate', `isolate ${names}`, { type: 'isolate', nodes, forMs: null }),
+    ...(nodes.length > 1 && rest.length > 0 ? [runs('p', 'partition', `partition ${names} / ${rest.join(',')}`, partition)] : []),
+    ...(nodes.length === 1 ? partitionChoices(state, first) : []),
+    opens('o', 'cut 1-way', `cut ${first} ${far}`),
+    opens('l', 'latency', `link ${first} ${far} --delay 80ms..120ms --both`),
+    opens('d', 'drop', `link ${first} ${far} --drop 30% --both`),
+    opens('x', 'duplicate', `link ${first} ${far} --duplicate 30% --both`),
+  ];
+}
+
+function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[] {
+  const all = status.nodes.map(({ id }) => id);
+  const voters = listVoters(status);
+  const layout = (key: string, label: string, text: string): Choice => {
+    const groups = parsePartitionGroups(text, { status, marked: [], cursor: null, random: () => 0 });
+    return runs(key, label, `partition ${text}`, { type: 'partition', groups, forMs: null });
+  };
+  // The node, and as many followers as leave a majority on the other side.
+  const followers = voters.filter((id) => id !== node && id !== status.leader).toReversed();
+  const joining = followers.slice(0, Math.floor((voters.length - 1) / 2) - (voters.includes(node) ? 1 : 0));
+  const minority = all.filter((id) => id === node || joining.includes(id));
+  const majority = all.filter((id) => !minority.includes(id));
+  const split: ClusterAction = { type: 'partition', groups: [minority, majority], forMs: null };
+  return [
+    ...(voters.length >= 3 ? [runs('m', 'minority', `partition ${minority.join(',')} / ${majority.join(',')}`, split)] : []),
+    ...(all.length >= 3 ? [layout('b', 'bridge', `bridge ${node}`)] : []),
+    ...(all.length >= 4 ? [layout('n', 'ring', 'ring')] : []),
+  ];
+}
+
+function raftChoices({ status, capabilities }: MenuState, node: NodeId): readonly Choice[] {
+  const hasOtherData = status.nodes.some((each) => each.id === node && each.status?.divergence !== undefined);
+  const isVoter = listVoters(status).includes(node);
+  const canTransfer = isVoter && capabilities.has('transfer-leadership') && status.leader !== node && status.leader !== null;
+  return [
+    ...(isVoter && capabilities.has('elections') ? [runs('e', 'election', `elect ${node}`, { type: 'campaign', node })] : []),
+    ...(canTransfer ? [runs('t', 'transfer', `transfer ${node}`, { type: 'transfer', to: node })] : []),
+    ...(hasOtherData ? [opens('f', 'refill', `refill ${node}`)] : []),
+    ...(status.faults.length > 0 ? [runs('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
+  ];
+}
+
+/** Frees storage on the nodes of an etcd cluster, the most effective way first. */
+const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): readonly Choice[] => [
+  runs('c', 'compact', 'compact', { type: 'compact', revision: null }),
+  runs('v', 'defragment', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),
+  ...(status.nodes.some(({ alarms = [] }) => alarms.length > 0) ? [runs('a', 'disarm', 'disarm', { type: 'disarm' })] : []),
+];
+
+/** These open the command line instead of acting at once: a removed node cannot rejoin under its name. */
+function memberChoices({ capabilities, status }: MenuState, node: NodeId): readonly Choice[] {
+  const leader = status.nodes.find(({ id }) => id === status.leader);
+  const isLearner = leader?.status?.configuration.learners.includes(node) === true;
+  // A node on this machine moves to a free port. For any other node the user types the address.
+  const addressPrompt = capabilities.has('process-faults') ? '' : '=';
+  return [
+    opens('=', 'members', 'member ls'),
+    opens('+', 'add node', 'member add'),
+    opens('-', 'remove', `member remove ${node}`),
+    ...(isLearner ? [opens('^', 'promote', `member promote ${node}`)] : []),
+    opens('>', 'move', `member update ${node}${addressPrompt}`),
+  ];
+}
+
+const runs = (key: string, label: string, line: string, action: ClusterAction): Choice => ({ key, label, line, action });
+const opens = (key: string, label: string, line: string): Choice => ({ key, label, line, action: null });

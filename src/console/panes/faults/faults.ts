@@ -1,0 +1,124 @@
+/** The Faults view: how long each fault has lasted, what it has caused, and how to heal it. */
+
+import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
+import { formatAge } from '../../../base/text/duration.ts';
+import type { ActiveFault } from '../../../ops/cluster/driver.ts';
+import { act } from '../../actions/commands.ts';
+import { COPY, canHeal, FILTER, HEAL_KEYS, LAST_VIEW, NO_FAULT } from '../../actions/keys.ts';
+import { MOVE_KEYS } from '../../actions/list.ts';
+import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
+import { TRAVEL_KEYS } from '../../actions/travel.ts';
+import { type Area, clampIndex } from '../../drawing/layout.ts';
+import { filterRemark, panelTitle } from '../../drawing/panel.ts';
+import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
+import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { type Keymap, keyFor } from '../../input/keymap.ts';
+import { filtered, filterOf, wordFilter } from '../../state/filter.ts';
+import type { View } from '../../state/pane.ts';
+import { slot } from '../../state/slot.ts';
+import { notify, readOnlyReason, type State } from '../../state/state.ts';
+import { findTrial, renderEndedFaults, renderTrial, renderVerdict } from '../../widgets/trials.ts';
+
+const selection = slot({ index: 0 });
+
+const visibleFaults = (state: State): readonly ActiveFault[] =>
+  filtered(state, 'faults', state.status.faults, ({ id, command, owner }) => `${id} ${command} ${owner}`);
+
+const cursorOf = (state: State): number => clampIndex(selection.get(state).index, visibleFaults(state).length);
+
+function healOne(state: State): State {
+  const fault = visibleFaults(state)[cursorOf(state)];
+  return fault === undefined ? notify(state, NO_FAULT) : act(state, `heal ${fault.id}`, { type: 'heal', fault: fault.id });
+}
+
+export const faultsView: View = {
+  id: 'faults',
+  title: 'Faults',
+  key: '7',
+  keys: [
+    ...TRAFFIC_KEYS,
+    {
+      action: 'heal-one',
+      keys: ['enter', 'x'],
+      hint: 'heal',
+      summary: 'End the fault under the cursor.',
+      isOffered: canHeal,
+      run: healOne,
+    },
+    FILTER,
+    COPY,
+    ...HEAL_KEYS,
+    ...MOVE_KEYS,
+    ...TRAVEL_KEYS,
+    LAST_VIEW,
+  ],
+  filters: [wordFilter('faults')],
+  list: (state) => ({
+    cursor: cursorOf(state),
+    count: visibleFaults(state).length,
+    select: (index) => selection.set(state, { index }),
+  }),
+  copy: (state) => ({ name: 'command', text: visibleFaults(state)[cursorOf(state)]?.command }),
+  hasAlert: ({ status }) => status.faults.length > 0,
+  render: renderFaultsView,
+};
+
+function renderFaultsView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const faults = visibleFaults(state);
+  const all = state.status.faults.length;
+  const title = panelTitle(`FAULTS ${all}`, width, glyphs, filterRemark(filterOf(state, 'faults')));
+  if (faults.length === 0 && all > 0) return [title, textRow(' No fault matches. Esc clears the filter.', 'dim')];
+  if (faults.length === 0)
+    return [title, [], ...nothingBroken(state), [], ...renderEndedFaults(state, width, height - 6, glyphs)];
+
+  const chosen = faults[cursorOf(state)];
+  const pane = chosen === undefined || height < 10 ? [] : [[], ...renderTrial(state, chosen, width, glyphs)];
+  const rows = listTable(
+    faults,
+    columnsOf(state, width, glyphs),
+    { cursor: cursorOf(state) },
+    { width, height: height - 1 - pane.length },
+    glyphs,
+  );
+  const left = height - 1 - rows.length - pane.length;
+  const ended = left < 3 ? [] : [[], ...renderEndedFaults(state, width, left - 1, glyphs)];
+  return [title, ...rows, ...pane, ...ended];
+}
+
+/** Draws the faults view without active faults. It explains how to inject faults, unless the console is read-only. */
+function nothingBroken(state: State): readonly Row[] {
+  const { keymap } = state;
+  const said: Row = [span(' No active faults.')];
+  return readOnlyReason(state) === null ? [said, ...howToBreak(keymap)] : [said];
+}
+
+const howToBreak = (keymap: Keymap): readonly Row[] => [
+  [
+    dim(' To inject one: select nodes in the overview with '),
+    span(keyFor(keymap, 'mark'), 'key'),
+    dim(' and press '),
+    span(keyFor(keymap, 'fault-menu'), 'key'),
+    dim('.'),
+  ],
+  [
+    span(' '),
+    span(keyFor(keymap, 'undo'), 'key'),
+    dim(' undoes the latest fault, '),
+    span(keyFor(keymap, 'heal-all'), 'key'),
+    dim(' heals all.'),
+  ],
+];
+
+function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<ActiveFault> {
+  const hasTrials = state.status.faults.some((fault) => findTrial(state, fault) !== null);
+  return [
+    rightColumn('  ID', 90, ({ id }) => String(id), { style: 'bold' }),
+    column('COMMAND', 100, ({ command }) => sanitizeUntrustedText(command, width), { style: 'warn', shrinkTo: 14 }),
+    rightColumn('FOR', 80, ({ since }) => formatAge(state.wall - since)),
+    rightColumn('ENDS', 70, ({ until }) => (until === null ? [dim('when healed')] : `in ${formatAge(until - state.wall)}`)),
+    hasTrials && column('RESULT', 65, (fault) => [renderVerdict(state, fault, glyphs)]),
+    column('SET BY', 60, ({ owner }) => (owner === 'cli' ? 'cli' : 'console'), DIM),
+    column('NODES', 50, ({ nodes }) => nodes.join(' ')),
+  ];
+}

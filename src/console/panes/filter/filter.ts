@@ -1,0 +1,46 @@
+/** The prompt for the filter of a list. The list is filtered while the user types, and Esc restores the previous filter. */
+import {
+  applyLineEditorInput,
+  EMPTY_LINE_EDITOR_STATE,
+  type LineEditorState,
+  replaceEditorText,
+} from '../../../ops/shell/line-editor.ts';
+import { keyName } from '../../input/key-input.ts';
+import type { Filter, Overlay } from '../../state/pane.ts';
+import { closed, type State, withOverlay } from '../../state/state.ts';
+import { renderPromptLine } from '../../widgets/prompt.ts';
+
+interface FilterPrompt {
+  readonly type: 'filter';
+  readonly filter: Filter;
+  readonly line: LineEditorState;
+  readonly before: string;
+}
+
+export const filterPrompt: Overlay<FilterPrompt> = {
+  type: 'filter',
+  kind: 'prompt',
+  opens: {
+    filter: (state, { filter }) => {
+      const before = filter.get(state);
+      return withOverlay<FilterPrompt>(state, {
+        type: 'filter',
+        filter,
+        before,
+        line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, before),
+      });
+    },
+  },
+  statusLine: (_, { filter, line }, width, glyphs) => renderPromptLine(` ${filter.label}: `, line, width, glyphs),
+  hints: () => [
+    ['Enter', 'apply'],
+    ['Esc', 'cancel'],
+  ],
+  onKey: (state, own, key) => {
+    const filterBy = (text: string): State => (own.filter.get(state) === text ? state : own.filter.set(state, text));
+    if (keyName(key) === 'escape') return closed(filterBy(own.before));
+    const { state: line, effect } = applyLineEditorInput(own.line, key, []);
+    if (effect !== null) return effect === 'submit' ? closed(state) : state;
+    return withOverlay(filterBy(line.text), { ...own, line });
+  },
+};

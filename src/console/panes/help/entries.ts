@@ -1,0 +1,55 @@
+/** The entries of the help: the keys of this view, the keys of all views, and every command. */
+
+import fuzzysort from 'fuzzysort';
+import { formatCommandUsage } from '../../../ops/commands/parse-arguments.ts';
+import { listAvailableCommands } from '../../../ops/commands/registry.ts';
+import { openCommandLine } from '../../actions/commands.ts';
+import { activeBindings, perform } from '../../actions/keys.ts';
+import { keyLabel } from '../../input/keymap.ts';
+import { type HelpEntry, registry } from '../../state/pane.ts';
+import type { State } from '../../state/state.ts';
+
+/** In the `palette`, commands come first, the best match on top, and the letters of the filter may be scattered in the name. */
+export function listHelp(state: State, filter: string, palette = false): readonly HelpEntry[] {
+  const keys = activeBindings(state).map(
+    ({ views, keys: names, summary, action }): HelpEntry => ({
+      group: views === null ? 'everywhere' : 'in this view',
+      left: names.map(keyLabel).join(' '),
+      right: summary,
+      run: (next) => perform(next, action),
+    }),
+  );
+  const commands = listAvailableCommands('console', state.capabilities).map(
+    (spec): HelpEntry => ({
+      group: `commands: ${spec.group}`,
+      left: `:${formatCommandUsage({ ...spec, flags: {} })}`,
+      right: spec.summary,
+      run: (next) => openCommandLine(next, spec.params.length === 0 ? spec.name : `${spec.name} `),
+    }),
+  );
+  if (palette) return ranked([...commands, ...keys], filter);
+  const own = Object.groupBy(
+    registry.get(state).all.flatMap((pane) => pane.help?.(state) ?? []),
+    ({ place }) => place ?? 'between',
+  );
+  const all = [own.first, keys, own.between, commands, own.last].flatMap((entries) => entries ?? []);
+  const wanted = filter.trim().toLowerCase();
+  const textOf = ({ left, right, group }: HelpEntry): string => `${left} ${right} ${group}`.toLowerCase();
+  const found = all.filter((entry) => wanted.split(/\s+/).every((word) => textOf(entry).includes(word)));
+  // Entries that contain the words side by side come first.
+  const isPhrase = (entry: HelpEntry): number => Number(textOf(entry).includes(wanted));
+  return found.toSorted((a, b) => isPhrase(b) - isPhrase(a));
+}
+
+/** Returns the entries that match the typed text, the best first. Matches in the name come before matches in the summary. */
+function ranked(entries: readonly HelpEntry[], filter: string): readonly HelpEntry[] {
+  if (filter.trim() === '') return entries;
+  const byName = fuzzysort.go(filter, entries, {
+    key: ({ left }) => left.replace(/^:/, ''),
+    threshold: 0,
+    limit: entries.length,
+  });
+  // A summary must contain the text itself, since most sentences have any few letters in order.
+  const bySummary = entries.filter(({ right }) => right.toLowerCase().includes(filter.trim().toLowerCase()));
+  return [...new Set([...byName.map(({ obj }) => obj), ...bySummary])];
+}

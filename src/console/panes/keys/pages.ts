@@ -1,0 +1,182 @@
+/** Loads the console's key list page by page, so that it works for a store of any size. */
+import type { KeyValue } from '../../../store/kv/commands.ts';
+import { prefixRangeEnd } from '../../../store/kv/key-order.ts';
+import { clampIndex } from '../../drawing/layout.ts';
+import { canReadKeys, shownRevisions } from '../../state/key-moment.ts';
+import { isStoreNewer, type Loading, load, NOT_LOADED, reloadMs } from '../../state/load.ts';
+import { slot } from '../../state/slot.ts';
+import type { State } from '../../state/state.ts';
+import { type PageRequest, type PageResult, readPage, type SearchProgress } from './read-page.ts';
+
+/** The loaded part of the sorted list: `rows[0]` is at position `first` among all keys with the prefix. */
+export interface KeyList extends Loading {
+  readonly prefix: string;
+  /** Words that the names must contain. */
+  readonly search: string;
+  readonly searched: SearchProgress | null;
+  readonly rows: readonly KeyValue[];
+  readonly first: number;
+  readonly total: number;
+  readonly cursor: number;
+  /** Where the cursor moves once the keys there are loaded. */
+  readonly wish: number | null;
+  /** The key that was deleted under the cursor. The cursor returns to it if it is created again before the user moves. */
+  readonly deletedKey: string | null;
+  readonly revision: number;
+  /** The past revision that is shown; null for the newest. */
+  readonly at: number | null;
+  /** True if a single node returned the keys, without a quorum. */
+  readonly stale: boolean;
+  readonly problem: string | null;
+}
+
+export const keyList = slot<KeyList>({
+  ...NOT_LOADED,
+  prefix: '',
+  search: '',
+  searched: null,
+  rows: [],
+  first: 0,
+  total: 0,
+  cursor: 0,
+  wish: null,
+  deletedKey: null,
+  revision: 0,
+  at: null,
+  stale: false,
+  problem: null,
+});
+
+const PAGE = 100;
+
+const MAX_ROWS = 400;
+
+/** The console requests the next page of the key list when the cursor is within this many rows of the last loaded one. */
+const AHEAD = 40;
+
+/**
+ * Rows per page of the key list in clusters that are polled. Shorter pages, reloaded less often, limit the load on such a
+ * cluster.
+ */
+const POLLED_PAGE = 40;
+
+const isPolled = ({ status }: State): boolean => status.polling !== undefined;
+
+const pageRows = (state: State): number => (isPolled(state) ? POLLED_PAGE : PAGE);
+
+export function keyUnderCursor(state: State): KeyValue | undefined {
+  const { rows, cursor, first } = keyList.get(state);
+  return rows[cursor - first];
+}
+
+/** Drops the loaded rows, so that the list is loaded from its start. */
+export function restartList(state: State, change: Partial<KeyList> = {}): State {
+  const { prefix, search, at } = keyList.get(state);
+  return keyList.reset(state, { prefix, search, at, ...change });
+}
+
+export function moveToKey(state: State, to: number): State {
+  const { first, rows, total, prefix, cursor: from } = keyList.get(state);
+  const cursor = first + clampIndex(to - first, rows.length);
+  const moved = keyList.set(state, { cursor, wish: cursor === to ? null : to, deletedKey: null });
+  if (cursor === to || to === from) return moved;
+  if (to === 0) return restartList(state, { total });
+  if (to < total - 1) return moved;
+  return request(keyList.set(moved, { cursor: to, wish: null }), 'end', prefixRangeEnd(prefix) ?? '', pageRows(state));
+}
+
+/** Requests what the list lacks: its first page, the next page near the cursor, or a reload after writes. */
+export function loadPage(shown: State): State {
+  if (!canReadKeys(shown)) return shown;
+  const state = atMoment(shown);
+  const keys = keyList.get(state);
+  if (keys.loading !== null) return state;
+  if (keys.loadedAt === null) return request(state, 'from', keys.prefix, pageRows(state));
+  const [first, last] = [keys.rows[0], keys.rows.at(-1)];
+  // A search is repeated less often the more keys it reads.
+  const isDue = state.now - keys.loadedAt >= reloadMs(state) + (keys.searched?.keys ?? 0) / 2;
+  const hasChanged = keys.at === null && isStoreNewer(state, keys.revision);
+  if (keys.problem !== null || first === undefined || last === undefined)
+    return isDue && (keys.problem !== null || hasChanged) ? request(state, 'from', keys.prefix, pageRows(state)) : state;
+  const end = keys.first + keys.rows.length;
+  // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
+  const limit = keys.wish === null ? pageRows(state) : MAX_ROWS / 2;
+  if (end < keys.total && keys.cursor >= end - AHEAD) return request(state, 'after', last.key, limit);
+  if (keys.first > 0 && keys.cursor < keys.first + AHEAD) return request(state, 'before', first.key, limit);
+  if (!hasChanged || !isDue) return state;
+  const count = Math.max(pageRows(state), isPolled(state) ? keys.cursor - keys.first + POLLED_PAGE : keys.rows.length);
+  return request(state, 'around', keys.first === 0 ? keys.prefix : first.key, count);
+}
+
+/** At another moment the list is loaded again, with the cursor at the same position. */
+function atMoment(state: State): State {
+  const [at, keys] = [shownRevisions(state)?.revision ?? null, keyList.get(state)];
+  return keys.at === at ? state : restartList(state, { at, wish: (keys.wish ?? keys.cursor) || null });
+}
+
+function request(state: State, kind: PageRequest['kind'], key: string, limit: number): State {
+  const { prefix, search, at } = keyList.get(state);
+  return load(state, keyList, {
+    name: 'keys',
+    run: ({ driver, signal }) => readPage(driver, { prefix, search, kind, key, limit, at }, signal),
+    done: (later, page) => keyList.set(later, page.ok ? loaded(keyList.get(later), kind, page) : { problem: page.problem }),
+  });
+}
+
+function loaded(
+  keys: KeyList,
+  kind: PageRequest['kind'],
+  { result, stale, searched }: PageResult & { ok: true },
+): Partial<KeyList> {
+  const { kvs, count, revision } = result;
+  const placed = place(keys, kind, kvs, count);
+  const { found, deletedKey } = kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
+  const wanted = found >= 0 ? placed.first + found : (keys.wish ?? keys.cursor);
+  const cursor = Math.max(0, placed.first, Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1));
+  const isOnTheWay = keys.wish !== null && keys.wish !== cursor && keys.wish < placed.total && kvs.length > 0;
+  return {
+    ...placed,
+    revision,
+    stale,
+    searched: searched ?? null,
+    problem: null,
+    cursor,
+    wish: isOnTheWay ? keys.wish : null,
+    deletedKey,
+  };
+}
+
+/** Finds the cursor's key in reloaded rows; `found` is -1 if it is gone. */
+function followKey(
+  { rows, cursor, first, deletedKey }: KeyList,
+  reloaded: KeyList['rows'],
+): { readonly found: number; readonly deletedKey: string | null } {
+  const recreated = reloaded.findIndex(({ key }) => key === deletedKey);
+  if (recreated >= 0) return { found: recreated, deletedKey: null };
+  const anchor = rows[cursor - first]?.key ?? null;
+  const found = reloaded.findIndex(({ key }) => key === anchor);
+  return { found, deletedKey: found < 0 ? anchor : deletedKey };
+}
+
+type Placed = Pick<KeyList, 'rows' | 'first' | 'total'>;
+
+/** Computes the position of newly loaded rows in the whole key list. `count`: number of keys in the requested range. */
+function place(keys: KeyList, kind: PageRequest['kind'], kvs: KeyList['rows'], count: number): Placed {
+  switch (kind) {
+    case 'from':
+      return { rows: kvs, first: 0, total: count };
+    case 'end':
+      return { rows: kvs.toReversed(), first: Math.max(0, count - kvs.length), total: count };
+    case 'around':
+      return { rows: kvs, first: keys.first, total: keys.first + count };
+    case 'after': {
+      const rows = [...keys.rows, ...kvs];
+      const cut = Math.max(0, rows.length - MAX_ROWS);
+      return { rows: rows.slice(cut), first: keys.first + cut, total: keys.first + keys.rows.length + count };
+    }
+    case 'before': {
+      const first = Math.max(0, count - kvs.length);
+      return { rows: [...kvs.toReversed(), ...keys.rows].slice(0, MAX_ROWS), first, total: keys.total - keys.first + count };
+    }
+  }
+}

@@ -1,0 +1,84 @@
+/** Shows a lesson below the console's views, and passes the learner's keys to the lesson. */
+
+import type { LessonPage, LessonUserInput } from '../../../lab/lesson/shown.ts';
+import { LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
+import { LESSON_FAQ_ENTRIES } from '../../../ops/explain/lesson-topics.ts';
+import { runLine } from '../../actions/commands.ts';
+import { bodyRows } from '../../drawing/layout.ts';
+import { emit } from '../../state/messages.ts';
+import type { Dock, HelpEntry } from '../../state/pane.ts';
+import { type LessonState, notify, type State } from '../../state/state.ts';
+import { lessonKeys } from './keys.ts';
+import { renderLessonPane } from './view.ts';
+
+const MAX_DIGITS = 6;
+
+export const lessonDock: Dock = {
+  render: ({ lesson, size }, glyphs) => (lesson === null ? [] : renderLessonPane(lesson, size.columns, bodyRows(size), glyphs)),
+  onKey,
+  hints: ({ lesson }) => {
+    if (lesson === null) return [];
+    const { kind, past, language, choices } = lesson.shown;
+    return lessonKeys(kind, past, choices.length).map(({ key, hint }) => [key, hint[language]]);
+  },
+  help: (state) => [...keyEntries(state), ...questionEntries(state)],
+  update: (state, message) => (message.type === 'lesson' ? showPage(state, message.shown) : state),
+};
+
+/** Shows a lesson page. A new page switches once to the view that it describes; the learner may then leave that view. */
+function showPage(state: State, shown: LessonPage | null): State {
+  const before = state.lesson;
+  if (shown === null) return over({ ...state, lesson: null }, before);
+  if (before?.shown.page === shown.page) return { ...state, lesson: { ...before, shown } };
+  const lesson: LessonState = { shown, typed: '', folded: false };
+  const opens = shown.scene !== null && !shown.past && state.overlay === null && state.moment === null;
+  if (!opens || shown.scene === null || shown.scene === state.view) return { ...state, lesson };
+  return { ...state, lesson, view: shown.scene, previous: state.view };
+}
+
+/** After a lesson's last page, shows a notice that tells how to continue. */
+function over(state: State, before: LessonState | null): State {
+  if (before?.shown.kind !== 'end') return state;
+  return notify(state, LESSON_PANE_TEXTS.over[before.shown.language]);
+}
+
+function onKey(state: State, name: string): State | null {
+  const { lesson } = state;
+  if (lesson === null) return null;
+  const { shown, typed } = lesson;
+  const send = (input: LessonUserInput | null): State => emit(state, { type: 'lesson', input });
+  const withTyped = (text: string): State => ({ ...state, lesson: { ...lesson, typed: text } });
+  if (name === 'z') return { ...state, lesson: { ...lesson, folded: !lesson.folded } };
+  if (name === 'Q') return send(null);
+  if (name === 'backspace') return typed === '' ? send({ type: 'back' }) : withTyped(typed.slice(0, -1));
+  if (name === 'enter') return send(typed === '' ? { type: 'next' } : { type: 'guess', value: Number(typed) });
+  if (name === 'r' && shown.repeats) return send({ type: 'repeat' });
+  if (shown.past) return null;
+  if (shown.kind === 'ask') {
+    const choice = name.length === 1 ? 'abcd'.indexOf(name) : -1;
+    return choice < 0 || choice >= shown.choices.length ? null : send({ type: 'choose', choice });
+  }
+  return shown.kind === 'guess' && /^[0-9]$/.test(name) ? withTyped(`${typed}${name}`.slice(0, MAX_DIGITS)) : null;
+}
+
+function keyEntries({ lesson }: State): readonly HelpEntry[] {
+  if (lesson === null) return [];
+  return lessonKeys(lesson.shown.kind, lesson.shown.past).map(({ key, summary }) => ({
+    group: 'in this lesson',
+    left: key,
+    right: summary,
+    place: 'first',
+    run: (state) => onKey(state, key.length === 1 ? key : key.toLowerCase()) ?? state,
+  }));
+}
+
+function questionEntries({ replay, torture }: State): readonly HelpEntry[] {
+  if (replay || torture !== null) return [];
+  return LESSON_FAQ_ENTRIES.map(({ lesson, question }) => ({
+    group: 'questions, and the lessons that answer them',
+    left: `:lesson ${lesson}`,
+    right: question.en,
+    place: 'last',
+    run: (state) => runLine(state, `lesson ${lesson}`, 'key'),
+  }));
+}

@@ -1,0 +1,197 @@
+/** The Links view: the state of every link, and the keys that edit its faults. */
+
+import type { NodeId } from '../../../base/brand.ts';
+import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
+import { formatDurationMs } from '../../../base/text/duration.ts';
+import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../../ops/explain/link-rule.ts';
+import { bind, COPY, canChange, copiedAddress, FILTER, HEAL_KEYS } from '../../actions/keys.ts';
+import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
+import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
+import { TRAVEL_KEYS } from '../../actions/travel.ts';
+import type { Area } from '../../drawing/layout.ts';
+import { filterRemark, panelTitle } from '../../drawing/panel.ts';
+import { dim, type Row, span } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { keyFor } from '../../input/keymap.ts';
+import { filterOf, NODE_FILTER, nodeList } from '../../state/filter.ts';
+import { type LinkSummary, linksOf } from '../../state/link-state.ts';
+import type { Binding, List, View } from '../../state/pane.ts';
+import { notify, type State } from '../../state/state.ts';
+import { linkMatrix } from '../../widgets/link-matrix.ts';
+import {
+  columnOf,
+  draftOf,
+  dropDraft,
+  editLink,
+  linkCursor,
+  moreLoss,
+  onLink,
+  resetLink,
+  sendDraft,
+  shifted,
+  toggleCut,
+  writeExactly,
+} from './edit.ts';
+
+const linkKey = (...args: Parameters<typeof bind>): Binding => ({ ...bind(...args), needs: 'link-faults' });
+
+const columnList = (state: State): List => ({
+  cursor: state.status.nodes.findIndex(({ id }) => id === columnOf(state)),
+  count: state.status.nodes.length,
+  select: (index) => linkCursor.set(state, { to: state.status.nodes[index]?.id ?? null }),
+});
+
+const delayBy =
+  (direction: 1 | -1) =>
+  (state: State): State =>
+    editLink(state, ({ delayMs }) => ({ delayMs: shifted(delayMs, direction) }));
+
+const EDITS = ['link-slower', 'link-quicker', 'link-loss', 'link-reset'];
+
+export const linksView: View = {
+  id: 'links',
+  title: 'Links',
+  key: '3',
+  keys: [
+    ...TRAFFIC_KEYS,
+    {
+      ...linkKey('cut-link', 'space', 'Cut the link under the cursor in one direction, or heal it.', (state) =>
+        onLink(state, toggleCut),
+      ),
+      hint: 'cut/heal',
+      isOffered: canChange,
+    },
+    linkKey(
+      'link-slower',
+      '+',
+      'Increase the delay of the link under the cursor by 10 ms (from 100 ms by 50, from 1 s by 500).',
+      delayBy(1),
+    ),
+    linkKey('link-quicker', '-', 'Decrease the delay of the link by the same step.', delayBy(-1)),
+    linkKey('link-loss', '%', 'Drop 10 % more of the messages on the link under the cursor; after 90 % none.', (state) =>
+      editLink(state, moreLoss),
+    ),
+    {
+      ...linkKey('slow-link', '=', 'Type exact values for the link under the cursor: opens the command line.', (state) =>
+        onLink(state, writeExactly),
+      ),
+      keys: ['=', 's'],
+    },
+    linkKey('link-reset', '0', 'Remove all faults from the link under the cursor.', (state) =>
+      onLink(dropDraft(state), resetLink),
+    ),
+    FILTER,
+    COPY,
+    ...HEAL_KEYS,
+    ...UP_DOWN,
+    ...sideways(columnList),
+    ...jumps(),
+    ...TRAVEL_KEYS,
+  ],
+  filters: [NODE_FILTER],
+  list: nodeList,
+  copy: copiedAddress,
+  click: (state, target) =>
+    target.type === 'node' && target.to !== undefined
+      ? linkCursor.set({ ...state, nodeCursor: target.node }, { to: target.to })
+      : null,
+  // An unfinished edit is submitted before anything else happens.
+  intercept: (state, action, run) => {
+    if (draftOf(state) === null || EDITS.includes(action)) return run(state);
+    return action === 'undo' || action === 'back' ? notify(dropDraft(state), 'The link is unchanged.') : run(sendDraft(state));
+  },
+  render: renderLinksView,
+};
+
+function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const legend: Row = [
+    span(' '),
+    ...(
+      [
+        [glyphs.linkSlow, 'warn', ' slow or lossy   '],
+        [`cut${glyphs.linkCut}`, 'bad', ' drops every message   '],
+        [glyphs.linkDown, 'dim', ' node down   '],
+        [`lost${glyphs.linkLost}`, 'warn', ' no connection'],
+      ] as const
+    ).flatMap(([glyph, style, text]) => [span(glyph, style), dim(text)]),
+  ];
+  const rows = [
+    panelTitle('LINKS', width, glyphs, [
+      ...filterRemark(filterOf(state, 'nodes')),
+      dim('round-trip time from each row to each column'),
+    ]),
+    ...linkMatrix(state, width, glyphs, columnOf(state)),
+    [],
+    ...chosenLink(state, glyphs),
+  ];
+  const keys = [[], editKeys(state)];
+  const below = rows.length + keys.length + 2 <= height ? [...keys, [], legend] : keys;
+  return rows.length + below.length <= height ? [...rows, ...below] : rows.slice(0, height);
+}
+
+/** Draws hints for keys that change the selected network link and do not fit into a small footer. */
+function editKeys({ keymap, capabilities }: State): Row {
+  if (!capabilities.has('link-faults')) return [];
+  const part = (action: string, does: string): Row => [span(keyFor(keymap, action), 'key'), dim(` ${does}   `)];
+  return [
+    span(' '),
+    ...part('link-slower', '10 ms slower'),
+    ...part('link-quicker', 'faster'),
+    ...part('link-loss', '10 % more loss'),
+    ...part('slow-link', 'exact values'),
+    ...part('link-reset', 'reset'),
+  ];
+}
+
+/** Describes the network link under the cursor in words. */
+function chosenLink(state: State, glyphs: Glyphs): readonly Row[] {
+  const [from, to] = [state.nodeCursor, columnOf(state)];
+  if (from === null || to === null) return [];
+  if (from === to)
+    return [
+      [
+        span(
+          ` ${from} has no link to itself. Choose another column with ${keyFor(state.keymap, 'left')} and ${keyFor(state.keymap, 'right')}.`,
+          'dim',
+        ),
+      ],
+    ];
+  const link = linksOf(state).get(`${from}>${to}`);
+  const back = linksOf(state).get(`${to}>${from}`);
+  const words: Readonly<Record<LinkSummary['state'], string>> = {
+    self: '',
+    ok: 'works',
+    impaired: 'is slow or lossy',
+    cut: 'is cut: every message is dropped',
+    down: 'is down, since one of the two nodes is not running',
+    lost: 'has no connection',
+    unknown: 'is unknown',
+  };
+  const facts = [
+    link?.rttMs == null ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
+    link === undefined || link.queuedBytes === 0 ? '' : `${formatByteSize(link.queuedBytes)} queued`,
+    back === undefined ? '' : `the other direction ${words[back.state].split(/[:,]/)[0]}`,
+  ].filter((part) => part !== '');
+  return [
+    [span(` ${from} ${glyphs.arrow} ${to} `, 'bold'), span(words[link?.state ?? 'unknown']), dim(`   ${facts.join(', ')}`)],
+    ...(link?.state === 'lost' && link.failure !== null ? [[span(` ${sanitizeUntrustedText(link.failure, 200)}`, 'warn')]] : []),
+    ...setOnLink(state, from, to, glyphs),
+  ];
+}
+
+/** Describes the faults that are set on a network link, or that will be set when the current edit is submitted. */
+function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): readonly Row[] {
+  const { status, keymap } = state;
+  const [fault, draft] = [findNewestLinkFault(status, from, to), draftOf(state)];
+  if (draft?.from === from && draft.to === to) {
+    const becomes = formatLinkImpairment(draft.rule) || 'no faults';
+    const stays = ` ${glyphs.ellipsis} ${keyFor(keymap, 'back')} cancels`;
+    return [[span(` new setting: ${becomes}`, 'warn'), dim(stays)]];
+  }
+  if (fault === null) return [];
+  const back = fault === status.faults.at(-1) ? describeLinkFaultAfterUndo(fault) : null;
+  const undoes = back === null ? '' : `, ${keyFor(keymap, 'undo')} goes back to ${back}`;
+  const heals = `   ${keyFor(keymap, 'cut-link')} heals it${undoes}`;
+  return [[span(` fault ${fault.id}: ${fault.command.slice(0, 120)}`, 'warn'), dim(heals)]];
+}

@@ -1,0 +1,63 @@
+/** The cursor on the log's entries, and the entries around it. */
+
+import type { ObservedNode } from '../../../ops/cluster/driver.ts';
+import { findLeaderNode, logMatrixCellAt, newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
+import { bodyRows } from '../../drawing/layout.ts';
+import { type LogRange, logsOf } from '../../state/logs.ts';
+import { slot } from '../../state/slot.ts';
+import { notify, type State } from '../../state/state.ts';
+
+/** Null follows the newest entry. */
+export const logCursor = slot<{ readonly index: number | null }>({ index: null });
+
+export const cursorIndex = (state: State): number => logCursor.get(state).index ?? newestVisibleLogIndex(state.status);
+
+export function moveToEntry(state: State, to: number): State {
+  return logCursor.set(state, { index: to >= newestVisibleLogIndex(state.status) ? null : Math.max(1, to) });
+}
+
+export interface LogWindow {
+  readonly first: number;
+  readonly count: number;
+}
+
+export function windowOf(state: State): LogWindow {
+  const count = Math.max(10, bodyRows(state.size));
+  const newest = newestVisibleLogIndex(state.status);
+  return { first: Math.max(1, Math.min(newest - count + 1, cursorIndex(state) - Math.floor(count / 2))), count };
+}
+
+/** Finds the next log index, forwards or backwards, whose term differs from the entry before. The keys `{` and `}` move there. */
+function nextTermChange(state: State, from: number, step: 1 | -1): number | null {
+  const { status } = state;
+  const judge = findLeaderNode(status) ?? status.nodes[0] ?? null;
+  if (judge?.status == null) return null;
+  const termOf = (index: number): number => logMatrixCellAt(judge, index, logsOf(state)).term;
+  for (let index = from + step; index > 1 && index <= judge.status.lastIndex; index += step) {
+    const at = termOf(index);
+    if (at === 0) return null;
+    if (at !== termOf(index - 1)) return index;
+  }
+  return null;
+}
+
+export function moveToTerm(state: State, step: 1 | -1): State {
+  const found = nextTermChange(state, cursorIndex(state), step);
+  if (found !== null) return moveToEntry(state, found);
+  if (step === 1 && logCursor.get(state).index !== null) return moveToEntry(state, newestVisibleLogIndex(state.status));
+  return notify(state, `No ${step === 1 ? 'later' : 'earlier'} change of term in the loaded entries.`);
+}
+
+/** The entries around the cursor: their text from one node, and their terms from nodes whose status starts later. */
+export function windowRanges(state: State): readonly LogRange[] {
+  const { status, nodeCursor } = state;
+  const { first, count: most } = windowOf(state);
+  const count = Math.min(most, newestVisibleLogIndex(status) - first + 1);
+  const isUnknown = (node: ObservedNode): boolean =>
+    logMatrixCellAt(node, first, { status, loaded: new Map() }).state === 'unknown';
+  return status.nodes
+    .filter(
+      (node) => count > 0 && node.state === 'up' && (node.id === status.leader || node.id === nodeCursor || isUnknown(node)),
+    )
+    .map(({ id }) => ({ node: id, first, count }));
+}

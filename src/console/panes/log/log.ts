@@ -1,0 +1,82 @@
+/** The Log view: the entries of every node. */
+
+import { newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
+import {
+  askWhy,
+  bind,
+  COPY,
+  FAULT_MENU,
+  FILTER,
+  followKey,
+  HEAL_KEYS,
+  LAST_VIEW,
+  MARK,
+  MARK_ALL,
+  OPEN,
+  openNode,
+  RESTART,
+  WHY,
+} from '../../actions/keys.ts';
+import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
+import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
+import { TRAVEL_KEYS } from '../../actions/travel.ts';
+import { keyFor } from '../../input/keymap.ts';
+import { NODE_FILTER, nodeList } from '../../state/filter.ts';
+import { loadLogs } from '../../state/logs.ts';
+import type { List, View } from '../../state/pane.ts';
+import { isRewound, type State } from '../../state/state.ts';
+import { cursorIndex, logCursor, moveToEntry, moveToTerm, windowRanges } from './cursor.ts';
+import { findEntry } from './entry.ts';
+import { renderLogView } from './view.ts';
+
+const entryList = (state: State): List => ({
+  cursor: cursorIndex(state) - 1,
+  count: newestVisibleLogIndex(state.status),
+  select: (index) => moveToEntry(state, index + 1),
+});
+
+const isFollowing = (state: State): boolean => logCursor.get(state).index === null;
+
+export const logView: View = {
+  id: 'log',
+  title: 'Log',
+  key: '2',
+  keys: [
+    ...TRAFFIC_KEYS,
+    FAULT_MENU,
+    MARK,
+    OPEN,
+    FILTER,
+    { ...WHY, run: (state) => askWhy(state, logCursor.get(state).index?.toString()) },
+    COPY,
+    MARK_ALL,
+    ...HEAL_KEYS,
+    RESTART,
+    ...UP_DOWN,
+    ...sideways(entryList),
+    bind('term-before', '{', 'Go to the previous change of term.', (state) => moveToTerm(state, -1)),
+    bind('term-after', '}', 'Go to the next change of term.', (state) => moveToTerm(state, 1)),
+    ...jumps(entryList),
+    followKey((state) => logCursor.set(state, { index: isFollowing(state) ? cursorIndex(state) : null })),
+    ...TRAVEL_KEYS,
+    LAST_VIEW,
+  ],
+  filters: [NODE_FILTER],
+  list: nodeList,
+  open: openNode,
+  copy: (state) => ({ name: 'entry', text: findEntry(state, cursorIndex(state))?.text }),
+  click: (state, target) => (target.type === 'row' ? moveToEntry(state, target.index) : null),
+  render: renderLogView,
+  load: (state) => loadLogs(state, windowRanges(state)),
+  hints: ({ keymap }, usual) => [
+    ...usual.filter(([, text]) => text === 'move'),
+    [`${keyFor(keymap, 'term-before')} ${keyFor(keymap, 'term-after')}`, 'term'],
+    ...usual.filter(([, text]) => text === 'why'),
+    ...usual.filter(([, text]) => text !== 'move' && text !== 'why'),
+  ],
+  update: (state, _, before) => {
+    const isGone =
+      state.moment !== before.moment && (state.moment === null || cursorIndex(state) > newestVisibleLogIndex(state.status));
+    return isGone || isRewound(state, before) ? logCursor.reset(state) : state;
+  },
+};

@@ -1,0 +1,92 @@
+/** The lines of the Messages view: filtered, with heartbeats folded, and in virtual time the messages in flight last. Pure. */
+
+import type { Flight } from '../../../ops/cluster/trace/debugger.ts';
+import {
+  EMPTY_MESSAGE_TRACE,
+  type MessageRow,
+  type MessageTrace,
+  rowsAt,
+  type TraceRow,
+} from '../../../ops/cluster/trace/message-log.ts';
+import { outcomeOf } from '../../../ops/explain/why-message.ts';
+import { filterOf, matchesWords } from '../../state/filter.ts';
+import { memoize } from '../../state/memoize.ts';
+import { slot } from '../../state/slot.ts';
+import type { State } from '../../state/state.ts';
+
+interface TraceViewState {
+  /** Null if the cluster has no trace. */
+  readonly trace: MessageTrace | null;
+  /** The key of the chosen line; null follows the newest. */
+  readonly cursor: string | null;
+  readonly showsHeartbeats: boolean;
+}
+
+export const traceView = slot<TraceViewState>({ trace: EMPTY_MESSAGE_TRACE, cursor: null, showsHeartbeats: false });
+
+export type TraceLine = { readonly key: string; readonly time: number } & (
+  | { readonly type: 'row'; readonly row: TraceRow }
+  | { readonly type: 'fold'; readonly rows: readonly MessageRow[] }
+  | { readonly type: 'flight'; readonly flight: Flight }
+);
+
+const buildLines = memoize(
+  ['moment', 'debug'],
+  ({ moment, debug }, all: readonly TraceRow[], filter: string, showsHeartbeats: boolean): readonly TraceLine[] => {
+    const flights = debug?.flights ?? [];
+    const flying = new Set<number | undefined>(flights.map(({ id }) => id));
+    const lines: TraceLine[] = [];
+    let fold: MessageRow[] | null = null;
+    for (const row of moment === null ? all : rowsAt(all, moment.wall + 1)) {
+      if (row.type === 'message' && flying.has(row.message.id)) continue;
+      if (filter !== '' && !matchesWords(wordsOf(row), filter)) continue;
+      const line = { key: `row ${row.id}`, time: row.time };
+      if (row.type !== 'message' || !row.isRoutine || showsHeartbeats) {
+        lines.push({ ...line, type: 'row', row });
+        fold = null;
+      } else if (fold === null) {
+        fold = [row];
+        lines.push({ ...line, type: 'fold', rows: fold });
+      } else {
+        fold.push(row);
+        lines[lines.length - 1] = { key: `row ${fold[0]?.id}`, time: row.time, type: 'fold', rows: fold };
+      }
+    }
+    for (const flight of [...flights.filter(({ isHeld }) => !isHeld), ...flights.filter(({ isHeld }) => isHeld)]) {
+      const { from, to, kind } = flight.message;
+      if (matchesWords(`${from}>${to} ${kind} ${flight.isHeld ? 'held' : 'in flight'}`, filter))
+        lines.push({ type: 'flight', key: `flight ${flight.id}`, time: flight.sentAt, flight });
+    }
+    return lines;
+  },
+);
+
+const NO_ROWS: readonly TraceRow[] = [];
+
+export function listTraceLines(state: State): readonly TraceLine[] {
+  const { trace, showsHeartbeats } = traceView.get(state);
+  return buildLines(state, trace?.rows ?? NO_ROWS, filterOf(state, 'messages'), showsHeartbeats);
+}
+
+function wordsOf(row: TraceRow): string {
+  if (row.type === 'note') return row.text;
+  if (row.type === 'role') return `${row.node} role ${row.role} election`;
+  const { from, to, kind } = row.message;
+  const election = !row.isRoutine && (row.sent?.isElection || row.end?.isElection) ? ' election' : '';
+  const stage = row.end?.type === 'received' ? ' delivered' : '';
+  return `${from}>${to} ${kind}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election}`;
+}
+
+/** The position of the chosen line. Without a choice it is the oldest message in flight, else the last line. */
+export function cursorOf(state: State, lines: readonly TraceLine[]): number {
+  const { cursor } = traceView.get(state);
+  const chosen = cursor === null ? -1 : lines.findIndex(({ key }) => key === cursor);
+  if (chosen >= 0) return chosen;
+  const flight = lines.findIndex(({ type }) => type === 'flight');
+  return flight >= 0 ? flight : lines.length - 1;
+}
+
+export function chosenLine(state: State): TraceLine | null {
+  const lines = listTraceLines(state);
+  return lines[cursorOf(state, lines)] ?? null;
+}

@@ -1,0 +1,67 @@
+/** The texts of a line of the Messages view. */
+
+import { alignTextColumns } from '../../../base/text/columns.ts';
+import { formatElectionReason } from '../../../base/text/election-reason.ts';
+import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import type { MessageRow } from '../../../ops/cluster/trace/message-log.ts';
+import { explainOutcome, listMessageFields, rpcNameOf } from '../../../ops/explain/why-message.ts';
+import type { TracedMessage } from '../../../store/replica/trace.ts';
+import { keyFor } from '../../input/keymap.ts';
+import type { State } from '../../state/state.ts';
+import type { TraceLine } from './lines.ts';
+
+export function formatTraceTime({ debug }: Pick<State, 'debug'>, time: number): string {
+  return debug === null ? formatClockTime(Math.floor(time)) : `${time.toFixed(1)} ms`;
+}
+
+export function messageOf(line: TraceLine): TracedMessage | null {
+  if (line.type === 'flight') return line.flight.message;
+  return line.type === 'row' && line.row.type === 'message' ? line.row.message : null;
+}
+
+export function describeFold(rows: readonly MessageRow[]): string {
+  const beats = rows.filter(({ message }) => message.kind === 'heartbeat').length;
+  const dropped = rows.filter(({ end }) => end?.type === 'dropped').length;
+  const counted = beats === 0 ? formatCountWithNoun(rows.length, 'routine message') : formatCountWithNoun(beats, 'heartbeat');
+  return dropped === 0 ? counted : `${counted}, ${formatWithCommas(dropped)} dropped`;
+}
+
+/** One or two sentences about a line. */
+export function explainLine(state: State, line: TraceLine): string {
+  if (line.type === 'fold')
+    return `Heartbeats and replies that changed nothing. ${keyFor(state.keymap, 'heartbeats')} unfolds them.`;
+  if (line.type === 'flight') {
+    const { arrivesAt, isHeld, message } = line.flight;
+    if (isHeld) return `Held until you deliver or drop it.`;
+    return arrivesAt === null
+      ? 'A fault on the link delays it.'
+      : `Reaches ${message.to} at ${formatTraceTime(state, arrivesAt)}.`;
+  }
+  const { row } = line;
+  if (row.type === 'note') return row.text;
+  if (row.type === 'role')
+    return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason)}.`;
+  return row.end === null && state.debug !== null ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row);
+}
+
+/** The page that Enter opens. */
+export function describeLine(state: State, line: TraceLine): { readonly title: string; readonly lines: readonly string[] } {
+  const message = messageOf(line);
+  const why = explainLine(state, line);
+  if (message === null) return { title: formatTraceTime(state, line.time), lines: [why] };
+  const table = (rows: readonly (readonly string[])[]): readonly string[] => alignTextColumns(rows).map((text) => `  ${text}`);
+  const lines = [why, '', ...table(listMessageFields(message))];
+  if (line.type === 'row' && line.row.type === 'message') {
+    const { sent, end } = line.row;
+    const times = [sent, end].flatMap((record) =>
+      record === null ? [] : `${record.type} ${formatTraceTime(state, record.time)}`,
+    );
+    if (end?.type === 'received') {
+      const { role, term, votedFor, lastIndex, lastTerm, commitIndex } = end.receiver;
+      lines.push('', `${message.to} before: ${role}, currentTerm ${term}, votedFor ${votedFor ?? 'none'}`);
+      lines.push(`  last entry ${lastIndex}/T${lastTerm}, commitIndex ${commitIndex}`);
+    }
+    lines.push(...(end?.type === 'received' ? [] : ['']), times.join(', '));
+  }
+  return { title: `${rpcNameOf(message)} from ${message.from} to ${message.to}`, lines };
+}

@@ -1,0 +1,34 @@
+/** The Metrics view: as many plots as fit. */
+
+import { HEAL_KEYS, LAST_VIEW } from '../../actions/keys.ts';
+import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
+import { TRAVEL_KEYS } from '../../actions/travel.ts';
+import { type Area, sizeClass } from '../../drawing/layout.ts';
+import { fitRows, type Row, sideBySide } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import type { View } from '../../state/pane.ts';
+import type { State } from '../../state/state.ts';
+import { plotsOf, renderPlot } from '../../widgets/plots.ts';
+
+export const metricsView: View = {
+  id: 'metrics',
+  title: 'Metrics',
+  shortTitle: 'Metr',
+  key: '6',
+  keys: [...TRAFFIC_KEYS, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
+  isLive: true,
+  render: renderMetricsView,
+};
+
+export function renderMetricsView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const large = sizeClass(state.size) === 'L';
+  const columns = large ? 3 : width >= 76 ? 2 : 1;
+  const rows = columns === 1 ? Math.max(1, Math.min(4, Math.floor(height / 5))) : 2;
+  const each = Math.floor((width - (columns - 1) * 3) / columns);
+  const tall = Math.floor(height / rows);
+  return Array.from({ length: rows }, (_, y) => {
+    const plots = plotsOf(state).slice(y * columns, (y + 1) * columns);
+    const panels = plots.map((plot) => ({ rows: fitRows(renderPlot(state, plot, each, tall, glyphs), tall), width: each }));
+    return sideBySide(panels, glyphs);
+  }).flat();
+}

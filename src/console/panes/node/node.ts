@@ -1,0 +1,73 @@
+/** The page with all details of one node. */
+
+import type { NodeId } from '../../../base/brand.ts';
+import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { formatDurationMs } from '../../../base/text/duration.ts';
+import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
+import { pageKey, SCROLL_HINTS, scrolling } from '../../actions/list.ts';
+import { clampIndex } from '../../drawing/layout.ts';
+import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
+import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
+import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
+import { type List, type Overlay, viewArea } from '../../state/pane.ts';
+import { type State, withOverlay } from '../../state/state.ts';
+import { renderNodeDetails } from '../../widgets/node-details.ts';
+
+interface OpenNode {
+  readonly type: 'node';
+  readonly node: NodeId;
+  readonly top: number;
+}
+
+function list(state: State, own: OpenNode): List {
+  const { width, height } = viewArea(state);
+  return scrolling(state, own, renderNodeDetailView(state, own.node, width, UTF8_GLYPHS).length - height);
+}
+
+export const nodePage: Overlay<OpenNode> = {
+  type: 'node',
+  kind: 'page',
+  isFull: true,
+  isLive: true,
+  opens: { node: (state, { node }) => withOverlay<OpenNode>(state, { type: 'node', node, top: 0 }) },
+  render: (state, { node, top }, { width, height }, glyphs) => {
+    const rows = renderNodeDetailView(state, node, width, glyphs);
+    return rows.slice(clampIndex(top, rows.length - height + 1));
+  },
+  list,
+  onKey: (state, own, key) => pageKey(state, list(state, own), key),
+  hints: () => SCROLL_HINTS,
+  dueInMs: ({ status }) => (status.nodes.some((node) => node.state !== 'up') ? 1_000 : null),
+};
+
+/** Draws all details of one node, and below them the replication progress that the leader reports for it. */
+function renderNodeDetailView(state: State, id: string, width: number, glyphs: Glyphs): readonly Row[] {
+  const node = state.status.nodes.find((each) => each.id === id);
+  if (node === undefined) return [textRow(' This node is no longer in the cluster.', 'warn')];
+  const leader = findLeaderNode(state.status);
+  const progress = leader?.status?.peers.find((peer) => peer.id === node.id);
+  const rows = renderNodeDetails(state, node, width, glyphs);
+  const links = (node.status?.links ?? []).map(
+    (link): Row => [
+      span(` ${link.peer} `, 'bold'),
+      span(link.connected ? 'connected' : 'not connected', link.connected ? 'good' : 'warn'),
+      dim(link.rttMs === null ? '' : `  round trip ${formatDurationMs(link.rttMs)}`),
+      span(link.queuedBytes === 0 ? '' : `  ${formatByteSize(link.queuedBytes)} queued`, 'warn'),
+    ],
+  );
+  return [
+    ...rows,
+    ...(progress === undefined || leader === null
+      ? []
+      : [
+          [],
+          ...wrapLabelled(width, [
+            [`on ${leader.id}: match`, String(progress.matchIndex)],
+            ['next', String(progress.nextIndex)],
+            ['in flight', String(progress.inflight)],
+            ['state', progress.state],
+          ]),
+        ]),
+    ...(links.length === 0 ? [] : [[], panelTitle('LINKS', width, glyphs), ...links]),
+  ];
+}

@@ -1,0 +1,54 @@
+/** Draws the commands typed in the console's shell and their output as rows, with scrolling. */
+
+import {
+  measureTextWidth,
+  sanitizeUntrustedText,
+  wrapTextByGrapheme,
+  wrapTextByWord,
+  wrapWithHangingIndent,
+} from '../../../base/text/cell-width.ts';
+import { dim, type Row, type Style, span } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import type { State, TranscriptEntry } from '../../state/state.ts';
+
+/** Maximum number of rows for command output that is a single value. In longer output, each line takes one row. */
+const VALUE_ROWS = 12;
+/**
+ * Number of rows for the shell's title and prompt. One more row below the prompt is always reserved, so that nothing moves while
+ * the user types.
+ */
+const FRAME_ROWS = 2;
+
+/**
+ * Returns how many rows of earlier commands and output fit in a shell of this height. `below`: number of rows under the prompt.
+ */
+export function transcriptHeight(height: number, below: number): number {
+  return Math.max(0, height - FRAME_ROWS - Math.max(1, below));
+}
+
+export function renderTranscript({ transcript }: Pick<State, 'transcript'>, width: number, glyphs: Glyphs): readonly Row[] {
+  return transcript.flatMap((entry) => entryRows(entry, width, glyphs));
+}
+
+function entryRows(entry: TranscriptEntry, width: number, glyphs: Glyphs): readonly Row[] {
+  const said: Row = [dim(entry.prompt), span(sanitizeUntrustedText(entry.line, width), 'bold')];
+  const soFar = (entry.soFar ?? []).map((line): Row => [span(sanitizeUntrustedText(line, width))]);
+  if (entry.result === null) return [said, ...soFar, [dim(` ${glyphs.ellipsis} running, Ctrl-C stops it`)]];
+  const style: Style = entry.result.exit === 0 ? 'plain' : entry.result.exit === 3 ? 'warn' : 'bad';
+  const told = resultLines(entry.result, width, glyphs);
+  const lines = told.map((line): Row => [span(sanitizeUntrustedText(line, width), style)]);
+  const all = [said, ...soFar, ...lines];
+  return entry.result.trailer === '' ? all : [...all, [dim(sanitizeUntrustedText(entry.result.trailer, width))]];
+}
+
+function resultLines({ lines, prose }: NonNullable<TranscriptEntry['result']>, width: number, glyphs: Glyphs): readonly string[] {
+  if (prose === true)
+    return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width, glyphs.ellipsis));
+  const [only = '', ...others] = lines;
+  if (others.length > 0 || only.length <= width) return lines;
+  const said = sanitizeUntrustedText(only, width * 4);
+  if (said.split(' ').every((word) => measureTextWidth(word) <= width) && measureTextWidth(said) <= width * 3)
+    return wrapTextByWord(said, width, glyphs.ellipsis);
+  const rows = wrapTextByGrapheme(sanitizeUntrustedText(only, width * (VALUE_ROWS + 1)), width, VALUE_ROWS + 1);
+  return rows.length <= VALUE_ROWS ? rows : [...rows.slice(0, VALUE_ROWS), glyphs.ellipsis];
+}

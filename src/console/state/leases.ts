@@ -1,0 +1,59 @@
+/** The leases, and the locks and elections that use them, loaded while a pane shows their remaining times. */
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import {
+  fetchClusterLeases,
+  type LeaseList,
+  type LockOrElectionClaims,
+  readHeldLocksAndElections,
+} from '../../ops/commands/keys/read-leases.ts';
+import { describeReadError, type Loading, load, NOT_LOADED, READ_DEADLINE_MS, reloadMs } from './load.ts';
+import { slot } from './slot.ts';
+import type { State } from './state.ts';
+
+export interface LeaseOverview extends LeaseList {
+  /** Locks and elections with their owners; null if not loaded, or if the cluster does not report them. */
+  readonly names: readonly LockOrElectionClaims[] | null;
+}
+
+interface Leases extends Loading {
+  readonly isDetailed: boolean;
+  readonly overview: LeaseOverview | null;
+  readonly problem: string | null;
+}
+
+export const leaseData = slot<Leases>({ ...NOT_LOADED, isDetailed: false, overview: null, problem: null });
+
+export function loadLeases(state: State, isDetailed: boolean): State {
+  const known = leaseData.get(state);
+  const isFresh = known.loadedAt !== null && state.now - known.loadedAt < reloadMs(state) && (!isDetailed || known.isDetailed);
+  if (state.moment !== null || known.loading !== null || isFresh) return state;
+  return load(state, leaseData, {
+    name: 'leases',
+    run: ({ driver }) => readLeases(driver, isDetailed),
+    done: (later, loaded) => leaseData.set(later, { ...loaded, isDetailed }),
+  });
+}
+
+const MOST_LEASES = 1_000;
+
+/** etcd needs a request for each lease. */
+const MOST_POLLED_LEASES = 50;
+
+/** Loads the leases. `isDetailed`: also loads the keys of the first leases, and the locks and elections that they hold. */
+async function readLeases(
+  driver: Pick<ClusterDriver, 'kv' | 'status'>,
+  isDetailed: boolean,
+): Promise<Pick<Leases, 'overview' | 'problem'>> {
+  const options = { deadlineMs: READ_DEADLINE_MS };
+  const { kv } = driver;
+  const limit = driver.status().polling === undefined ? MOST_LEASES : MOST_POLLED_LEASES;
+  try {
+    if (!kv.hasTransactions) return { overview: null, problem: isDetailed ? 'This cluster has no leases.' : null };
+    if (!isDetailed) return { overview: { ...(await kv.listLeases({ ...options, limit })), names: null }, problem: null };
+    const list = await fetchClusterLeases(driver, limit, options);
+    const names = list === null ? [] : await readHeldLocksAndElections(kv, list, options);
+    return { overview: { leases: list?.leases ?? [], count: list?.count ?? 0, names }, problem: null };
+  } catch (error) {
+    return { overview: null, problem: describeReadError(error) };
+  }
+}

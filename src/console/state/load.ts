@@ -1,0 +1,30 @@
+/** Loads data into a slot. Only the response to the slot's latest request is applied. */
+
+import { commandResultFromError } from '../../ops/commands/failure.ts';
+import { startTask, type Task } from './messages.ts';
+import type { Slot } from './slot.ts';
+import type { State } from './state.ts';
+
+export interface Loading {
+  /** The id of the request in flight. */
+  readonly loading: number | null;
+  readonly loadedAt: number | null;
+}
+
+export const NOT_LOADED: Loading = { loading: null, loadedAt: null };
+export const READ_DEADLINE_MS = 1_500;
+
+/** How often shown data are read again. A cluster that is polled, such as etcd, is asked less often. */
+export const reloadMs = ({ status }: State): number => (status.polling === undefined ? 1_000 : 5_000);
+
+export const isStoreNewer = ({ status }: State, revision: number): boolean =>
+  status.nodes.some((node) => (node.status?.revision ?? 0) > revision);
+
+export const describeReadError = (error: unknown): string => commandResultFromError(error, false).lines[0] ?? 'The read failed.';
+
+export function load<T>(state: State, into: Slot<Loading>, task: Task<T>): State {
+  const id = state.nextId;
+  const done = (later: State, result: T): State =>
+    into.get(later).loading === id ? task.done(into.set(later, { loading: null, loadedAt: later.now }), result) : later;
+  return startTask(into.set({ ...state, nextId: id + 1 }, { loading: id }), { ...task, done });
+}

@@ -1,0 +1,244 @@
+/** What the frame knows of a pane. A pane is a view, an overlay, or a dock below the view. */
+
+import type { NodeId } from '../../base/brand.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import { type Area, bodyRows } from '../drawing/layout.ts';
+import type { ClickTarget, Row } from '../drawing/rows.ts';
+import { type Glyphs, UTF8_GLYPHS } from '../drawing/theme.ts';
+import type { KeyBinding, Keymap } from '../input/keymap.ts';
+import type { Effect, Message } from './messages.ts';
+import { slot } from './slot.ts';
+import type { OverlayState, Severity, State } from './state.ts';
+
+export type Hint = readonly [keys: string, text: string];
+
+/** A key with its handler. Users bind other keys to it by the name of its action. */
+export interface Binding extends Omit<KeyBinding, 'views'> {
+  run(state: State): State;
+  /** Whether the footer shows the hint at present; by default it does. */
+  isOffered?(state: State): boolean;
+  /** The footer always ends with this hint. */
+  readonly isPinned?: true;
+  /** The key also works on an open page, and closes it. */
+  readonly leavesPage?: true;
+  readonly after?: string;
+}
+
+/** A list with a cursor. `select` gets a valid position, and whether the user tried to move past the end. */
+export interface List {
+  readonly cursor: number;
+  readonly count: number;
+  /** The rows that a page key moves; by default nearly the height of the view. */
+  readonly page?: number;
+  select(index: number, isPastEnd: boolean): State;
+}
+
+export interface Filter {
+  readonly label: string;
+  get(state: State): string;
+  set(state: State, text: string): State;
+}
+
+export interface Copied {
+  readonly name: string;
+  readonly text: string | undefined;
+}
+
+export interface Drawing {
+  readonly rows: readonly Row[];
+  readonly cursor: { readonly x: number; readonly y: number } | null;
+}
+
+export interface StatusLine {
+  readonly row: Row;
+  /** The column of the text cursor. */
+  readonly x: number | null;
+}
+
+export interface HelpEntry {
+  readonly group: string;
+  readonly left: string;
+  readonly right: string;
+  /** By default an entry stands between the keys and the commands. */
+  readonly place?: 'first' | 'last';
+  run(state: State): State;
+}
+
+/** What any pane can ask to be shown, without knowing which pane shows it. */
+export interface Requests {
+  readonly command: { readonly text: string };
+  /** `expected` must be typed to confirm an irreversible action. */
+  readonly confirm: {
+    readonly question: string;
+    readonly detail: string;
+    readonly expected: string | null;
+    readonly yes: Effect;
+  };
+  /** Long lines of `prose` are wrapped between words. */
+  readonly output: { readonly title: string; readonly lines: readonly string[]; readonly prose: boolean };
+  readonly filter: { readonly filter: Filter };
+  readonly faults: { readonly nodes: readonly NodeId[] };
+  readonly node: { readonly node: NodeId };
+  readonly event: { readonly seq: number };
+  /** `kv` is shown until the key's history is loaded. */
+  readonly key: { readonly key: string; readonly kv?: KeyValue };
+  readonly usage: { readonly prefix: string };
+  readonly edit: { readonly kv: KeyValue; readonly inEditor: boolean };
+  readonly restore: { readonly current: KeyValue | null; readonly old: KeyValue };
+}
+
+/** Where a feed sends its messages. `take` applies them without drawing. */
+export interface Sink {
+  readonly state: State;
+  dispatch(...messages: readonly Message[]): void;
+  take(...messages: readonly Message[]): void;
+  subscribe(listener: () => void): () => void;
+}
+
+/** The console's clock and timers. Tests replace them to avoid waiting. */
+export interface Clockwork {
+  now(): number;
+  wall(): number;
+  /** Calls `run` after a delay; returns a function that cancels the call. */
+  after(delayMs: number, run: () => void): () => void;
+}
+
+export interface Pane {
+  /** Keys that work in every view. */
+  readonly globalKeys?: readonly Binding[];
+  readonly opens?: { readonly [Name in keyof Requests]?: (state: State, request: Requests[Name]) => State };
+  /** Called after each message, also while the pane is not shown. */
+  update?(state: State, message: Message, before: State): State;
+  /** Starts a source of messages, and returns a function that stops it. */
+  feed?(driver: ClusterDriver, sink: Sink, clockwork: Clockwork, recording: ClusterRecording): () => void;
+  help?(state: State): readonly HelpEntry[];
+}
+
+export interface View extends Pane {
+  /** `view-ID` is the action that opens it. */
+  readonly id: string;
+  readonly title: string;
+  readonly shortTitle?: string;
+  /** The key that opens it, and what the help adds to its description. */
+  readonly key: string;
+  readonly note?: string;
+  /** The view whose tab and keys this one uses. */
+  readonly parent?: string;
+  /** In the order of the footer and the help. */
+  readonly keys: readonly Binding[];
+  render(state: State, area: Area, glyphs: Glyphs): readonly Row[] | Drawing;
+  /** Requests the data that are missing. `isNews` is false for a key press within the view. */
+  load?(state: State, isNews: boolean): State;
+  /** The milliseconds until the view changes through time alone. */
+  dueInMs?(state: State): number | null;
+  /** The view shows measurements, so it is redrawn while nothing else changes. */
+  readonly isLive?: true;
+  /** What the cursor keys, the wheel and clicks move in. */
+  list?(state: State): List;
+  /** The list is usually long: the wheel moves faster, and the footer offers the filter earlier. */
+  readonly isLong?: true;
+  /** `/` edits the first one, and Esc clears them from the last. */
+  readonly filters?: readonly Filter[];
+  open?(state: State): State;
+  copy?(state: State): Copied;
+  /** Null leaves the click to the frame. */
+  click?(state: State, target: ClickTarget): State | null;
+  hints?(state: State, usual: readonly Hint[]): readonly Hint[];
+  /** Runs instead of each action, and each click, in this view. `run` is the usual handler. */
+  intercept?(state: State, action: string, run: (state: State) => State): State;
+  /** Takes all keys as text. For Ctrl-C, null means that there is nothing to clear. */
+  onKey?(state: State, key: LineEditorInputEvent): State | null;
+  /** What the view shows itself, so that the status line does not repeat it. */
+  shows?(state: State): 'narration' | 'torture' | 'output' | null;
+  /** Whether the tab is drawn as a warning. */
+  hasAlert?(state: State): boolean;
+  /** Whether the console starts in this view instead of the first. */
+  isStart?(state: State): boolean;
+}
+
+export interface Overlay<T extends OverlayState = OverlayState> extends Pane {
+  readonly type: T['type'];
+  /** A prompt ignores the mouse. A page lets the keys of other views through. */
+  readonly kind: 'prompt' | 'menu' | 'page';
+  /** It replaces the view; otherwise it covers the view's last rows. */
+  readonly isFull?: true;
+  /** A question that arrives late must not replace it. */
+  readonly isModal?: true;
+  readonly isLive?: true;
+  render?(state: State, own: T, area: Area, glyphs: Glyphs): readonly Row[];
+  statusLine?(state: State, own: T, width: number, glyphs: Glyphs): StatusLine;
+  /** A text that replaces the hints. */
+  footer?(own: T): { readonly text: string; readonly severity: Severity } | null;
+  /** The text for a terminal that is too small. Without one, the overlay gets no keys there. */
+  tinyText?(own: T): string;
+  hints(state: State, own: T): readonly Hint[];
+  /** Gets the keys that do not move in `list`. */
+  onKey(state: State, own: T, key: LineEditorInputEvent): State;
+  list?(state: State, own: T): List;
+  copy?(state: State, own: T): Copied;
+  /** Handles Ctrl-C; by default the overlay closes. */
+  cancel?(state: State, own: T): State;
+  load?(state: State, own: T): State;
+  dueInMs?(state: State): number | null;
+}
+
+export interface Dock extends Pane {
+  /** Empty while the dock is closed. */
+  render(state: State, glyphs: Glyphs): readonly Row[];
+  hints(state: State): readonly Hint[];
+  /** Gets each key before the view does; null passes it on. */
+  onKey(state: State, name: string): State | null;
+}
+
+export interface Panes {
+  /** The first is the home view. */
+  readonly views: readonly [View, ...View[]];
+  readonly overlays: readonly Overlay[];
+  readonly docks: readonly Dock[];
+}
+
+export interface Registry extends Omit<Panes, 'views'> {
+  readonly views: readonly View[];
+  readonly all: readonly Pane[];
+  readonly globalKeys: readonly Binding[];
+  readonly keymap: Keymap;
+}
+
+export const registry = slot<Registry>({ views: [], overlays: [], docks: [], all: [], globalKeys: [], keymap: [] });
+
+export function viewOf(state: State, id = state.view): View {
+  const view = registry.get(state).views.find((each) => each.id === id);
+  if (view === undefined) throw new Error(`there is no view "${id}"`);
+  return view;
+}
+
+/** The view whose tab is highlighted. */
+export const tabOf = (state: State): View => viewOf(state, viewOf(state).parent);
+
+export const tabsOf = (state: State): readonly View[] => registry.get(state).views.filter(({ parent }) => parent === undefined);
+
+export const homeOf = (state: State): string => registry.get(state).views[0]?.id ?? state.view;
+
+export const overlayOf = (state: State): Overlay | undefined =>
+  registry.get(state).overlays.find(({ type }) => type === state.overlay?.type);
+
+/** The state of an overlay if it is open. */
+export const ownState = <T extends OverlayState>({ overlay }: State, { type }: Overlay<T>): T | null =>
+  overlay?.type === type ? (overlay as T) : null;
+
+export function show<Name extends keyof Requests>(state: State, name: Name, request: Requests[Name]): State {
+  const open = registry.get(state).all.find(({ opens }) => opens?.[name] !== undefined)?.opens?.[name];
+  if (open === undefined) throw new Error(`no pane shows "${name}"`);
+  return open(state, request);
+}
+
+export const renderDocks = (state: State, glyphs: Glyphs): readonly Row[] =>
+  registry.get(state).docks.flatMap((dock) => dock.render(state, glyphs));
+
+export const viewArea = (state: State): Area => ({
+  width: state.size.columns,
+  height: Math.max(0, bodyRows(state.size) - renderDocks(state, UTF8_GLYPHS).length),
+});

@@ -1,0 +1,167 @@
+/** Applies the user's key bindings. Pure. The error for a conflict names the action that already uses the key. */
+
+import { FIXED_ACTIONS, type KeyBinding, type Keymap, keyLabel } from '../input/keymap.ts';
+import { DEFAULT_KEYMAP, VIEWS } from '../panes/all.ts';
+
+/** The keys that the user has chosen, by name of the console's action; keys are written as typed: `z,Ctrl-X`. */
+export type KeyBindingPreferences = ReadonlyMap<string, string>;
+
+/** Error for an invalid key binding; `next` says what to do instead. */
+export class KeyBindingError extends Error {
+  override readonly name = 'KeyProblem';
+  readonly next: string;
+
+  constructor(message: string, next: string) {
+    super(message);
+    this.next = next;
+  }
+}
+
+/** Key combinations that cannot be bound to an action, each with the key for which a terminal sends the same bytes. */
+const SAME: Readonly<Record<string, string>> = {
+  'ctrl-h': 'Backspace',
+  'ctrl-i': 'Tab',
+  'ctrl-j': 'Enter',
+  'ctrl-m': 'Enter',
+  'ctrl-[': 'Esc',
+};
+const NAMED = [
+  'space',
+  'enter',
+  'tab',
+  'shift-tab',
+  'up',
+  'down',
+  'left',
+  'right',
+  'home',
+  'end',
+  'page-up',
+  'page-down',
+  'delete',
+];
+const ALSO: Readonly<Record<string, string>> = { comma: ',', pgup: 'page-up', pgdn: 'page-down', del: 'delete', esc: 'escape' };
+/** Keys that cannot be bound to another action, each with the reason: they do the same in every menu, question and prompt. */
+const RESERVED: Readonly<Record<string, string>> = {
+  escape: 'it closes what is open',
+  'ctrl-c': 'it interrupts',
+  'ctrl-z': 'it puts the console into the background',
+};
+/** Maximum number of keys that a user can bind to one action. */
+const MAX_KEYS = 6;
+
+export const REBINDABLE_ACTIONS: readonly string[] = DEFAULT_KEYMAP.map(({ action }) => action).filter(
+  (action) => !FIXED_ACTIONS.includes(action),
+);
+
+/** Parses key bindings such as `Ctrl-S,s` into key names; `none` means no key. Throws KeyBindingError. */
+export function parseKeys(text: string): readonly string[] {
+  if (text === 'none') return [];
+  const keys = text === ',' ? [','] : text.split(',').map((part) => keyOf(part.trim()));
+  if (keys.length > MAX_KEYS) throw new KeyBindingError(`at most ${MAX_KEYS} keys for one action`, 'leave some out');
+  return [...new Set(keys)];
+}
+
+function keyOf(text: string): string {
+  const lower = text.toLowerCase();
+  const name = ALSO[lower] ?? (NAMED.includes(lower) ? lower : null);
+  const [letter = ''] = [...text];
+  if (name !== null) return usable(name, text);
+  if (text === letter && text !== '' && !/[\p{C}\p{Z}\p{M}]/u.test(text)) return text;
+  if (/^(?:ctrl|alt)-\S$/.test(lower)) return usable(lower, text);
+  if (/^(?:ctrl-|alt-|shift-)*f\d+$/.test(lower))
+    throw new KeyBindingError(`"${text}" cannot be used: terminals disagree on what it sends`, HOW);
+  throw new KeyBindingError(`there is no key "${text}"`, HOW);
+}
+
+const HOW =
+  'a character, Space, Enter, Tab, PgUp, Home, Ctrl-X or Alt-X; several with commas between them; the comma itself is "comma"';
+
+function usable(name: string, text: string): string {
+  const same = SAME[name];
+  if (same !== undefined) throw new KeyBindingError(`"${text}" cannot be used: for a terminal it is ${same}`, HOW);
+  const reserved = RESERVED[name];
+  if (reserved !== undefined) throw new KeyBindingError(`"${text}" cannot be used: ${reserved}`, HOW);
+  return name;
+}
+
+/**
+ * Returns the key map with other keys for one action. Throws KeyBindingError when another action has the key in the same view.
+ */
+export function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap {
+  const wanted = keymap.find((binding) => binding.action === action);
+  if (wanted === undefined) throw new KeyBindingError(`there is no action "${action}"`, 'config keys lists them');
+  if (FIXED_ACTIONS.includes(wanted.action))
+    throw new KeyBindingError(`the keys of "${action}" stay as they are`, 'config keys lists those that can change');
+  for (const key of keys) {
+    const other = keymap.find((binding) => binding !== wanted && binding.keys.includes(key) && meets(binding, wanted));
+    if (other !== undefined) {
+      const where = other.views === null ? 'everywhere' : `in ${titles(other)}`;
+      throw new KeyBindingError(
+        `${keyLabel(key)} is in use: "${other.action}" has it ${where} (${other.summary.replace(/\.$/, '')})`,
+        `give that action another key first: config keys.${other.action} KEY, or none`,
+      );
+    }
+  }
+  return keymap.map((binding) => (binding === wanted ? { ...binding, keys } : binding));
+}
+
+const meets = (a: KeyBinding, b: KeyBinding): boolean =>
+  a.views === null || b.views === null || a.views.some((view) => b.views?.includes(view));
+
+function titles({ views }: KeyBinding): string {
+  return VIEWS.filter(({ id }) => views?.includes(id))
+    .map(({ title }) => title)
+    .join(', ');
+}
+
+/**
+ * Applies all key choices together, so that two actions can swap keys. Invalid choices are skipped and reported: a bad preference
+ * must not prevent the console from opening.
+ */
+export function buildKeymap(choices: KeyBindingPreferences): {
+  readonly keymap: Keymap;
+  readonly problems: readonly string[];
+} {
+  const problems: string[] = [];
+  let keymap: Keymap = DEFAULT_KEYMAP.map((binding) =>
+    choices.has(binding.action) || binding.yields ? { ...binding, keys: [] } : binding,
+  );
+  for (const [action, keys] of choices) {
+    try {
+      keymap = rebind(keymap, action, parseKeys(keys));
+    } catch (error) {
+      if (!(error instanceof KeyBindingError)) throw error;
+      problems.push(`keys.${action} is ignored: ${error.message}.`);
+      keymap = withDefault(keymap, action);
+    }
+  }
+  for (const { action, yields } of DEFAULT_KEYMAP) if (yields && !choices.has(action)) keymap = withDefault(keymap, action);
+  return { keymap, problems };
+}
+
+/** Gives an action its default keys, except those that the user has bound to another action of the same view. */
+function withDefault(keymap: Keymap, action: string): Keymap {
+  const usual = DEFAULT_KEYMAP.find((binding) => binding.action === action);
+  const free = usual?.keys.filter(
+    (key) => !keymap.some((other) => other.action !== action && other.keys.includes(key) && meets(other, usual)),
+  );
+  return keymap.map((binding) => (binding.action === action ? { ...binding, keys: free ?? [] } : binding));
+}
+
+/**
+ * Lists the setting, the keys and the description of every action whose keys can be changed: `keys.undo   u   End the newest
+ * fault.`
+ */
+export function listKeyBindings(keymap: Keymap): readonly (readonly [string, string, string])[] {
+  return keymap
+    .filter(({ action }) => !FIXED_ACTIONS.includes(action))
+    .map(({ action, keys, summary }) => [
+      `keys.${action}`,
+      keys.length === 0 ? 'none' : keys.map(formatKeyForConfig).join(','),
+      summary,
+    ]);
+}
+
+/** Formats a key name as the `config` command accepts it. */
+export const formatKeyForConfig = (key: string): string => (key === ',' ? 'comma' : keyLabel(key));

@@ -1,0 +1,79 @@
+/** Draws the cluster's findings, the most serious first: as a panel of the overview, and as a page to choose a remedy from. */
+
+import { sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
+import { formatRemedy, formatRemedySteps, markOf } from '../../ops/commands/remedy.ts';
+import { isAdvice } from '../../ops/explain/diagnosis/summary.ts';
+import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
+import type { Area } from '../drawing/layout.ts';
+import { panelTitle } from '../drawing/panel.ts';
+import { dim, fitRows, highlight, type Row, type Style, span, textRow } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+import { keyFor } from '../input/keymap.ts';
+import { problemsOf, remedyTarget } from '../state/diagnosis.ts';
+import type { State } from '../state/state.ts';
+
+const INDENT = '    ';
+/** The panel shows this many lines of a text and of a remedy; the page shows all. */
+const PANEL_LINES = 2;
+const MAX_TEXT_CELLS = 1_000;
+
+const styleOf = ({ severity }: Finding): Style => (severity === 'error' ? 'bad' : 'warn');
+
+/** Whether the overview needs the panel. The status line is enough for elections and for the effects of injected faults. */
+export function hasUnexplainedProblem(state: State): boolean {
+  const isNews = (finding: Finding): boolean => finding.remedy.length > 0 && (finding.faults ?? []).length === 0;
+  return problemsOf(state).some((finding) => !isAdvice(finding) && !isOutage(finding) && isNews(finding));
+}
+
+/** Draws the problems in at most `height` rows. The title counts those that do not fit. */
+export function renderFindingsPanel(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
+  const problems = problemsOf(state);
+  if (height < 2) return [];
+  if (problems.length === 0) return [panelTitle('PROBLEMS', width, glyphs), textRow(' None.', 'good')];
+  const rows: Row[] = [];
+  let shown = 0;
+  for (const finding of problems) {
+    // An outage repeats the remedies of its causes, which follow it.
+    const steps = isOutage(finding) && problems.length > 1 ? [] : finding.remedy;
+    const remedy = formatRemedy(steps, remedyTarget(state));
+    const next = [
+      ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).slice(0, PANEL_LINES),
+      ...(remedy === '' ? [] : wrapped(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs).slice(0, PANEL_LINES)),
+    ];
+    if (rows.length >= height - 1) break;
+    rows.push(...next);
+    shown += 1;
+  }
+  const hidden = problems.length - shown;
+  const remark = [
+    dim(`${hidden === 0 ? '' : `${hidden} more, `}press `),
+    span(keyFor(state.keymap, 'findings'), 'key'),
+    dim(' for details'),
+  ];
+  return [panelTitle(`PROBLEMS ${problems.length}`, width, glyphs, remark), ...rows].slice(0, height);
+}
+
+/** Draws each problem with its evidence and its remedy, scrolled so that the one under the cursor is whole. */
+export function renderFindingsPage(state: State, cursor: number, { height, width }: Area, glyphs: Glyphs): readonly Row[] {
+  const problems = problemsOf(state);
+  const chosen = Math.min(cursor, problems.length - 1);
+  const blocks = problems.map((finding, i): readonly Row[] => [
+    ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).map((row) =>
+      i === chosen ? highlight([span(glyphs.cursor, 'key'), ...row.slice(1)], width, glyphs.ellipsis) : row,
+    ),
+    ...formatRemedySteps(finding.remedy, remedyTarget(state)).flatMap((step) =>
+      wrapped(`   ${glyphs.arrow} `, step, 'key', width, glyphs),
+    ),
+    ...finding.evidence.flatMap((line) => wrapped(INDENT.slice(1), line, 'dim', width, glyphs)),
+    [],
+  ]);
+  const [above, own] = [blocks.slice(0, Math.max(0, chosen)).flat().length, blocks[chosen]?.length ?? 0];
+  const top = Math.max(0, Math.min(above, above + own - height));
+  const rows = problems.length === 0 ? [textRow(' No problems found.', 'good')] : blocks.flat().slice(top);
+  return fitRows([panelTitle(`PROBLEMS ${problems.length}`, width, glyphs), ...rows], height);
+}
+
+function wrapped(lead: string, text: string, style: Style, width: number, glyphs: Glyphs): readonly Row[] {
+  const lines = wrapTextByWord(sanitizeUntrustedText(text, MAX_TEXT_CELLS), width - lead.length - 1, glyphs.ellipsis);
+  return lines.map((line, i) => [span(' '), span(i === 0 ? lead : ' '.repeat(lead.length), style), span(line, style)]);
+}

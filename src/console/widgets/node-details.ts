@@ -1,0 +1,114 @@
+/** The console's page with all details of one node. */
+
+import { escapeForTerminal } from '../../base/safe.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
+import { formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
+import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import { clampLogPositionsToLeader, lacksMetrics } from '../../ops/explain/log-cells.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
+import { labelled, panelTitle, wrapLabelled } from '../drawing/panel.ts';
+import { dim, type Row, span, textRow } from '../drawing/rows.ts';
+import { type Columns, column, rightColumn, table } from '../drawing/table.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+import { lateAfterMs } from '../state/liveness.ts';
+import type { State } from '../state/state.ts';
+import { roleGlyph, roleName, roleStyle } from './nodes.ts';
+
+export function renderNodeDetails(state: State, node: ObservedNode, width: number, glyphs: Glyphs): readonly Row[] {
+  const process = labelled([
+    [' pid', node.pid === null ? '-' : String(node.pid)],
+    ['at', sanitizeUntrustedText(node.url, width)],
+  ]);
+  const head: Row = [span(` ${roleGlyph(node, glyphs)} ${roleName(node)}`, roleStyle(node)), ...lastAnswer(state, node)];
+  const { status } = node;
+  const name = node.names?.[0] ? sanitizeUntrustedText(node.names[0], width) : node.id;
+  const title = panelTitle(`NODE ${name}`, width, glyphs);
+  const measured = (text: string): string => (lacksMetrics(node) ? '-' : text);
+  const positions = clampLogPositionsToLeader(node, state.status);
+  if (status === null || positions === null) return [title, head, process, textRow(' It has not answered yet.', 'dim')];
+  return [
+    title,
+    head,
+    process,
+    labelled([
+      [' term', String(status.term)],
+      ['voted for', status.votedFor ?? 'none'],
+      ['leader', status.leader ?? 'unknown'],
+    ]),
+    ...wrapLabelled(width, [
+      ['last', `${positions.lastIndex} (T${status.lastTerm})`],
+      ['on disk', String(Math.min(status.durableIndex, positions.lastIndex))],
+      ['commit', String(positions.commitIndex)],
+      ['applied', String(positions.appliedIndex)],
+    ]),
+    ...wrapLabelled(width, [
+      ['keys', measured(formatWithCommas(status.keys))],
+      ['revision', formatWithCommas(positions.revision)],
+      ['sessions', formatWithCommas(status.sessions)],
+    ]),
+    labelled([
+      [' fsync p50', measured(formatDurationMs(status.sync.p50Ms))],
+      ['p99', measured(formatDurationMs(status.sync.p99Ms))],
+      ['worst', measured(formatDurationMs(status.sync.maxMs))],
+    ]),
+    labelled([
+      [' memory', measured(formatByteSize(roundedTo(status.memoryBytes, 4_194_304)))],
+      ['queued', `${status.queues.proposals} writes, ${status.queues.reads} reads`],
+    ]),
+    labelled([[' members', joinWithConjunction(status.configuration.voters.map(String))]]),
+    ...etcdApiRows(status, width),
+    ...voteRows(status),
+    ...peerRows(node, width, glyphs),
+  ];
+}
+
+function etcdApiRows({ etcdApi }: MemberStatus, width: number): readonly Row[] {
+  if (etcdApi === undefined) return [];
+  return wrapLabelled(width, [
+    ['etcd API', escapeForTerminal(etcdApi.url)],
+    ['connections', formatWithCommas(etcdApi.connections)],
+    ['watches', formatWithCommas(etcdApi.watches)],
+  ]);
+}
+
+function voteRows({ votes }: MemberStatus): readonly Row[] {
+  if (votes === null) return [];
+  const granted = joinWithConjunction(votes.granted.map(String)) || 'none';
+  const refused = joinWithConjunction(votes.refused.map(String)) || 'none';
+  return [
+    labelled([
+      [' votes from', granted],
+      ['refused by', refused],
+    ]),
+  ];
+}
+
+/** Rounds a value to a multiple of `step`, so that small changes do not repaint an idle screen. */
+const roundedTo = (value: number, step: number): number => Math.round(value / step) * step;
+
+function lastAnswer(state: State, node: ObservedNode): Row {
+  if (node.seenAt === null) return [dim('   no answer yet')];
+  const age = state.now - node.seenAt;
+  return age > lateAfterMs(state.status)
+    ? [span(`   last answer ${formatAge(age)} ago`, node.state === 'up' ? 'warn' : 'dim')]
+    : [];
+}
+
+/**
+ * Draws a table with the replication progress that a node reports for its peers. Only a leader reports any; for other nodes there
+ * is no table.
+ */
+function peerRows(node: ObservedNode, width: number, glyphs: Glyphs): readonly Row[] {
+  const peers = node.status?.peers ?? [];
+  if (peers.length === 0 || node.state !== 'up') return [];
+  const columns: Columns<(typeof peers)[number]> = [
+    column(' PEER', 100, ({ id }) => ` ${id}`, { style: 'bold' }),
+    rightColumn('MATCH', 90, ({ matchIndex }) => String(matchIndex)),
+    rightColumn('NEXT', 80, ({ nextIndex }) => String(nextIndex)),
+    rightColumn('IN FLIGHT', 60, ({ inflight }) => String(inflight)),
+    column('STATE', 70, ({ state }) => textRow(state, state === 'probe' ? 'warn' : 'plain')),
+  ];
+  return [[], ...table(peers, columns, width, glyphs)];
+}

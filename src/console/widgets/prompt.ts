@@ -1,0 +1,87 @@
+/** Draws a typed line, and the candidates for completing it. */
+
+import { escapeForTerminal } from '../../base/safe.ts';
+import {
+  measureTextWidth,
+  padEndToWidth,
+  sanitizeUntrustedText,
+  textPrefixOfWidth,
+  truncateTextToWidth,
+} from '../../base/text/cell-width.ts';
+import type { LineEditorState } from '../../ops/shell/line-editor.ts';
+import type { Prompt } from '../actions/prompt.ts';
+import { dim, type Row, span } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+
+/** Draws the shell's prompt and the part of the typed command around the cursor that fits. */
+export function renderPromptLine(
+  prompt: string,
+  line: LineEditorState,
+  width: number,
+  glyphs: Glyphs,
+  ghost = '',
+): { readonly row: Row; readonly x: number } {
+  const lead = truncateTextToWidth(line.search === null ? prompt : searchPrompt(line), Math.floor(width / 2), glyphs.ellipsis);
+  const room = Math.max(2, width - measureTextWidth(lead) - 1);
+  const beforeCursor = escapeForTerminal(line.text.slice(Math.max(0, line.cursor - room * 16), line.cursor));
+  const afterCursor = sanitizeUntrustedText(line.text.slice(line.cursor), room);
+  const left = tailOf(beforeCursor, room - 1, line.cursor > room * 16, glyphs);
+  const used = measureTextWidth(left);
+  const right = textPrefixOfWidth(afterCursor, room - used);
+  const grey =
+    right === '' && line.search === null ? textPrefixOfWidth(sanitizeUntrustedText(ghost, room), Math.max(0, room - used)) : '';
+  return {
+    row: [span(lead, 'title'), span(left), span(right), span(grey, 'ghost')],
+    x: measureTextWidth(lead) + used,
+  };
+}
+
+function searchPrompt(line: LineEditorState): string {
+  return `(search) ${escapeForTerminal(line.search?.query ?? '')}: `;
+}
+
+/** Returns the end of a text that fits into `width` cells, after an ellipsis if the text is truncated. */
+function tailOf(text: string, width: number, already: boolean, glyphs: Glyphs): string {
+  if (!already && measureTextWidth(text) <= width) return text;
+  let from = Math.max(0, text.length - width);
+  while (from < text.length && measureTextWidth(text.slice(from)) > width - 1) from += 1;
+  if (/^[\udc00-\udfff]/.test(text.slice(from))) from += 1;
+  return glyphs.ellipsis + text.slice(from);
+}
+
+/** Draws the candidates for completing the typed command in columns, as in a shell. */
+export function renderCandidates({ candidates }: Prompt, width: number, maxRows: number, glyphs: Glyphs): readonly Row[] {
+  if (candidates.length === 0 || maxRows === 0) return [];
+  const described = candidates.some(({ summary }) => summary !== '');
+  if (described) {
+    const longest = Math.min(24, Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 24)))));
+    const rows = candidates.map(
+      ({ text, summary }): Row => [
+        span(
+          `  ${padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(text, 24), longest, glyphs.ellipsis), longest)}  `,
+          'key',
+        ),
+        dim(summary),
+      ],
+    );
+    return rows.length <= maxRows ? rows : [...rows.slice(0, maxRows - 1), [dim(`  ${rows.length - maxRows + 1} more`)]];
+  }
+  const cellWidth = Math.min(
+    width - 2,
+    3 + Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 40)))),
+  );
+  const perRow = Math.max(1, Math.floor((width - 2) / cellWidth));
+  const rows: Row[] = [];
+  for (let i = 0; i < candidates.length && rows.length < maxRows; i += perRow) {
+    const line = candidates
+      .slice(i, i + perRow)
+      .map(({ text }) =>
+        span(
+          padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(text, 40), cellWidth - 1, glyphs.ellipsis), cellWidth),
+          'key',
+        ),
+      );
+    rows.push([span('  '), ...line]);
+  }
+  return rows;
+}

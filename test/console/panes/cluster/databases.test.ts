@@ -1,0 +1,56 @@
+/** The console on an engine with database files, at two sizes: the screen alone must tell who leads, who lags and why, what is full, and what is next. */
+
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import { ConsoleBench, has } from '../../../support/console-bench.ts';
+import { statusOfFullDatabase } from '../../../support/fake-databases.ts';
+import { FakeDriver } from '../../../support/fake-driver.ts';
+import { expectGolden } from '../../../support/golden.ts';
+
+const golden = (name: string): string => join(import.meta.dirname, '../../goldens', `${name}.golden.txt`);
+const zone = process.env['TZ'];
+beforeAll(() => {
+  process.env['TZ'] = 'UTC';
+});
+afterAll(() => {
+  if (zone === undefined) delete process.env['TZ'];
+  else process.env['TZ'] = zone;
+});
+
+describe.each([
+  [80, 24],
+  [120, 40],
+])('databases at %ix%i', (columns, rows) => {
+  it('shows leader, lag, full database and what to do, and replication in place of the log', async () => {
+    const driver = new FakeDriver(statusOfFullDatabase());
+    driver.ownsNodes = false;
+    driver.capabilities = new Set(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms']);
+    const bench = new ConsoleBench(driver, columns, rows, { writable: false });
+    driver.emit({ node: asNodeId('n2'), severity: 'error', text: 'alarm NOSPACE: the cluster refuses writes' });
+    const overview = await bench.output.until(
+      has('n1 leads', '32,427', 'NOSPACE', 'compact; defragment all; disarm', 'read-only', 'EVENTS 1'),
+    );
+    expectGolden(overview, golden(`databases-${columns}x${rows}`));
+    const replication = await bench.type('2', has('REPLICATION from n1', 'IN FLIGHT'));
+    expectGolden(replication, golden(`replication-${columns}x${rows}`));
+    bench.input.write('q');
+    expect(await bench.ended).toMatchObject({ exitCode: 0 });
+  });
+});
+
+it('tells members with long names apart, and records no value that is written', async () => {
+  const text = JSON.stringify(statusOfFullDatabase()).replaceAll(/\bn(\d)\b/g, 'control-plane-frankfurt-$1');
+  const driver = new FakeDriver(JSON.parse(text));
+  driver.ownsNodes = false;
+  Object.defineProperty(driver.kv, 'isEtcd', { value: true });
+  const bench = new ConsoleBench(driver, 80, 24, { writable: true });
+  for (const { id } of driver.status().nodes) driver.emit({ node: id, text: 'answers again' });
+  const overview = await bench.output.until(has('EVENTS 3'));
+  for (const at of [1, 2, 3]) expect(overview).toMatch(new RegExp(`…\\S+-${at} +\\S (leader|follower|no answer)`));
+  await bench.type(':put db/password hunter2\r', has('OK'));
+  const events = await bench.type('5', has('> put db/password ...', '…kfurt-1', '…kfurt-3'));
+  expect(events).not.toMatch(/> .*hunter2/);
+  bench.input.write('q');
+  await bench.ended;
+});

@@ -1,0 +1,101 @@
+import { describe, expect, it } from 'vitest';
+import { asRevision } from '../../../../src/base/brand.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
+import type { State } from '../../../../src/console/state/state.ts';
+import { ConsoleSession } from '../../../support/console-session.ts';
+
+async function onKey(value = 'original', changes: Partial<State> = {}): Promise<ConsoleSession> {
+  const session = new ConsoleSession(changes);
+  await session.store.table['lease.grant']?.({ ttlMs: 60_000 }, {});
+  session.store.put({ key: 'setting', value, lease: 100 });
+  await session.press('4');
+  return session;
+}
+
+const stored = ({ store }: ConsoleSession) => store.rows.get('setting');
+
+describe('an edit', () => {
+  it('keeps the lease', async () => {
+    const session = await onKey();
+    expect(await session.press('e', 'X', 'enter')).toContain('Saved setting');
+    expect(stored(session)).toMatchObject({ value: 'originalX', lease: 100 });
+  });
+
+  it.each(['newer', 'original'])(
+    'shows a conflict with a write of "%s", keeps the text, and overwrites only when asked',
+    async (value) => {
+      const session = await onKey();
+      await session.press('e');
+      session.store.put({ key: 'setting', value });
+      const text = await session.press('X', 'enter');
+      for (const part of ['CONFLICT', 'changed at rev 2', `- ${value}`, '+ originalX', 'value: originalX'])
+        expect(text).toContain(part);
+      expect(stored(session)?.value).toBe(value);
+      await session.press('Y', 'enter');
+      expect(stored(session)?.value).toBe('originalXY');
+    },
+  );
+
+  it('does not bring a deleted key back unasked', async () => {
+    const session = await onKey();
+    await session.press('e');
+    await session.driver.kv.revokeLease(100);
+    expect(await session.press('X', 'enter')).toContain('was deleted');
+    expect(stored(session)).toBeUndefined();
+  });
+
+  it('keeps the text when the write fails', async () => {
+    const session = await onKey();
+    session.onCall = () => {
+      throw new RpcError('NO_QUORUM');
+    };
+    expect(await session.press('e', 'X', 'enter')).toContain('value: originalX');
+    session.onCall = () => {};
+    await session.press('enter');
+    expect(stored(session)?.value).toBe('originalX');
+  });
+
+  it('compares values on a cluster that has no transactions yet', async () => {
+    const session = await onKey();
+    session.onCall = (method) => {
+      if (method === 'txn') throw new RpcError('UPGRADE_NEEDED');
+    };
+    await session.press('e');
+    session.store.put({ key: 'setting', value: 'newer' });
+    expect(await session.press('X', 'enter')).toContain('CONFLICT');
+  });
+
+  it('asks first on a cluster whose changes are confirmed, and is refused in a read-only console', async () => {
+    const asking = await onKey('original', { capabilities: new Set(['confirmed-changes']) });
+    expect(await asking.press('e', 'X', 'enter')).toContain('Enter writes this value to demo');
+    expect(stored(asking)?.value).toBe('original');
+    expect(await (await onKey('original', { writable: false })).press('E')).toContain('Read-only');
+  });
+
+  it('opens a value with several lines in the editor, and returns to it with the text after a conflict', async () => {
+    const session = await onKey('a\nb');
+    session.editor = (text) => {
+      session.store.put({ key: 'setting', value: 'newer' });
+      return { text: `${text}\nc` };
+    };
+    expect(await session.press('e')).toContain('CONFLICT');
+    session.editor = (text) => ({ text: `${text}\nd` });
+    await session.press('ctrl-o');
+    expect(stored(session)?.value).toBe('a\nb\nc\nd');
+  });
+
+  it('restores an old version after showing the difference', async () => {
+    const session = await onKey();
+    const old = stored(session);
+    session.store.put({ key: 'setting', value: 'newer' });
+    const versions = [stored(session), old].flatMap((kv) =>
+      kv === undefined ? [] : [{ type: 'put' as const, revision: asRevision(kv.modRevision), kv, origin: null }],
+    );
+    session.store.versions.set('setting', versions);
+    expect(await session.press('enter', 'j', 'r')).toContain('+ original');
+    expect(session.text).toContain('RESTORE setting');
+    expect(stored(session)?.value).toBe('newer');
+    await session.press('enter');
+    expect(stored(session)).toMatchObject({ value: 'original', modRevision: 3 });
+  });
+});

@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import { plainText } from '../../../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
+import { renderFrame } from '../../../../src/console/frame/frame.ts';
+import { buildFaultMenu } from '../../../../src/console/panes/fault-menu/items.ts';
+import { selectedNodes } from '../../../../src/console/state/filter.ts';
+import type { State } from '../../../../src/console/state/state.ts';
+import type { ClusterDriverCapability, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import { parseShellLineToCommand } from '../../../../src/ops/shell/run-line.ts';
+import { PROCESS_AND_LINK_FAULTS } from '../../../../src/store/fault/cluster-faults.ts';
+import { DISK_AND_CLOCK_FAULTS } from '../../../../src/store/fault/node-faults.ts';
+import { UNUSUAL_CLUSTERS } from '../../../support/any-members.ts';
+import { consoleState, press, send } from '../../../support/console-state.ts';
+import { EVERY_CAPABILITY, FakeDriver } from '../../../support/fake-driver.ts';
+import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
+
+const configuration = { voters: ['n1', 'n2', 'n4'].map(asNodeId), outgoing: [], learners: [asNodeId('n3')] };
+const local = consoleState(undefined, withNode(fakeClusterStatus(4), 'n1', {}, { configuration }));
+
+function menuAfter(keys: readonly string[], others: Iterable<ClusterDriverCapability> = local.capabilities) {
+  const { state } = press({ ...local, capabilities: new Set([...others, 'member-changes']) }, keys);
+  return buildFaultMenu(state, selectedNodes(state));
+}
+
+const memberLines = (menu: ReturnType<typeof menuAfter>) =>
+  menu.filter(({ line }) => line.startsWith('member')).map(({ key, line }) => `${key} ${line}`);
+
+describe('the keys for members', () => {
+  it('list, add, remove and move a voter', () => {
+    expect(memberLines(menuAfter(['j']))).toEqual(['= member ls', '+ member add', '- member remove n2', '> member update n2']);
+  });
+
+  it('promote a learner, and differ from all other keys of the menu', () => {
+    const menu = menuAfter(['j', 'j']);
+    expect(memberLines(menu)).toContain('^ member promote n3');
+    expect(new Set(menu.map(({ key }) => key)).size).toBe(menu.length);
+  });
+
+  it('leave the address to be typed for a node on another machine', () => {
+    expect(memberLines(menuAfter(['j'], []))).toContain('> member update n2=');
+  });
+});
+
+const opened = (status: ClusterStatus, keys: readonly string[] = []) =>
+  press({ ...consoleState(undefined, status), capabilities: EVERY_CAPABILITY }, [...keys, 'f']).state;
+const withStatus = (state: State, status: ClusterStatus) =>
+  send(state, { type: 'data', status, ownsNodes: true, events: [], dropped: 0, now: state.now, wall: state.wall }).state;
+
+describe('the fault menu', () => {
+  it.each(Object.entries(UNUSUAL_CLUSTERS))('offers valid commands for each node of %s', (_, status) => {
+    const driver = new FakeDriver(status);
+    driver.capabilities = EVERY_CAPABILITY;
+    const context = { driver, marked: [], cursor: null, signal: new AbortController().signal };
+    for (const { id } of status.nodes) {
+      const items = buildFaultMenu({ status, capabilities: EVERY_CAPABILITY }, [id]);
+      expect(new Set(items.map(({ key }) => key)).size).toBe(items.length);
+      for (const { line, action } of items) {
+        const parsed = parseShellLineToCommand(line, context, 'console');
+        expect(parsed.ok, line).toBe(true);
+        if (parsed.ok && action !== null) expect(parsed.line.action, line).toEqual(action);
+      }
+    }
+  });
+
+  it('has every fault, and every option of disks and clocks, on one screen of 80x24', () => {
+    const state = opened(fakeClusterStatus(5), ['j']);
+    const items = buildFaultMenu(state, selectedNodes(state));
+    const flags = Object.values(DISK_AND_CLOCK_FAULTS).flatMap(({ options }) =>
+      Object.values(options).map(({ flag }) => `--${flag}`),
+    );
+    const words = items.flatMap(({ line }) => line.split(' '));
+    expect(words).toEqual(expect.arrayContaining([...Object.keys(PROCESS_AND_LINK_FAULTS), ...flags]));
+    const screen = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
+    for (const { key, label } of items) expect(screen).toContain(`${key}  ${label}`);
+  });
+
+  it('puts the chosen node into the minority', () => {
+    expect(press(opened(fakeClusterStatus(5)), ['m']).effects).toMatchObject([{ line: 'partition n1,n5 / n2,n3,n4' }]);
+  });
+
+  it('does not turn to another node when its own leaves the cluster or the filter', () => {
+    const status = fakeClusterStatus(5);
+    const gone = withStatus(opened(status, ['j']), { ...status, nodes: status.nodes.filter(({ id }) => id !== 'n2') });
+    expect(press(gone, ['k']).effects).toEqual([]);
+    const hidden = withStatus(opened(status, ['/', 'follower', 'enter']), withNode(status, 'n2', {}, { role: 'candidate' }));
+    expect(press(hidden, ['k']).effects).toMatchObject([{ line: 'kill n2' }]);
+  });
+
+  it('does not run the item that takes the place of the selected one', () => {
+    const status = fakeClusterStatus(5);
+    expect(press(withStatus(opened(status, ['j']), withNode(status, 'n2', { state: 'down' })), ['enter']).effects).toEqual([]);
+  });
+});

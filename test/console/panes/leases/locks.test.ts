@@ -1,0 +1,50 @@
+import { describe, expect, it } from 'vitest';
+import { fakeCluster } from '../../../ops/commands/fake-cluster.ts';
+import { ConsoleBench, has } from '../../../support/console-bench.ts';
+import { FakeDriver } from '../../../support/fake-driver.ts';
+import { fakeClusterStatus } from '../../../support/fake-picture.ts';
+
+async function consoleWithLeases() {
+  const { kv } = fakeCluster();
+  const driver = Object.assign(new FakeDriver(fakeClusterStatus(3)), { kv: kv as unknown as FakeDriver['kv'] });
+  const bench = new ConsoleBench(driver, 100, 30);
+  await bench.output.until(has('NODES 3/3'));
+  return { kv, bench };
+}
+
+describe('leases in the console', () => {
+  it('shows keys with the time that they have left, and no such column without leases', async () => {
+    const { bench, kv } = await consoleWithLeases();
+    await kv.put('plain', '1');
+    expect(await bench.type('4', has('KEYS 1 of 1'))).not.toContain('LEFT');
+    bench.input.write('d');
+    await bench.ended;
+  });
+
+  it('shows locks with their owners and those that wait, and all leases', async () => {
+    const { bench, kv } = await consoleWithLeases();
+    for (const [key, value] of [
+      ['jobs/64', 'host-a'],
+      ['jobs/65', 'host-b'],
+    ] as const)
+      await kv.put(key, value, { lease: await kv.grantLease(90_000) });
+    await bench.type('4', has('1m 29s'));
+    const screen = await bench.type('L', has('LOCKS AND ELECTIONS 1'));
+    expect(screen).toMatch(/jobs +host-a +1m 2\ds +1 +1: host-b|jobs +host-a +1 +1m 2\ds +1: host-b/);
+    expect(screen).toMatch(/100 +1m 2\ds +90s +1 +jobs\/64/);
+    await bench.type('\x1b', has('KEYS 1 of 2'));
+    bench.input.write('d');
+    await bench.ended;
+  });
+
+  it('says so where a cluster has none', async () => {
+    const driver = new FakeDriver(fakeClusterStatus(3));
+    const bench = new ConsoleBench(driver, 100, 30);
+    await bench.output.until(has('NODES 3/3'));
+    await bench.type('4', has('KEYS'));
+    await bench.type('L', has('This cluster has no leases.'));
+    await bench.type('\x1b', has('KEYS 0'));
+    bench.input.write('d');
+    await bench.ended;
+  });
+});
