@@ -4,6 +4,7 @@ import { IDS, IS_PRIVILEGED, Site } from './blind-site.ts';
 import {
   BLACKOUTS,
   CREDENTIALS,
+  DRIFT,
   FIREWALLS,
   followRemedy,
   LOST_DISKS,
@@ -54,6 +55,7 @@ describe.concurrent.each([
   ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
   ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
   ['credentials and signals', 'machines', CREDENTIALS],
+  ['nodes that drift apart', 'machines', DRIFT],
   ['a local cluster', 'local', ON_THIS_MACHINE],
 ] as const)('%s', (_, kind, troubles) => {
   const site = new Site(kind);
@@ -80,6 +82,11 @@ describe.concurrent.each([
       }
       await followRemedy(site, first.steps);
       roles = await untilHealthy(site);
+      if (trouble.isOnlyInDoctor)
+        await vi.waitFor(
+          async () => expect(await site.must(`raftkv-tui doctor ${site.flags}`)).not.toMatch(trouble.says),
+          PATIENCE,
+        );
       await site.must(`raftkv-tui put works yes ${site.flags}`);
     });
   }

@@ -95,6 +95,10 @@ export class Site {
     this.#running.set(id, spawn(program, words, { env: this.#env, stdio: 'ignore' }));
   }
 
+  pidOf(id: string): number | undefined {
+    return this.#running.get(id)?.pid;
+  }
+
   signal(id: string, signal: NodeJS.Signals): void {
     if (this.isLocal) process.kill(JSON.parse(readFileSync(this.path(id, 'pid.json'), 'utf8')).pid, signal);
     else this.#running.get(id)?.kill(signal);

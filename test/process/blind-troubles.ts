@@ -1,10 +1,11 @@
 /** Troubles that are caused without the fault commands, and an operator who follows printed remedies to the letter. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, vi } from 'vitest';
 import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { IDS, type Site } from './blind-site.ts';
 
 /** The leader, and the two followers. */
@@ -184,6 +185,46 @@ export const CREDENTIALS: readonly Trouble[] = [
   }),
 ];
 
+const inDoctor = (found: Trouble): Trouble => ({ ...found, isOnlyInDoctor: true });
+
+export const DRIFT: readonly Trouble[] = [
+  inDoctor(
+    trouble('a revoked token on one machine', 'credentials', /accepts the client token "billing"/, 1, (site, { one }) => {
+      appendFileSync(site.path(one, 'client.token'), `\n${randomBytes(32).toString('hex')} billing\n`);
+      site.signal(one, 'SIGHUP');
+      return [one];
+    }),
+  ),
+  inDoctor(
+    trouble('a second authority on one machine', 'credentials', /trusts the authority/, 1, async (site, { one }) => {
+      appendFileSync(site.path(one, 'ca.crt'), `\n${(await createCertificateAuthority('other')).certificate}\n`);
+      site.signal(one, 'SIGHUP');
+      return [one];
+    }),
+  ),
+  trouble("another cluster's authority at SIGHUP", 'reload', /could not read its tokens/, 0, async (site, { one }) => {
+    writeFileSync(site.path(one, 'ca.crt'), (await createCertificateAuthority('other')).certificate);
+    site.signal(one, 'SIGHUP');
+    return [one];
+  }),
+  inDoctor(
+    trouble('another election timeout on one machine', 'settings', /runs with electionMs 900/, 0, async (site, { one }) => {
+      configure(site, one, { electionMs: 900 });
+      await site.restart(one);
+      return [one];
+    }),
+  ),
+  trouble('a node out of file descriptors', 'open-files', /n\d is out of file descriptors/, 1, (site, { one }) => {
+    execFileSync('prlimit', [`--pid=${site.pidOf(one)}`, '--nofile=8']);
+    return [one];
+  }),
+  trouble('a move in progress', 'moving', /n\d has not moved to \S+ yet/, 0, async (site, { one }) => {
+    const [port] = await findFreePorts(1);
+    await site.must(`raftkv-tui member update ${one}=${site.host(one)}:${port} ${site.flags}`);
+    return [one];
+  }),
+];
+
 /** No console opens then: `attach` ends with the reason of each node. */
 export const BLACKOUTS: readonly Trouble[] = [
   trouble('expired certificates on all nodes', 'certificate', /certificate[^.]* has expired/, 4, (site) =>
@@ -272,13 +313,16 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
     },
   ],
   [/^start /, (site, ids) => ids.map((id) => site.start(id))],
-  [/^let the firewall/, (site, ids) => ids.map((id) => site.unblock(id))],
   [
-    /^check that the firewall admits TCP from this machine/,
+    /^check the network path, in both|^check that n\d listens at .* nothing rejects/,
+    (site, ids) => ids.map((id) => site.unblock(id)),
+  ],
+  [
+    /^check the network path from this machine/,
     (site, _, text) => IDS.filter((id) => text.includes(`${site.host(id)}:`)).map((id) => site.unblock(id)),
   ],
   [
-    /^check that n\d runs and is not paused, and that the firewall/,
+    /^check that the machine is on, that n\d runs and is not paused/,
     (site, ids) => ids.map((id) => [site.signal(id, 'SIGCONT'), site.unblock(id)]),
   ],
   [
@@ -292,7 +336,22 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
       for (const id of ids) await site.restart(id);
     },
   ],
-  [/^correct that file/, (site, ids) => ids.map((id) => copyAndReload(site, id, ['admin.token']))],
+  [/^correct that file/, (site, ids) => ids.map((id) => copyAndReload(site, id, ['admin.token', 'ca.crt']))],
+  [/^(?:raise the limit of open files|restart n\d)/, (site, ids) => Promise.all(ids.map((id) => site.restart(id)))],
+  [
+    /^remove "electionMs" from the node.json/,
+    (site, [id = '']) => {
+      configure(site, id, { electionMs: undefined });
+      return site.restart(id);
+    },
+  ],
+  [
+    /^stop n\d, move its folder/,
+    (site, [id = '']) => {
+      copyFiles(site, id, ['node.json', 'members.json', 'node.crt', 'node.key']);
+      return site.restart(id);
+    },
+  ],
   [
     /^correct the node.json/,
     (site, ids) =>

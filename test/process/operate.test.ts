@@ -38,16 +38,19 @@ it('sets up three machines, changes members, upgrades, and replaces a machine, t
   await machines.untilVoters('n2', 'n3', 'n4');
   expect(await machines.run(list)).toContain(machines.addressed('n2      voter  up     0.3.0    wss://host5:7000/'));
 
-  const [versions = '', ...more] = await commandsUnder('Upgrade');
+  const [canStop = '', versions = '', ...more] = await commandsUnder('Upgrade');
   expect(more).toEqual([]);
   for (const id of ['n2', 'n3', 'n4']) {
+    await machines.run(canStop.replace('n2', id));
     await machines.stop(id);
     machines.start(id);
-    await machines.untilVoters('n2', 'n3', 'n4');
   }
+  await machines.untilVoters('n2', 'n3', 'n4');
   expect(await machines.run(versions)).toContain('VERSION');
 
   await machines.kill('n3');
+  const [ask = ''] = await commandsUnder('Stop a node safely');
+  expect(await machines.run(`${ask} || echo "exit $?"`)).toMatch(/^Do not stop n2.*exit 1$/ms);
   for (const title of ['Replace a dead machine', "Keep the operator's folder current"])
     for (const line of await commandsUnder(title)) await machines.run(line);
   const [give = '', sync = '', ...revokeAndRenew] = await commandsUnder('Tokens and certificates');

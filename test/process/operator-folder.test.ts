@@ -50,6 +50,35 @@ it('gives every folder the members and the quota in force, and keeps other edits
   expect(json('prod/n1/node.json').openMetrics).toBe(true);
 });
 
+it('gives a new member the settings that were changed on the machine, and a port of its own for etcd', async () => {
+  const [port = 0] = await findFreePorts(1);
+  await node.stop();
+  edit('n1/node.json', { electionMs: 900, historyChanges: 77, etcdApi: { port } });
+  node = await startNodeInThisProcess(await loadNodeConfig(at('n1/node.json')), {
+    onFatal: (error) => expect.fail(error.message),
+  });
+  expect((await prod('doctor')).out).toContain('access.json is outdated');
+  expect((await prod(`member add n2=${second}`)).out).toContain('access.json now has electionMs 900, historyChanges 77');
+  const settings = { electionMs: 900, historyChanges: 77 };
+  expect(json('prod/access.json').settings).toMatchObject({ ...settings, etcdApi: { port } });
+  expect(json('prod/n1/node.json')).toMatchObject({ ...settings, etcdApi: { port } });
+  expect(json('prod/n2/node.json')).toMatchObject({
+    ...settings,
+    etcdApi: { port: expect.toSatisfy((own: number) => own > port) },
+  });
+});
+
+it('hands out an edit of access.json, unless a node could not start with it', async () => {
+  await prod('sync');
+  edit('prod/access.json', { settings: { electionMs: 1 } });
+  expect(await prod('sync')).toMatchObject(refusal('could not start with the settings'));
+  edit('prod/access.json', { settings: { electionMs: 800 } });
+  for (const _ of ['first', 'repeated'])
+    expect((await prod('sync')).out).toContain('access.json has electionMs 800, but n1 runs with electionMs 500.');
+  expect(json('prod/n1/node.json').electionMs).toBe(800);
+  expect(json('prod/n1/node.json')).not.toHaveProperty('quotaBytes');
+});
+
 it('finishes a change that reached the cluster but not the folder', async () => {
   for (const [line, count] of [
     [`member add n2=${second}`, 2],

@@ -1,12 +1,12 @@
 /** The findings of a fake cluster, with each remedy as it is printed at a prompt. */
-import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import type { ClusterAudit, ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
 import { formatRemedy } from '../../src/ops/commands/remedy.ts';
 import { listFindings } from '../../src/ops/explain/findings.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
-export const examine = (status: ClusterStatus, events: readonly ClusterEvent[] = []) =>
-  listFindings({ status, events, wall: FAKE_NOW, now: 0 }).map((finding) => ({
+export const examine = (status: ClusterStatus, events: readonly ClusterEvent[] = [], audit?: ClusterAudit) =>
+  listFindings({ status, events, audit, wall: FAKE_NOW, now: 0 }).map((finding) => ({
     ...finding,
     fix: formatRemedy(finding.remedy, { commands: COMMAND_REGISTRY, status }),
   }));

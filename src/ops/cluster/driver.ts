@@ -4,12 +4,14 @@
  */
 
 import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
 import type { LinearizabilityReport } from '../../check/check.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
 import type { ClusterFaultKind, FaultAction } from '../../store/fault/cluster-faults.ts';
+import type { CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
-import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { ClusterSettings, LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
 
@@ -126,8 +128,19 @@ export interface ObservedNode {
   readonly unknown?: string | undefined;
   /** The error with which the process of a node on this machine ended, from its log. */
   readonly exitReason?: string | undefined;
-  /** The node refuses the admin token. Only `doctor` sets it, from `findNodesRefusingAdmin`. */
-  readonly refusesAdmin?: boolean | undefined;
+}
+
+/** What `doctor` compares beyond the status. */
+export interface ClusterAudit {
+  readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;
+  /** Why a running node did not list its credentials. */
+  readonly errors: ReadonlyMap<NodeId, ErrorKind>;
+  /** What the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
+  readonly folder?: {
+    readonly settings: ClusterSettings;
+    readonly adopted: readonly (keyof ClusterSettings)[];
+    readonly credentials: readonly CredentialFingerprint[];
+  };
 }
 
 /** An injected fault that is active until it is healed or expires. */
@@ -368,8 +381,8 @@ export interface ClusterDriver {
   logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]>;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. Absent if no node can be asked. */
   usage?(prefix: string, options?: UsageOptions): Promise<KeyStorageUsageByPrefix>;
-  /** Tries the admin token on each node that answers. */
-  findNodesRefusingAdmin?(timeoutMs: number): Promise<readonly NodeId[]>;
+  /** Asks each node that answers for its credentials, with the admin token. */
+  audit?(timeoutMs: number): Promise<ClusterAudit>;
   /** Compares the data of the running nodes, and puts the result into the status. Absent if the nodes do this themselves. */
   compareData?(signal: AbortSignal): Promise<void>;
   /** Streams the engine's own snapshot file. Absent for this store, which has backups. */

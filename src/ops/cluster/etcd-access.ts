@@ -1,6 +1,7 @@
 /** What a client of etcd's API needs to reach a cluster: its endpoints, and a certificate. */
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { NodeConfig } from '../../store/node/config.ts';
 import { belongTogether } from '../../store/node/load-config.ts';
 import { type CertificateWithKey, isSignedBy, issueClientCertificate } from './files/certificates.ts';
@@ -44,7 +45,8 @@ async function folderAccess(dir: string): Promise<EtcdAccess> {
   }
   if (endpoints.length > 0) return { endpoints, authorityDir: dir };
   throw new ClusterError(
-    `No node.json in ${dir} has etcdApi. Add "etcdApi": { "port": 2379 } to each, here and on its machine, and restart the nodes.`,
+    `No node.json in ${dir} has etcdApi. Add "etcdApi": { "port": 2379 } to settings in its access.json, and run ` +
+      `raftkv-tui sync --cluster ${quoteForPosixShell(dir)}. Then copy each node.json to its machine, and restart the nodes.`,
   );
 }
 

@@ -14,6 +14,7 @@ import type { LogRow } from '../../store/replica/status.ts';
 import {
   type ClusterAction,
   type ClusterActionResult,
+  type ClusterAudit,
   type ClusterDriver,
   type ClusterDriverCapability,
   type ClusterEvent,
@@ -165,16 +166,9 @@ export class RaftkvClusterDriver implements ClusterDriver {
     );
   }
 
-  async findNodesRefusingAdmin(timeoutMs: number): Promise<readonly NodeId[]> {
-    const admin = this.#local?.admin ?? this.#remote?.admin;
-    const answering = this.#keeper.status.nodes.filter(({ silence, state }) => state === 'up' && silence === undefined);
-    const refusing = await Promise.all(
-      answering.map(async ({ id }) => {
-        const error = await admin?.status(id, { deadlineMs: timeoutMs, retry: false }).catch((failure: unknown) => failure);
-        return error instanceof RpcError && error.kind === 'UNAUTHENTICATED' ? [id] : [];
-      }),
-    );
-    return refusing.flat();
+  async audit(timeoutMs: number): Promise<ClusterAudit> {
+    const { auditCluster } = await import('./audit.ts');
+    return auditCluster(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this.#keeper.status, timeoutMs);
   }
 
   onStatus(listener: () => void): () => void {

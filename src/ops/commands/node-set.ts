@@ -23,7 +23,7 @@ export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['leader', 'the current leader'],
   ['followers', 'all nodes except the leader'],
   ['random', 'one of the running nodes'],
-  ['minority', 'as many followers as may fail'],
+  ['minority', 'the most followers that are still a minority'],
   ['majority', 'all nodes except the minority'],
   ['selected', 'the nodes selected in the console, else the one under the cursor'],
   ['all', 'every node'],

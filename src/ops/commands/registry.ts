@@ -3,6 +3,7 @@
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriverCapability } from '../cluster/driver.ts';
+import { CAN_STOP_COMMAND } from './cluster/can-stop-command.ts';
 import { CLUSTER_COMMANDS } from './cluster/cluster-commands.ts';
 import { ETCD_MAINTENANCE_COMMANDS } from './cluster/database-commands.ts';
 import { DOCTOR_COMMAND } from './cluster/doctor-command.ts';
@@ -29,6 +30,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   REFILL_NODE_COMMAND,
   WHY_COMMAND,
   DOCTOR_COMMAND,
+  CAN_STOP_COMMAND,
   OUTPUT_FORMAT_COMMAND,
   ...CONSOLE_ONLY_COMMANDS,
   ...DEBUG_COMMANDS,

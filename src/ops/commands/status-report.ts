@@ -49,6 +49,7 @@ function numbers({ state, status }: ObservedNode): Record<string, unknown> {
     repairing: state === 'up' && (status?.repairing ?? false),
     waitsFor: (state === 'up' && status?.waitsFor) || null,
     divergence: state === 'up' ? (status?.divergence ?? null) : null,
+    halted: state === 'up' ? (status?.halted ?? null) : null,
     fullDisk: state === 'up' ? (status?.fullDisk?.dir ?? null) : null,
     term: status?.term ?? 0,
     lastIndex: status?.lastIndex ?? 0,
@@ -63,6 +64,7 @@ function roleWord({ silence, state, status, unknown }: ObservedNode, isLocal: bo
   if (unknown !== undefined) return 'unknown';
   if (state !== 'up') return state;
   if (silence !== undefined || (status === null && !isLocal)) return 'not reached';
+  if (status?.halted !== undefined) return 'halted';
   if (status?.divergence?.stopped) return 'diverged';
   return status?.repairing ? 'repairing' : (status?.role ?? 'starting');
 }

@@ -28,14 +28,18 @@ export interface ClusterConnectivity {
 /** Whether a node is known to run. A node whose state is unknown is neither up nor down. */
 export const isUp = ({ state, unknown }: ObservedNode): boolean => state === 'up' && unknown === undefined;
 
-/** Whether a node counts as up. A diverged node has a process, but neither serves nor votes. */
-export const isServing = (node: ObservedNode): boolean => isUp(node) && node.status?.divergence?.stopped !== true;
+/** Whether a node counts as up. A diverged or halted node has a process, but neither serves nor votes. */
+export const isServing = (node: ObservedNode): boolean =>
+  isUp(node) && node.status?.divergence?.stopped !== true && node.status?.halted === undefined;
 
 /** Whether a node runs from an outdated folder, and so refuses all peers. */
 export const isOutdated = ({ status }: ObservedNode): boolean => status?.divergence !== undefined && isFork(status.divergence);
 
+/** Whether a node runs, but keeps no connections with its peers. */
+export const isDetached = (node: ObservedNode): boolean => isOutdated(node) || node.status?.halted !== undefined;
+
 /** Whether a node counts for a commit, as other diverged nodes do (docs/decisions/0010-divergence.md). */
-export const canReplicate = (node: ObservedNode): boolean => isUp(node) && !isOutdated(node);
+export const canReplicate = (node: ObservedNode): boolean => isUp(node) && !isDetached(node);
 
 /** Returns the nodes that can vote, according to the leader's configuration; without a leader, all nodes. */
 export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] {

@@ -16,6 +16,7 @@ import {
   predictConnectivityAfterAction,
 } from './connectivity.ts';
 import { predictEtcdDatabaseAction } from './database-consequence.ts';
+import { withObservedTroubles } from './diagnosis/margin.ts';
 import { forecastConnectivityChangeImpact, formatElectionForecast, type LeaderLossDetectionCause } from './forecast.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault } from './link-rule.ts';
 import { predictMemberChange } from './member-consequence.ts';
@@ -169,8 +170,8 @@ function compare(
 ): { text: string; stops: boolean } {
   const count = listVoters(status).length;
   const quorum = majority(count);
-  const left = maxVotersReachableByLeader(after);
-  const had = maxVotersReachableByLeader(before) >= quorum;
+  const left = maxVotersReachableByLeader(withObservedTroubles(after, status));
+  const had = maxVotersReachableByLeader(withObservedTroubles(before, status)) >= quorum;
   if (left < quorum) {
     const writes = had ? 'writes stop' : 'writes stay stopped';
     return { text: `${left} of ${count} left, no quorum: ${writes}`, stops: had };

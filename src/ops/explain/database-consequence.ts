@@ -3,7 +3,8 @@
 import { majority } from '../../base/majority.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import type { ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { computeConnectivity, listVoters } from './connectivity.ts';
+import { listVoters } from './connectivity.ts';
+import { observeMargin } from './diagnosis/margin.ts';
 
 type DatabaseAction = Extract<ClusterAction, { readonly type: 'compact' | 'defragment' | 'disarm' }>;
 
@@ -56,7 +57,7 @@ function ofDefragmentation(
     .toSorted((one, other) => Number(one === status.leader) - Number(other === status.leader));
   const most = Math.max(0, ...chosen.map(secondsOf));
   const each = `${order.join(', then ')}: each answers nothing for about ${most < 1 ? 'a second' : `${Math.ceil(most)} s`}`;
-  const { running } = computeConnectivity(status);
+  const { running } = observeMargin(status);
   const voters = listVoters(status);
   const left = voters.filter((id) => running.has(id)).length - 1;
   const quorum = majority(voters.length);

@@ -6,6 +6,9 @@ import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
 import { findOutage } from './diagnosis/availability.ts';
 import { findCredentialProblems } from './diagnosis/credentials.ts';
+import { findDrift } from './diagnosis/drift.ts';
+import { findHalts } from './diagnosis/halts.ts';
+import { findReportedByPeers } from './diagnosis/peer-reports.ts';
 import { findUnreachableNodes } from './diagnosis/reachability.ts';
 import { findStorageProblems } from './diagnosis/storage.ts';
 import { type DiagnosisContext, findUpkeep } from './diagnosis/upkeep.ts';
@@ -24,14 +27,19 @@ const CAUSED_BY: Partial<Record<FindingKind, readonly ActiveFault['kind'][]>> = 
 };
 
 export function listFindings(context: DiagnosisContext): readonly Finding[] {
-  const { status } = context;
-  const credentials = findCredentialProblems(status);
+  const { audit, status } = context;
+  const credentials = findCredentialProblems(status, audit);
+  const refused = credentials.flatMap(({ nodes }) => nodes);
+  const known = [...findHalts(status), ...findReportedByPeers(status)];
+  // A member that is down beside its copy, or was refilled long ago, still needs its own finding.
+  const isExplained = (id: string): boolean =>
+    known.some(({ kind, nodes }) => kind !== 'old-disk' && nodes.includes(id)) &&
+    status.nodes.some((node) => node.id === id && node.state === 'up');
   const observed = [
     ...credentials,
-    ...findUnreachableNodes(
-      status,
-      credentials.flatMap(({ nodes }) => nodes),
-    ),
+    ...known,
+    ...findUnreachableNodes(status, [...refused, ...status.nodes.map(({ id }) => id).filter(isExplained)]),
+    ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),

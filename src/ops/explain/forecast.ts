@@ -96,7 +96,7 @@ function isCurrent(status: ClusterStatus, id: NodeId): boolean {
   const leader = findLeaderNode(status)?.status ?? null;
   const own = status.nodes.find((node) => node.id === id)?.status ?? null;
   if (own === null) return true;
-  if (own.repairing || own.divergence?.stopped) return false;
+  if (own.repairing || own.divergence?.stopped || own.halted !== undefined) return false;
   if (leader === null || leader.id === id) return true;
   const match = leader.peers.find((peer) => peer.id === id)?.matchIndex ?? own.lastIndex;
   return Math.max(match, own.lastIndex) >= leader.commitIndex - CLOSE_ENTRIES;

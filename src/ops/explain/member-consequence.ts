@@ -1,9 +1,10 @@
 /** Predicts how a member change affects the quorum and the number of tolerated failures. */
-import type { NodeId } from '../../base/brand.ts';
+import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
 import { computeConnectivity, listVoters } from './connectivity.ts';
+import { countTolerated, formatTolerated, observeMargin } from './diagnosis/margin.ts';
 import { doesClusterReportLogEntries } from './log-cells.ts';
 
 export interface MemberChangeConsequence {
@@ -11,6 +12,9 @@ export interface MemberChangeConsequence {
   readonly stopsWrites: boolean;
   readonly text: string;
 }
+
+/** Stands for the node that joins, which is expected to run. No member has a space in its name. */
+const NEW_NODE = asNodeId('new node');
 
 export function predictMemberChange(status: ClusterStatus, action: MembershipChangeAction): MemberChangeConsequence {
   const voters = listVoters(status);
@@ -20,9 +24,7 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
       if (action.staysLearner) return harmless(`${name} joins without a vote and stays so`);
       if (!doesClusterReportLogEntries(status))
         return harmless(`${name} joins without a vote, until member promote gives it one`);
-      return harmless(
-        `${name} joins without a vote until it has caught up; then ${countVoters(voters.length, voters.length + 1)}`,
-      );
+      return harmless(`${name} joins without a vote until it has caught up; then ${countVoters(status, [...voters, NEW_NODE])}`);
     case 'promote-member':
       if (voters.includes(action.node)) return harmless(`${name} has a vote already`);
       return withQuorum(status, [...voters, action.node], `${name} gets a vote`);
@@ -52,7 +54,7 @@ function withQuorum(status: ClusterStatus, after: readonly NodeId[], what: strin
   const { running } = computeConnectivity(status);
   const up = after.filter((id) => running.has(id)).length;
   const quorum = majority(after.length);
-  const text = `${what}; then ${countVoters(listVoters(status).length, after.length)}`;
+  const text = `${what}; then ${countVoters(status, after)}`;
   if (up >= quorum) return harmless(text);
   const unknown = status.nodes.filter((node) => node.unknown !== undefined && after.includes(node.id) && !running.has(node.id));
   if (up + unknown.length >= quorum) {
@@ -62,8 +64,10 @@ function withQuorum(status: ClusterStatus, after: readonly NodeId[], what: strin
   return { stopsWrites: true, text: `${text}; only ${up} of them ${up === 1 ? 'runs' : 'run'}, so writes stop` };
 }
 
-function countVoters(before: number, after: number): string {
-  const [had, has] = [before, after].map((count) => count - majority(count));
-  const voters = `${after} ${after === 1 ? 'voter' : 'voters'}, quorum ${majority(after)}`;
-  return `${voters}: ${has === 0 ? 'none' : has} may fail (${had === has ? 'as now' : `now ${had}`})`;
+function countVoters(status: ClusterStatus, voters: readonly NodeId[]): string {
+  const now = observeMargin(status);
+  const after = { ...now, all: [...now.all, NEW_NODE], running: new Set([...now.running, NEW_NODE]), voters, quorums: [voters] };
+  const [had, has] = [Math.max(0, countTolerated(now)), Math.max(0, countTolerated(after))];
+  const count = `${voters.length} ${voters.length === 1 ? 'voter' : 'voters'}, quorum ${majority(voters.length)}`;
+  return `${count}: ${formatTolerated(has)} (${had === has ? 'as now' : `now ${had}`})`;
 }

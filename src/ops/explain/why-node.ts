@@ -28,7 +28,7 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
     return [`${id} runs, since its peers hear it, but it cannot be asked from here: ${node.silence}.`];
   if (node.status === null) return [`${id} runs but has not answered yet.`];
   // The finding about its data says more than its role.
-  if (node.status.divergence?.stopped === true) return [];
+  if (node.status.divergence?.stopped === true || node.status.halted !== undefined) return [];
   if (context.status.leader === id) return explainLeadership(context);
   const isLearner = node.status.role === 'learner';
   const learner = isLearner ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`] : [];

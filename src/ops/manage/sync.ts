@@ -13,23 +13,23 @@ import { printLinesOrJson } from '../terminal/print.ts';
 
 export async function runSync({ io, globals, args }: CliCommandInvocation): Promise<number> {
   const dir = folderOf(globals);
-  const access = await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]));
-  const write = await planFolderUpdate(dir, access, { copiesTokens: true });
+  const live = await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]));
+  const { access, notes, write } = await planFolderUpdate(dir, live.access, { copiesTokens: true, statuses: live.statuses });
   await write();
   const { quotaBytes } = access.settings;
   const quota = quotaBytes === undefined ? 'no quota' : `quota ${formatByteSize(quotaBytes)}`;
   const lines = [
     `${dir} is up to date: cluster ${access.clusterId}, ${quota}`,
     ...access.members.map(({ id, url }) => `  ${id}  ${url}`),
+    ...notes,
   ];
-  await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir) });
+  await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir), notes });
   return 0;
 }
 
 export async function runRenew({ io, globals }: CliCommandInvocation): Promise<number> {
   const dir = folderOf(globals);
-  const access = await readClusterConnectionConfig(dir);
-  const write = await planFolderUpdate(dir, access, { renews: true });
+  const { access, write } = await planFolderUpdate(dir, await readClusterConnectionConfig(dir), { renews: true });
   await write();
   const lines = [
     `renewed the certificates of the authority and of ${access.members.map(({ id }) => id).join(', ')} in ${dir}`,

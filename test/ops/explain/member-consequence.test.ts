@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus, MembershipChangeAction } from '../../../src/ops/cluster/driver.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
-import { clusterStatusOf } from '../commands/fake-cluster.ts';
+import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 const remove = (node: string, force = false): MembershipChangeAction => ({ type: 'remove-member', node: asNodeId(node), force });
 const add: MembershipChangeAction = {
@@ -13,34 +13,35 @@ const add: MembershipChangeAction = {
   staysLearner: false,
   force: false,
 };
-const oneDown = clusterStatusOf(3, { states: { n3: 'down' } });
+const oneDown = withNode(fakeClusterStatus(3), 'n3', { state: 'down' }, null);
 
 describe('a change of the members', () => {
   it.each<readonly [string, ClusterStatus, MembershipChangeAction, 0 | 1, string]>([
     [
       'the fourth',
-      clusterStatusOf(3),
+      fakeClusterStatus(3),
       add,
       0,
       'the new node joins without a vote until it has caught up; then 4 voters, quorum 3: 1 may fail (as now)',
     ],
     [
       'the fifth',
-      clusterStatusOf(4),
+      fakeClusterStatus(4),
       { ...add, node: asNodeId('n5') },
       0,
       /^n5 joins .* 5 voters, quorum 3: 2 may fail \(now 1\)$/,
     ],
-    ['a learner', clusterStatusOf(3), { ...add, staysLearner: true }, 0, 'the new node joins without a vote and stays so'],
+    ['a learner', fakeClusterStatus(3), { ...add, staysLearner: true }, 0, 'the new node joins without a vote and stays so'],
     [
       'the leader',
-      clusterStatusOf(3),
+      fakeClusterStatus(3),
       remove('n1'),
       0,
       'n1 leads and hands over first; then 2 voters, quorum 2: none may fail (now 1)',
     ],
-    ['the last but one', clusterStatusOf(2), remove('n2'), 0, 'n2 leaves; then 1 voter, quorum 1: none may fail (as now)'],
-    ['one that is down', oneDown, remove('n3'), 0, 'n3 leaves; then 2 voters, quorum 2: none may fail (now 1)'],
+    ['the last but one', fakeClusterStatus(2), remove('n2'), 0, 'n2 leaves; then 1 voter, quorum 1: none may fail (as now)'],
+    ['one that is down', oneDown, remove('n3'), 0, 'n3 leaves; then 2 voters, quorum 2: none may fail (as now)'],
+    ['the fourth while one is down', oneDown, add, 0, '4 voters, quorum 3: none may fail (as now)'],
     ['one too many', oneDown, remove('n2'), 0, /only 1 of them runs, so writes stop: .* refused without --force$/],
     ['one too many with force', oneDown, remove('n2', true), 1, /only 1 of them runs, so writes stop$/],
   ] as never)('%s: says what becomes of the quorum', (_name, status, action, level, text) => {

@@ -8,16 +8,20 @@ import { join } from 'node:path';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { parseAccessTokens } from '../../../store/node/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
+import { describeNodeConfigMistakes } from '../../../store/node/config-mistakes.ts';
 import { belongTogether } from '../../../store/node/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
 import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
 import type { AccessTokenRole } from './directory.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
+import { applySettings, type FolderSettings, readFolderSettings } from './folder-settings.ts';
 import { machineOf } from './machine-address.ts';
 import { nodeConfigOf } from './machine-folders.ts';
 import {
   type ClusterConnectionConfig,
   encodeClusterConnectionConfig,
+  encodeSettingsRecord,
   operatorFolderPaths as paths,
   readOperatorFile,
   TOKEN_ROLES,
@@ -27,6 +31,8 @@ import { fileStamp, fsyncDir, readPrivateFile, replacePrivateFile } from './priv
 export interface UpdateOptions {
   /** The node that is about to be set up. The update fails unless its folder can be completed. */
   readonly target?: string;
+  /** The statuses of the nodes that answer, for their settings. */
+  readonly statuses?: readonly MemberStatus[];
   /** Replaces the token files of all nodes, not only those of `target`. */
   readonly copiesTokens?: boolean;
   /** Renews all certificates. The cluster may never have run, so the data of `restore` stay. */
@@ -36,9 +42,18 @@ export interface UpdateOptions {
 type Member = ClusterConnectionConfig['members'][number];
 type Write = () => Promise<void>;
 
+export interface FolderUpdate {
+  /** The new content of access.json. */
+  readonly access: ClusterConnectionConfig;
+  /** What the operator should know about the settings, in sentences. */
+  readonly notes: readonly string[];
+  readonly write: Write;
+}
+
 interface Source extends UpdateOptions {
   readonly dir: string;
   readonly access: ClusterConnectionConfig;
+  readonly settings: FolderSettings;
   readonly ca: string;
   readonly caKey: string | null;
 }
@@ -46,20 +61,28 @@ interface Source extends UpdateOptions {
 const MAX_FILE_BYTES = 65_536;
 const read = (path: string): Promise<string | null> => readPrivateFile(path, MAX_FILE_BYTES);
 
-/** Reads and checks all that the update needs, and returns the function that writes it. Rejects with a ClusterError. */
-export async function planFolderUpdate(dir: string, access: ClusterConnectionConfig, options: UpdateOptions): Promise<Write> {
+/** Reads and checks all that the update needs, without writing anything. Rejects with a ClusterError. */
+export async function planFolderUpdate(
+  dir: string,
+  wanted: ClusterConnectionConfig,
+  options: UpdateOptions,
+): Promise<FolderUpdate> {
   await assertWritable(dir);
+  const settings = await readFolderSettings(dir, wanted, options.statuses ?? []);
+  const access = { ...wanted, settings: settings.settings };
   const authority = { ca: await readOperatorFile(paths.authority(dir)), caKey: await read(paths.authorityKey(dir)) };
-  let source: Source = { ...options, ...authority, dir, access };
+  let source: Source = { ...options, ...authority, dir, access, settings };
   if (options.renews === true) source = { ...source, ca: await renewAuthority(authorityOf(source)) };
   // A new node cannot be started before all other folders know of it.
   const members = access.members.toSorted((a, b) => Number(a.id === options.target) - Number(b.id === options.target));
   const writes = await Promise.all(members.map((member) => planNode(source, member)));
-  return async () => {
+  const write = async (): Promise<void> => {
     await writeIfChanged(paths.authority(dir), source.ca);
-    for (const write of writes) await write?.();
+    for (const writeNode of writes) await writeNode?.();
     await writeIfChanged(paths.access(dir), encodeClusterConnectionConfig(access));
+    await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
+  return { access, notes: settings.notes, write };
 }
 
 async function planNode(source: Source, member: Member): Promise<Write | null> {
@@ -68,7 +91,12 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
   const isTarget = member.id === source.target;
   const found = await readConfig(source, member.id);
   if (found === null && !isTarget && source.caKey === null) return null;
-  const config = updateConfig(found, member, access);
+  const config = applySettings(updateConfig(found, member, access), source.settings);
+  const [mistake] = describeNodeConfigMistakes(config, NodeConfig.safeParse(config));
+  if (mistake !== undefined)
+    throw new ClusterError(
+      `${member.id} could not start with the settings in ${paths.access(dir)}, so nothing was changed: ${mistake}`,
+    );
   const files = await planCertificate(source, member, isTarget || found === null);
   for (const role of TOKEN_ROLES) {
     if (isTarget || found === null || source.copiesTokens === true) files.set(`${role}.token`, await readTokens(dir, role));
@@ -118,14 +146,11 @@ function updateConfig(found: NodeConfig | null, member: Member, access: ClusterC
   const fresh = nodeConfigOf(machineOf(member), access);
   if (found === null) return { ...fresh, joins: true };
   const { clusterId, members } = access;
-  const { etcdApi: _shared, ...settings } = access.settings;
-  const { quotaBytes: _, ...kept } = found;
   const stays = found.members.some(({ id, url }) => id === member.id && url === member.url);
   // Only the first members may begin a cluster. With `joins`, an empty disk never votes before the others have answered.
   const isFirst = found.clusterId === clusterId && isSameList(found.members, members, 'id');
   return {
-    ...kept,
-    ...settings,
+    ...found,
     clusterId,
     members,
     listen: stays ? found.listen : fresh.listen,

@@ -16,14 +16,14 @@ import { type AccessTokenRole, createAccessToken } from './directory.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from './machine-address.ts';
 import {
   type ClusterConnectionConfig,
+  DEFAULT_ETCD_PORT,
   encodeClusterConnectionConfig,
+  encodeSettingsRecord,
   operatorFolderPaths,
   type SharedNodeSettings,
   TOKEN_ROLES,
 } from './operator-folder.ts';
 import { createPrivateDir, createPrivateFile, fsyncDir } from './private-files.ts';
-
-const ETCD_PORT = 2379;
 
 export interface NodeDeploymentFoldersOptions {
   /** Path of the operator's folder to create for a cluster on several machines. The folder may exist if it is empty. */
@@ -98,6 +98,8 @@ async function fillDraft(draft: string, access: ClusterConnectionConfig, options
   await writeSecrets(draft, secrets);
   await createPrivateFile(operatorFolderPaths.authorityKey(draft), authority.key);
   await createPrivateFile(operatorFolderPaths.access(draft), encodeClusterConnectionConfig(access));
+  const record = { written: access.settings, running: access.settings };
+  await createPrivateFile(operatorFolderPaths.synced(draft), encodeSettingsRecord(record));
   for (const machine of options.machines) {
     await writeNodeFolder(draft, machine, secrets, nodeConfigOf(machine, access));
     await options.fillDataDir?.(operatorFolderPaths.data(draft, machine.id), { id: machine.id, clusterId: access.clusterId });
@@ -144,7 +146,7 @@ export function nodeConfigOf(machine: MachineAddress, access: ClusterConnectionC
     dataDir: 'data',
     tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
     ...settings,
-    ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? ETCD_PORT) + Math.max(0, place) } }),
+    ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? DEFAULT_ETCD_PORT) + Math.max(0, place) } }),
   };
 }
 

@@ -3,6 +3,7 @@
  * selects it.
  *
  *     prod/access.json  prod/{client,admin,peer}.token  prod/ca.crt  prod/ca.key
+ *     prod/synced.json  the settings at the last update; see ../settings.ts
  *     prod/n1/          one folder for each machine, to be copied there; see machine-folders.ts
  */
 import { join, resolve } from 'node:path';
@@ -10,6 +11,7 @@ import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
+import type { SettingsRecord } from '../settings.ts';
 import type { AccessTokenRole } from './directory.ts';
 import { EtcdApiSettings, parseJsonFileOrThrow } from './file-schemas.ts';
 import { readPrivateFile } from './private-files.ts';
@@ -18,7 +20,7 @@ import { readPrivateFile } from './private-files.ts';
 const SharedNodeSettings = z.strictObject({ ...clusterSettingsSchema().shape, etcdApi: EtcdApiSettings.optional() });
 export type SharedNodeSettings = z.infer<typeof SharedNodeSettings>;
 
-/** `access.json`: the members' URLs, which the operator's commands use, and the settings for new nodes. */
+/** `access.json`: the members' URLs, which the operator's commands use, and the settings of the whole cluster. */
 const ClusterConnectionConfig = z.strictObject({
   clusterName: z.string().min(1).max(64),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
@@ -31,11 +33,13 @@ const ClusterConnectionConfig = z.strictObject({
 export type ClusterConnectionConfig = z.infer<typeof ClusterConnectionConfig>;
 
 export const TOKEN_ROLES: readonly AccessTokenRole[] = ['client', 'admin', 'peer'];
+export const DEFAULT_ETCD_PORT = 2379;
 const FILE_BYTES = 65_536;
 
 /** Paths of the files in the operator's folder. */
 export const operatorFolderPaths = {
   access: (dir: string) => join(dir, 'access.json'),
+  synced: (dir: string) => join(dir, 'synced.json'),
   token: (dir: string, role: AccessTokenRole) => join(dir, `${role}.token`),
   authority: (dir: string) => join(dir, 'ca.crt'),
   authorityKey: (dir: string) => join(dir, 'ca.key'),
@@ -52,6 +56,8 @@ export async function readClusterConnectionConfig(dir: string): Promise<ClusterC
 }
 
 export const encodeClusterConnectionConfig = (access: ClusterConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
+
+export const encodeSettingsRecord = (record: SettingsRecord): string => `${JSON.stringify(record, null, 2)}\n`;
 
 export async function readOperatorFile(path: string): Promise<string> {
   const text = await readPrivateFile(path, FILE_BYTES);

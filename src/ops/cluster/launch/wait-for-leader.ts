@@ -168,7 +168,7 @@ export function findBestElectionCandidate(statuses: readonly MemberStatus[], mem
     leader === null && (role === 'follower' || role === 'pre-candidate');
   if (statuses.length < needed || !statuses.every(isIdle)) return null;
   const [best] = statuses
-    .filter(({ divergence, repairing }) => !repairing && !divergence?.stopped)
+    .filter(({ divergence, halted, repairing }) => !repairing && !divergence?.stopped && halted === undefined)
     .sort(
       (one, other) => other.lastTerm - one.lastTerm || other.lastIndex - one.lastIndex || other.appliedIndex - one.appliedIndex,
     );

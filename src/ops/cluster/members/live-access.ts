@@ -28,17 +28,22 @@ export interface Contact {
   readonly isOwnUrl?: boolean;
 }
 
+export interface LiveAccess {
+  readonly access: ClusterConnectionConfig;
+  readonly statuses: readonly MemberStatus[];
+}
+
 interface Answer extends Pick<ClusterConnectionConfig, 'clusterId' | 'members'> {
   readonly url: string;
   readonly status: MemberStatus;
 }
 
 /**
- * Returns `access.json` with the leader's cluster id and members, and with the quota if all nodes agree on it.
+ * Returns `access.json` with the leader's cluster id and members, and the statuses of the nodes that answer.
  * `from` selects the cluster of one node.
  * Rejects with a ClusterError if two clusters answer, if none has a leader, or if a token of the folder is refused.
  */
-export async function readLiveAccess(dir: string, from: Contact | null = null): Promise<ClusterConnectionConfig> {
+export async function readLiveAccess(dir: string, from: Contact | null = null): Promise<LiveAccess> {
   const access = await readClusterConnectionConfig(dir);
   const listed = access.members.map(({ url }) => url);
   const urls = [...(from?.url == null ? [] : [from.url]), ...listed];
@@ -51,11 +56,8 @@ export async function readLiveAccess(dir: string, from: Contact | null = null): 
   const leader = await poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
   if (leader === null) throw new ClusterError(explainNoLeader(answers));
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, leader)));
-  const { quotaBytes: _, ...others } = access.settings;
-  const isAgreed = answers.every(({ status }) => status.quotaBytes === leader.status.quotaBytes);
-  const { quotaBytes } = isAgreed ? leader.status : access.settings;
-  const settings = quotaBytes === undefined ? others : { ...others, quotaBytes };
-  return { ...access, clusterId: leader.clusterId, members: leader.members, settings };
+  const statuses = answers.map(({ status }) => status);
+  return { access: { ...access, clusterId: leader.clusterId, members: leader.members }, statuses };
 }
 
 export function explainNoLeader(answers: readonly Pick<Answer, 'members' | 'status'>[]): string {

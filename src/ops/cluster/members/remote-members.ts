@@ -52,7 +52,7 @@ async function add(control: RemoteMemberChangeDependencies, action: Change<'add-
   const { address, force, node: id, staysLearner } = action;
   if (id === null || address === null) throw new ClusterError('Name the node and where it will run: member add n4=host4:7000');
   const url = urlOf(control, address);
-  const members = await change(control, id, (present) => {
+  const { members, notes } = await change(control, id, (present) => {
     assertFree(present, id, url);
     const same = present.find((member) => member.id === id);
     if (same?.url === url) return { members: present, send: null };
@@ -66,7 +66,7 @@ async function add(control: RemoteMemberChangeDependencies, action: Change<'add-
     return `${id} may join. Start it with a node.json that has "joins": true and the members ${names}. ${then}`;
   }
   const folder = resolve(control.operatorDir, id);
-  return `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${then}`;
+  return `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${[then, ...notes].join(' ')}`;
 }
 
 async function remove(control: RemoteMemberChangeDependencies, { node: id, force }: Change<'remove-member'>): Promise<string> {
@@ -85,7 +85,7 @@ async function move(control: RemoteMemberChangeDependencies, action: Change<'upd
   if (address === null) throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
   const url = urlOf(control, address);
   const former = control.nodes().find((node) => node.id === id)?.url ?? url;
-  const { length } = await change(control, id, (present) => {
+  const { members: moved } = await change(control, id, (present) => {
     assertFree(present, id, url);
     const members = present.map((member) => (member.id === id ? { id, url } : member));
     return { members, send: () => request(control, 'cluster.updateMember', { id, url, force }) };
@@ -94,7 +94,7 @@ async function move(control: RemoteMemberChangeDependencies, action: Change<'upd
     control.operatorDir === null
       ? 'set listen and its entry under members in its node.json'
       : `copy ${resolve(control.operatorDir, id)} over its folder on ${address.host}`;
-  if (length > 1) return `the others look for ${id} at ${url}: ${next}, and start it again`;
+  if (moved.length > 1) return `the others look for ${id} at ${url}: ${next}, and start it again`;
   if (former === url) return `${id} stays at ${url}`;
   const steps = `${id} moves to ${url}: stop it, ${next}, and start it again.`;
   if (control.operatorDir === null) return steps;
@@ -110,20 +110,20 @@ async function change(
   control: RemoteMemberChangeDependencies,
   target: string | null,
   plan: (present: Members) => { readonly members: Members; readonly send: (() => Promise<void>) | null },
-): Promise<Members> {
+): Promise<{ readonly members: Members; readonly notes: readonly string[] }> {
   const dir = control.operatorDir;
   if (dir === null) {
     const { members, send } = plan(control.nodes().map(({ id, url }) => ({ id, url })));
     await send?.();
-    return members;
+    return { members, notes: [] };
   }
   const { planFolderUpdate } = await import('../files/folder-update.ts');
-  const access = await readLiveAccess(dir, await findContact(control, dir));
+  const { access, statuses } = await readLiveAccess(dir, await findContact(control, dir));
   const { members, send } = plan(access.members);
-  const write = await planFolderUpdate(dir, { ...access, members }, target === null ? {} : { target });
+  const { notes, write } = await planFolderUpdate(dir, { ...access, members }, { statuses, ...(target !== null && { target }) });
   await send?.();
   await write();
-  return members;
+  return { members, notes };
 }
 
 /** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */

@@ -1,4 +1,5 @@
 /** The `doctor` command: lists the problems of a cluster, the worst first, each with its remedy. */
+import { listUncompared } from '../../explain/diagnosis/drift.ts';
 import { isOutage } from '../../explain/finding.ts';
 import { defineCommand } from '../command.ts';
 import { findingJson, formatFindings, listProblems, readDiagnosisContext, remedyTargetOf } from '../remedy.ts';
@@ -16,15 +17,18 @@ export const DOCTOR_COMMAND = defineCommand({
   diagnoses: true,
   run: async (context) => {
     await context.driver.refresh(REFRESH_MS);
-    const refusing = (await context.driver.findNodesRefusingAdmin?.(3 * REFRESH_MS)) ?? [];
+    const audit = await context.driver.audit?.(3 * REFRESH_MS);
     await context.driver.compareData?.(context.signal);
-    const { status, ...moment } = readDiagnosisContext(context.driver, context.wall);
-    const nodes = status.nodes.map((node) => ({ ...node, refusesAdmin: refusing.includes(node.id) }));
-    const problems = listProblems({ ...moment, status: { ...status, nodes } });
+    const problems = listProblems({ ...readDiagnosisContext(context.driver, context.wall), audit });
+    const notes = listUncompared(context.driver.status(), audit);
     const target = remedyTargetOf(context);
     const lines = formatFindings(problems, target);
     const exit = problems.some(isOutage) ? 4 : problems.some(({ severity }) => severity === 'error') ? 1 : 0;
     const troubles = problems.map((finding) => findingJson(finding, target));
-    return { lines: lines.length === 0 ? ['No problems found.'] : lines, json: { troubles }, exit };
+    return {
+      lines: [...(lines.length === 0 ? ['No problems found.'] : lines), ...notes],
+      json: { troubles, ...(notes.length > 0 && { notes }) },
+      exit,
+    };
   },
 });

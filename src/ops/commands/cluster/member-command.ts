@@ -4,11 +4,12 @@ import { asNodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
-import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterStatus, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
 import { isServing, listVoters } from '../../explain/connectivity.ts';
+import { countTolerated, formatTolerated, observeMargin } from '../../explain/diagnosis/margin.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand, type Effect } from '../command.ts';
 import { nodeScope } from '../common-args.ts';
 import { flag } from '../flag.ts';
@@ -105,13 +106,17 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
     ...(node.names !== undefined && { name: node.names[0], memberId: node.names[1] }),
   }));
   const quorum = majority(voters.length);
-  const spare = voters.length - quorum;
-  const diverged = status.nodes.filter((node) => node.state === 'up' && !isServing(node)).map(({ id }) => id);
+  const margin = observeMargin(status);
+  const spare = Math.max(0, countTolerated(margin));
+  const unready = voters.filter((id) => !margin.running.has(id));
+  const because =
+    unready.length === 0 ? '' : `, since ${joinWithConjunction(unready)} ${unready.length === 1 ? 'does' : 'do'} not count now`;
+  const states = new Map(status.nodes.map((node) => [node.id, stateOf(node)]));
   const hasNames = nodes.some(({ name }) => name !== undefined);
-  const rows = nodes.map(({ id, role, state, unknown, version, url, name = '', memberId = '' }) => [
+  const rows = nodes.map(({ id, role, version, url, name = '', memberId = '' }) => [
     id,
     role,
-    unknown !== null ? 'unknown' : diverged.includes(id) ? 'diverged' : state,
+    states.get(id) ?? '',
     version ?? '-',
     url,
     ...(hasNames ? [memberId, name] : []),
@@ -119,11 +124,17 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
   return {
     lines: [
       ...alignTextColumns([['MEMBER', 'ROLE', 'STATE', 'VERSION', 'URL', ...(hasNames ? ['ID', 'NAME'] : [])], ...rows]),
-      `${formatCountWithNoun(voters.length, 'voter')}, quorum ${quorum}: ${spare === 0 ? 'none' : spare} may fail`,
+      `${formatCountWithNoun(voters.length, 'voter')}, quorum ${quorum}: ${formatTolerated(spare)}${because}`,
     ],
     json: { nodes, quorum, mayFail: spare },
     exit: 0,
   };
+}
+
+function stateOf(node: ObservedNode): string {
+  if (node.unknown !== undefined) return 'unknown';
+  if (node.state !== 'up' || isServing(node)) return node.state;
+  return node.status?.halted === undefined ? 'diverged' : 'halted';
 }
 
 /** Role of a node in the leader's member configuration. */

@@ -6,9 +6,12 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { pause } from '../../../base/wait.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isOutdated } from '../../explain/connectivity.ts';
 import { predictActionConsequence } from '../../explain/consequence.ts';
+import { isReporting } from '../../explain/diagnosis/reports.ts';
+import { describeFillProgress } from '../../explain/fill-progress.ts';
 import { type CommandContext, type CommandResult, defineCommand } from '../command.ts';
 import { getRequiredArgument, nodeScope } from '../common-args.ts';
 import { flag } from '../flag.ts';
@@ -66,8 +69,25 @@ async function fill(
       return { lines: [...(confirm === undefined ? report : []), next], json: { ...json, refilled: false }, exit: 1 };
     }
   }
-  const { text } = await driver.act({ type: 'refill', node });
+  const done = new AbortController();
+  const reporting = reportProgress(context, node, done.signal);
+  const { text } = await driver.act({ type: 'refill', node }).finally(() => {
+    done.abort();
+    return reporting;
+  });
   return { lines: [...(isAgreed ? report : []), text], json: { ...json, refilled: true, done: text }, exit: 0 };
+}
+
+async function reportProgress({ driver, emit }: CommandContext, node: NodeId, done: AbortSignal): Promise<void> {
+  let last: string | null = null;
+  for (await pause(REFRESH_MS, done); !done.aborted && emit !== undefined; await pause(REFRESH_MS, done)) {
+    await driver.refresh(REFRESH_MS);
+    const isFilling = driver.status().nodes.some((each) => each.id === node && isReporting(each) && each.status.repairing);
+    const progress = isFilling ? describeFillProgress(driver.status(), node) : null;
+    const notice = `${node} has received ${progress}`;
+    if (progress !== null && progress !== last) await emit({ lines: [notice], json: null, raw: '', notice });
+    last = progress;
+  }
 }
 
 /** Lists the manual steps to refill a node, for clusters whose node processes this program cannot control. */

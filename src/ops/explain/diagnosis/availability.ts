@@ -9,10 +9,14 @@ import { findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from '
 
 /** Kinds of findings that can stop a cluster. */
 const CAUSES: readonly FindingKind[] = [
+  'halted',
+  'copy',
   'diverged',
+  'disk-full',
   'disk-stalled',
   'certificate',
   'refused',
+  'open-files',
   'cut-off',
   'node-down',
   'unknown',

@@ -1,8 +1,8 @@
 /** Finds connections that fail for a certificate, a token or a refusal, and the nodes that are to blame. Pure. */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { type ConnectFailureCause, classifyConnectFailure } from '../../../store/net/connect-problem.ts';
-import type { ClusterStatus } from '../../cluster/driver.ts';
-import { isOutdated } from '../connectivity.ts';
+import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
+import { isDetached } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { blameNodes } from './blame.ts';
 import { CERTIFICATE_FILES, isEtcd, isLocal, onMachines, renewCertificates, replaceFiles } from './remedies.ts';
@@ -18,7 +18,7 @@ interface FailedConnection {
   readonly cause: ConnectFailureCause | 'refusal';
 }
 
-export function findCredentialProblems(cluster: ClusterStatus): readonly Finding[] {
+export function findCredentialProblems(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
   const failed = listFailedConnections(cluster);
   const findings: Finding[] = [];
   for (const find of [findInvalidCertificates, findUntrustedCertificates, findWrongTokens, findRefusals]) {
@@ -27,6 +27,7 @@ export function findCredentialProblems(cluster: ClusterStatus): readonly Finding
       ...find(
         cluster,
         failed.filter(({ from, to }) => !blamed.includes(from) && !blamed.includes(to)),
+        audit,
       ),
     );
   }
@@ -34,7 +35,11 @@ export function findCredentialProblems(cluster: ClusterStatus): readonly Finding
 }
 
 function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnection[] {
-  const outdated = nodes.filter(isOutdated).map(({ id }) => String(id));
+  // These nodes refuse or are refused for their disks, which have findings of their own.
+  const copied = nodes
+    .filter(isReporting)
+    .flatMap(({ status }) => status.links.filter(({ refusedCopy }) => refusedCopy !== undefined));
+  const outdated: readonly string[] = [...nodes.filter(isDetached).map(({ id }) => id), ...copied.map(({ peer }) => peer)];
   const own = nodes.flatMap(({ id, silence, unknown }): FailedConnection[] => {
     const reason = silence ?? unknown;
     return reason === undefined ? [] : [{ from: SELF, to: id, reason, cause: classifyConnectFailure(reason) }];
@@ -91,7 +96,7 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
   });
 }
 
-function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[], audit?: ClusterAudit): readonly Finding[] {
   const found = failed.filter(({ cause }) => cause === 'token');
   const finding = { kind: 'refused', severity: 'error' } as const;
   const repair = (nodes: readonly string[], ...files: readonly string[]): readonly RemedyStep[] =>
@@ -119,7 +124,7 @@ function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnecti
   };
   const own = found.filter(({ from }) => from === SELF);
   const [nodes, evidence] = [own.map(({ to }) => to), own.map(describe)];
-  const refusingAdmin = cluster.nodes.filter((node) => isReporting(node) && node.refusesAdmin === true).map(({ id }) => id);
+  const refusingAdmin = cluster.nodes.map(({ id }) => id).filter((id) => audit?.errors.get(id) === 'UNAUTHENTICATED');
   // A token from --token-file may have either role.
   const isClient = isLocal(cluster) || cluster.operatorDir !== undefined;
   return [

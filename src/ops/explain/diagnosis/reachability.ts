@@ -1,13 +1,13 @@
 /** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. Pure. */
 import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { type Blamed, blameNodes } from './blame.ts';
+import { checkPath, isSilentFailure, withoutTlsHint } from './failed-path.ts';
 import { addressOf, isEtcd, isLocal, onMachines, startNodes } from './remedies.ts';
 import { isReporting, observeConnectivity, reportOn } from './reports.ts';
 
@@ -28,12 +28,9 @@ function judgeNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
   if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   if (state === 'up' && silence !== undefined) {
-    const remedy = [
-      isLocal(cluster)
-        ? runCommand('restart', id)
-        : byHand(`check that the firewall admits TCP from this machine to ${addressOf(cluster, id)}`),
-    ];
-    return { ...finding, kind: 'unknown', text: `${id} cannot be asked from here, but its peers hear it: ${silence}.`, remedy };
+    const remedy = [isLocal(cluster) ? runCommand('restart', id) : checkPath(cluster, 'this machine', id, silence)];
+    const text = `${id} cannot be asked from here, but its peers hear it: ${withoutTlsHint(silence)}.`;
+    return { ...finding, kind: 'unknown', text, remedy };
   }
   if (state === 'up')
     return status === null ? { ...finding, kind: 'node-down', severity: 'info', text: `${id} is starting.`, remedy: [] } : null;
@@ -56,18 +53,16 @@ function repairsBeforeStart(id: string, exitReason: string): readonly RemedyStep
 }
 
 function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
-  const text = `The state of ${id} is unknown: ${unknown}.`;
+  const text = `The state of ${id} is unknown: ${withoutTlsHint(unknown)}.`;
   if (isLocal(cluster) && state === 'up') return { text, remedy: [runCommand('restart', id)] };
   if (isEtcd(cluster)) {
     const step = state === 'up' ? 'use a --user with the role root' : `add an address that reaches ${id} to --endpoints`;
     return { text, remedy: [byHand(step)] };
   }
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
-  if (links.some((link) => link.connected && !isPeerSilent(link)))
-    return { text, remedy: [byHand(`check that the firewall admits TCP from this machine to ${addressOf(cluster, id)}`)] };
-  if (classifyConnectFailure(unknown) === 'no-such-host')
-    return { text, remedy: [byHand(`correct the DNS entry of ${addressOf(cluster, id)}`)] };
-  const check = `check that ${id} runs and is not paused, and that the firewall admits TCP to ${addressOf(cluster, id)}`;
+  const isHeard = links.some((link) => link.connected && !isPeerSilent(link));
+  if (isHeard || !isSilentFailure(unknown)) return { text, remedy: [checkPath(cluster, 'this machine', id, unknown)] };
+  const check = `check that the machine is on, that ${id} runs and is not paused, and that ${addressOf(cluster, id)} can be reached`;
   return { text, remedy: [onMachines(cluster, [id], check)] };
 }
 
@@ -77,7 +72,9 @@ function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[]
   if (link === undefined) return [];
   const facts = [
     ...(isPeerSilent(link) ? [`has not heard ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
-    ...(link.connected ? [] : [`has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${link.failure}`}`]),
+    ...(link.connected
+      ? []
+      : [`has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${withoutTlsHint(link.failure)}`}`]),
   ];
   return facts.length === 0 ? [] : [`${node.id} ${facts.join(', and ')}.`];
 }
@@ -104,24 +101,36 @@ function findBrokenLinks(cluster: ClusterStatus, among: readonly ObservedNode[])
     const isBetween = (a: ObservedNode, b: ObservedNode): boolean =>
       broken.some((pair) => a !== b && pair.includes(a.id) && pair.includes(b.id));
     const isPair = ends.length === 2;
-    const allow = (ids: readonly string[]): string => list(ids.map((id) => addressOf(cluster, id)));
-    const between = blamed.peers.length === 0 ? allow(blamed.nodes) : `${allow(blamed.nodes)} and ${allow(blamed.peers)}`;
     return {
       kind: leader === null || ends.includes(leader) ? 'cut-off' : 'link',
       severity: 'warn',
       nodes: isPair ? ends : blamed.nodes,
       text: describeCut(blamed, broken),
       evidence: nodes.flatMap((node) => nodes.flatMap((peer) => (isBetween(node, peer) ? describeLink(node, peer) : []))),
-      remedy: [
-        onMachines(
-          cluster,
-          isPair ? ends : blamed.nodes,
-          `let the firewall and the routes pass TCP both ways between ${between}`,
-        ),
-      ],
+      remedy: checkLinks(cluster, blamed, broken),
       faults: cluster.faults.filter((fault) => broken.some(([from, to]) => isOnLink(cluster, fault, from, to))),
     };
   });
+}
+
+/** Both ends run, so silence between them is evidence about the network. Any other failure names the end that answered. */
+function checkLinks(
+  cluster: ClusterStatus,
+  { nodes, peers }: Blamed,
+  broken: readonly (readonly [NodeId, NodeId])[],
+): readonly RemedyStep[] {
+  const failures = broken.flatMap(([from, to]) => {
+    const failure = cluster.nodes.filter(({ id }) => id === from).map((node) => reportOn(node, to)?.failure)[0];
+    return failure === undefined || isSilentFailure(failure) ? [] : [{ from, to, failure }];
+  });
+  const checks = [...Map.groupBy(failures, ({ to }) => to)].map(([to, group]) =>
+    checkPath(cluster, list(group.map(({ from }) => from)), to, group[0]?.failure ?? ''),
+  );
+  if (failures.length === broken.length) return checks;
+  const addresses = (ids: readonly string[]): string => list(ids.map((id) => addressOf(cluster, id)));
+  const between = peers.length === 0 ? addresses(nodes) : `${addresses(nodes)} and ${addresses(peers)}`;
+  const machines = nodes.length + peers.length === 2 ? [...nodes, ...peers] : nodes;
+  return [...checks, onMachines(cluster, machines, `check the network path, in both directions, between ${between}`)];
 }
 
 function isOnLink(cluster: ClusterStatus, fault: ClusterStatus['faults'][number], from: NodeId, to: NodeId): boolean {

@@ -14,6 +14,9 @@ export function addressOf(cluster: ClusterStatus, id: string): string {
   return urlOf(cluster, id)?.host || id;
 }
 
+/** A URL as `host:port`. */
+export const hostOf = (url: string): string => URL.parse(url)?.host || url;
+
 function urlOf({ nodes }: ClusterStatus, id: string): URL | null {
   return URL.parse(nodes.find((node) => node.id === id)?.url ?? '');
 }
@@ -31,6 +34,12 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
     ? ''
     : `, as a service or with raftkv-tui node --config ${ids.length === 1 ? ids[0] : 'NODE'}/node.json`;
   return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}${how}`);
+}
+
+export function restartNodes(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
+  return [
+    isLocal(cluster) ? runCommand('restart', ids.join(',')) : onMachines(cluster, ids, `restart ${joinWithConjunction(ids)}`),
+  ];
 }
 
 /** Copies files from the operator's folder over those of running nodes, and makes the nodes read them. Another authority needs a restart. */

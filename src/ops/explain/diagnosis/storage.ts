@@ -2,11 +2,12 @@
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isFork } from '../../../store/replica/divergence.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
-import { isOutdated } from '../connectivity.ts';
+import { isDetached } from '../connectivity.ts';
+import { describeFillProgress } from '../fill-progress.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
 import { onMachines } from './remedies.ts';
-import { isDiskStalled, isReporting, type ReportingNode } from './reports.ts';
+import { isDiskStalled, isReporting, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
 const SLOW_SYNC_MS = 10;
@@ -51,13 +52,16 @@ function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk } }: Repo
     id === cluster.leader
       ? `Writes are refused: the disk of ${id} is full (${fullDisk.dir}).`
       : `The disk of ${id} is full (${fullDisk.dir}): it takes no new writes.`;
-  const evidence = ['Reads and deletes continue.'];
+  const isStuck = (findLeaderNode(cluster)?.status?.commitWaitMs ?? 0) >= MAX_WAIT_MS;
+  const evidence =
+    cluster.leader === null ? [] : [isStuck ? 'Deletes also wait until there is room.' : 'Reads and deletes continue.'];
   const remedy = [onMachines(cluster, [id], `free space on that disk; ${id} continues by itself`)];
   return { kind: 'disk-full', severity: 'error', nodes: [id], text, evidence, remedy };
 }
 
 function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding | null {
-  if (!isDiskStalled(node)) return null;
+  // A write that waits for room says nothing about the speed of the disk.
+  if (!isDiskStalled(node) || node.status.fullDisk !== undefined) return null;
   const { id, status } = node;
   const evidence = [`A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`];
   const remedy = [onMachines(cluster, [id], `find out what blocks the disk of ${id}; the node continues when the disk does`)];
@@ -107,7 +111,7 @@ function findShortage(cluster: ClusterStatus, nodes: readonly ReportingNode[]): 
 
 /** One slow disk beside fast ones delays no write until another node fails. */
 function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
-  const measured = nodes.filter(({ status }) => status.sync.count >= MIN_SYNCS);
+  const measured = nodes.filter(({ status }) => status.sync.count >= MIN_SYNCS && status.fullDisk === undefined);
   const quickest = Math.min(...measured.map(({ status }) => status.sync.p99Ms));
   return measured.flatMap(({ id, status: { election, sync } }) => {
     const endangers = election !== null && sync.p99Ms > MAX_SYNC_SHARE * election.timeoutMs;
@@ -123,7 +127,9 @@ function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]):
   });
 }
 
-function findRepairs({ leader }: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): readonly Finding[] {
+  const { leader } = cluster;
+  const nodes = all.filter((node) => !isDetached(node));
   const finding = { kind: 'repairing', severity: 'warn', evidence: [], remedy: [] } as const;
   // Without a leader, the outage tells what a node with an empty disk waits for.
   const waiting = nodes.flatMap(({ id, status: { waitsFor } }) =>
@@ -134,25 +140,37 @@ function findRepairs({ leader }: ClusterStatus, nodes: readonly ReportingNode[])
   const ids = repairing.map(({ id }) => id);
   const logs = ids.length === 1 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
   const text = `${list(ids)} ${logs} until ${leader ?? 'a leader'} has restored the lost entries.`;
-  return [...waiting, { ...finding, nodes: ids, text }];
+  const progress = ids.flatMap((id) => describeProgress(cluster, id));
+  return [...waiting, { ...finding, nodes: ids, text: [text, ...progress].join(' ') }];
+}
+
+function describeProgress(cluster: ClusterStatus, id: string): readonly string[] {
+  const progress = describeFillProgress(cluster, id);
+  return progress === null ? [] : [`${id} has received ${progress}.`];
 }
 
 function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
   const leader = findLeaderNode(cluster)?.status;
-  if (leader == null || leader.id === node.id || isOutdated(node)) return null;
+  if (leader == null || leader.id === node.id || isDetached(node) || node.status.repairing) return null;
   const { id } = node;
   const lag = countLaggingEntries(node, cluster);
-  if (lag <= NOTED_LAG_ENTRIES) return null;
+  const isFilling = leader.peers.some((peer) => peer.id === id && peer.snapshot !== undefined);
+  if (lag <= NOTED_LAG_ENTRIES && !isFilling) return null;
   const text = lacksSnapshot(node, cluster)
     ? `${id} has no data yet: it lacks the snapshot.`
     : `${id} is ${formatWithCommas(lag)} entries behind.`;
-  const finding = { kind: 'lag', nodes: [id], text, evidence: [] } as const;
-  if (lag < MAX_LAG_ENTRIES) return { ...finding, severity: 'info', remedy: [] };
+  const finding = {
+    kind: 'lag',
+    nodes: [id],
+    text: [text, ...(isFilling ? describeProgress(cluster, id) : [])].join(' '),
+    evidence: [],
+  } as const;
+  if (lag < MAX_LAG_ENTRIES && !isFilling) return { ...finding, severity: 'info', remedy: [] };
   return { ...finding, severity: 'warn', remedy: [byHand('let no other node stop until it has caught up')] };
 }
 
 function findUncommittedEntries(cluster: ClusterStatus, node: ReportingNode): Finding | null {
-  const gone = findLogDivergence(node, cluster);
+  const gone = node.status.halted === undefined ? findLogDivergence(node, cluster) : null;
   if (gone === null) return null;
   const entries = `${formatCountWithNoun(gone.count, 'entry', 'entries')} of ${list(gone.terms.map((term) => `T${term}`))}`;
   const text = `${node.id} holds ${entries} that will be deleted once ${cluster.leader ?? 'a leader'} reaches it.`;

@@ -1,10 +1,9 @@
 /** Sums the findings up in one line, for the console's status line and for screen readers. Pure. */
-import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import type { ClusterStatus } from '../../cluster/driver.ts';
-import { type ClusterConnectivity, excludeUnreadyFromConnectivity, maxVotersReachableByLeader } from '../connectivity.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { describeFinding, type Finding, type FindingKind, type FindingSeverity, type RemedyStep } from '../finding.ts';
-import { findNamedLeader, observeConnectivity } from './reports.ts';
+import { countTolerated, hasBlockedDisk, listCriticalNodes, observeMargin } from './margin.ts';
+import { findNamedLeader } from './reports.ts';
 
 export interface HealthSummary {
   readonly severity: FindingSeverity;
@@ -19,6 +18,7 @@ const ADVICE: readonly FindingKind[] = [
   'leader-flaps',
   'fragmented',
   'clock',
+  'old-disk',
   'settings',
   'versions',
   'even-voters',
@@ -63,24 +63,17 @@ function describeLeadership(cluster: ClusterStatus): string {
   return `${leader} leads; ${list(leaderless)} ${leaderless.length === 1 ? 'has' : 'have'} no leader.`;
 }
 
+const SPARE = new WeakMap<ClusterStatus, number>();
+
 /** How many more nodes may fail; negative without a quorum. Null if that depends on nodes whose state is unknown. */
 export function countSpareNodes(cluster: ClusterStatus): number | null {
-  const links = readyLinks(cluster);
-  const spare = maxVotersReachableByLeader(links) - majority(links.voters.length);
-  // With cut links, the only node that reaches a majority may be the one that fails.
-  if (spare > 0 && links.cuts.size > 0 && listCriticalNodes(links).length > 0) return 0;
-  return spare < 0 && cluster.nodes.some(({ unknown }) => unknown !== undefined) ? null : spare;
-}
-
-const readyLinks = (cluster: ClusterStatus): ClusterConnectivity =>
-  excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
-
-/** The nodes whose failure alone would stop writes. */
-function listCriticalNodes(links: ClusterConnectivity): readonly string[] {
-  return [...links.running].filter((id) => {
-    const running = new Set([...links.running].filter((other) => other !== id));
-    return maxVotersReachableByLeader({ ...links, running }) < majority(links.voters.length);
-  });
+  const spare = SPARE.get(cluster) ?? countTolerated(observeMargin(cluster));
+  SPARE.set(cluster, spare);
+  if (spare >= 0) return spare;
+  // A node that only its peers hear, or whose disk is full, still votes.
+  const isHeard = (node: ObservedNode): boolean => node.state === 'up' && node.silence !== undefined;
+  if (cluster.nodes.some((node) => node.unknown !== undefined || isHeard(node))) return null;
+  return cluster.leader !== null && cluster.nodes.some(hasBlockedDisk) ? 0 : spare;
 }
 
 function describeMargin(cluster: ClusterStatus, hasProblem: boolean): { readonly text: string; readonly short: string } {
@@ -95,7 +88,7 @@ function describeMargin(cluster: ClusterStatus, hasProblem: boolean): { readonly
     return { text: `Writes survive ${least}${formatCountWithNoun(spare, 'more failure')}.`, short: `${spare} more may fail.` };
   }
   if (hasUnknown) return both('One more failure may stop writes.');
-  const critical = listCriticalNodes(readyLinks(cluster));
+  const critical = listCriticalNodes(observeMargin(cluster));
   if (critical.length === 0) return { text: 'Writes survive 1 more failure.', short: '1 more may fail.' };
   const text = `If ${critical.length === cluster.nodes.length ? 'any node' : list(critical, 'or')} fails, writes stop.`;
   return { text, short: hasProblem ? 'No node to spare.' : text };

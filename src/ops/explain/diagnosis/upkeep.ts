@@ -1,6 +1,6 @@
 /** Finds what needs attention although the cluster serves: load, elections, certificates, clocks, members and versions. Pure. */
-import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import type { ClusterAudit } from '../../cluster/driver.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
 import { isLocal, onMachines, renewCertificates } from './remedies.ts';
@@ -9,6 +9,8 @@ import { isReporting, type ReportingNode } from './reports.ts';
 export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'events' | 'wall'> {
   /** The value of `performance.now()` at the time `wall`, to compute the age of each node's status. */
   readonly now: number;
+  /** Only `doctor` collects it. */
+  readonly audit?: ClusterAudit | undefined;
 }
 
 const BUSY_LOOP_MS = 200;
@@ -31,7 +33,6 @@ export function findUpkeep(context: DiagnosisContext): readonly Finding[] {
     findClockOffsets,
     findEvenVoters,
     findUnevenVersions,
-    findUnevenQuotas,
     findFailedReloads,
     findActiveFaults,
   ];
@@ -109,21 +110,6 @@ function findUnevenVersions(_: DiagnosisContext, nodes: readonly ReportingNode[]
   if (new Set(versions.values()).size < 2) return [];
   const text = `The nodes run different versions: ${[...versions].map(([id, version]) => `${id} ${version}`).join(', ')}.`;
   return [{ ...WARNING, kind: 'versions', nodes: [], text, remedy: [byHand('update the older nodes, one after the other')] }];
-}
-
-function findUnevenQuotas({ status: cluster }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
-  // Releases without `dataBytes` know no quota.
-  const told = nodes.filter(({ status }) => status.dataBytes !== undefined);
-  const byQuota = [...Map.groupBy(told, ({ status }) => status.quotaBytes)].sort(([, a], [, b]) => b.length - a.length);
-  if (byQuota.length < 2) return [];
-  const idsOf = (group: readonly ReportingNode[]): readonly string[] => group.map(({ id }) => id);
-  const odd = byQuota.slice(1).flatMap(([, group]) => idsOf(group));
-  const quotas = byQuota.map(
-    ([bytes, group]) => `${bytes === undefined ? 'none' : formatByteSize(bytes)} on ${list(idsOf(group))}`,
-  );
-  const text = `The quotas differ, and that of the leader counts: ${quotas.join('; ')}.`;
-  const remedy = [onMachines(cluster, odd, `give ${list(odd)} the same quotaBytes in node.json as the others, then restart`)];
-  return [{ ...WARNING, kind: 'settings', nodes: odd, text, remedy }];
 }
 
 function findFailedReloads({ status: cluster }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {

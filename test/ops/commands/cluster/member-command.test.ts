@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 import { clusterStatusOf, contextOf, fakeCluster } from '../fake-cluster.ts';
 
@@ -23,6 +24,13 @@ describe('member', () => {
       '2 voters, quorum 2: none may fail',
     ]);
     expect(json).toMatchObject({ quorum: 2, mayFail: 0, nodes: [{ id: 'n1', role: 'voter' }, {}, { role: 'learner' }] });
+  });
+
+  it('counts only the nodes that answer', async () => {
+    const cluster = fakeCluster(withNode(fakeClusterStatus(3), 'n3', { state: 'down' }, null), ['member-changes']);
+    const { lines, json } = await runShellLine('member', contextOf(cluster));
+    expect(lines.at(-1)).toBe('3 voters, quorum 2: none may fail, since n3 does not count now');
+    expect(json).toMatchObject({ mayFail: 0 });
   });
 
   it('lists also where nothing may be changed, and changes nothing there', async () => {

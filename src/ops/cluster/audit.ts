@@ -1,0 +1,47 @@
+/** Collects what only `doctor` compares: the credentials that each node accepts, and what the operator's folder expects. */
+import type { NodeId } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { ClusterClient } from '../../client/client.ts';
+import type { CredentialFingerprint } from '../../store/net/api/service.ts';
+import { parseAccessTokens } from '../../store/node/access-tokens.ts';
+import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/fingerprints.ts';
+import type { ClusterAudit, ClusterStatus } from './driver.ts';
+import { readFolderSettings } from './files/folder-settings.ts';
+import {
+  operatorFolderPaths as paths,
+  readClusterConnectionConfig,
+  readOperatorFile,
+  TOKEN_ROLES,
+} from './files/operator-folder.ts';
+
+export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus, timeoutMs: number): Promise<ClusterAudit> {
+  const answering = cluster.nodes.filter(({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined);
+  const credentials = new Map<NodeId, readonly CredentialFingerprint[]>();
+  const errors = new Map<NodeId, RpcError['kind']>();
+  await Promise.all(
+    answering.map(async ({ id }) => {
+      try {
+        credentials.set(id, (await admin.admin(id, 'node.credentials', {}, { deadlineMs: timeoutMs, retry: false })).credentials);
+      } catch (error) {
+        if (!(error instanceof RpcError)) throw error;
+        errors.set(id, error.kind);
+      }
+    }),
+  );
+  const dir = cluster.operatorDir;
+  if (dir === undefined) return { credentials, errors };
+  const statuses = answering.flatMap(({ status }) => status ?? []);
+  const { adopted, settings } = await readFolderSettings(dir, await readClusterConnectionConfig(dir), statuses);
+  return { credentials, errors, folder: { adopted, settings, credentials: await readFolderCredentials(dir) } };
+}
+
+/** Leaves out a file that is missing or damaged. The nodes are then compared only with each other. */
+async function readFolderCredentials(dir: string): Promise<readonly CredentialFingerprint[]> {
+  const files = await Promise.allSettled([
+    ...TOKEN_ROLES.map(async (role) =>
+      fingerprintTokens(parseAccessTokens(await readOperatorFile(paths.token(dir, role)), role)),
+    ),
+    readOperatorFile(paths.authority(dir)).then((pem) => fingerprintAuthorities(pem)),
+  ]);
+  return files.flatMap((file) => (file.status === 'fulfilled' ? file.value : []));
+}

@@ -1,0 +1,79 @@
+/** Reads the cluster's settings from the operator's folder, and gives them to the configurations of its nodes. */
+import { z } from 'zod';
+import { clusterSettingsOf, NodeConfig } from '../../../store/node/config.ts';
+import type { ClusterSettings, MemberStatus } from '../../../store/replica/status.ts';
+import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
+import { describeResolution, type ResolvedSettings, resolveSettings } from '../settings.ts';
+import { parseJsonFileTextOrNull } from './file-schemas.ts';
+import { machineOf } from './machine-address.ts';
+import { type ClusterConnectionConfig, DEFAULT_ETCD_PORT, operatorFolderPaths as paths } from './operator-folder.ts';
+import { readPrivateFile } from './private-files.ts';
+
+const MAX_FILE_BYTES = 65_536;
+
+export interface FolderSettings extends ResolvedSettings {
+  /** The port of etcd's API for each member; empty unless the cluster serves it. */
+  readonly etcdPorts: ReadonlyMap<string, number>;
+  /** Sentences for the operator. */
+  readonly notes: readonly string[];
+}
+
+/** `statuses`: those of the nodes that answer. */
+export async function readFolderSettings(
+  dir: string,
+  access: ClusterConnectionConfig,
+  statuses: readonly MemberStatus[],
+): Promise<FolderSettings> {
+  const read = async <T>(schema: z.ZodType<T>, path: string): Promise<T | null> =>
+    parseJsonFileTextOrNull(schema, (await readPrivateFile(path, MAX_FILE_BYTES).catch(() => null)) ?? '');
+  const folders = new Map<string, ClusterSettings>();
+  for (const { id } of access.members) {
+    const config = await read(NodeConfig, paths.config(dir, id));
+    if (config !== null) folders.set(id, clusterSettingsOf(config));
+  }
+  const members = statuses.filter(({ id }) => access.members.some((member) => member.id === id));
+  const running = new Map(members.map((status) => [status.id, status.settings ?? guessSettings(status, folders.get(status.id))]));
+  const record = await read(z.object({ written: clusterSettingsSchema(), running: clusterSettingsSchema() }), paths.synced(dir));
+  const resolved = resolveSettings({ home: access.settings, record, folders: [...folders.values()], running });
+  const known = [...running, ...folders].flatMap(([id, { etcdApi }]) =>
+    etcdApi?.port === undefined ? [] : [[id, etcdApi.port] as const],
+  );
+  const { etcdApi } = resolved.settings;
+  const etcdPorts =
+    etcdApi === undefined ? new Map() : assignPorts(access.members, etcdApi.port ?? DEFAULT_ETCD_PORT, new Map(known));
+  return { ...resolved, etcdPorts, notes: describeResolution(resolved, running) };
+}
+
+/** A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest, its folder stands in. */
+function guessSettings({ etcdApi, quotaBytes }: MemberStatus, folder: ClusterSettings = {}): ClusterSettings {
+  const port = Number(URL.parse(etcdApi?.url ?? '')?.port) || DEFAULT_ETCD_PORT;
+  return { ...folder, quotaBytes, etcdApi: etcdApi && (folder.etcdApi ?? { port }) };
+}
+
+/** A member keeps its port. The others get the first one from `first` on that no member uses on their machine. */
+function assignPorts(
+  members: ClusterConnectionConfig['members'],
+  first: number,
+  known: ReadonlyMap<string, number>,
+): Map<string, number> {
+  const machines = members.map(machineOf);
+  const ports = new Map(known);
+  for (const { host, id } of machines.filter((machine) => !known.has(machine.id))) {
+    const used = machines.filter((other) => other.host === host).flatMap((other) => [other.port, ports.get(other.id)]);
+    let port = first;
+    while (used.includes(port)) port += 1;
+    ports.set(id, port);
+  }
+  return ports;
+}
+
+/** The node keeps the port, URL and certificates of its etcd API. */
+export function applySettings(config: NodeConfig, { dropped, etcdPorts, settings }: FolderSettings): NodeConfig {
+  const { etcdApi, ...others } = settings;
+  const updated = { ...config, ...others };
+  for (const name of dropped) delete updated[name];
+  const port = etcdPorts.get(config.id);
+  if (etcdApi === undefined || port === undefined) return updated;
+  const { noLogin: _, ...own } = config.etcdApi ?? {};
+  return { ...updated, etcdApi: { ...own, ...etcdApi, port } };
+}

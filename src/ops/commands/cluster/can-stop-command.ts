@@ -1,0 +1,41 @@
+/** The `can-stop` command: tells a script by its exit code whether writes continue without some nodes. */
+import { poll } from '../../../base/wait.ts';
+import { judgeStop, type StopVerdict } from '../../explain/can-stop.ts';
+import { isReporting } from '../../explain/diagnosis/reports.ts';
+import { defineCommand } from '../command.ts';
+import { getRequiredArgument, nodeScope } from '../common-args.ts';
+import { flag } from '../flag.ts';
+import { parseNodeSet } from '../node-set.ts';
+
+const REFRESH_MS = 1_000;
+const RETRY_MS = 250;
+
+export const CAN_STOP_COMMAND = defineCommand({
+  name: 'can-stop',
+  group: 'clusters',
+  summary: 'Check whether writes continue if these nodes stop now. Exit 0: yes; 1: no; 4: no node answers.',
+  params: [{ name: 'nodes', kind: 'node-set', summary: 'one node or several: n2, n1,n3', required: true }],
+  flags: { wait: flag.duration('wait this long for the answer to become yes') },
+  examples: ['can-stop n2', 'can-stop n2 --wait 2m', 'can-stop n1,n3'],
+  effect: 'reads',
+  diagnoses: true,
+  run: async (context, args) => {
+    const { driver, signal } = context;
+    await driver.refresh(REFRESH_MS);
+    const nodes = parseNodeSet(getRequiredArgument(args, 'nodes'), nodeScope(context));
+    const judge = (): StopVerdict => judgeStop(driver.status(), nodes);
+    const askAgain = (): Promise<boolean> => driver.refresh(REFRESH_MS).then(() => judge().canStop);
+    const timeoutMs = args.flags.wait;
+    if (timeoutMs !== null && !judge().canStop) await poll(askAgain, { timeoutMs, intervalMs: RETRY_MS, signal });
+    const verdict = judge();
+    if (driver.status().nodes.some(isReporting))
+      return {
+        lines: [verdict.text, ...verdict.reasons],
+        json: { nodes, ...verdict },
+        exit: verdict.canStop ? 0 : 1,
+        prose: true,
+      };
+    const text = 'No node answers, so it is unknown whether the cluster serves.';
+    return { lines: [text], json: { nodes, ...verdict, text }, exit: 4, prose: true };
+  },
+});

@@ -1,0 +1,53 @@
+/** Decides whether the cluster keeps taking writes if some of its nodes stop now. Pure. */
+import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
+import { joinWithConjunction as list } from '../../base/text/wording.ts';
+import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import { isServing } from './connectivity.ts';
+import { countTolerated, formatTolerated, hasBlockedDisk, hasQuorum, observeMargin, withoutNodes } from './diagnosis/margin.ts';
+import { isReporting } from './diagnosis/reports.ts';
+
+export interface StopVerdict {
+  readonly canStop: boolean;
+  /** The voters that would still answer and take writes. */
+  readonly remaining: readonly NodeId[];
+  readonly quorum: number;
+  readonly text: string;
+  /** Why each of the other voters does not count. */
+  readonly reasons: readonly string[];
+}
+
+export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopVerdict {
+  const { leader } = cluster;
+  const now = observeMargin(cluster);
+  const adrift = cluster.nodes.filter(({ status }) => leader !== null && status?.leader !== leader).map(({ id }) => id);
+  const after = withoutNodes(now, [...ids, ...adrift]);
+  const others = cluster.nodes.filter(({ id }) => !ids.includes(id) && now.quorums.flat().includes(id));
+  const remaining = others.map(({ id }) => id).filter((id) => after.running.has(id));
+  const reasons = others.filter(({ id }) => !remaining.includes(id)).map((node) => `${node.id} ${describeUnfit(node, leader)}.`);
+  const quorum = majority(now.voters.length);
+  const verdict = { remaining, quorum, reasons };
+  if (leader === null) return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: no node leads now.` };
+  const needed =
+    now.quorums.length > 1
+      ? 'the change of members needs a majority of both the old and the new voters'
+      : `the quorum is ${quorum} of ${now.voters.length}`;
+  if (!hasQuorum(after)) {
+    const left = remaining.length === 0 ? 'no voter' : `only ${list(remaining)}`;
+    const isCut = now.quorums.length === 1 && remaining.length >= quorum;
+    const why = isCut ? `${list(remaining)} do not all reach each other` : `${left} would remain`;
+    return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: ${why}, and ${needed}.` };
+  }
+  const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and then ${formatTolerated(countTolerated(after))}`;
+  const election = ids.includes(leader) ? ` ${leader} leads, so writes pause for an election.` : '';
+  return { ...verdict, canStop: true, text: `${list(ids)} can stop: ${stay}.${election}` };
+}
+
+function describeUnfit(node: ObservedNode, leader: NodeId | null): string {
+  if (node.state !== 'up' && node.unknown === undefined) return `is ${node.state}`;
+  if (!isReporting(node)) return 'does not answer';
+  if (!isServing(node)) return 'does not serve';
+  if (node.status.repairing) return 'has no vote until the leader has filled it';
+  if (hasBlockedDisk(node)) return 'cannot write to its disk';
+  return node.status.leader === leader ? 'is still catching up' : 'does not follow the leader';
+}

@@ -1,0 +1,162 @@
+/** Finds nodes whose settings, tokens or authorities differ from the operator's folder, or without one from each other. Pure. */
+import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import type { CredentialFingerprint } from '../../../store/net/api/service.ts';
+import type { ClusterSettings } from '../../../store/replica/status.ts';
+import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
+import { describeSetting, SETTING_NAMES, type SettingName } from '../../cluster/settings.ts';
+import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { isLocal, onMachines } from './remedies.ts';
+import { isReporting } from './reports.ts';
+
+type Kind = CredentialFingerprint['kind'];
+
+/** `explained`: nodes that have a finding already, since their difference breaks connections. */
+export function findDrift(
+  cluster: ClusterStatus,
+  audit: ClusterAudit | undefined,
+  explained: readonly string[],
+): readonly Finding[] {
+  const kinds = Object.keys(CREDENTIALS) as readonly Kind[];
+  const settings = SETTING_NAMES.filter((name) => name !== 'leaseReads' || explained.length === 0);
+  return [
+    ...(audit === undefined ? [] : kinds.flatMap((kind) => compareCredentials(cluster, audit, kind, explained))),
+    ...settings.flatMap((name) => compareSetting(cluster, audit?.folder?.settings, name)),
+    ...findOutdatedFolder(cluster, audit),
+  ];
+}
+
+const verb = (ids: readonly string[], word: string): string => `${list(ids)} ${word}${ids.length === 1 ? 's' : ''}`;
+
+function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefined, name: SettingName): readonly Finding[] {
+  const nodes = cluster.nodes.filter(isReporting).flatMap(({ id, status: { dataBytes, quotaBytes, settings } }) => {
+    // Releases 0.2.0 and 0.3.0 report only their quota.
+    const own = settings ?? (name === 'quotaBytes' && dataBytes !== undefined ? { quotaBytes } : null);
+    return own === null ? [] : [{ id, own, value: describeSetting(own, name) }];
+  });
+  const groups = [...Map.groupBy(nodes, ({ value }) => value)].sort(([, a], [, b]) => b.length - a.length);
+  const right = home ?? groups[0]?.[1][0]?.own ?? {};
+  const ids = nodes.filter(({ value }) => value !== describeSetting(right, name)).map(({ id }) => id);
+  if (ids.length === 0) return [];
+  const values = groups
+    .map(
+      ([value, group]) =>
+        `${verb(
+          group.map(({ id }) => id),
+          'run',
+        )} with ${value}`,
+    )
+    .join('; ');
+  const file = `${cluster.operatorDir}/access.json`;
+  const text = `Settings differ: ${values}${home === undefined ? '' : `; ${file} has ${describeSetting(home, name)}`}.`;
+  const evidence = name === 'quotaBytes' ? ['The quota of the leader counts.'] : [];
+  const finding = { kind: 'settings', severity: 'warn', nodes: ids, text, evidence } as const;
+  // `start` writes each node.json of a local cluster from its cluster.json.
+  if (isLocal(cluster)) return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];
+  const restart = ids.length === 1 ? `restart ${ids[0]}` : 'restart them one after the other';
+  const remedy = [
+    onMachines(cluster, ids, `${describeEdit(right, name)} the node.json of ${list(ids)}, then ${restart}`),
+    ...(home === undefined ? [] : [{ ...byHand(`correct settings in ${file}`), when: 'if the folder is wrong' }]),
+  ];
+  return [{ ...finding, remedy }];
+}
+
+function describeEdit(settings: ClusterSettings, name: SettingName): string {
+  const value = settings[name];
+  if (value === undefined) return `remove "${name}" from`;
+  if (typeof value !== 'object') return `set "${name}": ${value} in`;
+  return `set "${name}": { "port": PORT${value.noLogin === true ? ', "noLogin": true' : ''} }, with a free port, in`;
+}
+
+function findOutdatedFolder({ operatorDir }: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
+  if (audit?.folder === undefined || audit.folder.adopted.length === 0) return [];
+  const { adopted, settings } = audit.folder;
+  const text = `${operatorDir}/access.json is outdated: all nodes have ${list(adopted.map((name) => describeSetting(settings, name)))}.`;
+  return [{ kind: 'settings', severity: 'warn', nodes: [], text, evidence: [], remedy: [runCommand('sync')] }];
+}
+
+const CREDENTIALS: Readonly<Record<Kind, { readonly noun: string; readonly action: string; readonly file: string }>> = {
+  client: { noun: 'client token', action: 'accept', file: 'client.token' },
+  admin: { noun: 'admin token', action: 'accept', file: 'admin.token' },
+  peer: { noun: 'peer token', action: 'accept', file: 'peer.token' },
+  authority: { noun: 'authority', action: 'trust', file: 'ca.crt' },
+  'etcd-authority': { noun: 'authority of etcd clients', action: 'trust', file: 'the caFile of etcdApi.tls' },
+};
+
+function compareCredentials(
+  cluster: ClusterStatus,
+  audit: ClusterAudit,
+  kind: Kind,
+  explained: readonly string[],
+): readonly Finding[] {
+  const ofKind = (all: readonly CredentialFingerprint[] = []): readonly CredentialFingerprint[] =>
+    all.filter((each) => each.kind === kind);
+  const nodes = cluster.nodes
+    .map(({ id }) => ({ id, own: ofKind(audit.credentials.get(id)) }))
+    .filter(({ id, own }) => own.length > 0 && !explained.includes(id));
+  const inFolder = ofKind(audit.folder?.credentials);
+  const all = new Map([...nodes.flatMap(({ own }) => own), ...inFolder].map((each) => [each.fingerprint, each]));
+  return [...all.values()].flatMap((credential) => {
+    const isIn = (own: readonly CredentialFingerprint[]): boolean =>
+      own.some((each) => each.fingerprint === credential.fingerprint);
+    const having = nodes.filter(({ own }) => isIn(own)).map(({ id }) => id);
+    const lacking = nodes.filter(({ own }) => !isIn(own)).map(({ id }) => id);
+    const isInFolder = inFolder.length === 0 ? null : isIn(inFolder);
+    if (lacking.length === 0 && isInFolder !== false) return [];
+    return [describeDifference(cluster, { credential, having, lacking, isInFolder })];
+  });
+}
+
+interface Difference {
+  readonly credential: CredentialFingerprint;
+  readonly having: readonly string[];
+  readonly lacking: readonly string[];
+  /** Null if no folder says what is right. */
+  readonly isInFolder: boolean | null;
+}
+
+function describeDifference(cluster: ClusterStatus, { credential, having, isInFolder, lacking }: Difference): Finding {
+  const { action, file, noun } = CREDENTIALS[credential.kind];
+  const what = `the ${noun} "${credential.name}" (${credential.fingerprint})`;
+  const doNot = `${list(lacking)} ${lacking.length === 1 ? 'does' : 'do'} not`;
+  const source = `${cluster.operatorDir}/${file}`;
+  const reload = (ids: readonly string[], from: string): RemedyStep =>
+    onMachines(cluster, ids, `replace ${file} of ${list(ids)} with ${from}, then send SIGHUP to ${list(ids)}`);
+  const sync = credential.kind === 'authority' ? [] : [runCommand('sync')];
+  const finding = { kind: 'credentials', evidence: [] } as const;
+  if (isInFolder === true) {
+    const text = `${doNot} ${action} ${what}, which is in ${source}.`;
+    return { ...finding, severity: 'warn', nodes: lacking, text, remedy: [reload(lacking, source), ...sync] };
+  }
+  if (isInFolder === false) {
+    const keep = {
+      ...byHand(`copy ${file} from the machine of ${having[0]} to ${source} instead`),
+      when: 'if it is still needed',
+    };
+    return {
+      ...finding,
+      severity: 'error',
+      nodes: having,
+      text: `${verb(having, action)} ${what}, which is not in ${source}.`,
+      evidence: lacking.length === 0 ? [] : [`${doNot} ${action} it.`],
+      remedy: [reload(having, source), ...sync, keep],
+    };
+  }
+  // The nodes of a local cluster share their files.
+  const remedy = isLocal(cluster)
+    ? [runCommand('restart', 'all')]
+    : [
+        reload(having, `that of ${lacking[0]}`),
+        { ...reload(lacking, `that of ${having[0]} instead`), when: 'if it is still needed' },
+      ];
+  return { ...finding, severity: 'error', nodes: having, text: `${verb(having, action)} ${what}, but ${doNot}.`, remedy };
+}
+
+/** Says which running nodes `doctor` could not compare with the others, and why. */
+export function listUncompared(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly string[] {
+  const reasons = { FORBIDDEN: 'that needs the admin token', METHOD_NOT_FOUND: 'releases before 0.4.0 do not report them' };
+  return Object.entries(reasons).flatMap(([kind, reason]) => {
+    const ids = cluster.nodes.map(({ id }) => id).filter((id) => audit?.errors.get(id) === kind);
+    const what = kind === 'FORBIDDEN' ? 'Tokens and authorities' : 'Settings, tokens and authorities';
+    return ids.length === 0 ? [] : [`${what} of ${list(ids)} were not compared: ${reason}.`];
+  });
+}

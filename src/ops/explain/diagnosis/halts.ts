@@ -1,0 +1,127 @@
+/** Finds nodes that have stopped taking part because of their disks, and second copies of a member. Pure. */
+import { majority } from '../../../base/majority.ts';
+import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import type { Halt } from '../../../store/replica/halt.ts';
+import type { PeerConnectionStatus } from '../../../store/replica/ports.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { listVoters } from '../connectivity.ts';
+import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { addressOf, hostOf, isLocal, onMachines, recoverFromLostDisks, restartNodes, startNodes } from './remedies.ts';
+import { isReporting, type ReportingNode, reportOn } from './reports.ts';
+
+type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
+
+const HALTED = { kind: 'halted', severity: 'error' } as const;
+
+export function findHalts(cluster: ClusterStatus): readonly Finding[] {
+  const nodes = cluster.nodes.filter(isReporting);
+  const haltedBy = (...causes: readonly Halt['cause'][]): readonly ReportingNode[] =>
+    nodes.filter(({ status: { halted } }) => halted !== undefined && causes.includes(halted.cause));
+  const copies = cluster.nodes.flatMap((node) => findCopy(cluster, node));
+  const outdated = haltedBy('older-disk', 'second-copy').filter(({ id }) => !copies.some((copy) => copy.nodes.includes(id)));
+  return [
+    ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
+    ...haltedBy('log-conflict').map(describeConflict),
+    ...outdated.map((node) => describeOutdated(cluster, node)),
+    ...copies,
+    ...nodes.flatMap((node) => findRefilledDisk(cluster, node)),
+  ];
+}
+
+const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);
+
+/** Whether the voters that have not lost data can form a majority, once they all run. */
+function hasWholeMajority(cluster: ClusterStatus): boolean {
+  const voters = listVoters(cluster);
+  const lost = cluster.nodes.filter(
+    ({ id, status }) => voters.includes(id) && (status?.halted !== undefined || status?.repairing),
+  );
+  return voters.length - lost.length >= majority(voters.length);
+}
+
+/** One finding for all such nodes, so that no step restarts one of them before the data are saved. */
+function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+  const [best] = cluster.nodes.filter(isReporting).sort((a, b) => b.status.revision - a.status.revision);
+  if (nodes.length === 0 || best === undefined) return [];
+  const ids = nodes.map(({ id }) => id);
+  const verbOf = ({ status }: ReportingNode): string => (status.halted?.cause === 'files-removed' ? 'removed' : 'replaced');
+  const text = `Data files of ${list(ids)} were ${list([...new Set(nodes.map(verbOf))], 'or')}: ${ids.length === 1 ? 'it does' : 'they do'} not serve.`;
+  const evidence = nodes.map(
+    (node) => `${node.status.halted?.file} was ${verbOf(node)}. ${node.id} has revision ${node.status.revision} in memory.`,
+  );
+  const next = hasWholeMajority(cluster) ? restartNodes(cluster, ids) : restoreFrom(cluster, `${best.id}.backup`);
+  return [{ ...HALTED, nodes: ids, text, evidence, remedy: [backUp(best.id), ...next] }];
+}
+
+function restoreFrom(cluster: ClusterStatus, file: string): readonly RemedyStep[] {
+  const ids = cluster.nodes.map(({ id }) => id);
+  if (isLocal(cluster))
+    return [runCommand('stop'), runCommand('restore', file, String(ids.length), '--yes'), runCommand('start', '--detach')];
+  const machines = ids.map((id) => `--node ${id}=${addressOf(cluster, id)}`).join(' ');
+  return [
+    byHand(`run raftkv-tui restore ${file} ${machines} --out restored`),
+    onMachines(cluster, ids, 'stop each node, replace its folder with the one in restored, and start it'),
+    byHand('use --cluster ./restored from then on, and give its client.token and ca.crt to the clients'),
+  ];
+}
+
+function describeConflict({ id, status: { halted } }: ReportingNode): Finding {
+  return {
+    ...HALTED,
+    nodes: [id],
+    text: `${id} does not serve: it has acknowledged writes that the other nodes have lost.`,
+    evidence: [`The leader ${halted?.peer} lacks entries that ${id} has committed up to entry ${halted?.index}.`],
+    remedy: [backUp(id), runCommand('refill', id)],
+  };
+}
+
+function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: ReportingNode): Finding {
+  const at = halted?.address === undefined ? '' : ` at ${hostOf(halted.address)}`;
+  const isOlder = halted?.cause === 'older-disk';
+  const text = `${id} does not serve: its disk is ${isOlder ? 'older than the cluster knows it' : `a second copy of ${id}`}.`;
+  const evidence = [
+    `${halted?.peer} ${isOlder ? 'has seen a newer state of that disk' : `was connected to another copy of ${id}`}${at}.`,
+    `${id} refills itself once a majority of the other voters runs.`,
+  ];
+  const down = cluster.nodes.filter(({ state }) => state === 'down').map((node) => node.id);
+  const start = down.length === 0 ? [] : [startNodes(cluster, down)];
+  return { ...HALTED, nodes: [id], text, evidence, remedy: hasWholeMajority(cluster) ? start : recoverFromLostDisks(cluster) };
+}
+
+/** Clones have the same URL, so the address from which each one connected tells them apart. */
+function locate(one: RefusedCopy['copy'], other: RefusedCopy['copy']): string {
+  return one.ip === other.ip ? hostOf(one.url) : `${hostOf(one.url)} (from ${one.ip})`;
+}
+
+function findCopy(cluster: ClusterStatus, { id }: ObservedNode): readonly Finding[] {
+  const reports = cluster.nodes.flatMap((peer) => {
+    const refused = reportOn(peer, id)?.refusedCopy;
+    if (refused === undefined) return [];
+    const [copy, member] = [locate(refused.copy, refused.member), locate(refused.member, refused.copy)];
+    // An older disk in the same place is the member itself, which has gone back in time.
+    return refused.kind === 'older' && copy === member ? [] : [{ peer: peer.id, ip: refused.copy.ip, copy, member }];
+  });
+  const [first] = reports;
+  if (first === undefined) return [];
+  const { copy, ip, member } = first;
+  const stop = `stop the copy of ${id} at ${copy}, disable its service, and delete its folder`;
+  return [
+    {
+      kind: 'copy',
+      severity: 'error',
+      nodes: [id],
+      text: `${id} has two copies: the member at ${member}, and a refused one at ${copy}.`,
+      evidence: reports.map((each) => `${each.peer} refuses the copy at ${each.copy}.`),
+      remedy: [isLocal(cluster) ? byHand(stop) : { type: 'manual', text: stop, machine: ip }],
+    },
+  ];
+}
+
+function findRefilledDisk(cluster: ClusterStatus, { id, status: { outdatedDisk } }: ReportingNode): readonly Finding[] {
+  if (outdatedDisk === undefined) return [];
+  const text = `${id} started from an outdated disk, and has replaced its data with the leader's.`;
+  const remedy = [
+    onMachines(cluster, [id], `delete ${outdatedDisk.keptIn} when you no longer need it; a restart of ${id} ends this warning`),
+  ];
+  return [{ kind: 'old-disk', severity: 'warn', nodes: [id], text, evidence: [], remedy }];
+}

@@ -1,0 +1,68 @@
+/** How many nodes may fail, and whether certain ones may stop. Only nodes that answer and could take writes count. Pure. */
+import type { NodeId } from '../../../base/brand.ts';
+import { majority } from '../../../base/majority.ts';
+import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { type ClusterConnectivity, excludeUnreadyFromConnectivity, mutuallyReachableNodes } from '../connectivity.ts';
+import { isEtcd } from './remedies.ts';
+import { isDiskStalled, isReporting, observeConnectivity } from './reports.ts';
+
+/** Connectivity with the sets of voters that each need a majority: two during a change of members, otherwise one. */
+export interface Margin extends ClusterConnectivity {
+  readonly quorums: readonly (readonly NodeId[])[];
+}
+
+export const hasBlockedDisk = (node: ObservedNode): boolean =>
+  isReporting(node) && (node.status.fullDisk !== undefined || isDiskStalled(node));
+
+export function observeMargin(cluster: ClusterStatus): Margin {
+  const links = excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
+  const outgoing = cluster.nodes.find(({ id }) => id === cluster.leader)?.status?.configuration.outgoing ?? [];
+  // A member of etcd reports no links, so only its leader shows that it is connected.
+  const isAlone = ({ status }: ObservedNode): boolean => isEtcd(cluster) && cluster.leader !== null && status?.leader === null;
+  const unfit = cluster.nodes.filter((node) => !isReporting(node) || hasBlockedDisk(node) || isAlone(node)).map(({ id }) => id);
+  return withoutNodes({ ...links, quorums: outgoing.length === 0 ? [links.voters] : [links.voters, outgoing] }, unfit);
+}
+
+/** Adds to a prediction from the injected faults what the nodes report beyond those faults. */
+export function withObservedTroubles(links: ClusterConnectivity, cluster: ClusterStatus): ClusterConnectivity {
+  const hasFault = (id: string): boolean => cluster.faults.some(({ nodes }) => nodes.some((each) => each === id));
+  const isUnfit = (node: ObservedNode): boolean =>
+    node.state === 'up' && (node.silence !== undefined || node.status?.repairing === true || hasBlockedDisk(node));
+  const unfit = cluster.nodes.filter((node) => isUnfit(node) && !hasFault(node.id)).map(({ id }) => id);
+  const cuts = [...observeConnectivity(cluster).cuts].filter((cut) => !cut.split('>').some(hasFault));
+  return withoutNodes({ ...links, cuts: new Set([...links.cuts, ...cuts]) }, unfit);
+}
+
+export function withoutNodes<Links extends ClusterConnectivity>(links: Links, ids: readonly string[]): Links {
+  return { ...links, running: new Set([...links.running].filter((id) => !ids.includes(id))) };
+}
+
+/** The votes that the best-connected voter has beyond its quorum; negative without a quorum. */
+function countExtraVotes(margin: Margin): number {
+  const extraOf = (reached: readonly NodeId[]): number =>
+    Math.min(...margin.quorums.map((voters) => voters.filter((id) => reached.includes(id)).length - majority(voters.length)));
+  return Math.max(extraOf([]), ...margin.quorums.flat().map((id) => extraOf(mutuallyReachableNodes(id, margin))));
+}
+
+export const hasQuorum = (margin: Margin): boolean => countExtraVotes(margin) >= 0;
+
+/** How many nodes may fail, whichever they are; negative without a quorum. */
+export function countTolerated(margin: Margin): number {
+  let count = countExtraVotes(margin);
+  // With cut links, the only node that reaches a majority may be the one that fails.
+  while (count > 0 && margin.cuts.size > 0 && !survives(margin, [...margin.running], count)) count -= 1;
+  return count;
+}
+
+function survives(margin: Margin, candidates: readonly NodeId[], failures: number): boolean {
+  if (failures === 0) return hasQuorum(margin);
+  return candidates.every((id, at) => survives(withoutNodes(margin, [id]), candidates.slice(at + 1), failures - 1));
+}
+
+/** The nodes whose failure alone would stop writes. */
+export function listCriticalNodes(margin: Margin): readonly NodeId[] {
+  return [...margin.running].filter((id) => !hasQuorum(withoutNodes(margin, [id])));
+}
+
+/** `none may fail`, `2 may fail`. */
+export const formatTolerated = (count: number): string => `${count <= 0 ? 'none' : count} may fail`;

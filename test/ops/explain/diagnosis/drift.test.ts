@@ -1,0 +1,75 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import type { ClusterAudit } from '../../../../src/ops/cluster/driver.ts';
+import { listUncompared } from '../../../../src/ops/explain/diagnosis/drift.ts';
+import type { CredentialFingerprint } from '../../../../src/store/net/api/service.ts';
+import { fakeClusterStatus, fakeIds } from '../../../support/fake-picture.ts';
+import { examine } from '../../../support/findings.ts';
+
+const remote = { ...fakeClusterStatus(3), dir: null, operatorDir: './prod' };
+const own = { kind: 'client', name: 'client', fingerprint: 'aa' } as const;
+const billing = { kind: 'client', name: 'billing', fingerprint: 'bb' } as const;
+
+/** `holders` accept the token of billing. */
+function auditOf(holders: readonly string[], folder: readonly CredentialFingerprint[] | null): ClusterAudit {
+  const credentials = new Map(fakeIds(3).map((id) => [id, holders.includes(id) ? [own, billing] : [own]]));
+  return {
+    credentials,
+    errors: new Map(),
+    ...(folder !== null && { folder: { settings: {}, adopted: [], credentials: folder } }),
+  };
+}
+
+describe('tokens', () => {
+  it.each([
+    [['n3'], [own], 'error', 'n3 accepts the client token "billing" (bb), which is not in ./prod/client.token.'],
+    [
+      ['n1', 'n2', 'n3'],
+      [own],
+      'error',
+      'n1, n2 and n3 accept the client token "billing" (bb), which is not in ./prod/client.token.',
+    ],
+    [
+      ['n1', 'n2'],
+      [own, billing],
+      'warn',
+      'n3 does not accept the client token "billing" (bb), which is in ./prod/client.token.',
+    ],
+    [['n3'], null, 'error', 'n3 accepts the client token "billing" (bb), but n1 and n2 do not.'],
+  ])('that %j accept are compared', (holders, folder, severity, text) => {
+    expect(examine(remote, [], auditOf(holders, folder))).toMatchObject([{ kind: 'credentials', severity, text }]);
+  });
+
+  it('that are equal everywhere are no finding', () => {
+    expect(examine(remote, [], auditOf(fakeIds(3), [own, billing]))).toEqual([]);
+  });
+
+  it('that a node does not report are said to be uncompared', () => {
+    const audit = { credentials: new Map(), errors: new Map([[asNodeId('n2'), 'METHOD_NOT_FOUND' as const]]) };
+    expect(listUncompared(remote, audit)).toEqual([expect.stringMatching(/of n2 were not compared: releases before/)]);
+  });
+});
+
+describe('settings', () => {
+  const running = (...all: readonly object[]) => ({
+    ...remote,
+    nodes: remote.nodes.map((node, at) => ({ ...node, status: node.status && { ...node.status, settings: all[at] } })),
+  });
+  const slow = { electionMs: 900 };
+
+  it('are compared with those of most nodes', () => {
+    expect(examine(running(slow, slow, {}))).toMatchObject([
+      { kind: 'settings', nodes: ['n3'], fix: expect.stringContaining('set "electionMs": 900 in the node.json of n3') },
+    ]);
+  });
+
+  it("are compared with the operator's folder if there is one", () => {
+    expect(examine(running(slow, slow, {}), [], auditOf([], [own]))).toMatchObject([
+      { kind: 'settings', nodes: ['n1', 'n2'], fix: expect.stringContaining('remove "electionMs" from') },
+    ]);
+  });
+
+  it('of an older release are not taken for defaults', () => {
+    expect(examine(running(slow, slow))).toEqual([]);
+  });
+});

@@ -1,0 +1,91 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId, asRevision } from '../../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import type { Halt } from '../../../../src/store/replica/halt.ts';
+import type { PeerConnectionStatus } from '../../../../src/store/replica/ports.ts';
+import { fakeClusterStatus, fakePeer, withNode } from '../../../support/fake-picture.ts';
+import { examine } from '../../../support/findings.ts';
+
+const remote: ClusterStatus = { ...fakeClusterStatus(3), dir: null, operatorDir: './prod' };
+
+/** Changes what n1 and n2 report of their links to n3. */
+function withLinksToN3(cluster: ClusterStatus, change: Partial<PeerConnectionStatus>): ClusterStatus {
+  const nodes = cluster.nodes.map(({ status, ...node }) => ({
+    ...node,
+    status: status && { ...status, links: status.links.map((link) => (link.peer === 'n3' ? { ...link, ...change } : link)) },
+  }));
+  return { ...cluster, nodes };
+}
+
+const halt = (cluster: ClusterStatus, id: string, halted: Halt, revision = 3): ClusterStatus =>
+  withNode(cluster, id, {}, { halted: { ...halted, detail: '' }, leader: null, links: [], revision: asRevision(revision) });
+const removed = { cause: 'files-removed', file: '/data/wal' } as const;
+const unreachable = (silence: string): ClusterStatus => withNode(remote, 'n3', { silence }, null);
+
+describe('a halted node', () => {
+  const cut = withLinksToN3(remote, { connected: false, failure: 'it refuses (HTTP 403)', refusal: 'it has halted' });
+
+  it.each<readonly [Halt, RegExp]>([
+    [removed, /^raftkv-tui backup n1.backup --from n1 --cluster .\/prod; on 127.0.0.1: restart n3$/],
+    [{ cause: 'log-conflict', peer: asNodeId('n1') }, /backup n3.backup --from n3 .*; refill n3$/],
+    [{ cause: 'older-disk', peer: asNodeId('n1') }, /^$/],
+  ])('is one finding, without its links: %j', (halted, fix) => {
+    expect(examine(halt(cut, 'n3', halted))).toMatchObject([{ kind: 'halted', nodes: ['n3'], fix: expect.stringMatching(fix) }]);
+  });
+
+  it('is saved from the newest revision, and not restarted, when most nodes have lost their files', () => {
+    const [outage] = examine({ ...halt(halt(remote, 'n2', removed, 9), 'n3', removed), leader: null });
+    expect(outage?.fix).toMatch(/^raftkv-tui backup n2.backup --from n2 .*restore n2.backup --node n1=/);
+    expect(outage?.fix).not.toContain('restart');
+  });
+});
+
+describe('the cause of a failed connection', () => {
+  it('is a copy if peers refuse one, with both addresses', () => {
+    const [copy, member] = [
+      { url: 'wss://host3:7000/', ip: '10.0.0.9' },
+      { url: 'wss://host3:7000/', ip: '10.0.0.3' },
+    ];
+    expect(examine(withLinksToN3(remote, { refusedCopy: { kind: 'second', copy, member } }))).toMatchObject([
+      {
+        kind: 'copy',
+        text: expect.stringMatching(/10\.0\.0\.3.*10\.0\.0\.9/),
+        fix: expect.stringMatching(/^on 10\.0\.0\.9: stop/),
+      },
+    ]);
+  });
+
+  it('is a lack of file descriptors if the node has told its peers', () => {
+    expect(examine(withLinksToN3(unreachable('it hung up (ECONNRESET)'), { isOutOfFiles: true }))).toMatchObject([
+      { kind: 'open-files' },
+    ]);
+  });
+
+  it('is a move if the peers are still connected to the old address', () => {
+    const link = { url: 'wss://old:7000/', movesTo: 'ws://127.0.0.1:7003' };
+    expect(examine(withLinksToN3(unreachable('nothing listens there (ECONNREFUSED)'), link))).toMatchObject([
+      { kind: 'moving', fix: expect.stringContaining('to cancel the move: member update n3=old:7000') },
+    ]);
+    expect(examine(withLinksToN3(remote, link))).toEqual([]);
+  });
+
+  it.each([
+    ['it hung up (ECONNRESET): if it speaks no TLS, write ws:// instead of wss://', /read the log of n3/],
+    ['nothing listens there (ECONNREFUSED)', /check that n3 listens at/],
+    ['there is no host of that name (ENOTFOUND)', /DNS/],
+    ['it does not answer', /network path/],
+  ])('is not guessed from "%s"', (failure, step) => {
+    for (const cluster of [unreachable(failure), withLinksToN3(remote, { connected: false, failure })]) {
+      const [finding] = examine(cluster);
+      expect(finding?.fix).toMatch(step);
+      expect(JSON.stringify(finding)).not.toMatch(/firewall|TLS/);
+    }
+  });
+});
+
+it('shows how far a refill is', () => {
+  const snapshot = { receivedBytes: 2 ** 20, totalBytes: 2 ** 22 };
+  const peers = [fakePeer('n2', 3), fakePeer('n3', 0, { state: 'snapshot', snapshot })];
+  const cluster = withNode(withNode(remote, 'n1', {}, { peers }), 'n3', {}, { repairing: true });
+  expect(examine(cluster)).toMatchObject([{ kind: 'repairing', text: expect.stringContaining('25 % of the snapshot') }]);
+});
