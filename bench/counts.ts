@@ -62,7 +62,10 @@ try {
   const kv = await store.open();
   cleanup.add(() => kv.close());
   printMarkdown(tableHead(['for one', 'in', ...Object.keys(COLUMNS)]));
-  for (const [name, operation] of Object.entries({ put: () => kv.put('key', VALUE), get: () => kv.get('key') })) {
+  for (const [name, operation] of Object.entries({
+    put: () => kv.put('key', VALUE, { ordered: false }),
+    get: () => kv.get('key'),
+  })) {
     await repeat(operation, 100);
     const { leader, followers } = await store.servers();
     const roles = { client: [process.pid], leader: [leader], 'a follower': followers };

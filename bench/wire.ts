@@ -101,7 +101,7 @@ async function measure(
       const kv = kvs[i % connections];
       while (kv !== undefined && begun < calls) {
         begun += 1;
-        await (method === 'get' ? kv.get(put.key) : kv.put(put.key, VALUE));
+        await (method === 'get' ? kv.get(put.key) : kv.put(put.key, VALUE, { ordered: false }));
       }
     };
     await Promise.all(Array.from({ length: clients }, worker));

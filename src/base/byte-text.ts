@@ -28,7 +28,7 @@ export function isNonUtf8ByteText(text: string): boolean {
 }
 
 export function bytesToText(bytes: Uint8Array): string {
-  return isUtf8(bytes) ? viewOf(bytes).toString('utf8') : decodeWithEscapes(bytes);
+  return isUtf8(bytes) ? viewOf(bytes).toString('utf8') : decodeWithEscapes(viewOf(bytes));
 }
 
 /** Restores the bytes from which `bytesToText` made the string. Other lone surrogates become the replacement character. */

@@ -3,11 +3,13 @@
 import { bytesToText, textToBytes } from '../base/byte-text.ts';
 import { ClusterError } from '../base/cluster-error.ts';
 import { RpcError } from '../base/errors.ts';
+import { checkCalls, findProblem } from '../client/check-calls.ts';
 import { type ClientOptions, ClusterClient } from '../client/client.ts';
 import { LeaseLostError } from '../client/kept-leases.ts';
 import type { ReadOptions } from '../client/kv-client.ts';
 import { ClaimTimeoutError } from '../client/lock/locks.ts';
 import { readRangePages } from '../client/range-pages.ts';
+import { CLIENT_SIGNATURES, CONSTRUCTOR_SIGNATURE, LOCAL_SIGNATURE } from '../client/signatures.ts';
 import { findCluster, findMemberProcesses } from '../ops/cluster/files/find-cluster.ts';
 import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
 import { loadLocalClusterClientOptions } from '../ops/cluster/local-client.ts';
@@ -31,6 +33,7 @@ export type {
   WatchEvent,
   WatchOptions,
   WatchQuery,
+  WriteOptions,
   Written,
 } from '../client/kv-client.ts';
 export type { ClaimOptions, LockOptions, OwnedName } from '../client/lock/locks.ts';
@@ -71,6 +74,13 @@ export interface KeyIterationOptions extends Omit<ReadOptions, 'consistency' | '
 
 /** A client for one cluster. Connections are opened by the first call, and closed by `close`. */
 export class RaftKvClient extends ClusterClient {
+  /** Opens no connection yet. Throws a TypeError for invalid options. */
+  constructor(options: ClientOptions) {
+    const problem = findProblem(CONSTRUCTOR_SIGNATURE, [options]);
+    if (problem !== null) throw new TypeError(problem);
+    super(options);
+  }
+
   /**
    * A client for a cluster on this machine, found as the command line finds it, with the client token of that cluster.
    * @throws ClusterError when there is no such cluster or none of its nodes runs; the message names the next step
@@ -94,6 +104,9 @@ export class RaftKvClient extends ClusterClient {
     for await (const { kvs } of readRangePages(this, { prefix }, options)) yield* kvs;
   }
 }
+
+checkCalls(RaftKvClient, { local: LOCAL_SIGNATURE });
+checkCalls(RaftKvClient.prototype, CLIENT_SIGNATURES);
 
 /** Selects the cluster for a client in the same order as the command line: argument, environment, preferences, default. */
 function whichCluster(home: string | undefined, cluster: string | undefined): { readonly home?: string; readonly name?: string } {

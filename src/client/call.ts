@@ -12,10 +12,11 @@ import type {
   WatchEvent,
   WatchOptions,
   WatchQuery,
+  WriteOptions,
 } from './kv-types.ts';
 
-export interface RouteOptions extends NodeCallOptions, Pick<ReadOptions, 'node' | 'readFrom'> {
-  /** A write that `retryUnknown` ignores, so that it does not take the place of one of the user. */
+export interface RouteOptions extends NodeCallOptions, WriteOptions, Pick<ReadOptions, 'node' | 'readFrom'> {
+  /** A write that is not ordered and that `retryUnknown` ignores, so that it does not get in the way of the user's writes. */
   readonly isBackground?: boolean;
 }
 

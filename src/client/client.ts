@@ -20,7 +20,6 @@ import type { NodeDialer } from './connection.ts';
 import { NodeConnectionPool, type NodeEndpoint } from './connection-pool.ts';
 import { ClientCallDeadline, checkDuration } from './deadline.ts';
 import { dialNode } from './dial.ts';
-import { ExactlyOnceWriter } from './exactly-once-writer.ts';
 import { type KeptLease, LeaseRenewer } from './kept-leases.ts';
 import type {
   CallOptions,
@@ -36,6 +35,7 @@ import { LeaderFinder } from './leader-finder.ts';
 import { type LockOptions, Locks, type OwnedName } from './lock/locks.ts';
 import { NameElection } from './lock/name-election.ts';
 import { Watches } from './watch/watches.ts';
+import { ExactlyOnceWriter } from './write/exactly-once-writer.ts';
 
 export interface ClientOptions {
   /** URLs of one or more nodes, `ws://` or `wss://`, with the node's id if known. Other members are discovered. */
@@ -262,10 +262,14 @@ export class ClusterClient extends KvClient {
   }
 
   async #write<M extends RpcMethodName>(method: M, params: object, options: RouteOptions): Promise<RpcMethodResult<M>> {
-    const deadline = this.#deadline(options);
-    const { starting } = this.#watches;
-    if (starting !== null) await deadline.within(starting);
-    return this.#writer.write(method, params, deadline, options.isBackground);
+    const { deadlineMs, isBackground = false, ordered = true } = options;
+    return this.#writer.write(method, params, {
+      deadline: this.#deadline(options),
+      hasOwnDeadline: deadlineMs != null,
+      isOrdered: ordered && !isBackground,
+      isBackground,
+      after: this.#watches.starting,
+    });
   }
 
   async #ask<M extends RpcMethodName>(
@@ -310,12 +314,12 @@ export class ClusterClient extends KvClient {
   }
 
   #endSubscription(endpoint: NodeEndpoint): void {
-    this.#traces.get(endpoint)?.onEnd();
+    this.#traces.get(endpoint)?.onEnd?.();
     this.#traces.delete(endpoint);
     const subscription = this.#subscriptions.get(endpoint);
     if (subscription === undefined) return;
     this.#subscriptions.delete(endpoint);
-    subscription.onEnd();
+    subscription.onEnd?.();
   }
 }
 

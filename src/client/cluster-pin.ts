@@ -1,5 +1,6 @@
 /** Keeps a client with one cluster. After `recover`, two may accept the same token (docs/decisions/0015-identity.md). */
 import { RpcError } from '../base/errors.ts';
+import { classifyConnectFailure } from '../store/net/connect-problem.ts';
 import type { NodeConnection } from './connection.ts';
 
 /** How long the first connection waits for the other endpoints. Later answers count when they arrive. */
@@ -92,6 +93,16 @@ export class ClusterPin {
 }
 
 const refuse = (detail: string): RpcError => new RpcError('FORBIDDEN', { detail, reason: 'other-cluster' });
+
+/** The `reason` with which a dialer reports that the cluster does not exist any longer. */
+export const CLUSTER_GONE = 'cluster-gone';
+
+/** Turns a failure to connect that no retry can fix into a refusal. Other errors are returned unchanged. */
+export function refuseIfGone(error: RpcError): RpcError {
+  if (error.data.reason === CLUSTER_GONE) return refuse(error.message);
+  if (error.kind !== 'NO_QUORUM' || classifyConnectFailure(error.message) !== 'untrusted') return error;
+  return refuse(`${error.message}. If the cluster was restored, open a new client with its ca.crt and token.`);
+}
 
 export const isOtherCluster = (error: unknown): error is RpcError =>
   error instanceof RpcError && error.data.reason === 'other-cluster';

@@ -4,12 +4,19 @@ import { invalidInput } from './strict-input.ts';
 
 /** Deadline of a client call, retries included, and its abort signal. */
 export class ClientCallDeadline {
-  readonly #at: number;
+  readonly #milliseconds: number;
+  #at: number;
   readonly #signal: AbortSignal | null;
 
   constructor(milliseconds: number, signal: AbortSignal | null = null) {
+    this.#milliseconds = milliseconds;
     this.#at = performance.now() + milliseconds;
     this.#signal = signal;
+  }
+
+  /** Gives the call its whole time again from `time`, unless that would shorten it. */
+  countFrom(time: number): void {
+    this.#at = Math.max(this.#at, time + this.#milliseconds);
   }
 
   get cancelled(): boolean {

@@ -5,7 +5,9 @@
 
 import { LIMITS } from '../base/limits.ts';
 import { setLongTimeout } from '../base/wait.ts';
+import { checkCalls } from './check-calls.ts';
 import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
+import { withoutArguments } from './signatures.ts';
 
 /** Error: the lease ended or was not renewed in time. Its keys are deleted, or will be. */
 export class LeaseLostError extends Error {
@@ -64,6 +66,8 @@ export class KeptLease implements GrantedLease {
     this.#controller.abort(new LeaseLostError(reason));
   }
 }
+
+checkCalls(KeptLease.prototype, { revoke: withoutArguments('await lease.revoke()') });
 
 export class LeaseRenewer {
   readonly #client: LeaseCalls;

@@ -19,9 +19,9 @@ import type {
   WatchEvent,
   WatchOptions,
   WatchQuery,
+  WriteOptions,
   Written,
 } from './kv-types.ts';
-import { refuseIgnored, refuseOption } from './strict-input.ts';
 import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';
 import { createCompareAndSwapTransaction, decodeTransactionResult, encodeLease, encodeTransaction } from './transaction-codec.ts';
 import {
@@ -78,7 +78,6 @@ export class KvClient {
    * @throws RpcError; with `outcome` `unknown` the value may have been written, or may still be
    */
   async put(key: string, value: KvValueInput, { lease, ...options }: PutOptions = {}): Promise<Written> {
-    refuseIgnored('put', options);
     return this.call('kv.put', { key, ...encodeWireValue(value), ...encodeLease(lease) }, options);
   }
 
@@ -87,7 +86,6 @@ export class KvClient {
     key: string,
     { if: condition, ...options }: DeleteOptions = {},
   ): Promise<{ readonly deleted: boolean; readonly revision: number }> {
-    refuseIgnored('delete', options);
     if (condition === undefined) return this.call('kv.delete', { key }, options);
     const request = { compare: [{ key, ...condition }], success: [{ delete: key }] };
     const { results, revision } = await this.transaction(request, options);
@@ -104,7 +102,6 @@ export class KvClient {
     value: KvValueInput,
     { lease, ...options }: PutOptions = {},
   ): Promise<{ readonly swapped: boolean; readonly current: string | null; readonly revision: number }> {
-    refuseIgnored('cas', options);
     const texts = { expect: expect === null ? null : convertKvValueToText(expect), value: convertKvValueToText(value) };
     const isText = !isNonUtf8ByteText(texts.value) && (texts.expect === null || !isNonUtf8ByteText(texts.expect));
     if (lease === undefined && (isText || !this.hasTransactions))
@@ -170,7 +167,6 @@ export class KvClient {
    * reachable node has the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
    */
   watch(query: WatchQuery, options: WatchOptions = {}): AsyncIterable<WatchEvent> {
-    refuseOption('watch', options, 'fromRevision', 'put it into the query');
     return this.#backend.watch(query, options);
   }
 
@@ -184,8 +180,7 @@ export class KvClient {
   }
 
   /** Executes a transaction: compares keys, then carries out one of two lists of steps. All its changes have one revision. */
-  async transaction(request: TransactionRequest, options: CallOptions = {}): Promise<TransactionResult> {
-    refuseIgnored('transaction', options);
+  async transaction(request: TransactionRequest, options: WriteOptions = {}): Promise<TransactionResult> {
     const answer = await this.call('kv.txn', encodeTransaction(request), options);
     return decodeTransactionResult(request, answer);
   }
@@ -193,10 +188,8 @@ export class KvClient {
   /** Deletes all keys of the range in one revision. Fails if there are more than the store can delete at once (10,000). */
   async deleteRange(
     range: KeyRange,
-    options: CallOptions = {},
+    options: WriteOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
-    refuseIgnored('deleteRange', options);
-    refuseOption('deleteRange', options, 'limit', 'it deletes all keys of the range');
     const { results, revision } = await this.transaction({ success: [{ delete: range }] }, options);
     return { deleted: results[0]?.deleted ?? 0, revision };
   }
@@ -213,7 +206,7 @@ export class KvClient {
   }
 
   /** Ends the lease and deletes the keys that are attached to it. */
-  revokeLease(lease: number, options: CallOptions = {}): Promise<{ readonly revoked: boolean; readonly deleted: number }> {
+  revokeLease(lease: number, options: WriteOptions = {}): Promise<{ readonly revoked: boolean; readonly deleted: number }> {
     return this.call('lease.revoke', { lease }, options);
   }
 

@@ -51,12 +51,14 @@ export interface WatchQuery {
   readonly previous?: boolean;
 }
 
-export interface WatchEvent {
-  readonly type: 'put' | 'delete';
+/** A change of a key. `kv` is the key with its new value. */
+export type WatchEvent =
+  | (KeyChange & { readonly type: 'put'; readonly kv: KeyValue })
+  | (KeyChange & { readonly type: 'delete'; readonly kv: null });
+
+interface KeyChange {
   readonly key: string;
   readonly revision: number;
-  /** The key with its new value; null for a deletion. */
-  readonly kv: KeyValue | null;
   /**
    * The key before this change; null if it did not exist. Only present if the watch asked for it, and not for the largest values.
    */
@@ -110,12 +112,20 @@ export interface NodeCallOptions extends CallOptions {
   readonly retry?: boolean;
 }
 
-export interface PutOptions extends CallOptions {
+export interface WriteOptions extends CallOptions {
+  /**
+   * Default true: the write waits for this client's earlier writes that touch the same key. With false it is sent at once, and
+   * later writes do not wait for it.
+   */
+  readonly ordered?: boolean;
+}
+
+export interface PutOptions extends WriteOptions {
   /** Lease to attach the key to: the key is deleted when this lease ends. Default: no lease. */
   readonly lease?: number | { readonly id: number };
 }
 
-export interface DeleteOptions extends CallOptions {
+export interface DeleteOptions extends WriteOptions {
   /** Deletes the key only if this condition holds. */
   readonly if?: KeyCondition;
 }

@@ -3,7 +3,7 @@
  * them without the schemas.
  */
 import type { RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
-import { invalidInput, refuseUnknown } from './strict-input.ts';
+import { invalidInput, isRecord, refuseUnknown } from './strict-input.ts';
 import type {
   ExpectedOperand,
   KeyCondition,
@@ -94,7 +94,10 @@ function encodeStep(step: TransactionStep): WireOperation {
   if (fields === undefined) throw invalidInput(`a step needs one of the fields ${Object.keys(STEP_FIELDS).join(', ')}`);
   refuseUnknown(`a ${fields[0]} step`, step, fields);
   if ('put' in step) return { type: 'put', key: step.put, ...encodeWireValue(step.value), ...encodeLease(step.lease) };
-  if ('get' in step) return { type: 'range', key: step.get };
+  if ('get' in step) {
+    if (typeof step.get !== 'string') throw invalidInput('a get step names a key: { get: key }');
+    return { type: 'range', key: step.get };
+  }
   if ('range' in step) return { type: 'range', ...withoutNulls(step.range) };
   return typeof step.delete === 'string'
     ? { type: 'delete', key: step.delete }
@@ -103,6 +106,7 @@ function encodeStep(step: TransactionStep): WireOperation {
 
 /** Removes null fields from a transaction step: `RangeQuery` uses null where JSON-RPC omits the field. */
 function withoutNulls(query: object): object {
+  if (!isRecord(query)) throw invalidInput('a range must be an object: { prefix } or { start, end }');
   if ('type' in query) throw invalidInput("a range has no field 'type'");
   return Object.fromEntries(Object.entries(query).filter(([, value]) => value !== null && value !== undefined));
 }

@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { testCluster } from './in-home.ts';
+import { runCommand } from './run-command.ts';
 
 async function localClient(home: string): Promise<RaftKvClient> {
   const client = await RaftKvClient.local({ home, cluster: 'default', defaultDeadlineMs: 20_000 });
@@ -44,4 +45,29 @@ it('finds the cluster on this machine with its urls and its token, and iterates 
 
   await rm(join(dir, 'client.token'));
   await expect(localClient(cluster.home)).rejects.toThrow(/client\.token is missing/);
+});
+
+it('applies unawaited puts to one key in their order, also across a failover', async () => {
+  const cluster = await testCluster();
+  const kv = await cluster.client({ defaultDeadlineMs: 20_000 });
+  const puts = Array.from({ length: 1_000 }, (_, i) => kv.put('progress', String(i + 1)));
+  await puts[100];
+  await cluster.fault('kill leader');
+  expect((await Promise.all(puts)).map(({ revision }) => revision)).toEqual(puts.map((_, i) => i + 1));
+  expect((await kv.get('progress')).kv?.value).toBe('1000');
+});
+
+it('ends a watch whose cluster is replaced by restore', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  const [env, backup] = [{ RAFTKV_HOME: cluster.home }, join(cluster.home, 'keys.backup')];
+  const kv = await localClient(cluster.home);
+  const watch = kv.watch({ key: 'k' })[Symbol.asyncIterator]();
+  await kv.put('k', 'v');
+  await watch.next();
+  const ended = watch.next().catch((error: unknown) => error);
+  await runCommand(['backup', backup], env);
+  await cluster.stop();
+  await runCommand(['restore', backup, '1', '--yes'], env);
+  expect(await ended).toMatchObject({ kind: 'FORBIDDEN', data: { reason: 'other-cluster' } });
+  await expect(kv.get('k', { deadlineMs: 500 })).rejects.toThrow('open a new client');
 });

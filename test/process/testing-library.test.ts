@@ -40,6 +40,8 @@ it('stops and starts under an open client, with its data', async () => {
   const cluster = await testCluster({ nodes: 1 });
   const kv = await cluster.client();
   await kv.put('k', 'v');
+  await expect(Reflect.apply(cluster.stop, cluster, ['n1'])).rejects.toThrow("fault('kill n1')");
+  await expect(Reflect.apply(cluster.fault, cluster, ['kill', 'n1'])).rejects.toThrow('too many arguments');
   await cluster.stop();
   await expect(kv.get('k', { deadlineMs: 100 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
   await cluster.start();

@@ -1,7 +1,9 @@
 /** The entry point of `raftkv-tui/testing`: clusters of real processes for the tests of other programs. */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { poll } from '../../base/wait.ts';
-import { refuseUnknown } from '../../client/strict-input.ts';
+import { checkCalls, oneOf, optional, type Signature, text } from '../../client/check-calls.ts';
+import { withoutArguments } from '../../client/signatures.ts';
+import { invalidInput, refuseUnknown } from '../../client/strict-input.ts';
 import { findNodeBehind, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
@@ -86,6 +88,8 @@ const SETTLE_MS = 30_000;
 /** Starts a cluster in a temporary folder, on free ports. Resolves when all nodes serve. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   refuseUnknown('the argument of startCluster', options, OPTIONS);
+  const problem = optional(oneOf('etcdApi', true, false, 'no-login'))(options.etcdApi);
+  if (problem !== null) throw invalidInput(problem);
   if (isNextTickFake()) {
     throw new ClusterError(
       "Node's sockets do not work while process.nextTick is fake. Leave 'nextTick' out of the option toFake.",
@@ -96,8 +100,8 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
   try {
     const { path: home, remove } = await createTestHome();
     closers.push(remove);
-    const { etcdApi = false, ...others } = options;
-    const etcdPorts = etcdApi === false ? null : await reservePorts();
+    const { etcdApi, ...others } = options;
+    const etcdPorts = etcdApi ? await reservePorts() : null;
     if (etcdPorts !== null) closers.unshift(etcdPorts.release);
     const etcd = etcdPorts && { etcdApi: { port: etcdPorts.basePort, ...(etcdApi === 'no-login' && { noLogin: true }) } };
     const { dir } = await launch({ ...others, ...etcd, home, name: NAME, count: options.nodes ?? 3, basePort: ports.basePort });
@@ -206,6 +210,21 @@ class RunningCluster implements TestCluster {
     return this.close();
   }
 }
+
+function onAllNodes(method: string, forOne: string): Signature {
+  const { form, params, rest } = withoutArguments(`await ${method}(); for one node, ${forOne}`);
+  const namesNode = (value: unknown): boolean => typeof value === 'string' || Array.isArray(value);
+  return { form, params, rest: (value) => (namesNode(value) ? 'It acts on all nodes' : (rest?.(value) ?? null)) };
+}
+
+checkCalls(RunningCluster.prototype, {
+  fault: { form: "await fault('pause n2 --for 3s')", params: [text('The line')] },
+  run: { form: "await run('put key value')", params: [text('The line')] },
+  heal: onAllNodes('heal', "fault('resume n1') or fault('restart n1')"),
+  stop: onAllNodes('stop', "fault('kill n1')"),
+  start: onAllNodes('start', "fault('restart n1')"),
+  close: withoutArguments('await close()'),
+});
 
 function untilCaughtUp(driver: ClusterDriver): Promise<void> {
   let index = 0;

@@ -1,10 +1,11 @@
 /** The locks and election campaigns of one client. Each is a claim (claim.ts) with a lease of its own. */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { setLongTimeout } from '../../base/wait.ts';
+import { checkCalls } from '../check-calls.ts';
 import { checkDuration, onAbort } from '../deadline.ts';
 import { type KeptLease, LeaseRenewer } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
-import { invalidInput, refuseIgnored } from '../strict-input.ts';
+import { withoutArguments } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
 import { type Claim, findPrevious, lossOf, persist, putClaim, untilGone } from './claim.ts';
 
@@ -71,6 +72,8 @@ export class OwnedName {
   }
 }
 
+checkCalls(OwnedName.prototype, { release: withoutArguments('await lock.release()') });
+
 /** Decides what a new claim results in. Null withdraws it. */
 type Turn<T> = (claim: Claim, lease: KeptLease, signal: AbortSignal, onQueued: () => void) => Promise<T>;
 
@@ -120,8 +123,6 @@ export class Locks {
   }
 
   async #claim<T>(name: string, value: KvValueInput, options: ClaimOptions, turn: Turn<T>): Promise<T> {
-    if (name === undefined || name === null) throw invalidInput('a lock or election needs a name');
-    refuseIgnored('a lock', options, ['ttlMs']);
     const { deadlineMs = Number.POSITIVE_INFINITY, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = options;
     const stop = new AbortController();
     let why = `granted within ${deadlineMs} ms: the cluster did not answer in time`;

@@ -1,7 +1,9 @@
 /** A leader election among the processes that campaign for one name. The first in the queue leads. */
 import { pause } from '../../base/wait.ts';
+import { checkCalls } from '../check-calls.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, WatchOptions } from '../kv-types.ts';
+import { ELECTION_SIGNATURES } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
 import { warnOfOutage } from '../watch/outage.ts';
 import { isClaimOn, isRecoverable, listClaims } from './claim.ts';
@@ -97,3 +99,5 @@ export class NameElection {
     return { leader: { value: first.value, token: first.createRevision }, key: first.key, revision };
   }
 }
+
+checkCalls(NameElection.prototype, ELECTION_SIGNATURES);

@@ -53,9 +53,11 @@ export class EventBuffer {
 
 /** Copies the versions, since one notification may serve several watches. */
 export function toWatchEvent(event: WatchNotice['events'][number]): WatchEvent {
-  const { prevKv, revision, type } = event;
-  const [key, kv] = event.type === 'put' ? [event.kv.key, decodeWireKeyValue({ ...event.kv })] : [event.key, null];
-  const change = { type, key, revision, kv };
+  const { prevKv, revision } = event;
+  const change: WatchEvent =
+    event.type === 'put'
+      ? { type: event.type, key: event.kv.key, revision, kv: decodeWireKeyValue({ ...event.kv }) }
+      : { type: event.type, key: event.key, revision, kv: null };
   return prevKv === undefined ? change : { ...change, previous: decodeWireKeyValue(prevKv && { ...prevKv }) };
 }
 

@@ -1,6 +1,7 @@
 /** One watch. It moves from node to node, and delivers each change once and in order or ends with an error. */
 import { isTransient, RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
+import { refuseIfGone } from '../cluster-pin.ts';
 import type { NodeEndpoint } from '../connection-pool.ts';
 import { onAbort } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
@@ -105,7 +106,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
         this.#servedAt = performance.now();
         continue;
       }
-      await this.#checkRefusal(node, error);
+      await this.#checkRefusal(node, this.#hasStarted ? refuseIfGone(error) : error);
       this.#checkTime(error);
       if (!signal.aborted) this.#options.onTrouble?.(error, this.#buffer.next - 1);
       turn += 1;

@@ -2,7 +2,7 @@
 
 import { RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
-import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions } from '../../client/kv-client.ts';
+import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions, WriteOptions } from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
 import type { BENCH_MIXES } from '../../ops/commands/program-commands.ts';
 import { createClosedLoopPacer, createOpenLoopBenchmarkPacer } from './pace.ts';
@@ -13,11 +13,11 @@ export type BenchmarkOperationMix = (typeof BENCH_MIXES)[number];
 
 /** The store operations that a benchmark calls. */
 export interface BenchmarkTarget {
-  put(key: string, value: string | Uint8Array, options?: CallOptions): Promise<unknown>;
+  put(key: string, value: string | Uint8Array, options?: WriteOptions): Promise<unknown>;
   get(key: string, options?: ReadOptions): Promise<unknown>;
   range(query: { readonly start: string; readonly limit: number }, options?: ReadOptions): Promise<unknown>;
   /** Runs a transaction. Called only by the benchmark load `txn`. */
-  transaction?(request: TransactionRequest, options?: CallOptions): Promise<unknown>;
+  transaction?(request: TransactionRequest, options?: WriteOptions): Promise<unknown>;
   grantLease?(ttlMs: number, options?: CallOptions): Promise<{ readonly id: number }>;
   keepLeasesAlive?(ids: readonly number[], options?: CallOptions): Promise<unknown>;
 }
@@ -131,7 +131,9 @@ function operations(options: BenchmarkOptions): BenchmarkOperation {
   const value = 'x'.repeat(valueBytes);
   const calls = { deadlineMs: DEADLINE_MS, signal };
   const anyKey = (): string => keyOf(Math.floor(Math.random() * keys));
-  const put: BenchmarkOperation = (kv) => kv.put(anyKey(), value, calls);
+  // The clients of a benchmark are independent, although they share connections.
+  const writes = { ...calls, ordered: false };
+  const put: BenchmarkOperation = (kv) => kv.put(anyKey(), value, writes);
   const reads = { ...calls, readFrom };
   const get: BenchmarkOperation = (kv) => kv.get(anyKey(), reads);
   switch (mix) {
@@ -153,7 +155,7 @@ function operations(options: BenchmarkOptions): BenchmarkOperation {
         // The store refuses a transaction that writes the same key twice, so the benchmark merges equal keys.
         const success = [...new Set([from, to])].map((key) => ({ put: key, value }));
         const request = { compare: [{ key: from, exists: true }], success, failure: [{ get: from }] };
-        return kv.transaction?.(request, calls) ?? withoutTransactions();
+        return kv.transaction?.(request, writes) ?? withoutTransactions();
       };
     case 'keep-alive':
       return keepAliveOperation(calls);

@@ -1,9 +1,11 @@
 /** Creates clients for a local cluster, given its folder. */
+import { existsSync } from 'node:fs';
 import { RpcError } from '../../base/errors.ts';
 import { type ClientOptions, ClusterClient } from '../../client/client.ts';
+import { CLUSTER_GONE } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { dialNode } from '../../client/dial.ts';
-import { readAccessToken } from './files/directory.ts';
+import { readAccessToken, readUncheckedClusterConfig } from './files/directory.ts';
 import type { ClusterConfig } from './files/file-schemas.ts';
 import { findNodeProcess } from './processes/processes.ts';
 
@@ -36,9 +38,22 @@ function dialOwn(dir: string, file: ClusterConfig): NodeDialer {
   const ids = new Map(file.nodes.map(({ id, url }) => [new URL(url).host, id]));
   return async (request) => {
     const id = ids.get(new URL(request.url).host);
-    if (id !== undefined && (await findNodeProcess(dir, id)).state === 'down') {
-      throw new RpcError('NO_QUORUM', { detail: `${id} does not run` });
+    try {
+      if (id !== undefined && (await findNodeProcess(dir, id)).state === 'down') {
+        throw new RpcError('NO_QUORUM', { detail: `${id} does not run` });
+      }
+      return await dialNode(request);
+    } catch (error) {
+      throw (error instanceof RpcError && error.kind === 'NO_QUORUM' && (await explainLoss(dir, file))) || error;
     }
-    return dialNode(request);
   };
+}
+
+/** Null unless the cluster has been deleted or replaced, which a client cannot tell from an outage by its connections. */
+async function explainLoss(dir: string, { clusterId, name }: ClusterConfig): Promise<RpcError | null> {
+  const present = await readUncheckedClusterConfig(dir).catch(() => null);
+  const isReplaced = present !== null && present.clusterId !== clusterId;
+  if (!isReplaced && existsSync(dir)) return null;
+  const what = isReplaced ? 'was replaced, as by restore or recover: open a new client' : 'was deleted';
+  return new RpcError('NO_QUORUM', { detail: `The cluster '${name}' ${what}.`, reason: CLUSTER_GONE });
 }

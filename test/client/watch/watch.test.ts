@@ -23,6 +23,7 @@ class Node {
   /** The node crashes after so many notifications, once. */
   noticesUntilCrash = Number.POSITIVE_INFINITY;
   isDown = false;
+  dialProblem = 'ECONNREFUSED';
   hasLeader = true;
   /** As nodes of 0.2.0: 64 watches a connection, and no progress for a quiet watch. */
   isOld = false;
@@ -67,7 +68,7 @@ class Node {
   }
 
   async dial({ onNotification, onClose }: NodeDialOptions): Promise<NodeConnection> {
-    if (this.isDown) throw new RpcError('NO_QUORUM');
+    if (this.isDown) throw new RpcError('NO_QUORUM', { detail: this.dialProblem });
     let watches = 0;
     const closers: (() => void)[] = [];
     const connection = {
@@ -187,6 +188,18 @@ describe('watching with a client', () => {
     expect(visited.size).toBeGreaterThan(1);
     await iterator.return?.();
     expect(world.watches).toBe(0);
+  });
+
+  it('ends when the nodes come back with certificates of another authority', async () => {
+    const world = fresh();
+    const iterator = world.client.watch({ prefix: 'k', fromRevision: 1 })[Symbol.asyncIterator]();
+    world.put('k');
+    await take(iterator, 1);
+    for (const node of world.nodes) {
+      node.dialProblem = 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
+      node.kill();
+    }
+    await expect(iterator.next()).rejects.toMatchObject({ kind: 'FORBIDDEN', message: expect.stringContaining('restored') });
   });
 
   it('tells all changes of one revision once, though nodes are lost in the middle of it', async () => {

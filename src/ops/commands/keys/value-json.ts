@@ -12,7 +12,7 @@ export function keyVersionToJson(version: KeyVersionWithOptionalOrigin): KeyVers
   return version.type === 'put' ? { ...version, kv: keyValueToJson(version.kv) } : version;
 }
 
-export function watchEventToJson({ kv, previous, ...event }: WatchEvent): WatchEvent {
+export function watchEventToJson({ previous, ...event }: WatchEvent): WatchEvent {
   const former = previous === undefined ? {} : { previous: previous === null ? null : keyValueToJson(previous) };
-  return { ...event, kv: kv === null ? null : keyValueToJson(kv), ...former };
+  return event.type === 'put' ? { ...event, kv: keyValueToJson(event.kv), ...former } : { ...event, ...former };
 }

@@ -69,14 +69,8 @@ function cancellationOf({ compact_revision, cancel_reason }: WatchResponse): Err
 
 function decodeEvent({ kv, prev_kv, type }: Event, { previous }: WatchQuery): readonly WatchEvent[] {
   if (kv === undefined) return [];
-  const isPut = type !== 'DELETE';
-  return [
-    {
-      type: isPut ? 'put' : 'delete',
-      key: bytesToText(kv.key),
-      revision: Number(kv.mod_revision),
-      kv: isPut ? decodeKeyValue(kv) : null,
-      ...(previous === true && { previous: prev_kv === undefined ? null : decodeKeyValue(prev_kv) }),
-    },
-  ];
+  const place = { key: bytesToText(kv.key), revision: Number(kv.mod_revision) };
+  const event: WatchEvent =
+    type === 'DELETE' ? { type: 'delete', ...place, kv: null } : { type: 'put', ...place, kv: decodeKeyValue(kv) };
+  return [previous === true ? { ...event, previous: prev_kv === undefined ? null : decodeKeyValue(prev_kv) } : event];
 }

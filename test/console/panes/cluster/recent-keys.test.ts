@@ -16,7 +16,7 @@ function largeStore(compactedBelow = 0) {
   const history: WatchEvent[] = [];
   const put = (key: string): void => {
     store.put({ key, value: 'v' });
-    history.push({ type: 'put', key, revision: history.length + 1, kv: store.rows.get(key) ?? null });
+    history.push({ type: 'put', key, revision: history.length + 1, kv: store.rows.get(key) ?? expect.fail(key) });
   };
   for (let i = 500; i > 0; i -= 1) put(`k${i}`);
   const replayed: number[] = [];

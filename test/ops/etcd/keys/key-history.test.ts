@@ -22,8 +22,10 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
   };
   async function* watch({ fromRevision = 1 }: WatchQuery): AsyncGenerator<WatchEvent> {
     if (fromRevision < compacted) throw new RpcError('COMPACTED', { compactedBelow: compacted });
-    for (const [revision, value] of changes)
-      if (revision >= fromRevision) yield { type: value === null ? 'delete' : 'put', key: 'k', revision, kv: at(revision) };
+    for (const [revision] of changes) {
+      const kv = at(revision);
+      if (revision >= fromRevision) yield { key: 'k', revision, ...(kv === null ? { type: 'delete', kv } : { type: 'put', kv }) };
+    }
   }
   return { reader: new EtcdKeyHistoryReader({ get, watch }), reads: () => reads };
 }

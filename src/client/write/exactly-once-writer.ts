@@ -2,24 +2,39 @@
  * Sends each write of a client with a session and a sequence number, so that it is applied at most once despite retries (Raft
  * dissertation §6.3).
  */
-import { RpcError } from '../base/errors.ts';
-import { estimateJsonUnits } from '../base/json-size.ts';
-import { LIMITS } from '../base/limits.ts';
-import type { SessionRequestId } from '../store/kv/commands.ts';
-import { parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
-import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
-import type { WriteTicket } from '../store/wire/session-numbers.ts';
-import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from './caller.ts';
-import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
-import type { RetriedWrite } from './kv-client.ts';
+import { RpcError } from '../../base/errors.ts';
+import { estimateJsonUnits } from '../../base/json-size.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { SessionRequestId } from '../../store/kv/commands.ts';
+import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
+import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
+import type { WriteTicket } from '../../store/wire/session-numbers.ts';
+import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from '../caller.ts';
+import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../deadline.ts';
+import type { RetriedWrite } from '../kv-client.ts';
+import { type Footprint, footprintOf } from './footprint.ts';
+import { WriteFence } from './write-fence.ts';
+import { WriteOrder } from './write-order.ts';
 import { ClientWriteSession } from './write-session.ts';
 import { WriteWindow } from './write-window.ts';
+
+export interface WriteCall {
+  readonly deadline: ClientCallDeadline;
+  /** False for the default deadline, which starts again while the writes ahead of this one succeed. */
+  readonly hasOwnDeadline: boolean;
+  readonly isOrdered: boolean;
+  readonly isBackground: boolean;
+  /** The write is not sent before this resolves. */
+  readonly after: Promise<void> | null;
+}
 
 export class ExactlyOnceWriter {
   readonly #caller: RetryingCallExecutor;
   /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
   readonly #troubles: () => readonly string[];
   readonly #session: ClientWriteSession;
+  readonly #order = new WriteOrder();
+  readonly #fence = new WriteFence();
   readonly #window = new WriteWindow();
   readonly #unknown = new UnknownOutcomeWriteHolder();
 
@@ -33,36 +48,78 @@ export class ExactlyOnceWriter {
     );
   }
 
-  async write<M extends RpcMethodName>(
+  async write<M extends RpcMethodName>(method: M, params: object, options: WriteCall): Promise<RpcMethodResult<M>> {
+    // Validates the parameters of a write first, so that an invalid write opens no session.
+    const valid = parseRpcParams(method, params);
+    const footprint = options.isOrdered ? footprintOf(method, valid) : null;
+    const place = footprint && this.#order.enter(footprint);
+    let hasSucceeded = false;
+    try {
+      if (options.after !== null) await options.deadline.within(options.after);
+      if (place?.turn) await this.#awaitTurn(place.turn, options);
+      const written = await this.#writeOnce(method, params, footprint, options);
+      hasSucceeded = true;
+      return written;
+    } finally {
+      place?.leave(hasSucceeded);
+    }
+  }
+
+  async #awaitTurn(turn: Promise<void>, { deadline, hasOwnDeadline }: WriteCall): Promise<void> {
+    for (;;) {
+      const hasTurn = (await deadline.within(turn)) !== DEADLINE_PASSED_RESULT;
+      // A long queue that moves is no failure of the cluster.
+      if (!hasOwnDeadline) deadline.countFrom(this.#order.advancedAt);
+      if (deadline.remainingMs === 0) throw this.#neverSent(deadline, 'It waited for earlier writes to the same key.');
+      if (hasTurn) return;
+    }
+  }
+
+  async #writeOnce<M extends RpcMethodName>(
     method: M,
     params: { readonly key?: string },
-    deadline: ClientCallDeadline,
-    isBackground = false,
+    footprint: Footprint | null,
+    { deadline, isBackground }: WriteCall,
   ): Promise<RpcMethodResult<M>> {
-    // Validates the parameters of a write first, so that an invalid write opens no session.
-    parseRpcParams(method, params);
     for (;;) {
       const ticket = this.#session.next() ?? (await this.#session.ticket(deadline));
       if (ticket === null) throw this.#neverSent(deadline);
-      const whole = { ...params, ...ticket.request };
-      const { turn, leave } = this.#window.enter(estimateJsonUnits(params));
+      const { request } = ticket;
+      const fenced = this.#fence.begin(request, footprint);
+      const whole = { ...params, ...request, acknowledged: Math.max(request.acknowledged, fenced) };
+      let isUnknown = false;
       try {
-        if (turn !== null && (await deadline.within(turn)) === DEADLINE_PASSED_RESULT) throw this.#neverSent(deadline);
-        // A write that waits for room in the store must not hold up the delete that makes it.
-        const written = await this.#send(method, whole, deadline, false, leave);
+        if (fenced > 0 && !(await this.#fence.untilEnded(request.session, fenced, deadline))) throw this.#neverSent(deadline);
+        const written = await this.#sendInWindow(method, whole, deadline);
         ticket.settle();
         return written;
       } catch (error) {
-        if (!isBackground && isRetryable(error) && isRetryableWriteMethod(method) && params.key !== undefined) {
+        isUnknown = isRetryable(error);
+        if (!isBackground && isUnknown && isRetryableWriteMethod(method) && params.key !== undefined) {
           this.#unknown.hold({ method, params: { ...whole, key: params.key }, ticket });
           throw error;
         }
         ticket.settle();
         if (!(error instanceof WriteSessionExpiredError)) throw error;
-        this.#session.expired(ticket.request.session);
+        this.#session.expired(request.session);
       } finally {
-        leave();
+        this.#fence.end(request, isUnknown ? footprint : null);
       }
+    }
+  }
+
+  async #sendInWindow<M extends RpcMethodName>(
+    method: M,
+    params: SessionRequestId,
+    deadline: ClientCallDeadline,
+  ): Promise<RpcMethodResult<M>> {
+    const { turn, leave } = this.#window.enter(estimateJsonUnits(params));
+    try {
+      if (turn !== null && (await deadline.within(turn)) === DEADLINE_PASSED_RESULT) throw this.#neverSent(deadline);
+      // A write that waits for room in the store must not hold up the delete that makes it.
+      return await this.#send(method, params, deadline, false, leave);
+    } finally {
+      leave();
     }
   }
 
@@ -83,10 +140,10 @@ export class ExactlyOnceWriter {
     }
   }
 
-  #neverSent(deadline: ClientCallDeadline): RpcError {
+  #neverSent(deadline: ClientCallDeadline, cause = ''): RpcError {
     if (deadline.cancelled)
       return toAbortError(new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }));
-    const why = `Time ran out before the write was sent. ${this.#troubles().join('; ')}`.trimEnd();
+    const why = ['Time ran out before the write was sent.', cause, this.#troubles().join('; ')].filter(Boolean).join(' ');
     return new RpcError('NO_QUORUM', { detail: why });
   }
 

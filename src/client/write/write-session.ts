@@ -2,10 +2,10 @@
  * Assigns a session and sequence numbers to a client's writes, and tells the store which responses it may forget (Raft
  * dissertation §6.3).
  */
-import { RpcError } from '../base/errors.ts';
-import { LIMITS } from '../base/limits.ts';
-import { SessionNumbers, type WriteTicket } from '../store/wire/session-numbers.ts';
-import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
+import { RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { SessionNumbers, type WriteTicket } from '../../store/wire/session-numbers.ts';
+import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../deadline.ts';
 
 /**
  * Assigns sequence numbers to a client's writes. Opens a session at the first write, and a new one when the store has forgotten

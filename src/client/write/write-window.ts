@@ -1,4 +1,4 @@
-import { LIMITS } from '../base/limits.ts';
+import { LIMITS } from '../../base/limits.ts';
 
 /** Half of what a node reads from one connection, so that reads and keep-alives still pass. */
 const MAX_UNITS = LIMITS.inflightPerConnectionBytes / 2;

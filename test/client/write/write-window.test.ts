@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { RpcError } from '../../src/base/errors.ts';
-import { LIMITS } from '../../src/base/limits.ts';
-import { WriteWindow } from '../../src/client/write-window.ts';
-import { startStore } from '../support/start-store.ts';
+import { RpcError } from '../../../src/base/errors.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { WriteWindow } from '../../../src/client/write/write-window.ts';
+import { startStore } from '../../support/start-store.ts';
 
 it('starts writes in order as room is freed, and skips one that has stopped waiting', async () => {
   const window = new WriteWindow();

@@ -1,0 +1,258 @@
+/** The forms of the client's public methods, for check-calls.ts. The schemas of the protocol check lengths and ranges. */
+import {
+  type Advice,
+  all,
+  boolean,
+  type Check,
+  callback,
+  must,
+  noCallback,
+  number,
+  oneOf,
+  optional,
+  record,
+  type Signature,
+  text,
+} from './check-calls.ts';
+import { isRecord } from './strict-input.ts';
+
+const unchecked: Check = () => null;
+
+// These names mean something here in other calls, or in the clients of etcd, Redis and the Web Locks API.
+const TIMEOUT: Advice = [/^((request|command|acquire|wait)?timeout(ms)?|deadline|waitms)$/, 'use deadlineMs'];
+const SIGNAL: Advice = [/^abort(signal|controller)$/, 'use signal'];
+const CONDITION: Advice = [
+  /^(if|if(not)?(exists|absent|present|match|nonematch|version|value|revision)|unless|compares?|conditions?|[nx]x|expect(ed)?|exists|fence|version|(create|mod)revision|prev(value|exist|index))$/,
+  'use cas(), or transaction() with compare',
+];
+const LIFETIMES = /^(lease(id)?|ttl(ms|s|sec|seconds)?|keepttl|expir(es?|y|ation)(in|at|after)?(ms)?|[ep]x(at)?)$/;
+const PREVIOUS: Advice = [/^(get|prevkv|previous)$/, 'use transaction() with a get step before the change'];
+const RANGES = /^((is|with)?prefix|recursive|recurse|fromkey|start|end|rangeend)$/;
+const QUERY = /^(limit|count|offset|reverse|order|sort(by|order|target)?|keysonly|countonly|match)$/;
+const REVISION: Advice = [/^((at|from|start)?rev(ision)?|version)$/, 'use revision'];
+const IN_QUERY = 'put it into the query';
+const WRITE_ADVICE: readonly Advice[] = [
+  CONDITION,
+  [LIFETIMES, 'get a lease from grantLease(ttlMs) or lease({ ttlMs }), and put the key with { lease }'],
+  PREVIOUS,
+];
+
+const isSignal = (value: unknown): boolean => 'aborted' in Object(value) && 'addEventListener' in Object(value);
+const milliseconds = (what: string): Check => must(what, 'a number of milliseconds', (value) => typeof value === 'number');
+
+function options(fields: Readonly<Record<string, Check>> = {}, advice: readonly Advice[] = []): Check {
+  const common = {
+    deadlineMs: optional(milliseconds('deadlineMs')),
+    signal: optional(must('signal', 'an AbortSignal, such as controller.signal', isSignal)),
+  };
+  const check = record('The options', { ...common, ...fields }, [TIMEOUT, SIGNAL, ...advice]);
+  return (value) => {
+    if (value === undefined) return null;
+    if (isSignal(value)) return 'A signal is passed as { signal }';
+    if (Symbol.asyncDispose in Object(value)) return 'A lease is passed as { lease }, and a lock as lock.fence in a transaction';
+    return check(value);
+  };
+}
+
+const KEY = text('The key');
+const NODE = optional(text('The node'));
+const LEASE = number('The id of the lease');
+const READ_FROM = optional(oneOf('readFrom', 'leader', 'any'));
+const isValue = (value: unknown): boolean => typeof value === 'string' || ArrayBuffer.isView(value);
+const VALUE = must('The value', 'a string or a Uint8Array', isValue);
+const NAME = must('The name', 'a string', (value) => ['string', 'number', 'bigint'].includes(typeof value));
+
+const CALL = options();
+const NODE_CALL = optional(options({ retry: boolean('retry') }));
+const WRITE_FIELDS = { ordered: boolean('ordered') };
+const WRITE = options(WRITE_FIELDS, WRITE_ADVICE);
+const PUT = options({ ...WRITE_FIELDS, lease: unchecked }, WRITE_ADVICE);
+const READ_FIELDS = { consistency: unchecked, node: NODE, readFrom: READ_FROM };
+const read = (...advice: readonly Advice[]): Check => options({ ...READ_FIELDS, revision: unchecked }, [REVISION, ...advice]);
+const GET = read([RANGES, 'range() and entries() read several keys']);
+
+const CLAIM_ADVICE: readonly Advice[] = [
+  [LIFETIMES, 'use ttlMs'],
+  [/^(duration|lock(timeout|ttl))$/, 'use ttlMs'],
+  [
+    /^(ifavailable|(no)?wait|(non)?blocking|try|retry(count)?|retries)$/,
+    'lock() waits up to deadlineMs, and tryLock() does not wait',
+  ],
+  [/^(steal|shared)$/, 'a lock has one holder, until it is released or expires'],
+  CONDITION,
+];
+const CLAIM_FIELDS = { ttlMs: milliseconds('ttlMs'), mode: oneOf('mode', 'exclusive') };
+const LOCK = options({ ...CLAIM_FIELDS, owner: must('owner', 'a string', isValue) }, CLAIM_ADVICE);
+
+const WATCH = options(
+  {
+    maxOutageMs: milliseconds('maxOutageMs'),
+    onStart: optional(callback('onStart')),
+    onTrouble: optional(callback('onTrouble')),
+  },
+  [
+    [/^((from|start)?rev(ision)?|previous|prevkv)$/, `${IN_QUERY}, as fromRevision or previous`],
+    [RANGES, IN_QUERY],
+    [/^(on(event|change|put|delete|data|error)|callback|handler|listener)$/, 'read the events and errors with for await'],
+  ],
+);
+
+const query = (what: string, ...advice: readonly Advice[]): Check =>
+  record(what, {}, [
+    [/^(deadlinems|signal|consistency|node|readfrom)$/, 'put it into the options, the next argument'],
+    ...advice,
+  ]);
+
+/** `{ key: undefined }` would watch all keys. */
+const hasKeys: Check = (value) => {
+  const { key, prefix, start, end } = Object(value);
+  const isLost = 'key' in Object(value) && [key, prefix, start, end].every((bound) => bound === undefined);
+  return isLost ? 'The key is undefined' : null;
+};
+
+const listener = (name: string): Check =>
+  all(must('The listener', 'an object', isRecord), (value) => callback(name)(Object(value)[name]));
+
+const isMember = (value: unknown): boolean => isRecord(value) && typeof value['url'] === 'string';
+
+const call = (form: string, ...params: readonly Check[]): Signature => ({ form, params });
+const syncCall = (form: string, ...params: readonly Check[]): Signature => ({ form, params, isSync: true });
+export const withoutArguments = (form: string): Signature => ({ form, params: [], rest: noCallback });
+
+export const CLIENT_SIGNATURES = {
+  put: call('await put(key, value, { lease?, deadlineMs? }); a key expires with a lease from grantLease(ttlMs)', KEY, VALUE, PUT),
+  get: call('const { kv } = await get(key, { revision?, consistency?, deadlineMs? })', KEY, GET),
+  getBytes: call('await getBytes(key, { revision?, consistency?, deadlineMs? })', KEY, GET),
+  delete: call(
+    'await delete(key, { if?, deadlineMs? }); deleteRange() and transaction() delete several keys',
+    KEY,
+    options({ ...WRITE_FIELDS, if: must('if', 'a condition such as { modRevision: 7 }', isRecord) }, [
+      ...WRITE_ADVICE,
+      [RANGES, 'use deleteRange({ prefix })'],
+    ]),
+  ),
+  deleteRange: call(
+    'await deleteRange({ prefix }) or deleteRange({ start, end })',
+    query('The range'),
+    options(WRITE_FIELDS, [
+      ...WRITE_ADVICE,
+      [/^(limit|count|dryrun)$/, 'it deletes all keys of the range'],
+      [RANGES, 'put it into the range'],
+    ]),
+  ),
+  cas: call(
+    'await cas(key, expect, value, { lease?, deadlineMs? }); expect is null for a key that must not exist',
+    KEY,
+    must('The expected value', 'null, a string or a Uint8Array', (value) => value === null || isValue(value)),
+    VALUE,
+    PUT,
+  ),
+  transaction: call('await transaction({ compare?, success?, failure? }, { deadlineMs? })', query('The transaction'), WRITE),
+  range: call(
+    'await range({ prefix?, start?, end?, limit?, reverse?, keysOnly?, countOnly? }, { revision?, consistency?, deadlineMs? })',
+    query('The query'),
+    read([RANGES, IN_QUERY], [QUERY, IN_QUERY]),
+  ),
+  entries: syncCall(
+    'for await (const { key, value } of entries(prefix, { revision?, deadlineMs? }))',
+    optional(text('The prefix')),
+    read([RANGES, 'use range()'], [QUERY, 'use range()']),
+  ),
+  history: call(
+    'await history(key, { limit?, before? }, { consistency?, deadlineMs? })',
+    KEY,
+    optional(query('The page')),
+    options(READ_FIELDS, [[/^(limit|before|rev(ision)?)$/, 'limit and before belong to the page, the second argument']]),
+  ),
+  watch: syncCall(
+    'for await (const event of watch({ key } or { prefix } or { start, end }, { signal? }))',
+    all(query('The query'), hasKeys),
+    WATCH,
+  ),
+  compact: call('await compact(revision)', number('The revision'), CALL),
+  retryUnknown: call('await retryUnknown({ deadlineMs? })', CALL),
+  lease: call(
+    'await lease({ ttlMs })',
+    all(options({ ttlMs: unchecked }, [[LIFETIMES, 'use ttlMs']]), (value) => milliseconds('ttlMs')(Object(value).ttlMs)),
+  ),
+  grantLease: call(
+    'await grantLease(ttlMs)',
+    milliseconds('ttlMs'),
+    options({}, [[/^(id|lease(id)?)$/, 'the store chooses the id']]),
+  ),
+  revokeLease: call('await revokeLease(lease.id)', LEASE, options(WRITE_FIELDS)),
+  keepLeasesAlive: call(
+    'await keepLeasesAlive([lease.id, …])',
+    must('The leases', 'an array of ids', (value) => typeof value === 'object' && Symbol.iterator in Object(value)),
+    CALL,
+  ),
+  leaseTimeToLive: call('await leaseTimeToLive(lease.id, { keys? })', LEASE, options({ keys: unchecked })),
+  listLeases: call('await listLeases({ after?, limit? })', CALL),
+  lock: call('const lock = await lock(name, { ttlMs?, deadlineMs? }); then await lock.release()', NAME, LOCK),
+  tryLock: call('const lock = await tryLock(name, { ttlMs? }); then await lock?.release()', NAME, LOCK),
+  election: syncCall('await election(name).campaign(value, { ttlMs?, deadlineMs? })', NAME),
+  status: call("await status('n1')", NODE, NODE_CALL),
+  members: call("await members('n1')", NODE, NODE_CALL),
+  usage: call("await usage('n1', prefix)", NODE, optional(text('The prefix')), NODE_CALL),
+  logRows: call("await logRows('n1', from, limit)", NODE, number('from'), number('limit'), NODE_CALL),
+  subscribe: call(
+    "await subscribe('n1', topics, { onEvent, onEnd })",
+    text('The node'),
+    must('The topics', 'an array', Array.isArray),
+    listener('onEvent'),
+    NODE_CALL,
+  ),
+  trace: call(
+    "await trace('n1', { isDetailed, after }, { onRecords, onEnd })",
+    text('The node'),
+    record('The selection', { isDetailed: boolean('isDetailed') }),
+    listener('onRecords'),
+    NODE_CALL,
+  ),
+  admin: call("await admin('n1', method, params)", NODE, text('The method'), optional(record('The params', {})), NODE_CALL),
+  replaceMembers: syncCall(
+    'replaceMembers([{ id, url }, …])',
+    must('The members', 'an array of { id, url }', (value) => Array.isArray(value) && value.every(isMember)),
+  ),
+  close: { ...withoutArguments('close()'), isSync: true },
+};
+
+export const ELECTION_SIGNATURES = {
+  campaign: call('const term = await campaign(value, { ttlMs?, deadlineMs? })', VALUE, options(CLAIM_FIELDS, CLAIM_ADVICE)),
+  leader: call('await leader({ deadlineMs? })', CALL),
+  observe: syncCall('for await (const leader of observe({ signal? }))', WATCH),
+};
+
+const CLIENT_FIELDS = {
+  defaultDeadlineMs: optional(milliseconds('defaultDeadlineMs')),
+  readFrom: READ_FROM,
+  clusterId: optional(text('clusterId')),
+  token: must('token', "a string, such as readFileSync('client.token', 'utf8')", (value) => typeof value === 'string'),
+  endpoints: must('endpoints', 'an array of URLs', Array.isArray),
+};
+const CLIENT_ADVICE: readonly Advice[] = [
+  [/^((request|command|connect|dial)?timeout(ms)?|deadline(ms)?)$/, 'use defaultDeadlineMs'],
+  [/^((key)?prefix|namespace|db|database)$/, 'all clients share one set of keys, so put the prefix before each key'],
+  [/^ca$/, 'write tls: { ca }'],
+];
+
+export const CONSTRUCTOR_SIGNATURE = call(
+  "new RaftKvClient({ endpoints: ['ws://HOST:PORT'], token }), or await RaftKvClient.local()",
+  all(
+    record('The options', CLIENT_FIELDS, CLIENT_ADVICE),
+    (value) => CLIENT_FIELDS.endpoints(Object(value).endpoints),
+    (value) => CLIENT_FIELDS.token(Object(value).token),
+  ),
+);
+
+export const LOCAL_SIGNATURE = call(
+  'await RaftKvClient.local({ cluster?, home?, defaultDeadlineMs? })',
+  optional(
+    record('The options', { ...CLIENT_FIELDS, cluster: optional(text('cluster')), home: optional(text('home')) }, [
+      ...CLIENT_ADVICE,
+      [/^(cluster)?name$/, 'use cluster'],
+      [/^(dir|path|folder)$/, 'use home and cluster'],
+      [/^(urls?|hosts?|port|endpoint)$/, 'use new RaftKvClient({ endpoints, token })'],
+    ]),
+  ),
+);
