@@ -6,11 +6,10 @@ import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
 import {
   buildKeymap,
+  checkChoice,
   KeyBindingError,
   listKeyBindings,
-  parseKeys,
   REBINDABLE_ACTIONS,
-  rebind,
 } from '../console/terminal/key-preferences.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 import { printLinesOrJson } from '../ops/terminal/print.ts';
@@ -49,7 +48,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
       return found === undefined ? 3 : 0;
     }
     case 'set':
-      if (isKeyName(name)) setKeys(store, actionOf(name), value);
+      if (isKeyName(name)) for (const note of setKeys(store, actionOf(name), value)) io.err.write(`${note}\n`);
       else set(store, settingName(name), value);
       return 0;
     case 'unset':
@@ -119,18 +118,18 @@ function actionOf(name: string): string {
   });
 }
 
-/** Binds keys to a console action. Throws a UsageError when another action already uses one of the keys. */
-function setKeys(store: Conf<Values>, action: string, text: string | undefined): void {
+/** Binds keys to a console action. Returns a note for each action that has lost its default key. */
+function setKeys(store: Conf<Values>, action: string, text: string | undefined): readonly string[] {
   if (text === undefined)
     throw new UsageError(`config set keys.${action} needs keys`, { next: 'z, Ctrl-X, or several with commas; none' });
   try {
-    const others = new Map([...chosenKeys(store)].filter(([each]) => each !== action));
-    rebind(buildKeymap(others).keymap, action, parseKeys(text));
+    const notes = checkChoice(chosenKeys(store), action, text);
+    store.set(`keys.${action}`, text);
+    return notes;
   } catch (error) {
     if (error instanceof KeyBindingError) throw new UsageError(error.message, { next: error.next });
     throw error;
   }
-  store.set(`keys.${action}`, text);
 }
 
 /** Opens the preferences, which only their owner can read. Throws a UsageError with the line of a syntax error. */

@@ -42,7 +42,7 @@ export function showPending(state: State, line: string): State {
   return { ...state, flash: { text: pendingText(line), severity: 'info', until: Number.POSITIVE_INFINITY } };
 }
 
-function addEntry(state: State, line: string): State {
+export function addEntry(state: State, line: string): State {
   const entry = { id: state.nextId, wall: state.wall, prompt: promptText(state), line, result: null };
   return { ...state, transcript: [...state.transcript, entry].slice(-MAX_ENTRIES), nextId: state.nextId + 1 };
 }

@@ -107,7 +107,8 @@ export const WHY: Binding = {
   action: 'why',
   keys: ['w'],
   hint: 'why',
-  summary: 'Explain the node, entry or event under the cursor: what it waits for and what led to it.',
+  summary: 'Explain the node, entry or event under the cursor; elsewhere, the most serious problem.',
+  leavesPage: true,
   run: askWhy,
 };
 
@@ -122,9 +123,8 @@ export const followKey = (run: Binding['run']): Binding => ({
 export const MARK: Binding = {
   action: 'mark',
   keys: ['space'],
-  hint: 'select',
+  hint: null,
   summary: 'Select or deselect the node under the cursor.',
-  isOffered: isPresent,
   run: (state) => {
     const { nodeCursor: id, marked } = state;
     if (id === null) return notify(state, NO_NODE);
@@ -154,16 +154,16 @@ export const FAULT_MENU: Binding = {
   hint: 'fault',
   summary: 'Open the fault menu for the selected nodes, else for the node under the cursor.',
   isOffered: canChange,
+  leavesPage: true,
   run: (state) => onNodes(state, (nodes) => show(state, 'faults', { nodes })),
 };
 
 export const RESTART: Binding = {
   action: 'restart',
   keys: ['R'],
-  hint: 'restart',
+  hint: null,
   summary: 'Restart the selected nodes; running nodes are stopped first.',
   needs: 'process-faults',
-  isOffered: canChange,
   run: (state) =>
     onNodes(state, (nodes) =>
       act(
@@ -188,6 +188,7 @@ export const HEAL_KEYS: readonly Binding[] = [
     hint: 'undo',
     summary: 'End the latest fault; a changed link goes back one step.',
     isOffered: canHeal,
+    leavesPage: true,
     run: (state) => heal(state, 'undo', { type: 'undo' }),
   },
   {
@@ -196,6 +197,7 @@ export const HEAL_KEYS: readonly Binding[] = [
     hint: 'heal all',
     summary: 'End all faults.',
     isOffered: canHeal,
+    leavesPage: true,
     run: (state) => heal(state, 'heal', { type: 'heal', fault: null }),
   },
 ];
@@ -213,3 +215,9 @@ export const LAST_VIEW: Binding = {
 export function bind(action: string, key: string, summary: string, run: Binding['run']): Binding {
   return { action, keys: [key], hint: null, summary, run };
 }
+
+/** `f` without its hint, for a view that is not about nodes. */
+export const QUIET_FAULT_MENU: Binding = { ...FAULT_MENU, isOffered: () => false };
+
+/** `w` for a view whose rows have nothing to explain. */
+export const WHY_PROBLEM: Binding = { ...WHY, isOffered: () => false, run: (state) => runLine(state, 'why', 'key') };

@@ -3,6 +3,7 @@
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { bodyRows, clampIndex } from '../drawing/layout.ts';
 import { keyName } from '../input/key-input.ts';
+import { keyFor } from '../input/keymap.ts';
 import { type Binding, type Hint, type List, viewOf } from '../state/pane.ts';
 import { closed, type OverlayState, type State, withOverlay } from '../state/state.ts';
 
@@ -21,9 +22,10 @@ export function moveBy({ cursor, count, select }: List, rows: number): State {
 
 const pageOf = (state: State, list: List): number => Math.max(1, list.page ?? bodyRows(state.size) - 2);
 
-/** Moves by the default keys, as overlays do; null for other keys. */
-export function moveByKey(state: State, list: List, name: string | null): State | null {
-  const move = MOVES.find(({ keys }) => keys.includes(name ?? ''));
+/** Moves by the user's keys, and by those with a name of their own, such as the arrows. Null for other keys. */
+export function moveByKey(state: State, list: List, name: string): State | null {
+  const isChosen = (action: string): boolean => state.keymap.some((each) => each.action === action && each.keys.includes(name));
+  const move = MOVES.find(({ action }) => isChosen(action)) ?? MOVES.find(({ keys }) => name.length > 1 && keys.includes(name));
   return move === undefined ? null : moveBy(list, move.by(pageOf(state, list)));
 }
 
@@ -65,14 +67,13 @@ export const scrolling = <T extends OverlayState & { readonly top: number }>(sta
   select: (top) => withOverlay(state, { ...own, top }),
 });
 
-export const SCROLL_HINTS: readonly Hint[] = [
-  ['j k', 'scroll'],
-  ['Esc', 'close'],
-];
+export const moveHint = ({ keymap }: State, text = 'move'): Hint => [`${keyFor(keymap, 'down')} ${keyFor(keymap, 'up')}`, text];
+
+export const scrollHints = (state: State): readonly Hint[] => [moveHint(state, 'scroll'), ['Esc', 'close']];
 
 /** The other keys of a page of text: Space turns the page, and Esc, `q` and Enter close it. */
 export function pageKey(state: State, list: List, key: LineEditorInputEvent): State {
-  const name = keyName(key);
+  const name = keyName(key) ?? '';
   if (name === 'escape' || name === 'q' || name === 'enter') return closed(state);
   return moveByKey(state, list, name === 'space' ? 'page-down' : name) ?? state;
 }

@@ -31,8 +31,7 @@ export interface PromptField {
   leave(): State;
 }
 
-export const PROMPT_HINTS: readonly Hint[] = [
-  ['Tab', 'complete'],
+export const HISTORY_HINTS: readonly Hint[] = [
   ['Up', 'history'],
   ['Ctrl-R', 'search'],
 ];

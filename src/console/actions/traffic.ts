@@ -27,7 +27,6 @@ const rateKey = (action: string, key: string, summary: string, isFaster: boolean
   keys: [key],
   hint: null,
   summary,
-  yields: true,
   run: (state) => refuse(state) ?? changeRate(state, isFaster),
 });
 
@@ -42,7 +41,6 @@ export const TRAFFIC_KEYS: readonly Binding[] = [
     keys: ['t'],
     hint: 'traffic',
     summary: 'Start or stop background traffic.',
-    yields: true,
     isOffered: (state) =>
       canChange(state) && state.view === homeOf(state) && state.status.faults.length === 0 && state.lesson === null,
     run: (state) =>

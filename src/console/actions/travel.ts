@@ -20,6 +20,7 @@ const travelKey = (move: TimeStep, key: string, summary: string, unit: 'step' | 
   keys: [key],
   hint: null,
   summary,
+  leavesPage: true,
   run: (state) =>
     state.debug === null
       ? emit(state, { type: 'travel', move })

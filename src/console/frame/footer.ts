@@ -10,6 +10,9 @@ import type { State } from '../state/state.ts';
 import { NOTICE_STYLES } from './status-line.ts';
 import { debugHints } from './virtual-time.ts';
 
+/** The help lists the other keys. */
+const MAX_HINTS = 8;
+
 export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   const [view, overlay] = [viewOf(state), overlayOf(state)];
   if (overlay !== undefined && state.overlay !== null) {
@@ -62,10 +65,10 @@ function hints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, gl
   const shown: Hint[] = [];
   for (const [i, hint] of pairs.entries()) {
     const reserve = i === pairs.length - 1 ? 0 : 2;
-    if (needs(hint) > room - reserve) break;
+    if (needs(hint) > room - reserve || shown.length + fixed.length === MAX_HINTS) break;
     shown.push(hint);
     room -= needs(hint);
   }
-  const more: Row = shown.length < pairs.length ? [dim(` ${glyphs.ellipsis}`)] : [];
+  const more: Row = shown.length < Math.min(pairs.length, MAX_HINTS - fixed.length) ? [dim(` ${glyphs.ellipsis}`)] : [];
   return truncateRow([...shown.flatMap(drawn), ...more, ...fixed.flatMap(drawn)], width, glyphs.ellipsis);
 }

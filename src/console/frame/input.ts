@@ -43,7 +43,11 @@ export function takeKey(before: State, key: LineEditorInputEvent): State {
 function overlayKey(state: State, own: OverlayState, key: LineEditorInputEvent): State {
   const overlay = overlayOf(state);
   const binding = overlay?.kind === 'page' ? bindingOfKey(state, keyName(key)) : undefined;
-  if (binding?.leavesPage) return perform(closed(state), binding.action);
+  if (binding?.leavesPage) {
+    const next = perform(closed(state), binding.action);
+    // The key that opens a page also closes it.
+    return next.overlay?.type === own.type ? closed(state) : next;
+  }
   if (binding?.action === 'copy') return copy(state, overlay?.copy?.(state, own) ?? viewOf(state).copy?.(state));
   return overlay?.onKey(state, own, key) ?? state;
 }

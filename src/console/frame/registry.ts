@@ -13,15 +13,10 @@ import { inVirtualTime } from './virtual-time.ts';
 export function register({ views, overlays, docks }: Panes): Registry {
   const all = [...docks, ...views, ...overlays];
   const tabs = views.filter(({ parent }) => parent === undefined);
-  const own = all.flatMap((pane) => pane.globalKeys ?? []);
-  const globalKeys = [
-    ...tabs.map(viewKey),
-    ...own.filter(({ after }) => after === undefined),
-    ...GENERAL_KEYS.flatMap((each) => [each, ...own.filter(({ after }) => after === each.action)]),
-  ];
+  const globalKeys = [...tabs.map(viewKey), ...all.flatMap((pane) => pane.globalKeys ?? []), ...GENERAL_KEYS];
   const bindings = new Map([...tabs.flatMap(({ keys }) => keys), ...globalKeys].map((each) => [each.action, each]));
   const keymap = [...bindings.values()].map((binding): KeyBinding => {
-    const { action, keys, hint, summary, needs, yields } = binding;
+    const { action, keys, hint, summary, needs } = binding;
     const users = tabs.filter((view) => view.keys.some((each) => each.action === action)).map(({ id }) => id);
     return {
       action,
@@ -30,7 +25,6 @@ export function register({ views, overlays, docks }: Panes): Registry {
       summary,
       views: globalKeys.includes(binding) ? null : users,
       ...(needs && { needs }),
-      ...(yields && { yields }),
     };
   });
   return { views, overlays, docks, all, globalKeys, keymap };
@@ -42,7 +36,6 @@ const viewKey = ({ id, key, title, note }: View): Binding => ({
   hint: null,
   summary: `Open the view ${title}${note === undefined ? '' : `; ${note}`}.`,
   leavesPage: true,
-  ...(key === 'm' && { yields: true }),
   run: (state) => goTo(state, id),
 });
 

@@ -12,7 +12,6 @@ export interface KeyBinding {
   /** Null for all views. */
   readonly views: readonly string[] | null;
   readonly needs?: ClusterDriverCapability;
-  readonly yields?: true;
 }
 
 /** All key bindings of the console, with the user's changes applied. */

@@ -116,8 +116,7 @@ export async function runFullScreenConsole(
   const settings = readUserSettings(io.env);
   if (io.input.isTTY) io.input.setRawMode(true);
   const [{ runConsole }, { buildKeymap }] = await Promise.all([importConsoleModule(), import('../terminal/key-preferences.ts')]);
-  // Moves the cursor to the first column: keys that the terminal echoed would otherwise shift the first row of the console.
-  io.out.write('\r');
+
   const { exitCode, reason } = await runConsole(driver, {
     ascii: flags.ascii === true || (settings.ascii ?? needsAscii(io.env)),
     theme: flags.theme ?? THEME_NAMES.find((name) => name === settings.theme) ?? 'auto',

@@ -24,7 +24,6 @@ export interface Binding extends Omit<KeyBinding, 'views'> {
   readonly isPinned?: true;
   /** The key also works on an open page, and closes it. */
   readonly leavesPage?: true;
-  readonly after?: string;
 }
 
 /** A list with a cursor. `select` gets a valid position, and whether the user tried to move past the end. */
@@ -149,7 +148,7 @@ export interface View extends Pane {
   hints?(state: State, usual: readonly Hint[]): readonly Hint[];
   /** Runs instead of each action, and each click, in this view. `run` is the usual handler. */
   intercept?(state: State, action: string, run: (state: State) => State): State;
-  /** Takes all keys as text. For Ctrl-C, null means that there is nothing to clear. */
+  /** Takes the keys as text. Null passes a key on to the frame. */
   onKey?(state: State, key: LineEditorInputEvent): State | null;
   /** What the view shows itself, so that the status line does not repeat it. */
   shows?(state: State): 'narration' | 'torture' | 'output' | null;

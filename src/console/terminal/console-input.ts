@@ -4,6 +4,7 @@
  */
 import { PassThrough } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 
 export type TerminalInputStream = NodeJS.ReadableStream & { readonly isTTY?: boolean; setRawMode(raw: boolean): unknown };
 
@@ -35,26 +36,31 @@ const WHOLE = new RegExp(
   [
     // Matches a reply of the terminal (OSC sequence), which ends with BEL or ST.
     '\\x1b\\]\\d[^\\x07\\x1b]*(?:\\x07|\\x1b\\\\)',
+    // Matches a mouse report in the old encoding: the button, the column and the row, one byte each.
+    '\\x1b\\[M[^\\x1b]{3}',
+    '\\x1b\\[M[^\\x1b]{0,2}(?=\\x1b)',
     // Matches function keys of the Linux console. The next two patterns match all other keys that begin with CSI or SS3. A second
     // Escape stands for Alt.
     '\\x1b{1,2}\\[\\[[A-E]',
-    '\\x1b{1,2}\\[[0-?]*[ -/]*[@-Z\\\\-~]',
+    '\\x1b{1,2}\\[(?!M)[0-?]*[ -/]*[@-Z\\\\-~]',
     '\\x1b{1,2}O[0-9;]*[@-~]',
     // Matches the Escape key before another key. The next pattern matches Alt with a character.
-    '\\x1b(?=\\x1b[^\\[O])',
+    '\\x1b(?=\\x1b(?:[^\\[O]|\\[M))',
     '\\x1b[^\\x1b\\[\\]O]',
     '\\x1b\\](?=\\D)',
     '[^\\x1b]+',
   ].join('|'),
   'uy',
 );
-const BEGINNING = /^\x1b{1,2}(?:\[\[?[0-?]*[ -/]*|O[0-9;]*|\](?:\d[^\x07\x1b]*\x1b?)?)?$/u;
+const BEGINNING = /^\x1b{1,2}(?:\[M[^\x1b]{0,2}|\[\[?[0-?]*[ -/]*|O[0-9;]*|\](?:\d[^\x07\x1b]*\x1b?)?)?$/u;
 /** Maximum length of an incomplete escape sequence that is held back, in UTF-16 units. Longer input is treated as typed text. */
 const MAX_HELD = 256;
 /** Matches the rest of an escape sequence whose Escape character arrived much earlier. Text that does not match was typed. */
 const LATE_REST = /^(?:\[\[[A-E]|\[[\d;<]*[A-HMP-SZmu~]|O[A-DFHMP-S]|\]\d[^\x07\x1b]*(?:\x07|\x1b\\))/u;
 const LATE_BEGINNING = /^(?:\[\[?[\d;<]*|O|\]\d[^\x07\x1b]*\x1b?)$/u;
 const MOUSE = /^\x1b\[<(\d+);(\d+);(\d+)([Mm])$/u;
+/** Terminals without the encoding above send bytes that are 32 too high, or like rxvt decimal numbers. */
+const OLD_MOUSE = /^\x1b\[(?:M(.*)|\d+;\d+;\d+M)$/su;
 
 export class ConsoleInputStream extends PassThrough {
   readonly isTTY = true;
@@ -157,12 +163,17 @@ export class ConsoleInputStream extends PassThrough {
     }
   };
 
+  #takeMouse([button, column = 0, row = 0]: readonly number[]): void {
+    // A byte above 127 is not UTF-8, so the position of such a click is lost.
+    if (button === 0 && row > 0 && Math.max(column, row) < 0xff00) this.#reports.onClick?.(column - 1, row - 1);
+    else if (button === 64 || button === 65) this.#reports.onWheel(button === 64 ? 'up' : 'down');
+  }
+
   #handOn(piece: string): void {
-    const [, button, column, row, action] = MOUSE.exec(piece) ?? [];
-    if (button === '0' && action === 'M') this.#reports.onClick?.(Number(column) - 1, Number(row) - 1);
-    else if (button === '64') this.#reports.onWheel('up');
-    else if (button === '65') this.#reports.onWheel('down');
-    else if (button !== undefined) return;
+    const [sgr, old] = [MOUSE.exec(piece), OLD_MOUSE.exec(piece)];
+    if (sgr?.[4] === 'M') this.#takeMouse(sgr.slice(1, 4).map(Number));
+    else if (old !== null) this.#takeMouse([...(old[1] ?? '')].map((byte) => byte.charCodeAt(0) - 32));
+    else if (sgr !== null) return;
     else if (/^\x1b\]\d/u.test(piece)) this.#reports.onReply(piece.slice(1));
     else this.write(piece === '\x1b' ? ESCAPE_KEY : piece);
   }
@@ -170,3 +181,24 @@ export class ConsoleInputStream extends PassThrough {
 
 /** Whether the held input is only the Escape key, pressed once or twice. */
 const isEscapeKey = (held: string): boolean => held === '\x1b' || held === '\x1b\x1b';
+/** Input that is already waiting arrives without a pause of this length. */
+const QUIET_MS = 50;
+const MAX_DISCARD_ROUNDS = 20;
+
+/** Drops what was typed while another program had the terminal, since it was not meant for the console. */
+export async function discardInput(terminal: TerminalInputStream): Promise<void> {
+  let hasRead = true;
+  const drop = (): void => {
+    hasRead = true;
+  };
+  // An unfinished line can be read only in raw mode.
+  terminal.setRawMode(true);
+  terminal.on('data', drop).resume();
+  for (let round = 0; hasRead && round < MAX_DISCARD_ROUNDS; round += 1) {
+    hasRead = false;
+    await sleep(QUIET_MS);
+    // On a busy machine the timer fires before the input is read.
+    await nextTurn();
+  }
+  terminal.off('data', drop).pause();
+}

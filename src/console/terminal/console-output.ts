@@ -14,6 +14,8 @@ export type TerminalOutput = NodeJS.WritableStream & {
 
 const ENTER_SCREEN = '\x1b[?1049h';
 const LEAVE_SCREEN = '\x1b[?1049l';
+/** The cursor keeps its column when the screen is entered, and echoed keys may have moved it. */
+const HOME = '\x1b[H';
 const NO_WRAP = { on: '\x1b[?7l', off: '\x1b[?7h' };
 /** Reports clicks and the wheel, which terminals would otherwise send as arrow keys. */
 const MOUSE = { on: '\x1b[?1000h\x1b[?1006h', off: '\x1b[?1006l\x1b[?1000l' };
@@ -68,7 +70,7 @@ export class ConsoleOutputStream extends Writable {
 function withModes(text: string, capturesMouse: boolean): string {
   const mouse = capturesMouse ? MOUSE : { on: '', off: '' };
   return text
-    .replace(ENTER_SCREEN, ENTER_SCREEN + NO_WRAP.on + mouse.on)
+    .replace(ENTER_SCREEN, ENTER_SCREEN + HOME + NO_WRAP.on + mouse.on)
     .replace(LEAVE_SCREEN, mouse.off + NO_WRAP.off + LEAVE_SCREEN);
 }
 

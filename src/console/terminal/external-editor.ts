@@ -9,6 +9,8 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import type { EditorOutcome } from '../state/messages.ts';
 
 const NOT_FOUND = 127;
+/** An editor that returns sooner than a person could close it has probably opened a window and not waited for it. */
+const AT_ONCE_MS = 1_500;
 
 /** Never rejects. The file is private, and is deleted afterwards: values may be secrets. */
 export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv, signal?: AbortSignal): Promise<EditorOutcome> {
@@ -22,11 +24,14 @@ export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv,
     const file = join(dir, /^\s*[[{]/.test(text) ? 'value.json' : 'value.txt');
     await writeFile(file, text, { mode: 0o600 });
     // As in git, the variable is a shell command, so it may have arguments: `code --wait`.
+    const startedAt = performance.now();
     const child = spawn('/bin/sh', ['-c', `${editor} "$@"`, 'sh', file], { stdio: 'inherit', env, signal });
     const [code, killedBy] = await once(child, 'exit');
     if (code === NOT_FOUND) return { problem: `The editor "${editor}" was not found: set VISUAL or EDITOR.` };
     if (code !== 0) return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
     const edited = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(await readFile(file));
+    if (edited === text && performance.now() - startedAt < AT_ONCE_MS)
+      return { problem: 'The editor returned at once. If it opens a window, add --wait to VISUAL.' };
     // Editors end the last line, which must not change a value without a final newline.
     return { text: text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '') };
   } catch (error) {

@@ -88,7 +88,7 @@ function usable(name: string, text: string): string {
 /**
  * Returns the key map with other keys for one action. Throws KeyBindingError when another action has the key in the same view.
  */
-export function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap {
+function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap {
   const wanted = keymap.find((binding) => binding.action === action);
   if (wanted === undefined) throw new KeyBindingError(`there is no action "${action}"`, 'config keys lists them');
   if (FIXED_ACTIONS.includes(wanted.action))
@@ -116,40 +116,6 @@ function titles({ views }: KeyBinding): string {
 }
 
 /**
- * Applies all key choices together, so that two actions can swap keys. Invalid choices are skipped and reported: a bad preference
- * must not prevent the console from opening.
- */
-export function buildKeymap(choices: KeyBindingPreferences): {
-  readonly keymap: Keymap;
-  readonly problems: readonly string[];
-} {
-  const problems: string[] = [];
-  let keymap: Keymap = DEFAULT_KEYMAP.map((binding) =>
-    choices.has(binding.action) || binding.yields ? { ...binding, keys: [] } : binding,
-  );
-  for (const [action, keys] of choices) {
-    try {
-      keymap = rebind(keymap, action, parseKeys(keys));
-    } catch (error) {
-      if (!(error instanceof KeyBindingError)) throw error;
-      problems.push(`keys.${action} is ignored: ${error.message}.`);
-      keymap = withDefault(keymap, action);
-    }
-  }
-  for (const { action, yields } of DEFAULT_KEYMAP) if (yields && !choices.has(action)) keymap = withDefault(keymap, action);
-  return { keymap, problems };
-}
-
-/** Gives an action its default keys, except those that the user has bound to another action of the same view. */
-function withDefault(keymap: Keymap, action: string): Keymap {
-  const usual = DEFAULT_KEYMAP.find((binding) => binding.action === action);
-  const free = usual?.keys.filter(
-    (key) => !keymap.some((other) => other.action !== action && other.keys.includes(key) && meets(other, usual)),
-  );
-  return keymap.map((binding) => (binding.action === action ? { ...binding, keys: free ?? [] } : binding));
-}
-
-/**
  * Lists the setting, the keys and the description of every action whose keys can be changed: `keys.undo   u   End the newest
  * fault.`
  */
@@ -165,3 +131,43 @@ export function listKeyBindings(keymap: Keymap): readonly (readonly [string, str
 
 /** Formats a key name as the `config` command accepts it. */
 export const formatKeyForConfig = (key: string): string => (key === ',' ? 'comma' : keyLabel(key));
+/**
+ * The user's keys win: a default that one of them takes is dropped. Invalid choices are skipped and reported, since a bad
+ * preference must not keep the console from opening.
+ */
+export function buildKeymap(choices: KeyBindingPreferences): { readonly keymap: Keymap; readonly problems: readonly string[] } {
+  const problems: string[] = [];
+  const applied = new Set<string>();
+  let chosen: Keymap = DEFAULT_KEYMAP.map((binding) => ({ ...binding, keys: [] }));
+  for (const [action, keys] of choices) {
+    try {
+      chosen = rebind(chosen, action, parseKeys(keys));
+      applied.add(action);
+    } catch (error) {
+      if (!(error instanceof KeyBindingError)) throw error;
+      problems.push(`keys.${action} is ignored: ${error.message}.`);
+    }
+  }
+  const keymap = DEFAULT_KEYMAP.map((usual, i) => {
+    const isFree = (key: string): boolean => !chosen.some((other) => other.keys.includes(key) && meets(other, usual));
+    return { ...usual, keys: applied.has(usual.action) ? (chosen[i]?.keys ?? []) : usual.keys.filter(isFree) };
+  });
+  return { keymap, problems };
+}
+
+/**
+ * Checks one more choice, and returns a sentence for each action that loses its last key to it. Throws KeyBindingError if the
+ * user has chosen one of the keys for another action.
+ */
+export function checkChoice(choices: KeyBindingPreferences, action: string, text: string): readonly string[] {
+  const others = new Map([...choices].filter(([each]) => each !== action));
+  const before = buildKeymap(others).keymap;
+  rebind(
+    before.map((each) => (others.has(each.action) ? each : { ...each, keys: [] })),
+    action,
+    parseKeys(text),
+  );
+  return buildKeymap(new Map([...others, [action, text]]))
+    .keymap.filter((each, i) => each.action !== action && each.keys.length === 0 && before[i]?.keys.length !== 0)
+    .map((each) => `"${each.action}" has no key now. To give it one: raftkv-tui config keys.${each.action} KEY`);
+}

@@ -22,7 +22,7 @@ import { Traveller } from '../state/recording-navigator.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
 import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './background.ts';
 import { formatClipboardSequence } from './clipboard.ts';
-import { ConsoleInputStream, type TerminalInputStream } from './console-input.ts';
+import { ConsoleInputStream, discardInput, type TerminalInputStream } from './console-input.ts';
 import { ConsoleOutputStream, type TerminalOutput } from './console-output.ts';
 import { formatCrashReport } from './crash-card.ts';
 import { editInExternalEditor } from './external-editor.ts';
@@ -341,7 +341,10 @@ class Session {
     const closing = new AbortController();
     this.#cleanups.push(() => closing.abort());
     await this.#leaveScreen(async () => {
+      // An editor in a window of its own leaves the terminal empty.
+      this.#stdout.write('raftkv-tui is waiting for your editor to close the file. Keys typed here are ignored.\n');
       outcome = await editInExternalEditor(text, process.env, closing.signal);
+      if (!this.#ended) await discardInput(this.#stdin);
     });
     return outcome;
   }

@@ -88,7 +88,7 @@ export function suggestLineFromCommandHistory(line: string, history: readonly st
 export function remainingArgumentsHint(line: string, surface: CommandSurface = 'shell'): string {
   const place = placeOf(line, listAvailableCommands(surface, null), true);
   if (place === null) return '';
-  if (place.spec === null) return place.repeated && place.words.length === 0 ? 'COMMAND, as often as that' : '';
+  if (place.spec === null) return place.repeated && place.words.length === 0 ? 'COMMAND: the command to repeat' : '';
   if (place.flag !== null) {
     const flag = listFlags(place.spec.flags).find((candidate) => candidate.name === place.flag);
     if (place.flag === FORM) return OUTPUT_FORMATS.join('|');

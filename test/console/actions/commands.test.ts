@@ -70,7 +70,7 @@ it('shows a fault that is slow to begin, and heals after it', async () => {
 
 it('closes the fault menu at a letter that it does not offer', async () => {
   const session = new ConsoleSession();
-  expect(await session.press('f', 'Q')).toContain('does not offer Q');
+  expect(await session.press('f', 'Q')).toContain('has no Q');
   await session.press('k');
   expect(session.cluster.acted).toEqual([]);
 });

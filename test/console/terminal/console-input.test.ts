@@ -1,7 +1,8 @@
 /** A key is one key, however slowly its bytes come. */
 
+import { once } from 'node:events';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { ConsoleInputStream } from '../../../src/console/terminal/console-input.ts';
+import { ConsoleInputStream, discardInput } from '../../../src/console/terminal/console-input.ts';
 import { FakeInput } from '../../support/screen.ts';
 
 const ESCAPE_KEY = '\x1b[27u';
@@ -83,4 +84,31 @@ describe('keys over a slow line', () => {
   it('hands on what the terminal answers', async () => {
     expect(await given(10, '\x1b]11;rgb:ffff/', 'ffff/ffff\x1b\\', 'j')).toEqual(['reply ]11;rgb:ffff/ffff/ffff\x1b\\', 'j']);
   });
+});
+describe('mouse reports in the old encodings', () => {
+  const report = (...bytes: readonly number[]): Buffer => Buffer.from([0x1b, 0x5b, 0x4d, ...bytes.map((byte) => byte + 32)]);
+
+  it('never become keys, at any column and in any pieces', async () => {
+    for (let x = 1; x <= 223; x += 1) {
+      expect(await given(0, report(0, x, 15), report(3, x, 15), 'j'), `column ${x}`).toEqual(['j']);
+      expect(await given(30, ...[...report(0, x, 15)].map((byte) => Buffer.of(byte)), 'j'), `column ${x}`).toEqual(['j']);
+    }
+    expect(await given(100, '\x1b', '[M q/')).toEqual([ESCAPE_KEY]);
+    expect(await given(0, '\x1b[32;81;15M', 'j')).toEqual(['j']);
+  });
+
+  it('turn the wheel', async () => {
+    expect(await given(0, report(64, 81, 15), report(65, 81, 15))).toEqual(['wheel up', 'wheel down']);
+  });
+});
+
+it('discards what was typed while another program had the terminal', async () => {
+  vi.useRealTimers();
+  const terminal = new FakeInput();
+  const input = new ConsoleInputStream(terminal, { onWheel: () => {}, onReply: () => {} });
+  terminal.write('exit\n');
+  await discardInput(terminal);
+  input.setRawMode(true);
+  terminal.write('j');
+  expect(String((await once(input, 'data'))[0])).toBe('j');
 });

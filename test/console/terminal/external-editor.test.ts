@@ -12,6 +12,10 @@ describe('the external editor', () => {
     expect(await edit('a\n', 'echo b >> "$1"')).toEqual({ text: 'a\nb\n' });
   });
 
+  it('suggests --wait for an editor that returns at once without a change', async () => {
+    expect(await edit('a', 'true')).toEqual({ problem: expect.stringContaining('--wait') });
+  });
+
   it('leaves no file behind', async () => {
     const outcome = await edit('secret', 'echo "$1" > "$1"');
     expect('text' in outcome && outcome.text.endsWith('value.txt') && !existsSync(outcome.text)).toBe(true);

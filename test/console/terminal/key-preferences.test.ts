@@ -1,12 +1,13 @@
 /** Keys of one's own: what is refused, and that every place that names a key follows. */
 
 import { describe, expect, it } from 'vitest';
+import { bindingOfKey } from '../../../src/console/actions/keys.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../src/console/frame/frame.ts';
 import { createState } from '../../../src/console/frame/registry.ts';
 import { update } from '../../../src/console/frame/update.ts';
-import { bindingsIn, FIXED_ACTIONS } from '../../../src/console/input/keymap.ts';
+import { bindingsIn, FIXED_ACTIONS, keyFor } from '../../../src/console/input/keymap.ts';
 import { DEFAULT_KEYMAP, PANES, VIEWS } from '../../../src/console/panes/all.ts';
 import type { State } from '../../../src/console/state/state.ts';
 import {
@@ -16,7 +17,6 @@ import {
   listKeyBindings,
   parseKeys,
   REBINDABLE_ACTIONS,
-  rebind,
 } from '../../../src/console/terminal/key-preferences.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
@@ -72,13 +72,37 @@ describe('the keys of an action', () => {
     ['a,b,c,d,e,f,g', 'at most 6 keys'],
   ])('cannot be %j', (text, why) => expect(() => parseKeys(text)).toThrow(why));
 
-  it('cannot be that of another action in the same view, which is named with what it does', () => {
-    expect(() => rebind(DEFAULT_KEYMAP, 'undo', ['f'])).toThrow('f is in use: "fault-menu" has it in Overview, Log');
-    expect(() => rebind(DEFAULT_KEYMAP, 'cut-link', ['q'])).toThrow('q is in use: "quit" has it everywhere');
-    // The links have no marks, and so may share the key of the views that have.
-    expect(rebind(DEFAULT_KEYMAP, 'slow-link', ['a']).find(({ action }) => action === 'slow-link')?.keys).toEqual(['a']);
-    expect(() => rebind(DEFAULT_KEYMAP, 'interrupt', ['z'])).toThrow('stay as they are');
-    expect(() => rebind(DEFAULT_KEYMAP, 'dance', ['z'])).toThrow('there is no action "dance"');
+  it('wins over every default', () => {
+    for (const { keys } of DEFAULT_KEYMAP.filter(({ action }) => !FIXED_ACTIONS.includes(action)))
+      for (const key of keys) {
+        const state = withKeys(new Map([['undo', formatKeyForConfig(key)]]));
+        for (const { id } of VIEWS.filter(({ onKey }) => onKey === undefined))
+          expect(bindingOfKey({ ...state, view: id }, key)?.action, `${key} in ${id}`).toBe('undo');
+      }
+  });
+
+  it('leaves the default in place where the two actions share no view', () => {
+    const { keymap } = buildKeymap(new Map([['slow-link', 'a']]));
+    expect([keyFor(keymap, 'slow-link'), keyFor(keymap, 'mark-all')]).toEqual(['a', 'a']);
+  });
+
+  it('cannot be one that the user chose for another action in the same view, which is named', () => {
+    const problemOf = (action: string) =>
+      buildKeymap(
+        new Map([
+          ['quit', 'z'],
+          [action, 'z'],
+        ]),
+      ).problems[0];
+    expect(problemOf('cut-link')).toContain('z is in use: "quit" has it everywhere');
+    expect(problemOf('interrupt')).toContain('stay as they are');
+    expect(problemOf('dance')).toContain('there is no action "dance"');
+  });
+
+  it('moves in overlays too', () => {
+    const help = press(withKeys(new Map([['down', 'n']])), ['?', 'n', 'down']).state;
+    expect(help.overlay).toMatchObject({ cursor: 2 });
+    expect(footer(help)).toContain('n k move');
   });
 
   it('can be exchanged with those of another, and what is wrong in the file is passed over and told', () => {
@@ -92,14 +116,14 @@ describe('the keys of an action', () => {
     expect(keymap.find(({ action }) => action === 'heal-all')?.keys).toEqual(['u']);
     const bad = buildKeymap(
       new Map([
-        ['undo', 'f'],
+        ['help', 'X'],
+        ['undo', 'X'],
         ['quit', 'F9'],
         ['nothing', 'x'],
-        ['help', 'X'],
       ]),
     );
     expect(bad.problems).toHaveLength(3);
-    expect(bad.problems[0]).toContain('keys.undo is ignored: f is in use');
+    expect(bad.problems[0]).toContain('keys.undo is ignored: X is in use');
     expect(bad.keymap.find(({ action }) => action === 'undo')?.keys).toEqual(['u']);
     expect(bad.keymap.find(({ action }) => action === 'help')?.keys).toEqual(['X']);
   });

@@ -9,7 +9,7 @@ import type {
   LiveLinearizabilityCheckResult,
   LogRangeComparedBetweenNodes,
 } from '../../../ops/cluster/driver.ts';
-import { FILTER, HEAL_KEYS, LAST_VIEW, OPEN } from '../../actions/keys.ts';
+import { FILTER, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY_PROBLEM } from '../../actions/keys.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { filterRemark, labelled, panelTitle } from '../../drawing/panel.ts';
@@ -27,7 +27,7 @@ export const checksView: View = {
   title: 'Checks',
   shortTitle: 'Chk',
   key: '9',
-  keys: [...TRAFFIC_KEYS, OPEN, FILTER, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
+  keys: [...TRAFFIC_KEYS, OPEN, FILTER, QUIET_FAULT_MENU, WHY_PROBLEM, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   filters: [wordFilter('checks')],
   isLive: true,
   isStart: ({ torture }) => torture !== null,

@@ -8,7 +8,7 @@ import { bind } from '../../actions/keys.ts';
 import {
   askPreview,
   EMPTY_PROMPT,
-  PROMPT_HINTS,
+  HISTORY_HINTS,
   type Prompt,
   type PromptField,
   submitLine,
@@ -16,6 +16,7 @@ import {
   updatePrompt,
 } from '../../actions/prompt.ts';
 import { keyName } from '../../input/key-input.ts';
+import { emit } from '../../state/messages.ts';
 import { type Overlay, ownState } from '../../state/pane.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
 import { renderCandidates, renderPromptLine } from '../../widgets/prompt.ts';
@@ -61,10 +62,12 @@ export const commandLine: Overlay<CommandLine> = {
       suggestLineFromCommandHistory(line.text, state.history),
     ),
   footer: ({ prompt }) => prompt.preview,
-  hints: () => [['Enter', 'run'], ...PROMPT_HINTS, ['Esc', 'close']],
+  hints: () => [['Enter', 'run'], ['Tab', 'complete'], ...HISTORY_HINTS, ['Esc', 'close']],
   onKey: (state, own, key) => {
     const [name, { line }] = [keyName(key), own.prompt];
-    if ((name === 'escape' && line.search === null) || (name === 'backspace' && line.text === '')) return closed(state);
+    if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null) return closed(state);
+    // Up brings the line back.
+    if (name === 'escape' && line.search === null) return emit(closed(state), { type: 'remember', line: line.text });
     return typeKey(state, fieldOf(state, own), key);
   },
   update: (state, message) => {

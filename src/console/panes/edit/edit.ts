@@ -5,7 +5,7 @@ import { parseKubernetesObjectName } from '../../../base/text/kubernetes-object.
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { applyLineEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import { recordChange } from '../../actions/commands.ts';
+import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
 import { keyName, QUESTION_DEAD_MS } from '../../input/key-input.ts';
 import { type EditorOutcome, startTask } from '../../state/messages.ts';
 import { type Overlay, ownState } from '../../state/pane.ts';
@@ -102,8 +102,11 @@ function saved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
   const name = quoteWordIfNeeded(edit.key);
   const open = ownState(state, valueEditor);
   const isOpen = open?.key === edit.key && open.stage === 'busy';
-  const succeed = (revision: number): State =>
-    recordChange(notify(isOpen ? closed(state) : state, `Saved ${name}   rev ${revision}`), `${edit.purpose} ${name}`);
+  const succeed = (revision: number): State => {
+    const result = { lines: ['OK'], trailer: `rev ${revision}`, exit: 0 };
+    const listed = changeEntry(addEntry(isOpen ? closed(state) : state, commandOf(edit)), state.nextId, { result });
+    return recordChange(notify(listed, `Saved ${name}   rev ${revision}`), `${edit.purpose} ${name}`);
+  };
   if (outcome.type === 'saved') return succeed(outcome.revision);
   // A second attempt after an unknown outcome finds its own value.
   if (outcome.type === 'conflict' && outcome.current?.value === edit.line.text) return succeed(outcome.current.modRevision);
@@ -112,6 +115,12 @@ function saved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
   return outcome.type === 'failed'
     ? atStage(state, edit, 'failed', problem)
     : atStage(state, { ...edit, base: outcome.current }, 'conflict', problem);
+}
+
+/** A value that cannot be typed on one line is read from standard input. */
+function commandOf({ key, base, line: { text } }: KeyEdit): string {
+  const lease = base?.lease === undefined ? '' : ` --lease ${base.lease}`;
+  return `put ${quoteWordIfNeeded(key)} ${isInlineValue(text) ? quoteWordIfNeeded(text) : '-'}${lease}`;
 }
 
 function describeConflict(current: KeyValue | null): string {

@@ -1,7 +1,7 @@
 /** The Events view: what has happened, the newest last. */
 
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import { COPY, FILTER, followKey, HEAL_KEYS, LAST_VIEW, OPEN, WHY } from '../../actions/keys.ts';
+import { COPY, FILTER, followKey, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -54,6 +54,7 @@ export const eventsView: View = {
     FILTER,
     { ...WHY, run: openEvent },
     COPY,
+    QUIET_FAULT_MENU,
     ...HEAL_KEYS,
     ...MOVE_KEYS,
     followKey(toggleFollowing),

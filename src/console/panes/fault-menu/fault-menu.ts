@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { padEndToWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { measureTextWidth, padEndToWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import type { LineEditorInputEvent } from '../../../ops/shell/line-editor.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { moveByKey } from '../../actions/list.ts';
@@ -34,19 +34,15 @@ export const faultMenu: Overlay<Menu> = {
     },
   },
   render: renderFaultMenu,
-  // A narrow menu may cut the prediction, so the status line repeats it.
-  statusLine: (state, { nodes, selected }) => {
-    const item = buildFaultMenu(state, nodes).find(({ key }) => key === selected);
-    return {
-      row: item === undefined ? [] : [span(` ${item.line}: `, 'bold'), span(item.preview, item.level > 0 ? 'warn' : 'plain')],
-      x: null,
-    };
+  statusLine: (state, own) => {
+    const item = buildFaultMenu(state, own.nodes).find(({ key }) => key === own.selected);
+    return { row: item === undefined ? [] : [dim(' Command: '), span(item.line, 'bold')], x: null };
   },
   list,
   onKey,
   hints: () => [
     ['letter', 'choose'],
-    ['j k', 'move'],
+    ['arrows', 'move'],
     ['Enter', 'choose'],
     ['Esc', 'close'],
   ],
@@ -71,8 +67,8 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
     return next === undefined ? state : rows.select(items.indexOf(next), false);
   }
   // If the menu stayed open, the user's next key would inject a fault.
-  if (name.length === 1 && name !== 'j')
-    return notify(closed(state), `The menu does not offer ${name} now. Nothing was done.`, 'warn');
+  if (name.length === 1)
+    return notify(closed(state), `The menu has no ${name}; it moves with the arrow keys. Nothing was done.`, 'warn');
   return moveByKey(state, rows, name === 'tab' ? 'down' : name === 'shift-tab' ? 'up' : name) ?? state;
 }
 
@@ -98,16 +94,17 @@ function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, heigh
     return clickable(fitted, { type: 'item', index: items.indexOf(item) });
   };
   const groups = [...Map.groupBy(items, ({ group }) => group)];
-  const hint = 'press a letter, or j/k and Enter';
-  // The node table stays visible above the list.
+  const hint = 'press a letter, or use the arrow keys and Enter';
+  // The prediction of the selected item has rows of its own where it is not shown whole beside it.
+  const preview = escapeForTerminal(items[faultMenuCursor(items, selected)]?.preview ?? '');
+  const words = wrapTextByWord(preview, width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, 'dim'));
+  // The nodes stay visible above the list.
   if (items.length + state.status.nodes.length + 3 > height && groups.length * COLUMN_WIDTH <= width) {
     const rows = Array.from({ length: Math.max(...groups.map(([, own]) => own.length)) }, (_, y) =>
       groups.flatMap(([, own]) => (own[y] === undefined ? [span(' '.repeat(COLUMN_WIDTH))] : draw(own[y], COLUMN_WIDTH))),
     );
     const header = groups.map(([group]) => span(padEndToWidth(`  ${group.toUpperCase()}`, COLUMN_WIDTH), 'dim'));
-    // The status line is too short for most predictions.
-    const preview = escapeForTerminal(items[faultMenuCursor(items, selected)]?.preview ?? '');
-    const words = wrapTextByWord(preview, width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, 'dim'));
+
     const below = fitRows(words, Math.max(0, Math.min(PREVIEW_ROWS, height - rows.length - 2)));
     if (rows.length + 2 <= height) return [title(hint), header, ...rows, ...below];
   }
@@ -119,8 +116,10 @@ function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, heigh
     ),
     ...draw(item, width - groupWidth, [span(escapeForTerminal(item.preview), item.level > 0 ? 'warn' : 'dim')]),
   ]);
-  const room = Math.max(1, height - 1);
+  const isCut = (text: string): boolean => groupWidth + labels + 7 + measureTextWidth(text) > width;
+  const below = items.some((item) => isCut(item.preview)) ? fitRows(isCut(preview) ? words : [], PREVIEW_ROWS) : [];
+  const room = Math.max(1, height - 1 - below.length);
   const cursor = faultMenuCursor(items, selected);
   const top = scrollTop(rows.length, cursor, room);
-  return [title(rows.length > room ? `${cursor + 1} of ${rows.length}` : hint), ...rows.slice(top, top + room)];
+  return [title(rows.length > room ? `${cursor + 1} of ${rows.length}` : hint), ...rows.slice(top, top + room), ...below];
 }

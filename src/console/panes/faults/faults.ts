@@ -4,7 +4,7 @@ import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatAge } from '../../../base/text/duration.ts';
 import type { ActiveFault } from '../../../ops/cluster/driver.ts';
 import { act } from '../../actions/commands.ts';
-import { COPY, canHeal, FILTER, HEAL_KEYS, LAST_VIEW, NO_FAULT } from '../../actions/keys.ts';
+import { COPY, canHeal, FAULT_MENU, FILTER, HEAL_KEYS, LAST_VIEW, NO_FAULT, WHY_PROBLEM } from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -48,7 +48,9 @@ export const faultsView: View = {
     },
     FILTER,
     COPY,
+    FAULT_MENU,
     ...HEAL_KEYS,
+    WHY_PROBLEM,
     ...MOVE_KEYS,
     ...TRAVEL_KEYS,
     LAST_VIEW,
@@ -95,7 +97,7 @@ function nothingBroken(state: State): readonly Row[] {
 
 const howToBreak = (keymap: Keymap): readonly Row[] => [
   [
-    dim(' To inject one: select nodes in the overview with '),
+    dim(' To inject one: move to a node in the first view, or select several with '),
     span(keyFor(keymap, 'mark'), 'key'),
     dim(' and press '),
     span(keyFor(keymap, 'fault-menu'), 'key'),

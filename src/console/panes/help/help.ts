@@ -2,7 +2,7 @@
 
 import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { bind } from '../../actions/keys.ts';
-import { pageKey } from '../../actions/list.ts';
+import { moveHint, pageKey } from '../../actions/list.ts';
 import { type Area, scrollTop } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { clickable, dim, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
@@ -40,13 +40,11 @@ export const helpPage: Overlay<Help> = {
       hint: 'help',
       isPinned: true,
       leavesPage: true,
-      after: 'view-before',
     },
     {
       ...bind('palette', 'ctrl-p', 'Find any command or key by a few of its letters; Enter runs it.', (state) =>
         open(state, true),
       ),
-      after: 'theme',
     },
   ],
   render: helpView,
@@ -64,12 +62,7 @@ export const helpPage: Overlay<Help> = {
       cursor: 0,
     });
   },
-  hints: () => [
-    ['Enter', 'run'],
-    ['/', 'filter'],
-    ['j k', 'move'],
-    ['Esc', 'close'],
-  ],
+  hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
 };
 
 function helpRow(lead: string, name: string, nameWidth: number, summary: string): Row {

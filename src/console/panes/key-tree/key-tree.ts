@@ -4,7 +4,7 @@ import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { KeyStorageUsageByPrefix } from '../../../ops/cluster/driver.ts';
-import { moveByKey } from '../../actions/list.ts';
+import { moveByKey, moveHint } from '../../actions/list.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { type Row, span, textRow } from '../../drawing/rows.ts';
@@ -44,13 +44,7 @@ export const keyTree: Overlay = {
       return isBranch(chosen, prefix) ? openLevel(state, chosen.prefix) : listKeys(state, chosen.prefix);
     return moveByKey(state, rowList(state), name) ?? state;
   },
-  hints: () => [
-    ['Enter', 'open'],
-    ['h', 'up'],
-    ['Space', 'list these keys'],
-    ['j k', 'move'],
-    ['Esc', 'close'],
-  ],
+  hints: (state) => [['Enter', 'open'], ['h', 'up'], ['Space', 'list these keys'], moveHint(state), ['Esc', 'close']],
 };
 
 function rowList(state: State): List {

@@ -1,7 +1,7 @@
 /** The page of one key: its versions, the selected value with its changes, and its value on each node. */
 
 import { canChange, copiedValue } from '../../actions/keys.ts';
-import { moveByKey, pageKey, scrolling } from '../../actions/list.ts';
+import { moveByKey, moveHint, pageKey, scrolling } from '../../actions/list.ts';
 import { clampIndex } from '../../drawing/layout.ts';
 import { UTF8_GLYPHS } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
@@ -32,7 +32,7 @@ export const keyPage: Overlay<OpenKey> = {
     return moved ?? pageKey(state, scrolling(state, own, maxValueScrollOffset(state, own, viewArea(state), UTF8_GLYPHS)), key);
   },
   hints: (state) => [
-    ['j k', 'versions'],
+    moveHint(state, 'versions'),
     ...(canChange(state) ? [...EDITS].map(([action, text]): Hint => [keyFor(state.keymap, action), text]) : []),
     ['PgDn', 'scroll'],
     ['Esc', 'close'],

@@ -3,7 +3,18 @@
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { openCommandLine } from '../../actions/commands.ts';
-import { bind, COPY, canChange, copiedValue, FILTER, HEAL_KEYS, LAST_VIEW, OPEN } from '../../actions/keys.ts';
+import {
+  bind,
+  COPY,
+  canChange,
+  copiedValue,
+  FILTER,
+  HEAL_KEYS,
+  LAST_VIEW,
+  OPEN,
+  QUIET_FAULT_MENU,
+  WHY_PROBLEM,
+} from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
 import { RATE_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -46,9 +57,8 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'search-keys',
     keys: ['s'],
-    hint: 'search',
+    hint: null,
     summary: 'Search within the names of the keys below the prefix, by words. !word excludes.',
-    yields: true,
     run: (state) => show(state, 'filter', { filter: SEARCH }),
   },
   { ...bind('new-key', 'n', 'Add a key: opens the command line with put.', newKey), hint: 'new', isOffered: canChange },
@@ -65,7 +75,6 @@ const OWN_KEYS: readonly Binding[] = [
     keys: ['E'],
     hint: null,
     summary: 'Edit the value in $VISUAL or $EDITOR.',
-    yields: true,
     run: changing((state, kv) => show(state, 'edit', { kv, inEditor: true })),
   },
   {
@@ -73,7 +82,6 @@ const OWN_KEYS: readonly Binding[] = [
     keys: ['r'],
     hint: null,
     summary: 'In an open key: write the selected old version as a new one.',
-    yields: true,
     run: changing((state, kv) => notify(openKey(state, kv), 'Select the version to restore, then press the key again.')),
   },
   {
@@ -107,7 +115,19 @@ export const keysView: View = {
   id: 'keys',
   title: 'Keys',
   key: '4',
-  keys: [...RATE_KEYS, OPEN, FILTER, ...OWN_KEYS, COPY, ...HEAL_KEYS, ...MOVE_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
+  keys: [
+    ...RATE_KEYS,
+    OPEN,
+    FILTER,
+    ...OWN_KEYS,
+    COPY,
+    QUIET_FAULT_MENU,
+    WHY_PROBLEM,
+    ...HEAL_KEYS,
+    ...MOVE_KEYS,
+    ...TRAVEL_KEYS,
+    LAST_VIEW,
+  ],
   filters: [nameFilter('prefix'), SEARCH],
   isLong: true,
   list: (state) => {

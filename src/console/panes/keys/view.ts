@@ -56,7 +56,7 @@ function adviceOn(problem: string, { keymap }: State): string {
 
 function listRows(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const keys = keyList.get(state);
-  const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(keys));
+  const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(keys, state.keymap));
   if (keys.problem !== null)
     return [title, textRow(` ${keys.problem}`, 'bad'), textRow(` ${adviceOn(keys.problem, state)}`, 'dim')];
   if (keys.rows.length === 0) return [title, ...emptyRows(keys, state.keymap)];
@@ -78,7 +78,7 @@ function titleOf(keys: KeyList): string {
   return keys.total === 0 ? 'KEYS 0' : `KEYS ${formatWithCommas(keys.cursor + 1)} of ${formatWithCommas(keys.total)}`;
 }
 
-function remarkOf(keys: KeyList): Row {
+function remarkOf(keys: KeyList, keymap: Keymap): Row {
   const parts: readonly Row[] = [
     ...(keys.prefix === '' ? [] : [[dim('prefix '), span(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
     ...(keys.search === '' ? [] : [[dim('search '), span(sanitizeUntrustedText(keys.search, 24), 'key')]]),
@@ -86,7 +86,10 @@ function remarkOf(keys: KeyList): Row {
     ...(keys.at === null ? [] : [[span(`as of rev ${keys.at}`, 'warn')]]),
     ...(keys.stale ? [[span('stale: read from one node, no majority', 'warn')]] : []),
   ];
-  return parts.flatMap((part, i): Row => (i === 0 ? part : [span('  '), ...part]));
+  // The footer has no room for these keys.
+  const hint = (action: string, text: string): Row => [span(keyFor(keymap, action), 'key'), dim(` ${text}`)];
+  const shown = parts.length > 0 ? parts : [hint('search-keys', 'search'), hint('key-usage', 'tree'), hint('leases', 'leases')];
+  return shown.flatMap((part, i): Row => (i === 0 ? part : [span('  '), ...part]));
 }
 
 function emptyRows(keys: KeyList, keymap: Keymap): readonly Row[] {

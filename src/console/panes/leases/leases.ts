@@ -6,6 +6,7 @@ import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LeaseList, ListedLease, LockOrElectionClaims } from '../../../ops/commands/keys/read-leases.ts';
 import { runLine } from '../../actions/commands.ts';
 import { canChange } from '../../actions/keys.ts';
+import { moveHint } from '../../actions/list.ts';
 import { summarizeValue } from '../../drawing/json-rows.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
@@ -65,13 +66,7 @@ export const leasesView: View = {
   hints: (state) => {
     const key = (action: string): string => keyFor(state.keymap, action);
     const revoke: readonly Hint[] = canChange(state) ? [[key('delete-key'), 'revoke']] : [];
-    return [
-      [key('open'), 'keys'],
-      [key('filter'), 'filter'],
-      ...revoke,
-      ['Esc', 'close'],
-      [`${key('down')} ${key('up')}`, 'move'],
-    ];
+    return [[key('open'), 'keys'], [key('filter'), 'filter'], ...revoke, ['Esc', 'close'], moveHint(state)];
   },
   render: renderLeasesView,
   load: (state) => loadLeases(state, true),

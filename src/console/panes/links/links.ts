@@ -5,7 +5,7 @@ import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatDurationMs } from '../../../base/text/duration.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../../ops/explain/link-rule.ts';
-import { bind, COPY, canChange, copiedAddress, FILTER, HEAL_KEYS } from '../../actions/keys.ts';
+import { bind, COPY, canChange, copiedAddress, FILTER, HEAL_KEYS, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
 import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -84,6 +84,8 @@ export const linksView: View = {
     FILTER,
     COPY,
     ...HEAL_KEYS,
+    QUIET_FAULT_MENU,
+    WHY,
     ...UP_DOWN,
     ...sideways(columnList),
     ...jumps(),

@@ -2,7 +2,7 @@
 
 import { DEBUG_SPEEDS, type DebuggerRequest } from '../../../ops/cluster/trace/debugger.ts';
 import { openCommandLine, runLine } from '../../actions/commands.ts';
-import { bind, FAULT_MENU, FILTER, HEAL_KEYS, LAST_VIEW, OPEN, RESTART } from '../../actions/keys.ts';
+import { bind, FAULT_MENU, FILTER, HEAL_KEYS, LAST_VIEW, OPEN, RESTART, WHY } from '../../actions/keys.ts';
 import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
 import { RATE_KEYS } from '../../actions/traffic.ts';
 import { askDebugger, TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -21,7 +21,6 @@ const virtual = (action: string, key: string, hint: string | null, summary: stri
   hint,
   summary,
   needs: 'virtual-time',
-  yields: true,
   run,
 });
 
@@ -88,10 +87,11 @@ export const messagesView: View = {
     ),
     virtual('slower', 's', null, 'Run more slowly.', (state) => changeSpeed(state, false)),
     virtual('faster', 'S', null, 'Run faster.', (state) => changeSpeed(state, true)),
-    { ...bind('heartbeats', 'b', 'Unfold or fold the heartbeats.', toggleHeartbeats), hint: 'heartbeats', yields: true },
+    { ...bind('heartbeats', 'b', 'Unfold or fold the heartbeats.', toggleHeartbeats), hint: 'heartbeats' },
     ...RATE_KEYS,
     FAULT_MENU,
     OPEN,
+    { ...WHY, isOffered: () => false },
     FILTER,
     ...HEAL_KEYS,
     RESTART,

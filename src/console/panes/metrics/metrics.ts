@@ -1,6 +1,6 @@
 /** The Metrics view: as many plots as fit. */
 
-import { HEAL_KEYS, LAST_VIEW } from '../../actions/keys.ts';
+import { HEAL_KEYS, LAST_VIEW, QUIET_FAULT_MENU, WHY_PROBLEM } from '../../actions/keys.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { type Area, sizeClass } from '../../drawing/layout.ts';
@@ -15,7 +15,7 @@ export const metricsView: View = {
   title: 'Metrics',
   shortTitle: 'Metr',
   key: '6',
-  keys: [...TRAFFIC_KEYS, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
+  keys: [...TRAFFIC_KEYS, QUIET_FAULT_MENU, WHY_PROBLEM, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   isLive: true,
   render: renderMetricsView,
 };

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatDurationMs } from '../../../base/text/duration.ts';
 import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
-import { pageKey, SCROLL_HINTS, scrolling } from '../../actions/list.ts';
+import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
 import { clampIndex } from '../../drawing/layout.ts';
 import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
@@ -36,7 +36,7 @@ export const nodePage: Overlay<OpenNode> = {
   },
   list,
   onKey: (state, own, key) => pageKey(state, list(state, own), key),
-  hints: () => SCROLL_HINTS,
+  hints: scrollHints,
   dueInMs: ({ status }) => (status.nodes.some((node) => node.state !== 'up') ? 1_000 : null),
 };
 

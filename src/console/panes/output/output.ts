@@ -1,7 +1,7 @@
 /** Longer output of a command, in a panel over the lower part of the view. */
 
 import { sanitizeUntrustedText, wrapTextByGrapheme, wrapWithHangingIndent } from '../../../base/text/cell-width.ts';
-import { pageKey, SCROLL_HINTS, scrolling } from '../../actions/list.ts';
+import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, textRow } from '../../drawing/rows.ts';
@@ -25,7 +25,7 @@ export const outputPage: Overlay<Output> = {
   list,
   copy: (_, { lines }) => ({ name: 'answer', text: lines.join('\n') }),
   onKey: (state, own, key) => pageKey(state, list(state, own), key),
-  hints: () => SCROLL_HINTS,
+  hints: scrollHints,
 };
 
 /**

@@ -2,13 +2,13 @@
 
 import { formatRemedy, promptLineOf } from '../../../ops/commands/remedy.ts';
 import { openCommandLine } from '../../actions/commands.ts';
-import { bind, bindingOfKey } from '../../actions/keys.ts';
-import { pageKey } from '../../actions/list.ts';
+import { bind } from '../../actions/keys.ts';
+import { moveHint, pageKey } from '../../actions/list.ts';
 import { clampIndex } from '../../drawing/layout.ts';
 import { keyName } from '../../input/key-input.ts';
 import { problemsOf, remedyTarget } from '../../state/diagnosis.ts';
 import type { List, Overlay } from '../../state/pane.ts';
-import { closed, notify, type State, withOverlay } from '../../state/state.ts';
+import { notify, type State, withOverlay } from '../../state/state.ts';
 import { renderFindingsPage } from '../../widgets/findings.ts';
 
 interface Problems {
@@ -38,16 +38,12 @@ export const problemsPage: Overlay<Problems> = {
   type: 'findings',
   kind: 'page',
   isFull: true,
-  globalKeys: [bind('findings', '!', 'List the problems; Enter puts a remedy on the prompt.', openAt)],
+  globalKeys: [
+    { ...bind('findings', '!', 'List the problems; Enter puts a fix on the command line.', openAt), leavesPage: true },
+  ],
   render: (state, { cursor }, area, glyphs) => renderFindingsPage(state, cursor, area, glyphs),
   list,
-  onKey: (state, own, key) => {
-    if (keyName(key) === 'enter') return offerRemedy(state, list(state, own).cursor);
-    return bindingOfKey(state, keyName(key))?.action === 'findings' ? closed(state) : pageKey(state, list(state, own), key);
-  },
-  hints: () => [
-    ['Enter', 'remedy to the prompt'],
-    ['j k', 'move'],
-    ['Esc', 'close'],
-  ],
+  onKey: (state, own, key) =>
+    keyName(key) === 'enter' ? offerRemedy(state, list(state, own).cursor) : pageKey(state, list(state, own), key),
+  hints: (state) => [['Enter', 'use this fix'], moveHint(state), ['Esc', 'close']],
 };

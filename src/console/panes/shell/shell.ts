@@ -5,11 +5,11 @@ import { truncateTextToWidth } from '../../../base/text/cell-width.ts';
 import { suggestLineFromCommandHistory } from '../../../ops/shell/completion.ts';
 import { clearEditorLine } from '../../../ops/shell/line-editor.ts';
 import { promptText } from '../../actions/commands.ts';
-import { LAST_VIEW } from '../../actions/keys.ts';
+import { bindingOfKey, LAST_VIEW } from '../../actions/keys.ts';
 import { moveByKey } from '../../actions/list.ts';
 import {
   EMPTY_PROMPT,
-  PROMPT_HINTS,
+  HISTORY_HINTS,
   type Prompt,
   type PromptField,
   submitLine,
@@ -56,10 +56,19 @@ export const shellView: View = {
   isLong: true,
   list,
   shows: () => 'output',
-  hints: () => [['Enter', 'run'], ['Esc', 'leave'], ...PROMPT_HINTS, ['PgUp', 'scroll']],
+  hints: (state) => [
+    ['Enter', 'run'],
+    ['Esc', 'leave'],
+    ['Tab', shell.get(state).prompt.line.text === '' ? 'next view' : 'complete'],
+    ...HISTORY_HINTS,
+    ['PgUp', 'scroll'],
+  ],
   onKey: (state, key) => {
     const [name, field] = [keyName(key), fieldOf(state)];
     const { line, candidates } = field.prompt;
+    // An empty line has nothing to complete, so Tab continues to the next view.
+    if (line.text === '' && line.search === null && (name === 'tab' || name === 'shift-tab') && bindingOfKey(state, name))
+      return null;
     if (name === 'ctrl-c') return line.text === '' && line.search === null ? null : cleared(state);
     if (name === 'escape' && line.search === null)
       return candidates.length > 0 ? field.set({ ...field.prompt, candidates: [] }) : field.leave();

@@ -99,3 +99,8 @@ describe('an edit', () => {
     expect(stored(session)).toMatchObject({ value: 'original', modRevision: 3 });
   });
 });
+it('adds the equivalent command to the shell', async () => {
+  const session = new ConsoleSession();
+  await session.driver.kv.put('greeting', 'hello');
+  expect(await session.press('4', 'e', ' you', 'enter', '8')).toContain('> put greeting "hello you"');
+});

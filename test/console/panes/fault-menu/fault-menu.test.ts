@@ -11,7 +11,7 @@ import { parseShellLineToCommand } from '../../../../src/ops/shell/run-line.ts';
 import { PROCESS_AND_LINK_FAULTS } from '../../../../src/store/fault/cluster-faults.ts';
 import { DISK_AND_CLOCK_FAULTS } from '../../../../src/store/fault/node-faults.ts';
 import { UNUSUAL_CLUSTERS } from '../../../support/any-members.ts';
-import { consoleState, press, send } from '../../../support/console-state.ts';
+import { consoleState, press, screenText, send } from '../../../support/console-state.ts';
 import { EVERY_CAPABILITY, FakeDriver } from '../../../support/fake-driver.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 
@@ -90,5 +90,32 @@ describe('the fault menu', () => {
   it('does not run the item that takes the place of the selected one', () => {
     const status = fakeClusterStatus(5);
     expect(press(withStatus(opened(status, ['j']), withNode(status, 'n2', { state: 'down' })), ['enter']).effects).toEqual([]);
+  });
+});
+describe('moving in the fault menu', () => {
+  const acts = (keys: readonly string[]): boolean =>
+    press(opened(fakeClusterStatus(5), ['j']), keys).effects.some(({ type }) => type === 'act');
+
+  it('is offered only on keys that never act', () => {
+    expect(screenText(opened(fakeClusterStatus(5)))).not.toMatch(/\bj\W?k\b/);
+    expect(acts(['down', 'down', 'up', 'right', 'left', 'tab', 'shift-tab', 'end', 'home', 'page-down', 'page-up'])).toBe(false);
+    expect(acts(['k'])).toBe(true);
+  });
+
+  it('with j closes the menu, so that a following k kills nothing', () => {
+    expect(acts(['j', 'j', 'k'])).toBe(false);
+    expect(press(opened(fakeClusterStatus(5)), ['j']).state.flash?.text).toContain('arrow keys');
+  });
+
+  it.each([
+    [80, 24],
+    [120, 40],
+    [200, 60],
+  ])('prints the prediction of the selected item once at %ix%i', (columns, rows) => {
+    const state = { ...opened(fakeClusterStatus(5)), size: { columns, rows } };
+    const start = buildFaultMenu(state, selectedNodes(state))[0]?.preview.slice(0, 30) ?? '';
+    const lines = screenText(state).split('\n');
+    expect(lines.slice(0, -2).join('\n')).toContain(start);
+    expect(lines.at(-2)).not.toContain(start);
   });
 });

@@ -1,0 +1,43 @@
+/** The keys of the README's tour, and those that mean the same in every view. */
+
+import { describe, expect, it } from 'vitest';
+import { VIEWS } from '../../src/console/panes/all.ts';
+import type { State } from '../../src/console/state/state.ts';
+import { consoleState, press, screenText } from '../support/console-state.ts';
+
+const LISTED = VIEWS.filter(({ onKey }) => onKey === undefined);
+const keysOf = (state: State): readonly string[] => screenText(state).split('\n').at(-1)?.trim().split(/ {2,}/) ?? [];
+
+describe.each(LISTED)('in the view $title', ({ id }) => {
+  const state = { ...consoleState({ columns: 200, rows: 60 }), view: id };
+
+  it('w and f work', () => {
+    expect(press(state, ['w']).state.flash?.text ?? '').not.toContain('no function');
+    expect(press(state, ['f']).state.overlay?.type).toBe('menu');
+  });
+
+  it('the footer shows at most eight keys', () => {
+    expect(keysOf(state).length).toBeLessThanOrEqual(8);
+    expect(keysOf(state).at(-1)).toBe('q quit');
+  });
+});
+
+it('leaves an open page for the problems, and for an earlier moment', () => {
+  const problems = press(consoleState(), ['enter', '!']).state;
+  expect(problems.overlay?.type).toBe('findings');
+  expect(press(problems, ['!']).state.overlay).toBeNull();
+  expect(press(problems, [','])).toMatchObject({ state: { overlay: null }, effects: [{ type: 'travel', move: 'event-back' }] });
+});
+
+it.each(['tab', 'shift-tab'])('reaches every view with %s', (key) => {
+  const seen = VIEWS.map((_, i) => press(consoleState(), Array(i + 1).fill(key)).state.view);
+  expect(seen.toSorted()).toEqual(VIEWS.map(({ id }) => id).toSorted());
+});
+
+it('completes a begun command in the shell with Tab', () => {
+  expect(press(consoleState(), ['8', 'get 2', 'tab']).effects.at(-1)).toMatchObject({ type: 'complete', line: 'get 2' });
+});
+
+it('keeps a command line that Esc closes in the history', () => {
+  expect(press(consoleState(), [':', 'put a 1', 'escape']).effects.at(-1)).toEqual({ type: 'remember', line: 'put a 1' });
+});
