@@ -135,8 +135,10 @@ async function writeBackup({ io, globals, args }: CliCommandInvocation, work: Ba
       const result = target.beginAnew === null ? 'the backup is incomplete' : 'no backup was made';
       throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
     }
-    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && work.from === null && !work.kv.isEtcd)
-      throw new RpcError(error.kind, { ...error.data, detail: `${error.message} ${NO_QUORUM_ADVICE}` });
+    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && !work.kv.isEtcd) {
+      const advice = work.from === null ? NO_QUORUM_ADVICE : '--from needs a node that runs and has data.';
+      throw new RpcError(error.kind, { ...error.data, detail: `${error.message.replace(/\.$/, '')}. ${advice}` });
+    }
     const isOfSystem = error instanceof Error && 'syscall' in error;
     throw isOfSystem ? new Error(`cannot write ${args[0] ?? '-'}: ${error.message}`) : error;
   } finally {

@@ -69,7 +69,7 @@ export class DiskGuard implements DiskGate {
         return { memberUrl: this.#memberUrl(peer), isCurrent };
       },
       onMilestone: () => this.#savePeers(),
-      onFull: (peer, isFull) => this.#replica.fullDisk.setPeer(peer, isFull),
+      onRoom: (peer, room) => this.#replica.fullDisk.setPeer(peer, room),
     });
     this.#savedPeers = encodePeerDisks(this.#place, this.peers.known);
   }
@@ -115,7 +115,7 @@ export class DiskGuard implements DiskGate {
 
   report(): DiskReport {
     const { durable, state } = this.#replica.disk;
-    return { ...durable, state, isFull: this.#parts.opened.logStore.isFull };
+    return { ...durable, state, room: this.#replica.fullDisk.room };
   }
 
   headers(peer: NodeId, url: string): Readonly<Record<string, string>> {

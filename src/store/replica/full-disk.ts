@@ -11,10 +11,14 @@ import type { CancelFunction, RaftLogStore, ReplicaClock } from './ports.ts';
 const TRY_ROOM_EVERY_MS = asMillis(200);
 const NO_PEERS: readonly NodeId[] = [];
 
+/** `deletes-only`: the disk is full, a large write waits for it, and small ones would still fit. */
+export const DISK_ROOMS = ['free', 'full', 'deletes-only'] as const;
+export type DiskRoom = (typeof DISK_ROOMS)[number];
+
 interface FullDiskParts {
   readonly clock: Pick<ReplicaClock, 'after'>;
   readonly electionMs: number;
-  readonly logStore: Pick<RaftLogStore, 'isFull'>;
+  readonly logStore: Pick<RaftLogStore, 'isFull' | 'takesDeletes'>;
   readonly status: () => RaftStatus;
   readonly accept: (input: RaftCoreInput) => void;
 }
@@ -25,7 +29,7 @@ export class FullDiskHandler {
   #lacksRoom = false;
   /** Nodes to which this leader has transferred the leadership since its disk became full, so that each is tried once. */
   readonly #tried = new Set<NodeId>();
-  readonly #fullPeers = new Set<NodeId>();
+  readonly #fullPeers = new Map<NodeId, DiskRoom>();
   /** The commit index at the last poll, if later entries were waiting then. */
   #waitingAt: number | null = null;
   #cancelRetry: CancelFunction | null = null;
@@ -40,9 +44,15 @@ export class FullDiskHandler {
     return this.#lacksRoom || (growsStore && (this.#parts.logStore.isFull || this.neededFullPeers.length > 0));
   }
 
-  setPeer(peer: NodeId, isFull: boolean): void {
-    if (isFull) this.#fullPeers.add(peer);
-    else this.#fullPeers.delete(peer);
+  get room(): DiskRoom {
+    const { isFull, takesDeletes } = this.#parts.logStore;
+    if (!isFull) return 'free';
+    return this.#lacksRoom && takesDeletes === true ? 'deletes-only' : 'full';
+  }
+
+  setPeer(peer: NodeId, room: DiskRoom): void {
+    if (room === 'free') this.#fullPeers.delete(peer);
+    else this.#fullPeers.set(peer, room);
   }
 
   /** On a leader, the voters with full disks, if the others that it hears are not a majority. Otherwise none. */
@@ -52,7 +62,7 @@ export class FullDiskHandler {
     const heard = peers.filter(({ heardAgoMs }) => (heardAgoMs ?? 0) < this.#parts.electionMs).map((peer) => peer.id);
     const withRoom = new Set([id, ...heard.filter((peer) => !this.#fullPeers.has(peer))]);
     if (role !== 'leader' || tallyVotes(configuration, withRoom, new Set()) === 'won') return NO_PEERS;
-    return [...this.#fullPeers].filter((peer) => isVoter(configuration, peer)).toSorted();
+    return [...this.#fullPeers.keys()].filter((peer) => isVoter(configuration, peer)).toSorted();
   }
 
   /** Called when log entries were written to the disk, so it has room again. */
@@ -105,8 +115,10 @@ export class FullDiskHandler {
     this.#waitingAt = role === 'leader' && lastIndex > commitIndex ? commitIndex : null;
     if (role !== 'leader') return;
     this.lead();
-    // A write that was accepted before the disks were known to be full holds up all deletes behind it.
-    if (isStalled && tallyVotes(configuration, this.#fullPeers, new Set()) === 'won') {
+    // A write that was accepted before the disks were known to be full holds up all deletes behind it. A majority that
+    // could not even store the first entry of a new leader keeps this one, which still answers reads.
+    const blocked = new Set([...this.#fullPeers].filter(([, room]) => room === 'deletes-only').map(([id]) => id));
+    if (isStalled && tallyVotes(configuration, blocked, new Set()) === 'won') {
       accept({ type: 'step-aside' });
       return;
     }

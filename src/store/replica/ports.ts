@@ -63,6 +63,8 @@ export interface RaftLogStore {
    * leaders.
    */
   readonly isFull: boolean;
+  /** True if a large write has found no room, and the log has made sure that it still has room for small ones. */
+  readonly takesDeletes?: boolean;
   /** Removes log segments that are no longer needed, since a snapshot contains all entries up to `upTo`. */
   compact(upTo: LogIndex, done: ErrorFirstCallback): void;
   /** Returns how long recent syncs of the log took, in milliseconds, for the node's status. */

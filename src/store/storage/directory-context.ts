@@ -15,6 +15,7 @@ export interface DataDirectoryOpenContext {
   readonly sizes: LogSegmentSizeLimits;
   readonly room: DiskFullRetry;
   readonly reserve: DiskSpaceReserve;
+  readonly probesRoom?: boolean;
   readonly markPause: RetryDelayScheduler | null;
   readonly sessionLimits: ClientSessionLimits | undefined;
   /** Number of log entries before the newest snapshot that are read, for followers that lag a little. */

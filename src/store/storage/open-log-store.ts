@@ -56,6 +56,8 @@ export interface RaftLogStoreOptions {
   readonly pause?: RetryDelayScheduler;
   /** Delays the next check whether the disk is full. Default: no checks. */
   readonly watchPause?: RetryDelayScheduler;
+  /** Whether a full disk is tested for `takesDeletes`. Default: false. */
+  readonly probesRoom?: boolean;
   /** Bytes of disk space reserved for storing votes, which copy-on-write file systems need. Default: none. */
   readonly reserveBytes?: number;
   /**
@@ -113,6 +115,7 @@ export function openRaftLogStore(options: RaftLogStoreOptions, done: ErrorFirstR
     sizes,
     room: new DiskFullRetry(pause, watchPause),
     reserve: new DiskSpaceReserve(disk, dir, reserveBytes),
+    probesRoom: options.probesRoom === true,
     markPause,
     onProgress,
     onSync,
@@ -342,6 +345,7 @@ function assemble(
     syncTimes,
     room,
     reserve,
+    probesRoom: place.probesRoom === true,
     segment: scanned.segment,
     opened: { file: files.segment, seed: scanned.seed, allocatedBytes },
     endBytes: scanned.endBytes,

@@ -1,7 +1,8 @@
 /** Real nodes in this process, through the cases of docs/decisions/0017-one-disk.md. */
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { nodeFsDisk } from '../../../src/store/storage/node-disk.ts';
 import {
   call,
   configure,
@@ -193,6 +194,49 @@ describe('lost files', () => {
     expect(existsSync(data('n1'))).toBe(false);
     await start('n1');
     await has('n1', 'without n1');
+  }, 60_000);
+});
+
+describe('two full disks of three', () => {
+  /** Starts a cluster in which n1 has stored a write that the logs of n2 and n3 cannot. `fits` says which of their writes succeed. */
+  async function blockLeader(fits: (end: number, sizeBytes: number) => boolean): Promise<void> {
+    let isFull = false;
+    const { open } = nodeFsDisk;
+    const spy = vi.spyOn(nodeFsDisk, 'open').mockImplementation((path, done) =>
+      open(path, (...[error, file]) => {
+        if (error !== null) return done(error, null);
+        for (const name of /n[23]\/data\/wal/.test(path) ? (['write', 'writeDurably'] as const) : []) {
+          const write = file[name].bind(file);
+          file[name] = (bytes, at, written) =>
+            isFull && !fits(at + bytes.length, statSync(path).size)
+              ? setImmediate(written, Object.assign(new Error('full'), { code: 'ENOSPC' }))
+              : write(bytes, at, written);
+        }
+        done(null, file);
+      }),
+    );
+    onTestFinished(() => spy.mockRestore());
+    await create(THREE);
+    await lead('n1');
+    await put('n1', 'old');
+    isFull = true;
+    const large = { key: 'large', value: 'x'.repeat(900_000), deadlineMs: 200 };
+    await expect(call('n1', 'kv.put', large)).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+  }
+
+  it('drop the write that holds up deletes', async () => {
+    await blockLeader((end, sizeBytes) => end <= sizeBytes);
+    await eventually(() => call('n2', 'kv.delete', { key: 'old', deadlineMs: 500 }));
+    await reaches('n1', { role: 'leader', keys: 0 });
+    await expect(call('n1', 'kv.put', { key: 'k', value: '' })).rejects.toThrow('The disks of n2, n3 are full');
+    await call('n1', 'kv.delete', { key: 'old' });
+  }, 60_000);
+
+  it('keep their leader, and with it reads, if they can store nothing at all', async () => {
+    await blockLeader(() => false);
+    await eventually(async () => expect((await status('n1')).commitWaitMs).toBeGreaterThan(2_000));
+    expect((await status('n1')).role).toBe('leader');
+    await has('n1', 'old');
   }, 60_000);
 });
 

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
+import { DISK_ROOMS } from '../../replica/full-disk.ts';
 import { HALT_CAUSES } from '../../replica/halt.ts';
 import { nonNegativeIntSchema } from '../../wire/fields.ts';
 
@@ -70,7 +71,7 @@ const refusalSchema = lazyValue(() =>
 );
 export type DiskRefusal = z.infer<ReturnType<typeof refusalSchema>>;
 
-const reportSchema = lazyValue(() => z.object({ ...position, state: diskState(), isFull: z.boolean() }));
+const reportSchema = lazyValue(() => z.object({ ...position, state: diskState(), room: z.enum(DISK_ROOMS) }));
 /** The durable term, and the last index that is both committed and durable. */
 export type DiskReport = z.infer<ReturnType<typeof reportSchema>>;
 

@@ -5,6 +5,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { sameUrl } from '../../../base/same-url.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
+import type { DiskRoom } from '../../replica/full-disk.ts';
 import type { ProcessAddress, RefusedCopy } from '../../replica/ports.ts';
 import { MAX_SILENT_MS } from '../../replica/status.ts';
 import { type Applicant, adoptDisk, type JudgeView, judgeDisk, type KnownDisk } from './disk-judge.ts';
@@ -23,7 +24,7 @@ export interface PeerDisksOptions {
   readonly view: (peer: NodeId) => JudgeView;
   /** Called when `known` should be saved at once: a peer has begun a new run, or its connection has ended. */
   readonly onMilestone: () => void;
-  readonly onFull: (peer: NodeId, isFull: boolean) => void;
+  readonly onRoom: (peer: NodeId, room: DiskRoom) => void;
 }
 
 /** The process from which this node accepts a member's messages. */
@@ -112,7 +113,7 @@ export class PeerDisks {
   }
 
   reported(peer: NodeId, admitted: AdmittedProcess, report: DiskReport): void {
-    if (report.isFull !== (admitted.report?.isFull ?? false)) this.#options.onFull(peer, report.isFull);
+    if (report.room !== roomOf(admitted)) this.#options.onRoom(peer, report.room);
     admitted.report = report;
     if (report.state !== 'empty') this.#reached(peer, admitted, report);
   }
@@ -120,7 +121,7 @@ export class PeerDisks {
   closed(peer: NodeId, admitted: AdmittedProcess): void {
     if (this.#admitted.get(peer) !== admitted) return;
     this.#admitted.delete(peer);
-    if (admitted.report?.isFull === true) this.#options.onFull(peer, false);
+    if (roomOf(admitted) !== 'free') this.#options.onRoom(peer, 'free');
     this.#options.onMilestone();
   }
 
@@ -138,7 +139,7 @@ export class PeerDisks {
 
   status(peer: NodeId): { readonly refusedCopy?: RefusedCopy; readonly isFull?: boolean } {
     const refusedCopy = this.#recent(peer).find(({ copy }) => copy !== null)?.copy;
-    return { ...(refusedCopy && { refusedCopy }), ...(this.#admitted.get(peer)?.report?.isFull === true && { isFull: true }) };
+    return { ...(refusedCopy && { refusedCopy }), ...(roomOf(this.#admitted.get(peer)) !== 'free' && { isFull: true }) };
   }
 
   /** A process reports only while this node is connected to it, so a clone that cannot be reached never holds the name. */
@@ -178,5 +179,6 @@ export class PeerDisks {
 
 /** A virtual machine that was cloned with its memory has the same process id, and older releases send none. */
 const processOf = ({ claim, ip, url }: Applicant): string => `${claim?.process ?? url} ${ip}`;
+const roomOf = (admitted: AdmittedProcess | undefined): DiskRoom => admitted?.report?.room ?? 'free';
 const addressOf = ({ url, ip }: ProcessAddress): ProcessAddress => ({ url, ip });
 const isSameAddress = (one: ProcessAddress, other: ProcessAddress): boolean => sameUrl(one.url, other.url) && one.ip === other.ip;

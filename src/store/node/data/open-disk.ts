@@ -109,6 +109,7 @@ export async function openNodeStorage(
       ...pauses,
       ...(maxFileBytes === null ? {} : { limits: segmentSizesWithin(maxFileBytes) }),
       reserveBytes: RESERVE_BYTES,
+      probesRoom: true,
       onProgress,
       onSync: (milliseconds: number) => onSync(milliseconds),
     };

@@ -27,6 +27,8 @@ export interface LogSegmentWriterDependencies {
   readonly syncTimes: DiskSyncDurationStats;
   readonly room: DiskFullRetry;
   readonly reserve: DiskSpaceReserve;
+  /** Whether to find out if a small group would fit when a large one does not. */
+  readonly probesRoom: boolean;
   readonly segment: number;
   readonly opened: NewLogSegmentFile;
   readonly endBytes: number;
@@ -47,6 +49,7 @@ export interface DurableLogEnd {
  */
 const KEPT_SHARE = 1 / 4;
 const SMALL_SHARE = 1 / 16;
+const PROBE_BYTES = 4_096;
 /**
  * Number of checks of a full disk after which the log tries to grow although too few bytes seem free: the number of free bytes is
  * only a hint.
@@ -83,6 +86,7 @@ export class LogSegmentWriter {
   /** Error of the last attempt to extend the log's file, as long as the disk is full; null otherwise. */
   #lack: Error | null = null;
   #isClosed = false;
+  #takesSmall = false;
   #extents: readonly LogSegmentHighestIndex[];
 
   constructor(parts: LogSegmentWriterDependencies) {
@@ -99,6 +103,11 @@ export class LogSegmentWriter {
 
   get path(): string {
     return this.#file.path;
+  }
+
+  /** Whether the last group that found no room was a large one, and a small one would have fitted. */
+  get takesSmall(): boolean {
+    return this.#takesSmall;
   }
 
   get endBytes(): number {
@@ -150,7 +159,24 @@ export class LogSegmentWriter {
    * room for it.
    */
   #unlessSmall(bytes: number, done: ErrorFirstCallback): ErrorFirstCallback {
-    return (error) => done(this.#isSmall(bytes) && this.#parts.room.isLacking(error) ? null : error);
+    return (error) => {
+      if (!this.#parts.room.isLacking(error)) done(error);
+      else if (this.#isSmall(bytes)) done(null);
+      else this.#probe(() => done(error));
+    };
+  }
+
+  /** Overwrites zeros with zeros. That fails where the room that the log has kept is not real, as with copy on write. */
+  #probe(done: () => void): void {
+    if (!this.#parts.probesRoom || this.#end + PROBE_BYTES > this.#allocated) {
+      this.#takesSmall = false;
+      done();
+      return;
+    }
+    this.#file.write(Buffer.alloc(PROBE_BYTES), this.#end, (error) => {
+      this.#takesSmall = error === null;
+      done();
+    });
   }
 
   #isSmall(bytes: number): boolean {
@@ -300,6 +326,7 @@ export class LogSegmentWriter {
   /** Removes a group of log records of which a full disk has stored only a part. The next start would take it for damage. */
   #takeBack(error: Error | null, done: ErrorFirstCallback): void {
     const file = this.#file;
+    this.#takesSmall = false;
     this.#noteRoom(error);
     this.#filled(() =>
       runInSequence([(next) => file.truncate(this.#end, next), (next) => file.sync(next)], (failed) => {

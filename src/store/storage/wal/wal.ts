@@ -90,6 +90,10 @@ export class WriteAheadLog implements RaftLogStore {
     return this.#parts.room.isFull;
   }
 
+  get takesDeletes(): boolean {
+    return this.#parts.segment.takesSmall;
+  }
+
   /** Removes log segments whose entries a snapshot up to `upTo` has replaced. */
   compact(upTo: LogIndex, done: ErrorFirstCallback): void {
     if (this.#failure !== null || this.#closing !== null) done(null);

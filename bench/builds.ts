@@ -1,0 +1,82 @@
+/**
+ * Compares the cost of a put in two builds: the processor time of three nodes, and puts per second. Both clusters run at once and
+ * take short turns, so that other load on the machine hits both alike. Each set starts new processes. Compare a build with itself
+ * to see the noise. Run with: npm run bench:builds -- OTHER_CLONE [--clients 64] [--puts 4000] [--turns 10] [--sets 6]
+ */
+import { execFile } from 'node:child_process';
+import { resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { asNodeId } from '../src/base/brand.ts';
+import { RaftKvClient } from '../src/cli/client-library.ts';
+import { argumentsOf } from './arguments.ts';
+import { Cleanup } from './cleanup.ts';
+import { median, printMarkdown, tableHead, tableRow } from './samples.ts';
+
+const { values, positionals } = argumentsOf(import.meta.filename, {
+  clients: { type: 'string', default: '64' },
+  puts: { type: 'string', default: '4000' },
+  turns: { type: 'string', default: '10' },
+  sets: { type: 'string', default: '6' },
+});
+const [clients, puts, turns, sets] = [Number(values.clients), Number(values.puts), Number(values.turns), Number(values.sets)];
+const HERE = resolve(import.meta.dirname, '..');
+const VALUE = 'x'.repeat(256);
+const WARM_UP_TURNS = 3;
+
+interface Cost {
+  processorMs: number;
+  elapsedMs: number;
+}
+
+async function startCluster(build: string, cleanup: Cleanup): Promise<() => Promise<Cost>> {
+  const home = cleanup.home('raftkv-builds-');
+  await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), 'start', '3', '--detach', '--home', home]);
+  const client = await RaftKvClient.local({ home });
+  cleanup.add(() => client.close());
+  const processorMs = async (): Promise<number> => {
+    const statuses = await Promise.all(['n1', 'n2', 'n3'].map((id) => client.status(asNodeId(id))));
+    return statuses.reduce((sum, { processor }) => sum + (processor?.userMs ?? 0) + (processor?.systemMs ?? 0), 0);
+  };
+  return async () => {
+    const [before, startedAt] = [await processorMs(), performance.now()];
+    let left = puts;
+    const write = async (): Promise<void> => {
+      while (left-- > 0) await client.put(`key/${left % 1_000}`, VALUE);
+    };
+    await Promise.all(Array.from({ length: clients }, write));
+    return { elapsedMs: performance.now() - startedAt, processorMs: (await processorMs()) - before };
+  };
+}
+
+/** Returns the total cost in the other build and in this one. */
+async function measureSet(): Promise<readonly [Cost, Cost]> {
+  const cleanup = new Cleanup();
+  const side = async (build: string) => ({ turn: await startCluster(build, cleanup), cost: { processorMs: 0, elapsedMs: 0 } });
+  try {
+    const sides = [await side(positionals[0] ?? HERE), await side(HERE)] as const;
+    for (let at = -WARM_UP_TURNS; at < turns; at += 1) {
+      for (const { cost, turn } of at % 2 === 0 ? sides : sides.toReversed()) {
+        const { elapsedMs, processorMs } = await turn();
+        if (at < 0) continue;
+        cost.elapsedMs += elapsedMs;
+        cost.processorMs += processorMs;
+      }
+    }
+    return [sides[0].cost, sides[1].cost];
+  } finally {
+    await cleanup.run();
+  }
+}
+
+const percent = (ratio: number): string => `${ratio < 1 ? '' : '+'}${(100 * (ratio - 1)).toFixed(1)} %`;
+const ratios: { readonly processor: number; readonly rate: number }[] = [];
+printMarkdown(tableHead(['set', 'µs a put, other', 'µs a put, this', 'processor time', 'puts per second']));
+for (let set = 1; set <= sets; set += 1) {
+  const [other, own] = await measureSet();
+  const [processor, rate] = [own.processorMs / other.processorMs, other.elapsedMs / own.elapsedMs];
+  ratios.push({ processor, rate });
+  const micros = [other, own].map(({ processorMs }) => ((1_000 * processorMs) / (puts * turns)).toFixed(1));
+  printMarkdown(tableRow([`${set}`, ...micros, percent(processor), percent(rate)]));
+}
+const medians = (['processor', 'rate'] as const).map((name) => percent(median(ratios.map((each) => each[name]))));
+printMarkdown(tableRow(['median', '', '', ...medians]));

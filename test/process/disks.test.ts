@@ -1,0 +1,64 @@
+/** Deleted and too new data folders, as an operator meets them. */
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { RaftKvClient } from '../../src/cli/client-library.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { ids, leaderOf, testCluster } from './in-home.ts';
+import { runCommand } from './run-command.ts';
+
+const cli = ({ home }: TestCluster, ...args: string[]) =>
+  runCommand(args, { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
+
+it('saves every acknowledged write, with its lease, after all data folders were deleted', async () => {
+  const cluster = await testCluster({ nodes: 3 });
+  const client = await cluster.client();
+  const { lease } = JSON.parse((await cli(cluster, 'lease', 'grant', '10m', '--json')).out);
+  await client.put('leased', 'v', { lease });
+  const leader = await leaderOf(client, ids(3));
+  for (const id of ids(3)) rmSync(clusterFilePaths.data(cluster.dir, id), { recursive: true });
+  let acknowledged = 0;
+  while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null)) acknowledged += 1;
+  for (const id of ids(3)) expect(await client.status(id)).toMatchObject({ halted: { cause: 'files-removed' } });
+
+  const file = join(cluster.home, 'rescue.backup');
+  expect(await cli(cluster, 'backup', file, '--from', 'n9')).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining('n1, n2, n3'),
+  });
+  for (const args of [
+    ['backup', file, '--from', leader],
+    ['backup', '--verify', file],
+    ['restore', file, '1', '--cluster', 'rescued'],
+  ])
+    expect(await cli(cluster, ...args)).toMatchObject({ exit: 0, out: expect.stringContaining('POSSIBLY STALE') });
+  await cli(cluster, 'start', '--detach', '--cluster', 'rescued');
+  const rescued = await RaftKvClient.local({ home: cluster.home, cluster: 'rescued' });
+  onTestFinished(() => rescued.close());
+  expect((await rescued.range({ prefix: 'k', countOnly: true })).count).toBeGreaterThanOrEqual(acknowledged);
+  expect((await rescued.listLeases()).leases).toMatchObject([{ ttlMs: 600_000 }]);
+});
+
+it('leaves the data of a newer release alone', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  await cluster.stop();
+  const data = clusterFilePaths.data(cluster.dir, 'n1');
+  const mark = (text: string): void => writeFileSync(join(data, 'format.json'), text);
+  mark('{"format":5,"release":"0.5.0"}');
+  const listFiles = () => readdirSync(data, { recursive: true }).filter((name) => !name.includes('.node.lock'));
+  const files = listFiles();
+  for (const args of [
+    ['start', '--detach'],
+    ['inspect', data],
+    ['recover', '--yes'],
+  ]) {
+    const { exit, out, err } = await cli(cluster, ...args);
+    expect([exit > 0, out + err]).toEqual([true, expect.stringContaining('release 0.5.0 has stored data of format 5')]);
+  }
+  expect(listFiles()).toEqual(files);
+  mark('{"format":');
+  expect((await cli(cluster, 'inspect', data)).err).toContain('cannot read the mark');
+  mark('{"format":4}');
+  expect(await cli(cluster, 'start', '--detach')).toMatchObject({ exit: 0 });
+});

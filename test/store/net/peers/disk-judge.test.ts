@@ -1,0 +1,65 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { adoptDisk, judgeDisk, type KnownDisk } from '../../../../src/store/net/peers/disk-judge.ts';
+import { type DiskClaim, MAX_RUNS } from '../../../../src/store/net/peers/disk-messages.ts';
+import { applicantOf, claimOf, HERE, run, THERE } from './claims.ts';
+
+const VIEW = { memberUrl: HERE, isCurrent: true };
+/** Disk A in its second run, which has acknowledged entry 20 in term 3. It has replaced disk Z. */
+const KNOWN: KnownDisk = { ...adoptDisk(undefined, applicantOf(claimOf()), { term: 3, index: 20 }), formerDisks: ['Z'] };
+const [FIRST, SECOND] = [run(1, 0, 0), run(2, 3, 10)];
+
+it.each<[string, Partial<DiskClaim>, string]>([
+  ['the same run', {}, 'current'],
+  ['a log that a later leader has shortened', { last: { term: 4, index: 5 } }, 'current'],
+  ['a restart', { runs: [FIRST, SECOND, run(3, 3, 20)] }, 'current'],
+  ['more restarts than the history holds', { runs: [run(40, 3, 20)] }, 'current'],
+  ['an empty disk', { disk: 'B', state: 'empty', last: { term: 0, index: 0 } }, 'current'],
+  ['a new disk that is being filled', { disk: 'B', last: { term: 3, index: 2 } }, 'current'],
+  ['data that have lost their history', { disk: 'B', beganEmpty: false }, 'current'],
+  ['a machine restored with its memory', { last: { term: 3, index: 19 } }, 'older'],
+  ['a disk restored to the middle of the run', { runs: [FIRST, SECOND, run(3, 3, 19)] }, 'older'],
+  ['such a disk in a later term', { runs: [FIRST, SECOND, run(3, 3, 19)], last: { term: 9, index: 19 } }, 'older'],
+  ['a copy from before the run', { runs: [FIRST, { ...SECOND, id: 'other' }] }, 'older'],
+  ['that copy after restarts', { runs: [FIRST, { ...SECOND, id: 'other' }, run(3, 3, 20)] }, 'older'],
+  ['an earlier run', { runs: [FIRST] }, 'older'],
+  ['a disk that was replaced', { disk: 'Z' }, 'older'],
+  ['an unknown disk of an earlier term', { disk: 'Y', last: { term: 2, index: 50 } }, 'older'],
+  ['a disk restored to before the upgrade', { disk: 'B', beganEmpty: false, last: { term: 3, index: 19 } }, 'older'],
+])('judges %s', (_, claim, verdict) => {
+  expect(judgeDisk(KNOWN, applicantOf(claimOf(claim)), VIEW)).toBe(verdict);
+});
+
+it('accepts what the others have continued with only while it has no working leader', () => {
+  const filled = applicantOf(claimOf({ runs: [FIRST], committed: { term: 4, index: 30 } }));
+  expect([true, false].map((isCurrent) => judgeDisk(KNOWN, filled, { ...VIEW, isCurrent }))).toEqual(['older', 'current']);
+});
+
+it('refuses an older release only at an address that its member has left', () => {
+  const moved = adoptDisk(KNOWN, applicantOf(claimOf({ url: THERE })), KNOWN);
+  const judge = (url: string, memberUrl: string) => judgeDisk(moved, { claim: null, url, ip: '' }, { ...VIEW, memberUrl });
+  expect([judge(HERE, THERE), judge(THERE, THERE), judge(HERE, HERE)]).toEqual(['older', 'current', 'current']);
+});
+
+it('never refuses a disk that only went forward, whichever of its steps the judge has seen', () => {
+  const step = fc.record({ does: fc.constantFrom('append', 'elect', 'restart', 'wipe', 'downgrade'), isSeen: fc.boolean() });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
+      let claim = claimOf();
+      let known: KnownDisk | undefined;
+      for (const [at, { does, isSeen }] of steps.entries()) {
+        const { term, index } = claim.last;
+        if (does === 'append') claim = { ...claim, last: { term, index: index + 5 } };
+        if (does === 'elect') claim = { ...claim, last: { term: term + 1, index: Math.max(0, index - 3) } };
+        if (does === 'wipe') claim = { ...claim, disk: `disk ${at}`, runs: [run(1, 0, 0)], last: { term, index: 0 } };
+        if (does === 'restart' || does === 'downgrade') {
+          if (does === 'downgrade' && isSeen) known = adoptDisk(known, { claim: null, url: HERE, ip: '' }, claim.last);
+          const next = run((claim.runs.at(-1)?.number ?? 0) + 1, term, index);
+          claim = { ...claim, runs: [...claim.runs, next].slice(-MAX_RUNS) };
+        }
+        expect(judgeDisk(known, applicantOf(claim), VIEW)).toBe('current');
+        if (isSeen) known = adoptDisk(known, applicantOf(claim), claim.last);
+      }
+    }),
+  );
+});
