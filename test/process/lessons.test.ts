@@ -104,7 +104,7 @@ describe('a lesson on real nodes', () => {
     await pause(400);
     await screen.press('y', (text) => text.includes('LESSON The skip list') && text.includes('express lanes'));
     await screen.press('\r', (text) => text.includes('We write twelve keys'));
-    await screen.press('\r', (text) => text.includes('put lesson:yak'));
+    await screen.press('\r', (text) => text.includes('Done. Press Enter'));
     await screen.press('Q', (text) => !text.includes('LESSON'));
     await screen.press(':keys\r', (text) => !text.includes('lesson:yak'));
   });

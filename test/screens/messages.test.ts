@@ -47,7 +47,7 @@ it('runs a scenario in the debugger, pauses it, and quits', async () => {
   await screen.until(has('step 0/', 'PAUSED'));
   await screen.press('p', has('RUNS 0.1x', 'Figure 8 of the Raft paper'));
   await screen.press('p', has('PAUSED'));
-  await screen.press('Un5 is leader\r', has('n5 leads', 'Its entries are lost', 'dies as well.'));
+  await screen.press('Un5 is leader\r', has('n5 leads', 'n5 appends x=2', 'Then it dies too.'));
   await screen.press('q', () => true);
   expect(await screen.exited).toBe(0);
 });

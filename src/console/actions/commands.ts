@@ -143,10 +143,12 @@ export function recordChange(
   return state.debug === null ? addOwnEvent(state, { time, kind: 'command', severity, text, fault }) : state;
 }
 
-/** Asks first only if quitting would stop nodes or an unfinished torture run. */
+/** Asks first only if quitting would stop nodes or an unfinished torture run, or lose a run of the debugger. */
 export function askToQuit(state: State): State {
   const { torture } = state;
   const yes = { type: 'quit', detach: false } as const;
+  const unsaved = `your run is not saved; ${keyFor(state.keymap, 'save-recording')} saves it`;
+  if (state.debug?.isUnsaved) return show(state, 'confirm', { question: 'quit', detail: unsaved, expected: null, yes });
   if (torture === null ? !state.ownsNodes : torture.end !== null) return emit(state, yes);
   const detail = torture === null ? whatStops(state) : 'all faults end, the nodes stop, and the report is printed';
   return show(state, 'confirm', { question: torture === null ? 'quit' : 'end the run', detail, expected: null, yes });

@@ -1,6 +1,6 @@
 /** The parts of a panel: its title, and labelled values. */
 
-import { sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
+import { sanitizeUntrustedText, truncateTextToWidth, wrapMultilingualText } from '../../base/text/cell-width.ts';
 import { dim, type Row, rowWidth, type Span, type Style, span, truncateRow } from './rows.ts';
 import type { Glyphs } from './theme.ts';
 
@@ -43,3 +43,9 @@ export function labelled(pairs: readonly LabelValuePair[]): Row {
     span(value, style ?? 'plain'),
   ]);
 }
+
+/** Wraps a text between words, with a margin of one cell on each side. */
+export const paragraph = (text: string, width: number, style: Style, glyphs: Glyphs): readonly Row[] =>
+  wrapMultilingualText(sanitizeUntrustedText(text, width * 8), width - 2, glyphs.ellipsis).map((line) => [
+    span(` ${line}`, style),
+  ]);

@@ -49,7 +49,7 @@ function leadingHints(state: State): readonly Hint[] {
     all.push([keysFor(state, 'time-back', 'time-on'), 'second']);
     return state.replay ? all : [...all, ['Esc', 'live']];
   }
-  if (state.capabilities.has('virtual-time')) all.push(...debugHints(state.keymap));
+  if (state.debug !== null && viewOf(state).isStart?.(state) !== true) all.push(...debugHints(state.keymap));
   if (!state.writable && !state.replay && state.torture === null) all.push([keysFor(state, 'write'), 'allow changes']);
   return all;
 }

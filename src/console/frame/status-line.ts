@@ -22,7 +22,7 @@ export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wa
 }
 
 function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): Row {
-  const { flash, moment, narration, torture } = state;
+  const { flash, moment, torture } = state;
   const health = healthOf(state, findingsOf(state));
   const alarm = health.severity === 'error' ? textRow(`  ${sanitizeUntrustedText(health.texts.at(-1) ?? '', width)}`, 'bad') : [];
   const withAlarm = (text: string, style: Style): Row => {
@@ -32,7 +32,6 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
   const shown = viewOf(state).shows?.(state);
   if (flash !== null) return withAlarm(flash.text, NOTICE_STYLES[flash.severity]);
   if (moment !== null) return textRow(` ${momentText(state, moment, wall)}`, 'warn');
-  if (narration !== null && shown !== 'narration') return withAlarm(narration, 'bold');
   if (torture !== null && shown !== 'torture')
     return [span(' '), ...renderTortureLine(torture, width, glyphs, keyFor(state.keymap, 'quit'))];
   return healthRow(state, health, width, glyphs);

@@ -1,6 +1,6 @@
 /** What the rows around every view show in virtual time. */
 
-import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import { type Row, textRow } from '../drawing/rows.ts';
@@ -13,7 +13,7 @@ import { isRewound, type State } from '../state/state.ts';
 import { NO_TRIALS } from '../state/trials.ts';
 
 export function takeDebugStatus(before: State, debug: DebuggerStatus, items: readonly ClusterEvent[]): State {
-  const state = { ...before, debug, narration: describeDebugStatus(debug, before.keymap), events: { ...before.events, items } };
+  const state = { ...before, debug, narration: debug.narration, events: { ...before.events, items } };
   if (!isRewound(state, before)) return state;
   const cleared: State = { ...state, metrics: NO_METRICS, trials: NO_TRIALS, rate: { perSecond: 0, samples: [] } };
   return logEntries.reset(leaseData.reset(keyDetail.reset(cleared)));
@@ -28,16 +28,6 @@ export function withFreshNodes(state: State): State {
 export function renderDebugLabel({ isRunning, speed, step, lastStep }: DebuggerStatus): Row {
   const place = `step ${formatWithCommas(step)}${lastStep > step ? `/${formatWithCommas(lastStep)}` : ''}`;
   return textRow(`${place} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `, isRunning ? 'good' : 'warn');
-}
-
-/** The text for the status line; null leaves it to the cluster's health. */
-function describeDebugStatus({ violation, narration, step, lastStep, isRunning }: DebuggerStatus, keymap: Keymap): string | null {
-  if (violation !== null) return `INVARIANT VIOLATED: ${violation}`;
-  if (narration !== null || step > 0 || isRunning) return narration;
-  const key = (action: string): string => keyFor(keymap, action);
-  if (lastStep > 0)
-    return `${formatCountWithNoun(lastStep, 'step')} ahead: ${key('freeze')} plays, ${key('election-on')} steps. An action of yours takes another way.`;
-  return `Time stands still: ${key('freeze')} runs, ${key('event-on')} steps, ${key('election-on')} skips heartbeats. Try ${key('command')}kill leader`;
 }
 
 export function debugHints(keymap: Keymap): readonly (readonly [string, string])[] {

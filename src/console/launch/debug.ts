@@ -12,8 +12,10 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { SYSTEM_CLOCKWORK } from '../frame/feed.ts';
 import { hasInteractiveTerminal, preloadConsole, runFullScreenConsole } from './open-console.ts';
 
-export async function runDebugCommand(invocation: CliCommandInvocation<'debug'>): Promise<number> {
-  const [what = '5'] = invocation.args;
+export async function runDebugCommand(
+  invocation: CliCommandInvocation<'debug' | 'learn'>,
+  what = invocation.args[0] ?? '5',
+): Promise<number> {
   const open = openerOf(what);
   if (!hasInteractiveTerminal(invocation) || invocation.globals.json)
     throw new UsageError('debug needs a terminal, and has no JSON output', {
@@ -33,7 +35,7 @@ export async function runDebugCommand(invocation: CliCommandInvocation<'debug'>)
 function openerOf(what: string): () => Promise<Timeline> {
   if (/^\d+$/.test(what)) {
     const count = parseIntegerInRange(what, 'the number of nodes', 1, LIMITS.maxNodes);
-    return () => Timeline.open(`cluster ${count}`);
+    return () => Timeline.open(`cluster ${count} without sessions`);
   }
   const { script } = readScenarioScript(resolveScenarioPath(what), null);
   return () => loadScenario(script);

@@ -1,8 +1,15 @@
 /** `learn`: guided lessons on real nodes, in the console or as text. */
+
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { formatLessonList, lessonListJson, suggestNextLesson } from '../../lab/commands/lesson-list.ts';
+import {
+  findExercise,
+  formatLessonList,
+  formatLessonMenu,
+  lessonListJson,
+  suggestNextLesson,
+} from '../../lab/commands/lesson-list.ts';
 import { LessonProgressStore } from '../../lab/commands/lesson-progress.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { findLesson } from '../../lab/lesson/lessons.ts';
@@ -27,8 +34,12 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
     );
   }
   if (args[0] === 'ls') return list(invocation, progress, language);
-  const lesson = args[0] === undefined ? await choose(invocation, progress, language) : findLesson(args[0]);
-  return lesson === null ? 0 : teach(invocation, lesson, progress, language);
+  if (args[0] === undefined && invocation.globals.json) return list(invocation, progress, language);
+  const word = args[0] ?? (await choose(invocation, progress, language));
+  if (word === null) return 0;
+  const exercise = findExercise(word);
+  if (exercise === undefined) return teach(invocation, findLesson(word), progress, language);
+  return (await import('./debug.ts')).runDebugCommand(invocation, exercise);
 }
 
 async function list(
@@ -48,18 +59,18 @@ async function choose(
   invocation: CliCommandInvocation<'learn'>,
   progress: LessonProgressStore,
   language: LessonLanguage,
-): Promise<Lesson | null> {
+): Promise<string | null> {
   const { io, globals } = invocation;
-  await list(invocation, progress, language);
-  if (globals.json || !canPromptUser(io)) return null;
+  await printLinesOrJson(io, globals, formatLessonMenu(progress, language), null);
+  if (!canPromptUser(io)) return null;
   const next = suggestNextLesson(progress);
   const question = bilingual(
-    `Which lesson? (name or number, Enter for ${next.name}, q for none) `,
+    `Which one? (name or number, Enter for ${next.name}, q for none) `,
     `选哪一课？（名字或编号，Enter 选 ${next.name}，q 不选）`,
   );
   const answer = (await promptForLine(io, question[language]))?.trim();
   if (answer === undefined || answer === 'q') return null;
-  return answer === '' ? next : findLesson(answer);
+  return answer === '' ? next.name : answer;
 }
 
 async function teach(

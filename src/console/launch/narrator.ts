@@ -1,4 +1,4 @@
-/** Shows a scenario's sentences in the console, on their own line and among the events. */
+/** Shows a scenario's sentences in the console, below the view and among the events. */
 
 import { createScenarioReadingPacer } from '../../lab/commands/scenario-pace.ts';
 import type { ScenarioCallbacks } from '../../lab/scenario/run.ts';
@@ -8,12 +8,7 @@ import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 type Show = (text: string | null) => void;
 type Listener = (event: ClusterEvent) => void;
 
-/** Columns of the console that stay free beside the scenario's text. */
-const MARGIN = 3;
-const MIN_WIDTH = 30;
-
 export class ScenarioNarrator {
-  readonly #columns: () => number;
   readonly #speed: number;
   #signal: AbortSignal;
   readonly #listeners = new Set<Listener>();
@@ -23,8 +18,7 @@ export class ScenarioNarrator {
   #seq = 0;
 
   /** Creates a narrator that shows scenarios in the console. `signal` ends the pauses between the scenario's sentences. */
-  constructor(columns: () => number, speed: number, signal: AbortSignal) {
-    this.#columns = columns;
+  constructor(speed: number, signal: AbortSignal) {
     this.#speed = speed;
     this.#signal = signal;
   }
@@ -90,13 +84,11 @@ export class ScenarioNarrator {
     await this.#read(statement.text, statement.asks);
   }
 
-  /** Shows a scenario's text in the console line by line, each for as long as it takes to read. */
+  /** Shows a text for as long as it takes to read. */
   async #read(text: string, asks: boolean): Promise<void> {
-    const lines = wrapNarrationText(text, Math.max(MIN_WIDTH, this.#columns() - MARGIN));
-    for (const [i, line] of lines.entries()) {
-      this.#say(line);
-      await createScenarioReadingPacer(this.#speed)(line, asks && i === lines.length - 1, this.#signal);
-    }
+    if (text === '') return;
+    this.#say(text);
+    await createScenarioReadingPacer(this.#speed)(text, asks, this.#signal);
   }
 
   #say(text: string): void {
@@ -114,18 +106,4 @@ export class ScenarioNarrator {
     this.#seq += 1;
     return this.#seq;
   }
-}
-
-export function wrapNarrationText(text: string, width: number): readonly string[] {
-  const lines: string[] = [];
-  let line = '';
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = word;
-    } else {
-      line = line === '' ? word : `${line} ${word}`;
-    }
-  }
-  return line === '' ? lines : [...lines, line];
 }

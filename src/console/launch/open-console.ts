@@ -89,13 +89,10 @@ export async function showClusterUntilExit(
 
 type Special = Pick<ConsoleOptions, 'writable' | 'startsTraffic' | 'replay' | 'narration' | 'torture' | 'lessons' | 'clockwork'>;
 
-const NARROW_COLUMNS = 80;
-
 /** Shows the console with lessons and scenarios. Heals the faults that these have injected before the cluster driver closes. */
 async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: Special): Promise<number> {
   if (more.replay !== undefined) return runFullScreenConsole(invocation, driver, more);
-  const { io } = invocation;
-  const scenarios = new ConsoleScenarioPlayer(driver, () => io.out.columns ?? NARROW_COLUMNS);
+  const scenarios = new ConsoleScenarioPlayer(driver);
   const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
   // Adds the scenario's texts to the cluster's events, so that the console lists both.
   const shown = createDriverWithReplacedMethods(driver, { onEvent: scenarios.narrator.eventsOf(driver) });

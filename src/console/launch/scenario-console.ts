@@ -9,8 +9,6 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ScenarioNarrator } from './narrator.ts';
 import { runFullScreenConsole } from './open-console.ts';
 
-const WIDTH = 80;
-
 export interface ConsoleScenarioOptions {
   readonly open: ScenarioEnvironmentFactory;
   readonly speed: number;
@@ -28,7 +26,7 @@ export async function runScenarioInConsole(
   const { open, speed, leaving } = telling;
   io.err.write(`starting ${script.shape.nodes} nodes\n`);
   const world = await open(script.shape);
-  const narrator = new ScenarioNarrator(() => io.out.columns ?? WIDTH, speed, leaving.signal);
+  const narrator = new ScenarioNarrator(speed, leaving.signal);
   // Removes `detach` from the console: the user cannot leave the nodes running, because the cluster's folder is deleted after the
   // scenario.
   const capabilities = new Set([...world.driver.capabilities].filter((each) => each !== 'detach'));

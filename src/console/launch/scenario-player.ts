@@ -22,9 +22,9 @@ export class ConsoleScenarioPlayer {
   readonly narrator: ScenarioNarrator;
   #running: RunningScenario | null = null;
 
-  constructor(driver: ClusterDriver, columns: () => number) {
+  constructor(driver: ClusterDriver) {
     this.#driver = driver;
-    this.narrator = new ScenarioNarrator(columns, 1, new AbortController().signal);
+    this.narrator = new ScenarioNarrator(1, new AbortController().signal);
   }
 
   /**

@@ -20,6 +20,7 @@ import { lessonDock } from './lesson/lesson.ts';
 import { linksView } from './links/links.ts';
 import { logView } from './log/log.ts';
 import { messagesView } from './messages/messages.ts';
+import { storyDock } from './messages/story.ts';
 import { metricsView } from './metrics/metrics.ts';
 import { nodePage } from './node/node.ts';
 import { outputPage } from './output/output.ts';
@@ -54,7 +55,7 @@ export const PANES = register({
     keyTree,
     valueEditor,
   ],
-  docks: [lessonDock],
+  docks: [storyDock, lessonDock],
 });
 
 export const VIEWS = PANES.views.filter(({ parent }) => parent === undefined);

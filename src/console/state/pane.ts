@@ -151,7 +151,7 @@ export interface View extends Pane {
   /** Takes the keys as text. Null passes a key on to the frame. */
   onKey?(state: State, key: LineEditorInputEvent): State | null;
   /** What the view shows itself, so that the status line does not repeat it. */
-  shows?(state: State): 'narration' | 'torture' | 'output' | null;
+  shows?(state: State): 'torture' | 'output' | null;
   /** Whether the tab is drawn as a warning. */
   hasAlert?(state: State): boolean;
   /** Whether the console starts in this view instead of the first. */

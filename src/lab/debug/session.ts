@@ -69,6 +69,7 @@ export class DebugSession implements ClusterDebugger {
     const { run, moves, rewinds, title, exercise } = this.timeline;
     const cluster = run.world.driver.status();
     const waiting = [...this.#pending].findLast(({ at }) => at === run.step - 1);
+    const sent = waiting && `Sent ${waiting.line}. Its answer comes when time passes.`;
     return {
       timeMs: run.world.now,
       step: run.step,
@@ -78,9 +79,9 @@ export class DebugSession implements ClusterDebugger {
       speed: this.#speed,
       flights: run.world.flights.list(),
       title,
-      narration: waiting === undefined ? run.narration : `Sent ${waiting.line}. Its answer comes when time passes.`,
+      narration: run.narration,
       violation: run.violation?.message ?? null,
-      summary: run.summary ?? describeSplitVote(cluster) ?? this.#summary,
+      summary: sent ?? run.summary ?? ([describeSplitVote(cluster), this.#summary].filter(Boolean).join(' ') || null),
       logs: new Map(cluster.nodes.map(({ id, status }) => [id, this.#logOf(id, status?.lastIndex)])),
       nextWrite: this.#nextWrite,
       goal: exercise?.status ?? null,
@@ -182,9 +183,14 @@ export class DebugSession implements ClusterDebugger {
         await this.#act(formatFlightStatement(request.verb, flight, flights));
         return '';
       }
-      case 'timeout':
+      case 'timeout': {
+        const before = timeline.run.world.driver.status();
+        await this.#act(`timeout ${request.node}`);
+        this.#summary = describeChange(before, timeline.run.world.driver.status(), timeline.run.log);
+        return '';
+      }
       case 'nominate':
-        await this.#act(`${request.type} ${request.node}`);
+        await this.#act(`nominate ${request.node}`);
         return '';
       case 'replicate':
         await this.#act(`replicate to ${request.node}`);
@@ -226,14 +232,17 @@ export class DebugSession implements ClusterDebugger {
     const { timeline } = this;
     const { driver } = timeline.run.world;
     const before = driver.status();
+    const { narration } = timeline.run;
     const hasGoalChanged = this.#watchGoal();
     this.#pause();
     this.#leave();
-    await timeline.until(() => {
+    const hasChanged = await timeline.until(() => {
       this.#summary = describeChange(before, driver.status(), timeline.run.log);
-      return this.#summary !== null || hasGoalChanged() || timeline.run.violation !== null;
+      return (
+        this.#summary !== null || timeline.run.narration !== narration || hasGoalChanged() || timeline.run.violation !== null
+      );
     }, CHANGE_MS);
-    if (!hasGoalChanged()) this.#summary ??= `No role, term or commit index has changed for ${CHANGE_MS / 1_000} s.`;
+    if (!hasChanged) this.#summary = `No role, term or commit index has changed for ${CHANGE_MS / 1_000} s.`;
     return '';
   }
 
@@ -262,7 +271,7 @@ export class DebugSession implements ClusterDebugger {
     const isDown = this.timeline.run.world.driver.status().nodes.find(({ id }) => id === node)?.state === 'down';
     await this.#act(`${isDown ? 'restart' : 'kill'} ${node}`);
     this.#summary = isDown
-      ? `${node} restarts as a follower, with the term, the vote and the log from its disk.`
+      ? `${node} restarts as a follower, with the term, the vote and the log from its disk. It must learn again what is committed.`
       : `${node} is down. Its term, its vote and its log stay on its disk.`;
     return '';
   }

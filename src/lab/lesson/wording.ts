@@ -1,4 +1,5 @@
 /** Texts that all lessons share. */
+
 import type { LessonPage } from './shown.ts';
 import { type BilingualText, bilingual } from './text.ts';
 
@@ -47,9 +48,8 @@ export const LESSON_PANE_TEXTS = {
   ),
   remember: bilingual('Remember: ', '请记住：'),
   ready: bilingual('Press Enter to do it.', '按 Enter 执行。'),
-  waiting: bilingual('Running...', '正在进行...'),
+  busy: bilingual('Running...', '正在进行...'),
   done: bilingual('Done. Press Enter to continue.', '已完成。按 Enter 继续。'),
-  waitingFor: bilingual('Waiting until: ', '等待：'),
 } as const;
 
 /** Describes whether the learner's prediction was right; null if nothing was predicted. */

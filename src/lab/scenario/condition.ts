@@ -26,6 +26,7 @@ export type ScenarioCondition =
   | { readonly type: 'in-log'; readonly entry: string; readonly nodes: string | null; readonly not: boolean }
   | { readonly type: 'committed'; readonly entry: string }
   | { readonly type: 'can-win'; readonly nodes: string }
+  | { readonly type: 'would-vote'; readonly nodes: string; readonly candidate: string }
   | { readonly type: 'split-vote' };
 
 /** The forms of all conditions, for the reference of the scenario language. */
@@ -37,7 +38,8 @@ export const SCENARIO_CONDITION_HELP: readonly (readonly [form: string, meaning:
   ['NODES agree', 'they run and have the same log, all of it committed and applied'],
   ['NODES follow NODE', 'they accept that node as their leader'],
   [`NODES are [not] ${SCENARIO_NODE_STATES.join('|')}`, 'leaderless: it runs and knows no leader'],
-  ['NODES can win', 'the log of each is at least as up to date as those of a majority'],
+  ['NODES would vote for NODE', 'the log of that node is at least as up to date as each of theirs'],
+  ['NODES can win', 'a majority would vote for each of them'],
   ['NODES have N entries', 'only the entries that the scenario has added count'],
   [
     'NODES have x=1, NODES lack x=1, a majority has x=1',
@@ -65,6 +67,8 @@ function aboutLeaders(text: string): ScenarioCondition | null {
   if (text === 'an elected leader') return { type: 'elected' };
   if (text === 'a split vote') return { type: 'split-vote' };
   if (text.endsWith(' can win')) return { type: 'can-win', nodes: text.slice(0, -' can win'.length) };
+  const [, nodes = '', candidate] = /^(\S.*) would vote for (\S+)$/.exec(text) ?? [];
+  if (candidate !== undefined) return { type: 'would-vote', nodes, candidate };
   const match = /^a leader(?: in (\S.*))?$/.exec(text);
   return match === null ? null : { type: 'leader', among: match[1] ?? 'all' };
 }

@@ -51,7 +51,9 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, stage
         return (await stage.entries(id))?.some(isCommitted) !== true;
       }));
     case 'can-win':
-      return everyOne(stage.nodes(condition.nodes), (id) => canWin(stage, id));
+      return everyOne(stage.nodes(condition.nodes), (id) => majority(stage, (voter) => wouldVote(stage, voter, id)));
+    case 'would-vote':
+      return everyOne(stage.nodes(condition.nodes), (voter) => wouldVote(stage, voter, stage.node(condition.candidate)));
     case 'split-vote':
       return describeSplitVote(stage.status) !== null;
     case 'value':
@@ -110,14 +112,11 @@ async function valueAt(stage: ScenarioContext, node: NodeId, key: string): Promi
   }
 }
 
-async function canWin(stage: ScenarioContext, candidate: NodeId): Promise<boolean> {
+async function wouldVote(stage: ScenarioContext, voter: NodeId, candidate: NodeId): Promise<boolean> {
   // The logs were equal before the scenario added its first entry.
   const start = { index: asLogIndex(0), term: asTerm(0) };
-  const own = await stage.entries(candidate);
-  return majority(stage, async (voter) => {
-    const other = await stage.entries(voter);
-    return own !== null && other !== null && isLogAtLeastAsUpToDate(own.at(-1) ?? start, other.at(-1) ?? start);
-  });
+  const [own, other] = [await stage.entries(voter), await stage.entries(candidate)];
+  return own !== null && other !== null && isLogAtLeastAsUpToDate(other.at(-1) ?? start, own.at(-1) ?? start);
 }
 
 async function majority(stage: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {

@@ -45,7 +45,7 @@ export function assertLeads(stage: ScenarioContext, node: NodeId): void {
 export async function nominate(stage: ScenarioContext, virtual: VirtualControls, node: NodeId): Promise<string> {
   assertRuns(stage, node);
   const role = statusOf(stage, node)?.role;
-  if (role === 'leader') throw new UsageError(`${node} is already a leader.`);
+  if (role === 'leader') throw new UsageError(`${node} already acts as a leader. To hold a new election, kill and restart it.`);
   if (role === 'learner') throw new UsageError(`${node} is a learner, so it cannot be elected.`);
   const gate: FlightGate = ({ kind, from, to }) =>
     (kind.endsWith('vote') && from === node) || (kind.endsWith('vote-reply') && to === node);
@@ -118,7 +118,10 @@ export async function replicate(stage: ScenarioContext, virtual: VirtualControls
   const leads = (): boolean => statusOf(stage, leader)?.role === 'leader';
   const isCurrent = (): boolean => {
     const [own, other] = [statusOf(stage, leader), statusOf(stage, node)];
-    return own?.peers.find(({ id }) => id === node)?.matchIndex === own?.lastIndex && other?.commitIndex === own?.commitIndex;
+    return (
+      own?.peers.find(({ id }) => id === node)?.matchIndex === own?.lastIndex &&
+      (other?.commitIndex ?? 0) >= (own?.commitIndex ?? 0)
+    );
   };
   await virtual.runOnly(gate);
   for (let beat = 0; beat < HEARTBEATS && leads() && !isCurrent(); beat += 1) {
@@ -143,7 +146,7 @@ function describeLogChange(node: NodeId, before: readonly LogRow[], after: reado
     const writes = rows.filter(({ kind }) => kind === 'command').map(describeEntry);
     const count = formatCountWithNoun(rows.length, 'entry', 'entries');
     if (writes.length === 0 || writes.length > 3) return count;
-    return writes.length === rows.length ? joinWithConjunction(writes) : `${count} (with ${joinWithConjunction(writes)})`;
+    return writes.length === rows.length ? writes.join(', ') : `${count} (with ${writes.join(', ')})`;
   };
   const [deleted, added] = [without(before, after), without(after, before)];
   if (added.length === 0) return null;

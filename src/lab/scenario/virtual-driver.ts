@@ -113,12 +113,13 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return this.#appendedAt.get(term)?.get(index) ?? 0;
   }
 
-  /** What a node that does not run has on its disk: its term, its vote and the synced part of its log. */
+  /** What a node that does not run has on its disk: its term, its vote and its log. */
   storedStatus(id: NodeId): MemberStatus | null {
     const [node, replica] = [this.#cluster.nodes.get(id), this.#replicas.get(id)];
     if (node === undefined || replica === undefined) return null;
     const status = virtualStatus(node, replica);
-    const { commitIndex, durableIndex: lastIndex, tail, role } = status;
+    const { commitIndex, tail, role } = status;
+    const lastIndex = this.#storedIndex(id, status);
     const terms = tail.terms.slice(0, Math.max(0, lastIndex - tail.first + 1));
     return {
       ...status,
@@ -132,6 +133,13 @@ export class SimulatedClusterDriver implements ClusterDriver {
       commitIndex: asLogIndex(Math.min(commitIndex, lastIndex)),
       tail: { first: tail.first, terms },
     };
+  }
+
+  /** What a killed process has written reaches the disk. After a power loss only what was synced is certain. */
+  #storedIndex(id: NodeId, { durableIndex, lastIndex }: RaftStatus): LogIndex {
+    return this.#host.ledger.faults.some(({ kind, nodes }) => kind === 'power-loss' && nodes.includes(id))
+      ? durableIndex
+      : lastIndex;
   }
 
   refresh(): Promise<void> {
@@ -183,8 +191,9 @@ export class SimulatedClusterDriver implements ClusterDriver {
   readLog(id: NodeId, from: LogIndex, limit: number): readonly LogRow[] {
     const running = this.#cluster.nodes.get(id)?.replica ?? null;
     const replica = running ?? this.#replicas.get(id);
-    const last = running === null ? (replica?.coreStatus().durableIndex ?? 0) : Number.POSITIVE_INFINITY;
-    return (replica?.entries(from, limit) ?? []).filter(({ index }) => index <= last).map(formatRaftLogRow);
+    if (replica === undefined) return [];
+    const last = running === null ? this.#storedIndex(id, replica.coreStatus()) : Number.POSITIVE_INFINITY;
+    return replica.entries(from, limit).flatMap((entry) => (entry.index <= last ? formatRaftLogRow(entry) : []));
   }
 
   usage(prefix: string): Promise<KeyStorageUsageByPrefix> {

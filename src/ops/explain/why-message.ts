@@ -25,42 +25,58 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   accepted: ['accepted', 'plain', (c) => `${c.to} accepts it.`],
   malformed: ['ignored', 'bad', (c) => `${c.to} ignores it: no correct peer sends such a message.`],
   'empty-disk': ['ignored', 'bad', (c) => `${c.to} ignores it: its disk is empty, and it takes no part yet.`],
-  'older-term': ['old term', 'bad', (c) => `${c.to} rejects it: it is in term ${c.receiver.term}, which is newer (§5.1).`],
+  'older-term': [
+    'rejected: old term',
+    'bad',
+    (c) => `${c.to} rejects it: it is in term ${c.receiver.term}, which is newer (§5.1).`,
+  ],
   'other-role': ['ignored', 'plain', (c) => `${c.to} ignores it: in its present role it waits for no such message.`],
   granted: [
     'granted',
     'good',
     (c) =>
-      `${c.to} grants its ${c.vote}: it is free, and the log of ${c.from} (${askedLast(c)}) is not behind its own (${ownLast(c)}).`,
+      `${c.to} grants its ${c.vote}: it has not voted for another node, and the log of ${c.from} (${askedLast(c)}) is not behind its own (${ownLast(c)}).`,
   ],
   'rival-members': ['ignored', 'bad', (c) => `${c.to} gives no answer: nodes with another member list may elect another leader.`],
   'leader-is-alive': [
-    'no: leader',
+    'refused: hears a leader',
     'bad',
-    (c) => `${c.to} refuses: it knows a leader that was alive within the election timeout.`,
+    (c) => `${c.to} refuses: it has heard from a leader within the election timeout.`,
   ],
-  'lease-may-hold': ['no: lease', 'bad', (c) => `${c.to} refuses: a leader's lease may still depend on its vote.`],
+  'lease-may-hold': [
+    'refused: bound by a lease',
+    'bad',
+    (c) => `${c.to} refuses: a leader's lease may still depend on its vote.`,
+  ],
   'already-voted': [
-    'no: voted',
+    'refused: has voted',
     'bad',
     ({ to, receiver: { term, votedFor } }) =>
       `${to} refuses: in term ${term} it has ${votedFor === null ? 'accepted a leader' : `voted for ${votedFor}`} (§5.2).`,
   ],
-  repairing: ['no: repair', 'bad', (c) => `${c.to} refuses: it has lost data, and has no vote until that is repaired.`],
+  repairing: [
+    'refused: lost its data',
+    'bad',
+    (c) => `${c.to} refuses: it has lost data, and has no vote until that is repaired.`,
+  ],
   'log-behind': [
-    'no: old log',
+    'refused: has a newer log',
     'bad',
     (c) => `${c.to} refuses: the log of ${c.from} (${askedLast(c)}) is behind its own (${ownLast(c)}) (§5.4.1).`,
   ],
-  'storage-stalled': ['no: disk', 'bad', (c) => `${c.to} refuses: its disk does not answer, so it cannot store a vote.`],
-  counted: ['counted', 'plain', (c) => `${c.to} counts the answer. The ${c.vote} is not decided yet.`],
+  'storage-stalled': [
+    'refused: disk is stuck',
+    'bad',
+    (c) => `${c.to} refuses: its disk does not answer, so it cannot store a vote.`,
+  ],
+  counted: ['vote counted', 'plain', (c) => `${c.to} counts the answer. The ${c.vote} is not decided yet.`],
   'not-counted': ['not counted', 'plain', (c) => `${c.to} does not count it: it is a repeat, or belongs to another round.`],
   won: ['majority', 'good', (c) => `With this answer ${c.to} has the ${c.vote}s of a majority.`],
-  lost: ['lost', 'bad', (c) => `With this answer ${c.to} cannot reach a majority, and gives up.`],
+  lost: ['election lost', 'bad', (c) => `With this answer ${c.to} cannot reach a majority, and gives up.`],
   'other-leader': ['ignored', 'bad', (c) => `${c.to} ignores it: it knows another leader of this term.`],
   'contradicts-committed': ['ignored', 'bad', (c) => `${c.to} stops serving: it contradicts committed entries.`],
   'log-mismatch': [
-    'no match',
+    'rejected: logs differ',
     'bad',
     (c) => `${c.to} rejects it: its log has no entry ${previous(c)}; it ends at ${ownLast(c)} (§5.3).`,
   ],
@@ -98,7 +114,7 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
 const DROPS: Readonly<Record<DropReason, string>> = {
   'link-fault': 'a fault on the link lost it',
   'no-connection': 'there is no connection to the receiver, or it is full',
-  'sender-down': 'the sender stopped while a link fault delayed it',
+  'sender-down': 'the sender stopped before the message left',
   'by-user': 'you dropped it',
 };
 
@@ -125,6 +141,7 @@ export const rpcNameOf = ({ kind }: TracedMessage): string => lookUp(NAMES, kind
 export function outcomeOf({ end }: Pick<MessageRow, 'end'>): { readonly word: string; readonly tone: OutcomeTone } {
   if (end === null) return { word: 'sent', tone: 'plain' };
   if (end.type === 'dropped') return { word: 'dropped', tone: 'bad' };
+  if (end.verdict === 'counted' && end.message.fields['voteGranted'] === false) return { word: 'refusal noted', tone: 'plain' };
   const [word, tone] = lookUp(VERDICTS, end.verdict) ?? [end.verdict, 'plain'];
   return { word, tone };
 }

@@ -26,12 +26,15 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
   onTestFinished(async ({ task }) => {
     if (task.result?.state === 'fail') console.error(bench.output.text);
-    bench.input.write('\x03q');
+    // Ctrl-C also stops each request that still waits.
+    const again = setInterval(() => bench.input.write('\x03'), 10);
     await bench.ended;
+    clearInterval(again);
     await session.close();
     rmSync(folder, { recursive: true });
   });
   await bench.output.until(has('step 0', 'PAUSED'));
+  const count = session.status().logs.size;
   const type = (keys: string, ...parts: readonly string[]): Promise<string> => bench.type(keys, has(...parts));
   /** Keys that make a move. */
   const move = (keys: string): Promise<string> => {
@@ -42,7 +45,8 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
     bench.type(
       `/\x15${words}\r`,
       (text) =>
-        !text.includes('filter messages:') && (words === '' ? !/─ filter /.test(text) : text.includes(`filter ${words} `)),
+        !text.includes('filter messages:') &&
+        (words === '' ? !/─ filter /.test(text) : text.includes(`filter ${words.slice(0, 20)}`)),
     );
   return {
     bench,
@@ -51,11 +55,12 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
     filter,
     until: (condition: string) =>
       bench.type(`U${condition}\r`, (text) => new RegExp(`(After .*|Already true): ${condition}\\.`).test(text)),
-    on: (node: number, keys: string) => move(`hhhh${'l'.repeat(node - 1)}${keys}`),
+    on: (node: number, keys: string) =>
+      move('l'.repeat((node - Number(/▸n(\d) [a-zA-Z]/.exec(bench.output.text)?.[1] ?? 1) + count) % count) + keys),
     /** Steps to the first such message in flight, and presses a key on it. */
     flight: async (words: string, key: string) => {
       await filter(words);
-      while (!bench.output.text.includes('IN FLIGHT')) await move('.');
+      while (!bench.output.text.includes(' in flight')) await move('.');
       await move(key);
     },
     replay: async () => {
@@ -74,7 +79,7 @@ describe('the debugger', () => {
     const script = parseScenarioScript('lost.txt', '# A leader is lost.\ncluster 3 led by n1\nsay It begins.\nkill n1\n');
     const { bench, move } = await open(await loadScenario(script));
     expect(bench.output.text).toContain('A leader is lost.');
-    expect(await move('.')).toContain('A leader is lost.');
+    expect(await move('n')).toMatch(/n1 LEADER.*It begins/s);
   });
 
   it('splits a vote', async () => {
@@ -85,10 +90,10 @@ describe('the debugger', () => {
     for (const words of ['n1>n3 pre-vote', 'n3>n1 pre-vote', 'n3>n1 pre-vote-reply', 'n1>n3 pre-vote-reply'])
       await flight(words, 'D');
     for (const words of ['n1>n3 vote', 'n3>n1 vote']) await flight(`${words} !reply`, 'D');
-    golden(await filter('!n2 election !append !heartbeat'), 'debug-split-vote-80x24');
-    await filter('no: voted');
-    await type('\r', 'RequestVote from n', 'in term 2 it has voted for n', 'candidateId', 'lastLogIndex');
-    await type('\x1b', 'MESSAGES', ', . step');
+    golden(await filter('!n2 election'), 'debug-split-vote-80x24');
+    await filter('refused');
+    await type('\r\r', 'RequestVote from n', 'in term 2 it has voted for n', 'candidateId', 'lastLogIndex');
+    await type('\x1b', 'WHAT HAPPENED', 'Esc nodes');
     await move('>');
     expect(await until('a leader')).toMatch(/T3 ● n[13] leads/);
     await replay();
@@ -103,7 +108,7 @@ describe('the debugger', () => {
     await until('x = kept on n2,n3');
     await move('H');
     await until('x = kept on all');
-    golden(await filter('n1 election !heartbeat !pre'), 'debug-repair-80x24');
+    golden(await filter('n1 append'), 'debug-repair-80x24');
     expect(await filter('replaced')).toContain('n1 deletes its conflicting entries');
     await type('4', 'kept');
     await replay();
@@ -158,7 +163,7 @@ describe('the debugger', () => {
     await type('4', 'KEYS 1 of 1');
     await type(':back 1000\r', 'step 0/');
     await type('', 'KEYS 0');
-    await type('m', 'MESSAGES');
+    await type('m', 'WHAT HAPPENED');
     expect(stepOf(await on(1, 't'))).toBe('step 1');
     await until('a leader');
     await flight('heartbeat', 'o');
@@ -168,6 +173,42 @@ describe('the debugger', () => {
     await move('D');
   });
 
+  it('shows the term, the vote and the log of a dead node, also in the Log view', async () => {
+    const { move, type } = await open('3 without sessions');
+    await move('w');
+    expect(await move('K')).toMatch(/n1 down +T1 voted n1 +T1 +\[T1 x=1\]/);
+    expect(await type('2', 'LOG')).not.toMatch(/n1[^\n]*\?/);
+  });
+
+  it('folds the messages that are not in the paper', async () => {
+    const { move, type, filter } = await open('3 without sessions', 120, 40);
+    await move('K');
+    await move('K');
+    expect(await move('e')).not.toContain('hello');
+    await filter('hello');
+    await type('b', 'hello T');
+  });
+
+  it('finds votes and roles by the word election, and no appends', async () => {
+    const { move, filter } = await open('3 without sessions');
+    await move('Kje');
+    await filter('won');
+    await move(']');
+    const text = await filter('election');
+    expect(text).toContain('vote-reply');
+    expect(text).not.toContain('append');
+  });
+
+  it('asks before it drops an unsaved run', async () => {
+    const { bench, move, type, replay } = await open('3 without sessions');
+    await move('w');
+    await type('q', 'your run is not saved');
+    await type('\x03', 'q quit');
+    await replay();
+    bench.input.write('q');
+    await bench.ended;
+  });
+
   it('knows of virtual time in its first frame, and stops at the answer to a request', async () => {
     const { bench, move } = await open('3');
     expect(bench.output.written).not.toMatch(/NO CONTACT|LIVE|No messages yet/);
@@ -175,11 +216,11 @@ describe('the debugger', () => {
     expect(await move('>')).toContain('< at n1 put x 1: (error)');
   });
 
-  it('draws the ring from 120x40, in plain characters', async () => {
-    const { on, move, bench } = await open('5 led by n1', 120, 40, { ascii: true, noColor: true });
+  it('draws the cards at 120x40, in plain characters', async () => {
+    const { move, bench } = await open('5 without sessions', 120, 40, { ascii: true, noColor: true });
     await move(':cut n2 n5 --both\r');
-    const text = await on(3, 't');
-    golden(text, 'debug-ring-ascii-120x40');
+    const text = await move('llt');
+    golden(text, 'debug-cards-ascii-120x40');
     expect(text).toMatch(/^[\n -~]*$/);
     expect(bench.output.styled).not.toMatch(/⟦[^:]*\d/);
   });

@@ -4,7 +4,7 @@ import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 
 const playerOn = (status: ReturnType<typeof fakeClusterStatus>): ConsoleScenarioPlayer =>
-  new ConsoleScenarioPlayer(new FakeDriver(status), () => 80);
+  new ConsoleScenarioPlayer(new FakeDriver(status));
 
 describe(':scenario', () => {
   it('lists the scenarios for a cluster of this size', async () => {

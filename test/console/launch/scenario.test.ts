@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ScenarioNarrator, wrapNarrationText } from '../../../src/console/launch/narrator.ts';
+import { ScenarioNarrator } from '../../../src/console/launch/narrator.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { fakeCluster } from '../../ops/commands/fake-cluster.ts';
 
@@ -95,16 +95,10 @@ describe('scenario', () => {
 });
 
 describe('the narrator', () => {
-  it('breaks lines between words', () => {
-    expect(wrapNarrationText('one two three', 8)).toEqual(['one two', 'three']);
-    expect(wrapNarrationText('unbreakable', 4)).toEqual(['unbreakable']);
-    expect(wrapNarrationText('', 4)).toEqual([]);
-  });
-
   it('shows each sentence, and puts it among the events of the cluster, numbered in one row', async () => {
     const shown: (string | null)[] = [];
     const seen: string[] = [];
-    const narrator = new ScenarioNarrator(() => 33, 1_000, new AbortController().signal);
+    const narrator = new ScenarioNarrator(1_000, new AbortController().signal);
     const stop = narrator.narration((text) => shown.push(text));
     const end = narrator.eventsOf(fakeCluster())(({ seq, text }) => void seen.push(`${seq} ${text}`));
     const before = seen.length;
@@ -115,8 +109,7 @@ describe('the narrator', () => {
     narrator.end(null);
     expect(shown).toEqual([
       null,
-      'The leader dies, and nobody',
-      'knows it yet.',
+      'The leader dies, and nobody knows it yet.',
       '> wait 2s',
       'The scenario has ended with the expected results.',
     ]);

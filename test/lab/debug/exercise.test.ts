@@ -58,6 +58,8 @@ describe('an exercise', () => {
   it.each([
     ['try-split-vote', 'k1 e2', 'times out alone'],
     ['try-figure-8', 'w1 r3', 'a node other than n2'],
+    ['try-figure-8', 'r3', 'will not vote for n5'],
+    ['try-figure-8', 'w1 r2 k1 e5 w5 k5 k1 e1 r2', 'will not vote for n5'],
     ['try-figure-8', 'w1 w1', 'One write is enough'],
     ['try-figure-8', 'w1 r2 k1 e2', 'Another node was elected'],
     ['try-figure-8', 'w1 r2 k1 e5 r2', 'too early'],
@@ -101,6 +103,11 @@ describe('the large steps', () => {
     await expect(play('r4')).rejects.toThrow('there is none');
   });
 
+  it('replicate from a restarted leader, whose commit index is behind', async () => {
+    const { play } = await free(5);
+    expect(await play('k1 k1 e1 r2')).toBe('n2 appended 1 entry. Index 2 is on 2 of 5 nodes: not committed yet.');
+  });
+
   it('pass a delayed link, and report a cut one', async () => {
     const { session, play } = await free(3);
     await session.act('link n1 n2 --delay 300ms');
@@ -116,7 +123,7 @@ describe('the large steps', () => {
     expect(await play('n')).toMatch(/^n1 commits up to index 2/);
     expect(await play('n')).toMatch(/^n[23] learns/);
     expect(await play('n n')).toMatch(/^No role, term or commit index has changed/);
-    expect(await play('k1 t2 t3 n n')).toBe('Split vote in term 2: n2 has 1 vote and n3 has 1 vote, but 2 are needed.');
+    expect(await play('k1 t2 t3 n n')).toMatch(/^Split vote in term 2: n2 has 1 vote and n3 has 1 vote, but 2 are needed/);
   });
 });
 

@@ -20,6 +20,7 @@ type Input = (timeline: Timeline) => Promise<unknown>;
 const named = (name: string, input: Input): Input => Object.assign(input, { toString: () => name });
 const node = fc.constantFrom('n1', 'n2', 'n3');
 const fault = fc.constantFrom('timeout N', 'timeout N', 'kill N', 'restart N', 'pause N --for 80ms', 'isolate N', 'power-loss N');
+const large = fc.constantFrom('nominate N', 'replicate to N', 'propose z=1 to N');
 const link = fc.constantFrom('link n1 n2 --delay 30ms', 'link n2 n1 --duplicate 0.5', 'link n1 n3 --drop 0.5', 'heal');
 const request = fc.constantFrom('put x 1', 'get x', 'at n1 put y 2', 'del x', 'lease grant 2s');
 
@@ -36,6 +37,7 @@ const input = fc.oneof(
   fc
     .oneof(
       fc.tuple(fault, node).map(([line, id]) => line.replace('N', id)),
+      fc.tuple(large, node).map(([line, id]) => line.replace('N', id)),
       link,
     )
     .map((line) => named(line, (timeline) => timeline.act(line))),
@@ -52,7 +54,8 @@ const input = fc.oneof(
 
 async function play(inputs: readonly Input[]): Promise<Timeline> {
   const timeline = await Timeline.open('cluster 3 led by n1');
-  for (const each of inputs) await each(timeline).catch((error: unknown) => expect(String(error)).toMatch(/has no timer/));
+  for (const each of inputs)
+    await each(timeline).catch((error: unknown) => expect(String(error)).toMatch(/has no timer|leader|it first/));
   expect(timeline.run.violation).toBeNull();
   return timeline;
 }

@@ -128,6 +128,7 @@ function expectToFit(shown: LessonPage): void {
   const rows = renderLessonPane({ shown, typed: '', folded: false }, 80, 20, UTF8_GLYPHS);
   const text = rows.map(plainText);
   const { step, figure } = shown;
+  expect(text.join('\n'), 'the script is not shown').not.toMatch(/\$[a-z]|wait until|put lesson:|--only/);
   expect(rows.length, `${step}: ${text.join('\n')}`).toBeLessThanOrEqual(figure === null ? MAX_ROWS + 1 : 20);
   expect(text.filter((line) => line.trim() === UTF8_GLYPHS.ellipsis)).toEqual([]);
   expect(rows.filter((row) => rowWidth(row) > 80).map(plainText)).toEqual([]);

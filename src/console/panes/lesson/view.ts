@@ -5,9 +5,9 @@
 
 import { sanitizeUntrustedText, wrapMultilingualText } from '../../../base/text/cell-width.ts';
 import type { LessonDrawingSpanStyle } from '../../../lab/lesson/figure.ts';
-import type { LessonPage, LessonPageScenarioStatement } from '../../../lab/lesson/shown.ts';
+import type { LessonPage } from '../../../lab/lesson/shown.ts';
 import { describeLessonPredictionVerdict, LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
-import { panelTitle } from '../../drawing/panel.ts';
+import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { LessonState } from '../../state/state.ts';
@@ -48,7 +48,7 @@ function headline({ title, part, past, language }: LessonPage): string {
 }
 
 function pageRows(shown: LessonPage, typed: string, width: number, glyphs: Glyphs): readonly Row[] {
-  const { text, because, caption, language, remember } = shown;
+  const { kind, text, because, caption, language, remember } = shown;
   return [
     ...verdictRows(shown, width, glyphs),
     ...(remember === null ? [] : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, width, 'bold', glyphs)),
@@ -56,16 +56,16 @@ function pageRows(shown: LessonPage, typed: string, width: number, glyphs: Glyph
     ...(because === null ? [] : prose(because, width, 'dim', glyphs)),
     ...choiceRows(shown, width, glyphs),
     ...(shown.kind === 'guess' ? [guessRow(shown, typed)] : []),
-    ...statementRows(shown.statements, width, glyphs),
-    ...(shown.waiting === null || shown.kind !== 'busy' ? [] : prose(waitingText(shown), width, 'warn', glyphs)),
     ...figureRows(shown, width),
     ...(caption === '' ? [] : prose(caption, width, 'bold', glyphs)),
-    ...(shown.kind === 'ready' ? [[span(` ${LESSON_PANE_TEXTS.ready[language]}`, 'key')]] : []),
+    ...(kind === 'ready' || kind === 'busy' || kind === 'done'
+      ? prose(LESSON_PANE_TEXTS[kind][language], width, 'key', glyphs)
+      : []),
   ];
 }
 
 const prose = (text: string, width: number, style: Style, glyphs: Glyphs): readonly Row[] =>
-  wrapMultilingualText(sanitizeUntrustedText(text, width * 8), width, glyphs.ellipsis).map((line) => [span(` ${line}`, style)]);
+  paragraph(text, width + 2, style, glyphs);
 
 function verdictRows(shown: LessonPage, width: number, glyphs: Glyphs): readonly Row[] {
   const { verdict } = shown;
@@ -88,37 +88,6 @@ function choiceRows({ choices, chosen, kind }: LessonPage, width: number, glyphs
 
 function guessRow({ unit, chosen }: LessonPage, typed: string): Row {
   return [span('  > ', 'key'), span(`${typed === '' ? (chosen ?? '') : typed}_`, 'bold'), dim(` ${unit}`)];
-}
-
-function statementRows(statements: readonly LessonPageScenarioStatement[], width: number, glyphs: Glyphs): readonly Row[] {
-  const rows: { row: Row; cells: number }[] = [];
-  for (const { text: script, state, lines } of statements) {
-    // Names for nodes and for running commands are part of the script, not of the lesson.
-    if (/^let \S+ = /.test(script)) continue;
-    const text = script.replace(/^begin \S+: /, '');
-    const answer = lines.length === 0 ? '' : `: ${lines.join(' ')}`;
-    const [mark, style]: readonly [string, Style] =
-      state === 'done' ? [glyphs.holds, 'good'] : state === 'doing' ? [glyphs.cursor, 'warn'] : ['>', 'dim'];
-    for (const [i, line] of wrapMultilingualText(
-      sanitizeUntrustedText(`${text}${answer}`, width),
-      width - 4,
-      glyphs.ellipsis,
-    ).entries()) {
-      const piece: Row = [span(` ${i === 0 ? mark : ' '} `, style), span(`${line} `, state === 'to-do' ? 'dim' : 'plain')];
-      const cells = 4 + line.length;
-      const last = rows.at(-1);
-      if (last !== undefined && last.cells + cells <= width)
-        rows[rows.length - 1] = { row: [...last.row, ...piece], cells: last.cells + cells };
-      else rows.push({ row: piece, cells });
-    }
-  }
-  return rows.map(({ row }) => row);
-}
-
-function waitingText({ waiting, language }: LessonPage): string {
-  return waiting === '' || waiting === null
-    ? LESSON_PANE_TEXTS.waiting[language]
-    : `${LESSON_PANE_TEXTS.waitingFor[language]}${waiting}`;
 }
 
 function figureRows({ figure }: LessonPage, width: number): readonly Row[] {

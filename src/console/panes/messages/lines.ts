@@ -1,6 +1,6 @@
 /** The lines of the Messages view: filtered, with heartbeats folded, and in virtual time the messages in flight last. Pure. */
 
-import type { Flight } from '../../../ops/cluster/trace/debugger.ts';
+import { type Flight, isUpkeep } from '../../../ops/cluster/trace/debugger.ts';
 import {
   EMPTY_MESSAGE_TRACE,
   type MessageRow,
@@ -20,9 +20,18 @@ interface TraceViewState {
   /** The key of the chosen line; null follows the newest. */
   readonly cursor: string | null;
   readonly showsHeartbeats: boolean;
+  /** In virtual time the cursor keys choose a node, until the user moves them to the messages. */
+  readonly hasFocus: boolean;
 }
 
-export const traceView = slot<TraceViewState>({ trace: EMPTY_MESSAGE_TRACE, cursor: null, showsHeartbeats: false });
+export const traceView = slot<TraceViewState>({
+  trace: EMPTY_MESSAGE_TRACE,
+  cursor: null,
+  showsHeartbeats: false,
+  hasFocus: false,
+});
+
+export const isOnMessages = (state: State): boolean => state.debug === null || traceView.get(state).hasFocus;
 
 export type TraceLine = { readonly key: string; readonly time: number } & (
   | { readonly type: 'row'; readonly row: TraceRow }
@@ -41,7 +50,7 @@ const buildLines = memoize(
       if (row.type === 'message' && flying.has(row.message.id)) continue;
       if (filter !== '' && !matchesWords(wordsOf(row), filter)) continue;
       const line = { key: `row ${row.id}`, time: row.time };
-      if (row.type !== 'message' || !row.isRoutine || showsHeartbeats) {
+      if (row.type !== 'message' || !isFolded(row, debug !== null) || showsHeartbeats) {
         lines.push({ ...line, type: 'row', row });
         fold = null;
       } else if (fold === null) {
@@ -54,12 +63,20 @@ const buildLines = memoize(
     }
     for (const flight of [...flights.filter(({ isHeld }) => !isHeld), ...flights.filter(({ isHeld }) => isHeld)]) {
       const { from, to, kind } = flight.message;
-      if (matchesWords(`${from}>${to} ${kind} ${flight.isHeld ? 'held' : 'in flight'}`, filter))
+      if (
+        (showsHeartbeats || !isUpkeep(flight.message)) &&
+        matchesWords(`${from}>${to} ${kind} ${flight.isHeld ? 'held' : 'in flight'}`, filter)
+      )
         lines.push({ type: 'flight', key: `flight ${flight.id}`, time: flight.sentAt, flight });
     }
     return lines;
   },
 );
+
+/** In virtual time a lost vote or append is worth a line. On real nodes a partition would flood the view with them. */
+function isFolded({ message, isRoutine, end }: MessageRow, isVirtual: boolean): boolean {
+  return isUpkeep(message) || (isRoutine && !(isVirtual && end?.type === 'dropped' && /vote|^append$/.test(message.kind)));
+}
 
 const NO_ROWS: readonly TraceRow[] = [];
 
@@ -72,7 +89,7 @@ function wordsOf(row: TraceRow): string {
   if (row.type === 'note') return row.text;
   if (row.type === 'role') return `${row.node} role ${row.role} election`;
   const { from, to, kind } = row.message;
-  const election = !row.isRoutine && (row.sent?.isElection || row.end?.isElection) ? ' election' : '';
+  const election = /vote|timeout-now/.test(kind) ? ' election' : '';
   const stage = row.end?.type === 'received' ? ' delivered' : '';
   return `${from}>${to} ${kind}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election}`;
 }

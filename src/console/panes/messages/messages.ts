@@ -7,18 +7,20 @@ import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
 import { RATE_KEYS } from '../../actions/traffic.ts';
 import { askDebugger, TRAVEL_KEYS } from '../../actions/travel.ts';
 import { bodyRows } from '../../drawing/layout.ts';
+import { keyFor } from '../../input/keymap.ts';
 import { nodeList, wordFilter } from '../../state/filter.ts';
-import { type Binding, type HelpEntry, show, type View } from '../../state/pane.ts';
+import { type Binding, type HelpEntry, type Hint, type List, show, type View } from '../../state/pane.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
 import { startTraceFeed } from './feed.ts';
-import { chosenLine, cursorOf, listTraceLines, traceView } from './lines.ts';
+import { chosenLine, cursorOf, isOnMessages, listTraceLines, traceView } from './lines.ts';
+import { toggleHint } from './story.ts';
 import { describeLine } from './text.ts';
-import { longNarrationOf, renderTraceView } from './view.ts';
+import { renderTraceView } from './view.ts';
 
-const virtual = (action: string, key: string, hint: string | null, summary: string, run: Binding['run']): Binding => ({
+const virtual = (action: string, key: string, summary: string, run: Binding['run']): Binding => ({
   action,
   keys: [key],
-  hint,
+  hint: null,
   summary,
   needs: 'virtual-time',
   run,
@@ -40,8 +42,42 @@ const onFlight =
     );
   };
 
-const timeOut = (state: State): State =>
-  change(state, state.nodeCursor === null ? null : { type: 'timeout', node: state.nodeCursor }, 'No node is chosen.');
+const onNode =
+  (type: 'timeout' | 'nominate' | 'replicate' | 'kill-or-restart' | 'propose') =>
+  (state: State): State =>
+    change(state, state.nodeCursor === null ? null : { type, node: state.nodeCursor }, 'No node is chosen.');
+
+/** The nodes as a list that continues at its other end. */
+function nodeRing(state: State): List {
+  const list = nodeList(state, state.status.nodes);
+  return { ...list, select: (to, isPastEnd) => list.select(isPastEnd ? 0 : to + list.cursor === 0 ? list.count - 1 : to, false) };
+}
+
+function lineList(state: State): List {
+  const lines = listTraceLines(state);
+  const select = (to: number, isPastEnd: boolean): State =>
+    traceView.set(state, { hasFocus: true, cursor: isPastEnd && state.debug === null ? null : (lines[to]?.key ?? null) });
+  return { cursor: cursorOf(state, lines), count: lines.length, page: Math.floor(bodyRows(state.size) / 3), select };
+}
+
+function debugHints(state: State): readonly Hint[] {
+  const key = (...actions: readonly string[]): string => actions.map((action) => keyFor(state.keymap, action)).join(' ');
+  if (isOnMessages(state))
+    return [
+      [key('down', 'up'), 'message'],
+      [key('deliver'), 'deliver'],
+      [key('drop'), 'drop'],
+      [key('hold'), 'hold'],
+      ['Esc', 'nodes'],
+    ];
+  return [
+    [key('down', 'up'), 'node'],
+    [key('next-change'), 'next'],
+    [key('take-back'), 'back'],
+    [key('open'), 'messages'],
+    [key('event-on'), 'step'],
+  ];
+}
 
 function changeSpeed(state: State, isFaster: boolean): State {
   const now = state.debug?.speed ?? 1;
@@ -52,17 +88,8 @@ function changeSpeed(state: State, isFaster: boolean): State {
 const toggleHeartbeats = (state: State): State =>
   traceView.set(state, { showsHeartbeats: !traceView.get(state).showsHeartbeats });
 
-const STEPS = [
-  'time-out',
-  'drop',
-  'deliver',
-  'hold',
-  'duplicate',
-  'slower',
-  'faster',
-  'last',
-  ...TRAVEL_KEYS.map(({ action }) => action),
-];
+const STEPS =
+  /^(?:time-|event-|election-|freeze|drop|deliver|hold|duplicate|last|nominate|replicate|propose|kill|next-change|take-back)/;
 
 export const messagesView: View = {
   id: 'messages',
@@ -71,23 +98,27 @@ export const messagesView: View = {
   key: 'm',
   note: 'raftkv-tui debug steps through them',
   keys: [
-    virtual('time-out', 't', 'timeout', 'Let the election timeout of the chosen node pass now.', timeOut),
-    virtual('drop', 'x', 'drop', 'Drop the message in flight under the cursor.', onFlight('drop')),
-    virtual('deliver', 'D', 'deliver', 'Deliver the message in flight under the cursor now.', onFlight('deliver')),
-    virtual(
-      'hold',
-      'o',
-      'hold',
-      'Hold the message in flight under the cursor until it is delivered or dropped.',
-      onFlight('hold'),
+    virtual('nominate', 'e', 'Let the chosen node try to win an election.', onNode('nominate')),
+    virtual('propose', 'w', "Append the next write (x=1, x=2 and so on) to the leader's log.", onNode('propose')),
+    virtual('replicate', 'r', "Replicate the leader's log to the chosen node only.", onNode('replicate')),
+    virtual('kill-or-restart', 'K', 'Kill the chosen node, or restart it.', onNode('kill-or-restart')),
+    virtual('time-out', 't', 'Let the election timeout of the chosen node pass now.', onNode('timeout')),
+    virtual('next-change', 'n', 'Run to the next change of a role, a term or a commit index.', (state) =>
+      askDebugger(state, { type: 'next-change' }),
     ),
-    virtual('duplicate', 'c', 'copy', 'Duplicate the message in flight under the cursor.', onFlight('duplicate')),
-    virtual('until', 'U', 'until', 'Run until a condition holds: opens the command line.', (state) =>
-      openCommandLine(state, 'until '),
-    ),
-    virtual('slower', 's', null, 'Run more slowly.', (state) => changeSpeed(state, false)),
-    virtual('faster', 'S', null, 'Run faster.', (state) => changeSpeed(state, true)),
-    { ...bind('heartbeats', 'b', 'Unfold or fold the heartbeats.', toggleHeartbeats), hint: 'heartbeats' },
+    virtual('take-back', 'z', 'Take back all that the last key or command did.', (state) => askDebugger(state, { type: 'undo' })),
+    virtual('hint', 'i', 'Show or hide the hint for the goal of an exercise.', toggleHint),
+    virtual('drop', 'x', 'Drop the message in flight under the cursor.', onFlight('drop')),
+    virtual('deliver', 'D', 'Deliver the message in flight under the cursor now.', onFlight('deliver')),
+    virtual('hold', 'o', 'Hold the message in flight under the cursor until it is delivered or dropped.', onFlight('hold')),
+    virtual('duplicate', 'c', 'Duplicate the message in flight under the cursor.', onFlight('duplicate')),
+    virtual('until', 'U', 'Run until a condition holds: opens the command line.', (state) => openCommandLine(state, 'until ')),
+    virtual('slower', 's', 'Run more slowly.', (state) => changeSpeed(state, false)),
+    virtual('faster', 'S', 'Run faster.', (state) => changeSpeed(state, true)),
+    {
+      ...bind('heartbeats', 'b', 'Unfold or fold heartbeats, and messages that are not in the paper.', toggleHeartbeats),
+      hint: 'heartbeats',
+    },
     ...RATE_KEYS,
     FAULT_MENU,
     OPEN,
@@ -96,30 +127,30 @@ export const messagesView: View = {
     ...HEAL_KEYS,
     RESTART,
     ...UP_DOWN,
-    ...sideways((state) => nodeList(state, state.status.nodes)),
-    ...jumps(),
+    ...sideways(nodeRing),
+    ...jumps(lineList),
     ...TRAVEL_KEYS,
     LAST_VIEW,
   ],
   filters: [wordFilter('messages')],
   isLong: true,
   isStart: ({ capabilities }) => capabilities.has('virtual-time'),
-  list: (state) => {
-    const lines = listTraceLines(state);
-    const select = (to: number, isPastEnd: boolean): State =>
-      traceView.set(state, { cursor: isPastEnd && state.debug === null ? null : (lines[to]?.key ?? null) });
-    return { cursor: cursorOf(state, lines), count: lines.length, page: bodyRows(state.size) - 6, select };
-  },
+  list: (state) => (isOnMessages(state) ? lineList(state) : nodeRing(state)),
+  click: (state, target) => (target.type === 'row' ? lineList(state).select(target.index, false) : null),
+  hints: (state, usual) => (state.debug === null ? usual : debugHints(state)),
   open: (state) => {
+    if (!isOnMessages(state)) return traceView.set(state, { hasFocus: true });
     const line = chosenLine(state);
     if (line === null) return notify(state, 'No message under the cursor.');
     if (line.type === 'fold') return traceView.set(state, { showsHeartbeats: true, cursor: line.key });
     return show(state, 'output', { ...describeLine(state, line), prose: true });
   },
-  // After a step in virtual time, the cursor returns to the next message in flight.
-  intercept: (state, action, run) =>
-    state.debug !== null && STEPS.includes(action) ? traceView.set(run(state), { cursor: null }) : run(state),
-  shows: (state) => (longNarrationOf(state) === null ? null : 'narration'),
+  intercept: (state, action, run) => {
+    if (state.debug === null) return run(state);
+    if (action === 'back' && isOnMessages(state)) return traceView.set(state, { hasFocus: false, cursor: null });
+    // After a step, the cursor returns to the next message in flight.
+    return STEPS.test(action) ? traceView.set(run(state), { cursor: null }) : run(state);
+  },
   render: renderTraceView,
   feed: startTraceFeed,
   update: (state, message) => (message.type === 'trace' ? traceView.set(state, { trace: message.trace }) : state),

@@ -14,7 +14,7 @@ export function formatTraceTime({ debug }: Pick<State, 'debug'>, time: number): 
   return debug === null ? formatClockTime(Math.floor(time)) : `${time.toFixed(1)} ms`;
 }
 
-export function messageOf(line: TraceLine): TracedMessage | null {
+function messageOf(line: TraceLine): TracedMessage | null {
   if (line.type === 'flight') return line.flight.message;
   return line.type === 'row' && line.row.type === 'message' ? line.row.message : null;
 }
@@ -29,10 +29,11 @@ export function describeFold(rows: readonly MessageRow[]): string {
 /** One or two sentences about a line. */
 export function explainLine(state: State, line: TraceLine): string {
   if (line.type === 'fold')
-    return `Heartbeats and replies that changed nothing. ${keyFor(state.keymap, 'heartbeats')} unfolds them.`;
+    return `Heartbeats, and other messages that changed nothing. ${keyFor(state.keymap, 'heartbeats')} unfolds them.`;
   if (line.type === 'flight') {
-    const { arrivesAt, isHeld, message } = line.flight;
+    const { arrivesAt, isHeld, isPostponed, message } = line.flight;
     if (isHeld) return `Held until you deliver or drop it.`;
+    if (isPostponed) return `Reaches ${message.to} as soon as you let time pass, or deliver it.`;
     return arrivesAt === null
       ? 'A fault on the link delays it.'
       : `Reaches ${message.to} at ${formatTraceTime(state, arrivesAt)}.`;

@@ -1,96 +1,67 @@
-/** Draws the Messages view: a sequence diagram with a lane for each node, in which time runs downwards. */
+/** Lays out the Messages view: the nodes with their logs, what happened and why, and in virtual time what can happen next. */
 
-import { measureTextWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { formatElectionReason } from '../../../base/text/election-reason.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import { outcomeOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
-import type { TracedMessage } from '../../../store/replica/trace.ts';
-import { Canvas } from '../../drawing/canvas.ts';
+import type { ObservedNode } from '../../../ops/cluster/driver.ts';
+import type { DebuggerStatus } from '../../../ops/cluster/trace/debugger.ts';
+import { summarizeMessage } from '../../../ops/explain/why-message.ts';
 import type { Area } from '../../drawing/layout.ts';
-import { filterRemark, panelTitle } from '../../drawing/panel.ts';
-import {
-  clickable,
-  fitRow,
-  fitRows,
-  highlight,
-  type Row,
-  type Style,
-  sideBySide,
-  span,
-  styledRow,
-  textRow,
-} from '../../drawing/rows.ts';
+import { filterRemark, paragraph } from '../../drawing/panel.ts';
+import { clickable, dim, fitRow, fitRows, highlight, type Row, rowWidth, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import { keyFor } from '../../input/keymap.ts';
 import { filterOf } from '../../state/filter.ts';
 import type { State } from '../../state/state.ts';
-import { roleGlyph, roleStyle, termStyle } from '../../widgets/nodes.ts';
-import { cursorOf, listTraceLines, type TraceLine, traceView } from './lines.ts';
-import { renderRing } from './ring.ts';
-import { describeFold, explainLine, formatTraceTime, messageOf } from './text.ts';
+import { beside, drawBox } from '../../widgets/box.ts';
+import { drawLogBlocks, drawLogLegend } from '../../widgets/log-blocks.ts';
+import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
+import { countVotes, nodeState } from '../../widgets/node-state.ts';
+import { drawDiagram } from './diagram.ts';
+import { cursorOf, isOnMessages, listTraceLines, type TraceLine, traceView } from './lines.ts';
+import { explainLine } from './text.ts';
 
-const TIME_CELLS = 14;
-const TEXT_CELLS = 41;
-const OUTCOME_CELLS = 12;
-const EXPLANATION_ROWS = 2;
-const NARRATION_ROWS = 3;
+/** The height from which the cards fit above the logs. */
+const CARDS_HEIGHT = 28;
+/** The rows that the messages keep. In virtual time the logs and the explanation come first. */
+const LEAST_HEIGHT = 6;
 
-interface Lanes {
-  readonly state: State;
-  readonly glyphs: Glyphs;
-  readonly width: number;
-  /** Cells of the time column; a narrow screen has only the cursor there. */
-  readonly left: number;
-  readonly pitch: number;
-}
-
-export function renderTraceView(state: State, area: Area, glyphs: Glyphs): readonly Row[] {
-  if (state.size.columns < 120 || state.size.rows < 40 || traceView.get(state).trace === null)
-    return renderDiagram(state, area, glyphs);
-  const ring = Math.min(64, Math.floor(area.width / 3));
-  const width = area.width - ring - 3;
-  const lines = listTraceLines(state);
-  const line = lines[cursorOf(state, lines)];
-  const panels = [
-    { width, rows: renderDiagram(state, { ...area, width }, glyphs) },
-    { width: ring, rows: renderRing(state, line === undefined ? null : messageOf(line), { ...area, width: ring }, glyphs) },
-  ];
-  return sideBySide(panels, glyphs);
-}
-
-function renderDiagram(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const count = Math.max(1, state.status.nodes.length);
-  const left = width - TIME_CELLS - 3 * count < 28 ? 2 : TIME_CELLS;
-  const pitch = Math.max(3, Math.min(10, Math.floor((width - left - TEXT_CELLS) / count)));
-  const lanes = { state, glyphs, width, left, pitch };
+export function renderTraceView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const { debug, status } = state;
   const lines = listTraceLines(state);
   const cursor = cursorOf(state, lines);
-  const chosen = lines[cursor];
-  const problem = describeProblems(state);
-  const sentences = (text: string, style: Style): readonly Row[] =>
-    wrapTextByWord(text, width - 2, glyphs.ellipsis).map((part) => textRow(` ${part}`, style));
-  const title = panelTitle('MESSAGES', width, glyphs, remarkOf(state));
-  if (chosen === undefined && problem !== null) return [title, ...sentences(problem, 'warn')];
-  const scenario = state.debug?.title ? sentences(state.debug.title, 'title').slice(0, height < 12 ? 1 : 2) : [];
-  const head = [
-    title,
-    ...scenario,
-    ...(problem === null ? [] : sentences(problem, 'warn').slice(0, 1)),
-    ...renderLaneHeads(lanes),
+  const past = lines.filter(({ type }) => type !== 'flight');
+  const scene = { status, glyphs, now: state.now, cursor: state.nodeCursor };
+  const { most } = measureNodes(status, width);
+  const cards = height >= CARDS_HEIGHT && most + status.nodes.length < height / 2 ? drawNodes(scene, width, most) : [];
+  const top = [
+    ...cards,
+    ...drawLogs(state, { width, height: height - cards.length - (debug === null ? LEAST_HEIGHT : 2) }, cards.length > 0, glyphs),
   ];
-  const foot = height < 12 ? 0 : EXPLANATION_ROWS;
-  const long = foot === 0 ? null : longNarrationOf(state);
-  const narration = long === null ? [] : sentences(long, 'bold').slice(0, NARRATION_ROWS);
-  const room = Math.max(1, height - head.length - foot - narration.length);
-  const firstFlight = lines.findIndex(({ type }) => type === 'flight');
-  const space = firstFlight < 0 ? room : Math.max(1, room - 1);
-  const top = Math.max(0, Math.min(lines.length - space, cursor - Math.floor(space / 3)));
-  const body = lines.slice(top, top + space).flatMap((line, i) => {
-    const row = clickable(renderLine(lanes, line, top + i === cursor), { type: 'row', index: top + i });
-    return top + i === firstFlight ? [panelTitle(`IN FLIGHT ${lines.length - firstFlight}`, width, glyphs), row] : [row];
-  });
-  const empty = filterOf(state, 'messages') === '' ? 'No messages yet.' : 'No message matches the filter.';
-  const explanation = chosen === undefined ? sentences(empty, 'dim') : sentences(explainLine(state, chosen), 'plain');
-  return [...head, ...fitRows(body, room), ...fitRows(explanation, foot), ...narration];
+  const problem = describeProblems(state);
+  const warning = problem === null ? [] : paragraph(problem, width, 'warn', glyphs).slice(0, 2);
+  const said = paragraph(explain(state, isOnMessages(state) ? lines[cursor] : past.at(-1)), width, 'plain', glyphs);
+  const room = height - top.length - warning.length;
+  const why = fitRows(said, room < 5 ? room : Math.min(room - 3, debug === null ? 2 : Math.max(2, said.length)));
+  const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
+  const area = { width: width - next, height: room - why.length };
+  const omitted = traceView.get(state).trace?.omitted ?? 0;
+  const note = [
+    ...filterRemark(filterOf(state, 'messages')),
+    ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
+  ];
+  const diagram = drawDiagram(state, past, isOnMessages(state) ? cursor : past.length, { ...area, note }, glyphs);
+  const boxes = debug === null ? diagram : beside([diagram, drawNext(state, lines, { ...area, width: next }, glyphs)]);
+  return [...top, ...warning, ...boxes, ...why];
+}
+
+function explain(state: State, line: TraceLine | undefined): string {
+  const { debug, keymap } = state;
+  if (line === undefined) return filterOf(state, 'messages') === '' ? 'No messages yet.' : 'No message matches the filter.';
+  if (debug === null || isOnMessages(state)) return explainLine(state, line);
+  if (debug.step > 0 || debug.isRunning) return debug.summary ?? explainLine(state, line);
+  if (debug.lastStep > 0 && debug.goal === null)
+    return `Paused. ${keyFor(keymap, 'freeze')} plays the run, and ${keyFor(keymap, 'next-change')} goes to its next change. An action of yours replaces the rest of it.`;
+  const blocks = 'Each block is a log entry: T1 is its term, and a leader begins its term with an empty one.';
+  return `Paused. ${debug.goal === null ? 'For guided exercises: raftkv-tui learn.' : 'Choose a node and act on it.'} ${blocks}`;
 }
 
 function describeProblems(state: State): string | null {
@@ -102,95 +73,71 @@ function describeProblems(state: State): string | null {
   return groups.length === 0 ? null : groups.map(([why, ids]) => `No trace from ${ids.join(', ')}: ${why}.`).join(' ');
 }
 
-function remarkOf(state: State): Row {
-  const omitted = traceView.get(state).trace?.omitted ?? 0;
-  return [
-    ...filterRemark(filterOf(state, 'messages')),
-    ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
-  ];
+/** A row for each node: its role and term unless the cards show them, its vote, and its log. */
+function drawLogs(state: State, { width, height }: Area, hasCards: boolean, glyphs: Glyphs): readonly Row[] {
+  const { debug, nodeCursor, status } = state;
+  const count = Math.min(status.nodes.length, height - 2);
+  if (count < 1) return [];
+  const first = Math.max(0, status.nodes.findIndex(({ id }) => id === nodeCursor) + 1 - count);
+  const nodes = status.nodes.slice(first, first + count);
+  const cells = nodes.map((node) => {
+    const { word, style } = nodeState(node, status);
+    const { term, votedFor } = node.status ?? {};
+    const role = `${word === 'leader' ? 'LEADER' : word} ${countVotes(node)?.join('/') ?? ''}`.padEnd(13);
+    return [
+      node.id === nodeCursor ? span(glyphs.cursor + node.id, 'key') : span(` ${node.id}`, 'bold'),
+      ...(hasCards ? [] : [span(role, style), span(`${width < 100 ? 'T' : 'term '}${term ?? '-'}`)]),
+      dim(votedFor == null ? 'no vote ' : `voted ${votedFor}`),
+    ];
+  });
+  const widthOf = (x: number): number => Math.min(16, Math.max(...cells.map((row) => row[x]?.cells ?? 0)));
+  const heads = cells.map((row) => row.flatMap((cell, x) => [...fitRow([cell], widthOf(x), glyphs.ellipsis), span(' ')]));
+  const left = rowWidth(heads[0] ?? []);
+  const logs = { status, loaded: debug?.logs ?? new Map() };
+  const { ruler, rows } = drawLogBlocks({ logs, glyphs, width: width - 2 - left, slack: state.rate.perSecond }, nodes);
+  const name = (hasCards ? 'LOGS' : 'NODES').padEnd(left - 8);
+  const chosen = nodes.find(({ id }) => id === nodeCursor);
+  const note = debug === null || chosen === undefined ? drawLogLegend() : drawActions(state, debug, chosen);
+  const box = { width, height: count + 2, title: [span(name, 'title'), dim('index '), ...ruler], note };
+  const body = nodes.map(({ id }, i) => clickable([...(heads[i] ?? []), ...(rows[i] ?? [])], { type: 'node', node: id }));
+  return drawBox({ ...box, remark: debug === null ? [] : drawLogLegend() }, body, glyphs);
 }
 
-function renderLaneHeads({ state, glyphs, left, pitch, width }: Lanes): readonly Row[] {
-  const canvas = new Canvas(width, 2);
-  for (const [i, node] of state.status.nodes.entries()) {
-    const x = left + i * pitch;
-    const isChosen = node.id === state.nodeCursor;
-    canvas.write(x, 0, node.id.slice(1 - pitch), isChosen ? 'active' : 'bold');
-    const term = node.state === 'down' || node.status === null ? '' : `${pitch > 4 ? 'T' : ''}${node.status.term}`;
-    canvas.write(x, 1, roleGlyph(node, glyphs) + (term.length < pitch ? term : ''), roleStyle(node));
-    if (isChosen) canvas.write(x - 1, 0, glyphs.cursor, 'key');
-  }
-  return canvas.rows();
+/** The keys that can act on the chosen node now. */
+function drawActions({ keymap, status: { leader } }: State, { nextWrite }: DebuggerStatus, node: ObservedNode): Row {
+  const isUp = node.state === 'up';
+  const follows = isUp && node.status?.role !== 'leader';
+  const actions = [
+    ['nominate', `elect ${node.id}`, follows],
+    ['replicate', `replicate to ${node.id}`, isUp && leader !== null && leader !== node.id],
+    ['propose', `write ${nextWrite}`, leader !== null],
+    ['kill-or-restart', `${node.state === 'down' ? 'restart' : 'kill'} ${node.id}`, true],
+    ['time-out', `time out ${node.id}`, isUp],
+  ] as const;
+  return actions
+    .filter(([, , isOffered]) => isOffered)
+    .flatMap(([action, text], i) => [span(`${i === 0 ? '' : '  '}${keyFor(keymap, action)} `, 'key'), span(text)]);
 }
 
-function renderLine(lanes: Lanes, line: TraceLine, isChosen: boolean): Row {
-  const { state, glyphs, left, pitch, width } = lanes;
-  const { nodes } = state.status;
-  const cells = left + (nodes.length - 1) * pitch + 3;
-  const canvas = new Canvas(cells, 1);
-  if (left === TIME_CELLS) canvas.write(1, 0, formatTraceTime(state, line.time).padStart(TIME_CELLS - 2), 'dim');
-  if (isChosen) canvas.write(0, 0, glyphs.cursor, 'key');
-  for (const i of nodes.keys()) canvas.write(left + i * pitch, 0, line.type === 'fold' ? ':' : glyphs.vertical, 'dim');
-  const row = [...drawLine(lanes, canvas, line, width - cells)];
-  const whole = [...(canvas.rows()[0] ?? []), ...row];
-  return isChosen ? highlight(whole, width, glyphs.ellipsis) : whole;
-}
-
-/** Draws a line's arrow or mark on the lanes, and returns the text beside them. */
-function drawLine(lanes: Lanes, canvas: Canvas, line: TraceLine, width: number): Row {
-  const { glyphs } = lanes;
-  const beside = (message: TracedMessage, word: string, style: Style): Row => {
-    const isKnown = laneOf(lanes, message.from) !== null && laneOf(lanes, message.to) !== null;
-    const text = textRow(`${isKnown ? '' : `${message.from}>${message.to} `}${summarizeMessage(message)}`);
-    const cells = Math.min(44, width - Math.min(OUTCOME_CELLS, Math.max(word.length, width - 27)) - 1);
-    return [...fitRow(text, cells, glyphs.ellipsis), span(` ${word}`, style)];
-  };
-  if (line.type === 'fold') return textRow(describeFold(line.rows), 'dim');
-  if (line.type === 'flight') {
-    drawArrow(lanes, canvas, line.flight.message, 'open');
-    return beside(line.flight.message, line.flight.isHeld ? 'held' : '', 'warn');
-  }
-  const { row } = line;
-  if (row.type === 'note') return textRow(row.text, 'key');
-  if (row.type === 'role') {
-    const isLeader = row.role === 'leader';
-    const glyph = isLeader
-      ? glyphs.leader
-      : row.role.endsWith('candidate')
-        ? glyphs.candidate
-        : row.role === 'down'
-          ? glyphs.down
-          : glyphs.follower;
-    const x = laneOf(lanes, row.node);
-    if (x !== null) canvas.write(x, 0, glyph, isLeader ? 'leader' : 'warn');
-    const text = `${row.node} ${row.role}${row.role === 'down' ? '' : ` T${row.term}`}`;
-    return styledRow([text, isLeader ? 'leader' : 'bold'], [`: ${formatElectionReason(row.reason)}`, 'dim']);
-  }
-  drawArrow(lanes, canvas, row.message, row.end?.type ?? 'open');
-  const { word, tone } = outcomeOf(row);
-  return beside(row.message, word, tone === 'plain' ? 'dim' : tone);
-}
-
-function laneOf({ state, left, pitch }: Lanes, node: string): number | null {
-  const at = state.status.nodes.findIndex(({ id }) => id === node);
-  return at < 0 ? null : left + at * pitch;
-}
-
-function drawArrow(lanes: Lanes, canvas: Canvas, message: TracedMessage, end: 'received' | 'dropped' | 'open'): void {
-  const [from, to] = [laneOf(lanes, message.from), laneOf(lanes, message.to)];
-  if (from === null || to === null || from === to) return;
-  const { glyphs } = lanes;
-  const style = termStyle(Number(message.fields['term']) || 0);
-  const way = Math.sign(to - from);
-  const shaft = end === 'open' ? glyphs.absent : glyphs.horizontal;
-  canvas.write(Math.min(from, to) + 1, 0, shaft.repeat(Math.abs(to - from) - 1), style);
-  canvas.write(from, 0, glyphs.linkOk, style);
-  if (end === 'dropped') canvas.write(to - way, 0, glyphs.down, 'bad');
-  else canvas.write(to - way, 0, way > 0 ? '>' : '<', style);
-}
-
-/** A scenario's text that is too long for the status line. The Messages view shows it whole. */
-export function longNarrationOf({ debug, size }: State): string | null {
-  const text = debug?.violation === null ? debug.narration : null;
-  return text !== null && measureTextWidth(text) >= size.columns ? text : null;
+/** The messages in flight, and the election timer that runs out first. */
+function drawNext(state: State, lines: readonly TraceLine[], { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const cursor = cursorOf(state, lines);
+  const flights = lines.flatMap((line, index) => {
+    if (line.type !== 'flight') return [];
+    const { message, isHeld } = line.flight;
+    const text = `${message.from}>${message.to} ${isHeld ? 'held: ' : ''}${width < 34 ? message.kind : summarizeMessage(message)}`;
+    const row = [span(index === cursor ? glyphs.cursor : ' ', 'key'), span(text, isHeld ? 'warn' : 'plain')];
+    return [clickable(index === cursor && isOnMessages(state) ? highlight(row, width - 2, '') : row, { type: 'row', index })];
+  });
+  const timers = state.status.nodes.flatMap(({ id, state: process, status }) =>
+    process === 'up' && status?.election != null && status.role !== 'learner'
+      ? { id, ms: Math.max(0, Math.round(status.election.timeoutMs - status.election.elapsedMs)) }
+      : [],
+  );
+  const timer = timers
+    .sort((a, b) => a.ms - b.ms)
+    .map(({ id, ms }) => [dim(` ${id} ${width < 34 ? 'timeout' : 'times out'} in ${ms} ms`)]);
+  const top = Math.max(0, cursor - (lines.length - flights.length) + 3 - height);
+  const note = flights.length === 0 ? [] : [dim(`${flights.length} in flight`)];
+  return drawBox({ width, height, title: textRow('NEXT', 'title'), note }, [...flights, ...timer].slice(top), glyphs);
 }

@@ -1,0 +1,72 @@
+/** Draws a sequence diagram with a lane for each node, in which time runs downwards. */
+
+import { formatElectionReason } from '../../../base/text/election-reason.ts';
+import { outcomeOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
+import type { Area } from '../../drawing/layout.ts';
+import { clickable, dim, fitRow, highlight, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import type { State } from '../../state/state.ts';
+import { drawBox } from '../../widgets/box.ts';
+import { termStyle } from '../../widgets/node-state.ts';
+import type { TraceLine } from './lines.ts';
+import { describeFold, formatTraceTime } from './text.ts';
+
+const TIME_CELLS = 14;
+/** A message with its main fields, and the same with its longest outcome. */
+const MESSAGE_CELLS = 27;
+const TEXT_CELLS = 52;
+
+/** With `cursor` past the last line, it shows the newest lines and marks none. */
+export function drawDiagram(
+  state: State,
+  lines: readonly TraceLine[],
+  cursor: number,
+  box: Area & { readonly note: Row },
+  glyphs: Glyphs,
+): readonly Row[] {
+  const ids: readonly string[] = state.status.nodes.map(({ id }) => id);
+  const [width, room] = [box.width - 2, Math.max(0, box.height - 2)];
+  const left = width - TIME_CELLS - 3 * ids.length < TEXT_CELLS - 6 ? 2 : TIME_CELLS;
+  const pitch = Math.max(3, Math.min(10, Math.floor((width - left - TEXT_CELLS) / Math.max(1, ids.length))));
+  const textCells = width - left - pitch * ids.length;
+
+  /** Puts the line's arrow or mark on `lanes`, and returns the text beside them. */
+  const draw = (line: TraceLine, lanes: Span[]): Row => {
+    if (line.type !== 'row') return line.type === 'fold' ? textRow(describeFold(line.rows), 'dim') : [];
+    const { row } = line;
+    if (row.type === 'note') return textRow(row.text, 'key');
+    if (row.type === 'role') {
+      const { node, role } = row;
+      const glyph = role === 'leader' || role === 'down' ? role : role.endsWith('candidate') ? 'candidate' : 'follower';
+      if (ids.includes(node)) lanes[ids.indexOf(node) * pitch] = span(glyphs[glyph], role === 'leader' ? role : 'warn');
+      const text = `${node} ${role}${role === 'down' ? '' : ` T${row.term}`}`;
+      return [span(text, role === 'leader' ? role : 'bold'), dim(`: ${formatElectionReason(row.reason)}`)];
+    }
+    const { message, end } = row;
+    const [from, to] = [ids.indexOf(message.from) * pitch, ids.indexOf(message.to) * pitch];
+    const hasLanes = from >= 0 && to >= 0 && from !== to;
+    if (hasLanes) {
+      const [style, way] = [termStyle(Number(message.fields['term']) || 0), Math.sign(to - from)];
+      lanes.fill(span(end === null ? glyphs.absent : glyphs.horizontal, style), Math.min(from, to) + 1, Math.max(from, to));
+      lanes[from] = span(glyphs.linkOk, style);
+      lanes[to - way] = end?.type === 'dropped' ? span(glyphs.down, 'bad') : span(way > 0 ? '>' : '<', style);
+    }
+    const { word, tone } = outcomeOf(row);
+    const text = textRow(`${hasLanes ? '' : `${message.from}>${message.to} `}${summarizeMessage(message)}`);
+    const cells = Math.min(Math.max(MESSAGE_CELLS, Math.min(40, textCells - 25)), textCells - Math.max(12, word.length) - 1);
+    return [...fitRow(text, Math.max(8, cells), glyphs.ellipsis), span(` ${word}`, tone === 'plain' ? 'dim' : tone)];
+  };
+
+  const top = Math.max(0, Math.min(lines.length - room, cursor - Math.floor(room / 3)));
+  const rows = lines.slice(top, top + room).map((line, i) => {
+    const lane = line.type === 'fold' ? ':' : glyphs.vertical;
+    const lanes = Array.from({ length: pitch * ids.length }, (_, x) => dim(x % pitch === 0 ? lane : ' '));
+    const text = draw(line, lanes);
+    const time = left === TIME_CELLS ? formatTraceTime(state, line.time) : '';
+    const row = [span(top + i === cursor ? glyphs.cursor : ' ', 'key'), dim(`${time} `.padStart(left - 1)), ...lanes, ...text];
+    return clickable(top + i === cursor ? highlight(row, width, glyphs.ellipsis) : row, { type: 'row', index: top + i });
+  });
+  const heads = ids.map((id) => span(id.slice(1 - pitch).padEnd(pitch), id === state.nodeCursor ? 'key' : 'bold'));
+  const title = [dim((left === TIME_CELLS ? 'time' : '').padEnd(left - 2)), ...heads, span('WHAT HAPPENED', 'title')];
+  return drawBox({ ...box, title }, rows, glyphs);
+}
