@@ -87,7 +87,7 @@ function drawLogs(state: State, { width, height }: Area, hasCards: boolean, glyp
     return [
       node.id === nodeCursor ? span(glyphs.cursor + node.id, 'key') : span(` ${node.id}`, 'bold'),
       ...(hasCards ? [] : [span(role, style), span(`${width < 100 ? 'T' : 'term '}${term ?? '-'}`)]),
-      dim(votedFor == null ? 'no vote ' : `voted ${votedFor}`),
+      dim(votedFor === undefined ? '' : votedFor === null ? 'no vote ' : `voted ${votedFor}`),
     ];
   });
   const widthOf = (x: number): number => Math.min(16, Math.max(...cells.map((row) => row[x]?.cells ?? 0)));
