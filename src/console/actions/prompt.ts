@@ -50,10 +50,7 @@ export function typeKey(state: State, { prompt, set, submit, leave }: PromptFiel
   return askPreview(set({ ...EMPTY_PROMPT, line }), line.text);
 }
 
-/**
- * Applies a key press to the typed command. At the end of the line, the right arrow accepts the dimmed suggestion from the
- * history.
- */
+/** At the end of the line, the right arrow accepts the suggestion from the history. */
 function edited(state: State, { line }: Prompt, key: LineEditorInputEvent): LineEditorResult {
   const name = keyName(key);
   const atEnd = line.search === null && line.cursor === line.text.length;

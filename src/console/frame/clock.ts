@@ -9,7 +9,7 @@ const SECOND_MS = 1_000;
 
 const FRAME_MS = 100;
 
-/** Returns the milliseconds until the console must be redrawn; null when nothing on the screen depends on time. */
+/** Null when nothing on the screen depends on time. */
 export function nextRedrawDelayMs(state: State): number | null {
   const { status, now } = state;
   // While a past moment is displayed, only its age changes, once a second. In an opened recording even that stays the same.
@@ -33,7 +33,6 @@ export function isTimeDependent(state: State): boolean {
   return viewOf(state).isLive || overlayOf(state)?.isLive || state.moment !== null || state.rate.perSecond > 0;
 }
 
-/** Returns the milliseconds until the console must show how long a node has not responded; null if no node has ever responded. */
 function silentIn({ status, now }: State): number | null {
   const ages = status.nodes
     .filter((node) => node.state === 'up' && node.seenAt !== null)

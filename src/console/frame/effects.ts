@@ -29,7 +29,6 @@ import { readOnlyReason, type State } from '../state/state.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import { OutputBatcher } from './output-batcher.ts';
 
-/** What the console's effects need to run: the cluster driver, and functions of the console. */
 export interface EffectContext {
   readonly driver: ClusterDriver;
   readonly history: ShellCommandHistory;
@@ -45,13 +44,10 @@ export interface EffectContext {
   state(): State;
   readonly traveller: Traveller;
   record(event: ClusterEvent): void;
-  /** Passes the learner's input to the running lesson; null leaves the lesson. */
   lesson(input: LessonUserInput | null): void;
-  /** Opens a lesson in the console and resolves with a message in one line. */
   openLesson(name: string | null): Promise<string>;
   playScenario(name: string | null): Promise<string>;
   readonly previewPlay?: ConsoleFunctionsForCommands['previewPlay'];
-  /** Saves the recording of the cluster and resolves with the file's path. `file`: null chooses a name. */
   saveRecording(file: string | null): Promise<string>;
 }
 
@@ -60,7 +56,6 @@ const MAX_SHOWN = 200;
 export class EffectRunner {
   readonly traffic: TrafficGenerator;
   readonly #world: EffectContext;
-  /** Functions of the console that typed commands can call. */
   readonly #controls: ConsoleFunctionsForCommands = {
     saveRecording: (file) => this.#world.saveRecording(file),
     setTheme: (theme) => this.#world.dispatch({ type: 'theme', theme }),
@@ -105,7 +100,6 @@ export class EffectRunner {
     else later(() => void this.traffic.stop().then(() => driver.gate?.setOpen(state().writable)));
   }
 
-  /** Cancels all requests and commands that the console is still running. */
   cancel(): void {
     this.#running.abort();
     this.#running = new AbortController();
@@ -254,7 +248,6 @@ export class EffectRunner {
     return result.finally(() => this.#injecting.delete(result));
   }
 
-  /** Shows a notice that says where the output of a long-running command appears. */
   #sayWhere(line: string): void {
     const { state, dispatch } = this.#world;
     const text = `${line}: changes appear here and in the shell (${keyFor(state().keymap, 'view-shell')}). Ctrl-C stops it.`;
@@ -268,7 +261,6 @@ export class EffectRunner {
     this.#world.dispatch({ type: 'finished', id, line, result, where, change: line });
   }
 
-  /** Shows what a partly typed command would do, or hints at its remaining words. */
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {
     const told = (text: string, severity: 'info' | 'warn'): void =>
       later(() => this.#world.dispatch({ type: 'previewed', line, text, severity }));
@@ -291,10 +283,7 @@ function later(run: () => void): void {
   queueMicrotask(run);
 }
 
-/**
- * Formats a typed command for the event list. If it was kept out of the history, only its command and its key are shown, not the
- * value. The same holds for all values on etcd, since recordings keep the events.
- */
+/** The event list is recorded, so it omits the value of a command that is secret, and all values on etcd. */
 function shownCommand(line: string, hidesValues: boolean): string {
   const words = line.trim().split(/\s+/);
   const isSecret =

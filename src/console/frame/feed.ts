@@ -14,33 +14,22 @@ import type { Store } from './store.ts';
 const FRAME_MS = 100;
 /** Minimum interval between frames while only counters change. */
 const RUNNING_MS = 250;
-/**
- * Minimum interval at which the status is taken and recorded under steady load; every second one is drawn. It is a little shorter
- * than the interval of busy nodes, so that the console keeps in step with them.
- */
+/** Under steady load: a little shorter than the interval of busy nodes, to keep in step. Every second status is drawn. */
 const STEADY_MS = 450;
 /** Busy nodes send their statuses within this time of each other. */
 const STATUS_SPREAD_MS = 110;
 /** For this many milliseconds after an event, the console draws at its normal interval, even if only counters change. */
 const LIVELY_MS = 5_000;
-/** Interval in milliseconds between updates of the console while only measurements change. */
+/** The interval between updates while only measurements change, and between frames in views that show none. */
 const QUIET_MS = 1_000;
-/** Interval in milliseconds at which the console is redrawn while only measurements change, in views that show no times. */
 const DRAW_QUIET_MS = 5_000;
-/**
- * The console draws new data at intervals of this many times the cost of drawing one frame, which limits the processor time.
- * Pressed keys are drawn at once.
- */
+/** The interval between frames is this many times their cost, which limits the processor time. */
 const SHARE = 20;
 
-/** Returns the interval between the console's frames in milliseconds, when drawing one takes `frameCostMs`. */
 export function frameIntervalMs(frameCostMs: number): number {
   return Math.max(FRAME_MS, Math.min(5 * FRAME_MS, frameCostMs * SHARE));
 }
 
-/**
- * Returns the interval between the console's frames in milliseconds while only counters change; `liveMs` is the normal interval.
- */
 const runningInterval = (liveMs: number): number => Math.max(RUNNING_MS, Math.min(5 * FRAME_MS, 2 * liveMs));
 
 export const SYSTEM_CLOCKWORK: Clockwork = {
@@ -78,7 +67,7 @@ function alarm(clockwork: Clockwork, run: () => void): { readonly by: (due: numb
   return { by, cancel };
 }
 
-/** Callback that receives each cluster status and the events before it, to add them to the console's recording. */
+/** Adds each status, and the events before it, to the recording. */
 type Record = (
   status: ClusterStatus,
   events: readonly ClusterEvent[],
@@ -87,7 +76,7 @@ type Record = (
   checks: ClusterSafetyCheckResults | null,
 ) => void;
 
-/** Starts to forward the cluster driver's data to the console. Returns a function that stops it. */
+/** Returns a function that stops the feed. */
 export function startFeed(
   driver: ClusterDriver,
   store: Store,
@@ -158,7 +147,6 @@ export function startFeed(
   };
 }
 
-/** Buffers cluster events until the console draws its next frame; when the buffer is full, the oldest event is dropped. */
 class WaitingEvents {
   #events: ClusterEvent[] = [];
   #dropped = 0;
@@ -179,10 +167,7 @@ class WaitingEvents {
   }
 }
 
-/**
- * Starts the timer that redraws ages and countdowns. It runs only while the console shows some, so an idle console uses no
- * processor time.
- */
+/** Redraws ages and countdowns only while some are shown, so that an idle console uses no processor time. */
 function startClock(store: Store, clockwork: Clockwork, intervalMs: () => number): { rewind(): void; stop(): void } {
   let cancel: (() => void) | null = null;
   const wind = (): void => {

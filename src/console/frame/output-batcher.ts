@@ -24,7 +24,6 @@ export class OutputBatcher {
     return this.#waiting.length < MAX_WAITING ? undefined : this.#full.promise;
   };
 
-  /** Displays all buffered output lines of the running command at once. */
   flush(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;

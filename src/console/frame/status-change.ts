@@ -5,10 +5,7 @@
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { type MemberStatus, problemSignature } from '../../store/replica/status.ts';
 
-/**
- * How much two cluster statuses differ. `still`: nothing important has changed. `runs`: only log indexes and counters have grown,
- * as under any load. `turns`: a leader, term, role, fault or connection has changed.
- */
+/** `runs`: only indexes and counters have grown. `turns`: a leader, term, role, fault or connection has changed. */
 export type Motion = 'still' | 'runs' | 'turns';
 
 export function classifyStatusChange(before: ClusterStatus | null, after: ClusterStatus): Motion {

@@ -4,7 +4,6 @@ import type { State } from '../state/state.ts';
 import { update } from './update.ts';
 
 export interface Screen {
-  /** The rendered screen of the console, one string per row. */
   readonly lines: readonly string[];
   readonly cursor: { readonly x: number; readonly y: number } | null;
 }
@@ -27,7 +26,6 @@ export class Store {
     return this.#state;
   }
 
-  /** Applies messages to the console's state, then draws a single frame for all of them. */
   dispatch(...messages: readonly Message[]): void {
     this.take(...messages);
     this.#refresh();

@@ -19,10 +19,7 @@ const FLAGS = [
 
 const CONTROL_NAMES: Readonly<Record<number, string>> = { 13: 'enter', 10: 'enter', 9: 'tab', 8: 'backspace', 127: 'backspace' };
 
-/**
- * Converts one input event to key presses. Fast typing, and pastes without bracketed-paste marks, arrive as one event, so the
- * text is split by code point; a carriage return becomes Enter. Keys that Ink does not identify, such as F-keys, are ignored.
- */
+/** Fast typing and unmarked pastes arrive as one event, so the text is split. Unknown keys, such as F-keys, are ignored. */
 export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEditorInputEvent[] {
   if (key.return) return [named('enter')];
   if (key.tab) return [named(key.shift ? 'shift-tab' : 'tab')];
@@ -43,7 +40,6 @@ function modified(name: string, key: KeyFlags): string {
   return name;
 }
 
-/** Splits text into code points: `jjj` is three key presses. */
 function splitText(input: string): readonly LineEditorInputEvent[] {
   return [...input].flatMap((character): readonly LineEditorInputEvent[] => {
     const code = character.codePointAt(0) ?? 0;
@@ -67,5 +63,4 @@ export function keyName(key: LineEditorInputEvent): string | null {
 
 /** A new question ignores keys for this long, so that a key that is still held down does not answer it. */
 export const QUESTION_DEAD_MS = 200;
-/** The part of Ink's `Key` that is read here. */
 export type KeyFlags = Readonly<Record<(typeof FLAGS)[number][0] | 'return' | 'tab' | 'shift' | 'ctrl' | 'meta', boolean>>;

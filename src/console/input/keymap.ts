@@ -14,7 +14,6 @@ export interface KeyBinding {
   readonly needs?: ClusterDriverCapability;
 }
 
-/** All key bindings of the console, with the user's changes applied. */
 export type Keymap = readonly KeyBinding[];
 
 /** Actions whose keys cannot be changed, because menus, questions and prompts rely on them. */

@@ -2,10 +2,7 @@
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { keyLabel } from './keymap.ts';
 
-/**
- * Characters that a user may type by mistake, because another keyboard layout or an input method is active. They explain why the
- * key does nothing.
- */
+/** Characters of another keyboard layout or an input method. */
 const FOREIGN_SCRIPTS: readonly (readonly [RegExp, string])[] = [
   [/\p{Script=Cyrillic}/u, 'a Cyrillic letter'],
   [/\p{Script=Greek}/u, 'a Greek letter'],
@@ -16,7 +13,6 @@ const FOREIGN_SCRIPTS: readonly (readonly [RegExp, string])[] = [
   [/\p{L}/u, 'a letter of another layout'],
 ];
 
-/** Explains why a pressed key does nothing. `helpKey`: the key that lists all keys. */
 export function explainUnboundKey(key: LineEditorInputEvent, helpKey: string): string {
   const help = `Press ${helpKey} for all keys.`;
   if (key.type === 'paste') return `Text was pasted where keys are commands. Open the command line first. ${help}`;

@@ -7,7 +7,6 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { runFullScreenConsole } from './open-console.ts';
 
-/** Runs a lesson in the console. Resolves with the exit code when the user leaves the console. */
 export async function runLessonInConsole(
   invocation: CliCommandInvocation,
   lesson: Lesson,

@@ -29,7 +29,6 @@ interface Class {
 export interface ConsoleLessonControllerOptions {
   /** Called when a lesson in the console has ended, with the error that stopped it; null if it was not stopped by one. */
   readonly onOver?: (lesson: Lesson, error: Error | null) => void;
-  /** Plays scenarios in the same console; null if the console offers only lessons. */
   readonly scenarios?: ConsoleScenarioPlayer | null;
 }
 
@@ -145,9 +144,6 @@ export class ConsoleLessonController implements LessonController {
     this.#show(shown);
   }
 
-  /**
-   * Runs the lesson on the console's own cluster. Throws a UsageError if that cluster does not meet the lesson's requirements.
-   */
   async #worldFor(lesson: Lesson, signal: AbortSignal): Promise<ScenarioEnvironment> {
     const driver = this.#driver;
     const { dir, nodes: members, faults } = driver.status();

@@ -34,7 +34,6 @@ interface Told {
   readonly tookMs: number;
 }
 
-/** How `scenario` plays its scenarios: on which cluster, with which pauses, and until which signal. */
 interface Stagecraft {
   readonly open: ScenarioEnvironmentFactory;
   readonly pace: ScenarioNarrationPacer;
@@ -92,9 +91,7 @@ function isForConsole(invocation: CliCommandInvocation<'scenario'>): boolean {
   return flags.live && args.length === 1 && !plainly && hasInteractiveTerminal(invocation);
 }
 
-/**
- * Selects the cluster for scenarios: a simulated one, with --live new processes, or with --live --cluster an existing cluster.
- */
+/** A simulated cluster, with --live new processes, or with --live --cluster an existing cluster. */
 async function openerOf(
   { io, globals, flags }: CliCommandInvocation<'scenario'>,
   signal: AbortSignal,
@@ -105,9 +102,7 @@ async function openerOf(
   return async (shape) => adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);
 }
 
-/**
- * Selects the pauses between a scenario's sentences: by `--speed`, else at reading speed for `--live` on a terminal, else none.
- */
+/** The pauses between sentences: by --speed, else at reading speed for --live on a terminal, else none. */
 function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): ScenarioNarrationPacer {
   if (flags.speed !== null) return createScenarioReadingPacer(flags.speed);
   return flags.live && io.out.isTTY === true ? createScenarioReadingPacer(1) : NO_NARRATION_DELAY;

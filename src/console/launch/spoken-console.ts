@@ -12,7 +12,6 @@ import { createFaultPredictionAnnouncer, type ScreenReaderFaultPredictionAnnounc
 /** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
 const SETTLE_MS = 1_000;
 
-/** Runs the console for screen readers. Resolves with the exit code when the user leaves. The cluster driver stays open. */
 export async function runScreenReaderConsole(
   { io, globals }: CliCommandInvocation,
   driver: ClusterDriver,
@@ -32,10 +31,7 @@ export async function runScreenReaderConsole(
   }
 }
 
-/**
- * For screen readers: announces the state of the cluster after each lasting change, and important events. A fault causes three
- * announcements: forecast, outcome and resulting state. Its other events appear only in the log.
- */
+/** Announces important events and each lasting change. A fault has three announcements: forecast, outcome and new state. */
 export class ScreenReaderAnnouncer {
   readonly #driver: ClusterDriver;
   readonly #say: (text: string) => void;
@@ -108,10 +104,7 @@ export class ScreenReaderAnnouncer {
   }
 }
 
-/**
- * Whether the screen reader announces an event: problems, faults, notes and new leaders. Votes and followers are details, which
- * `why` explains.
- */
+/** Votes and new followers are details, which `why` explains. */
 function isAnnounced({ kind, severity, raft }: ClusterEvent): boolean {
   if (kind === 'vote') return false;
   return severity !== 'info' || kind === 'fault' || kind === 'note' || (raft?.type === 'role' && raft.role === 'leader');

@@ -6,10 +6,7 @@ import { evaluateTrial, formatOutcome } from '../state/outcome.ts';
 import { canOutcomeChange, markReported, unreportedOutcomes } from '../state/trial-reports.ts';
 import { NO_TRIALS, updateTrials } from '../state/trials.ts';
 
-/**
- * Interval in milliseconds at which pending forecasts of faults are checked without an event: an outcome may be that nothing
- * changed.
- */
+/** Forecasts are also checked without an event, since the outcome may be that nothing changed. */
 const LOOK_MS = 500;
 const MAX_EVENTS = 1_024;
 
@@ -18,9 +15,7 @@ export interface ScreenReaderFaultPredictionAnnouncer {
   event(event: ClusterEvent): void;
   /** Whether the outcome of an announced fault is not known yet. The screen reader then announces no cluster state. */
   isMeasuring(): boolean;
-  /**
-   * Whether an event at this time (milliseconds since 1970) is an effect of an announced fault, and so is not announced itself.
-   */
+  /** Whether an event at this time is an effect of an announced fault, and so is not announced itself. */
   explains(time: number): boolean;
   stop(): void;
 }
@@ -31,16 +26,9 @@ interface MeasuredPeriod {
   readonly to: number | null;
 }
 
-/**
- * Tolerance in milliseconds for cluster events dated before the fault that caused them: a process exit can be seen before the
- * fault is recorded.
- */
+/** A process exit can be seen before the fault that caused it is recorded. */
 const CLOCK_TOLERANCE_MS = 1_000;
 
-/**
- * For screen readers: announces forecasts and outcomes of faults through `say`. `wall` returns the time in milliseconds since
- * 1970.
- */
 export function createFaultPredictionAnnouncer(
   say: (text: string) => void,
   wall: () => number = Date.now,

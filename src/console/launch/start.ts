@@ -69,13 +69,11 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
 /** Loads the console's modules while the nodes start: both take about the same time. */
 const looking = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('./open-console.ts')]);
 
-/** Loads the modules that `start` needs once the nodes run. A failed load is reported when the modules are used. */
 async function preload(invocation: CliCommandInvocation<'start'>, detach: boolean): Promise<void> {
   if (!detach) (await looking())[1].preloadConsole(invocation);
   else if (invocation.globals.json) await import('../../ops/cluster/open-driver.ts');
 }
 
-/** Options of `start` that etcd does not support. */
 const OWN_OPTIONS = ['leaseReads', 'history', 'operationLog', 'etcdApi'] as const;
 
 /** Selects etcd as the engine if `--engine etcd` is given, or if the existing cluster runs etcd. */
@@ -159,10 +157,7 @@ async function summarise(invocation: CliCommandInvocation<'start'>, started: Sta
   return 0;
 }
 
-/**
- * Refreshes the cluster status until every running node has answered, for at most 3 s: a majority may serve requests before the
- * others do.
- */
+/** Waits up to 3 s until every running node has answered: a majority may serve requests before the others do. */
 async function refreshAll(driver: ClusterDriver): Promise<void> {
   const giveUpAt = performance.now() + ANSWER_PATIENCE_MS;
   for (;;) {

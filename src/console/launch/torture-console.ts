@@ -10,7 +10,6 @@ import { runFullScreenConsole } from './open-console.ts';
 
 export interface CompletedTortureRun {
   readonly report: TortureReport;
-  /** The report of the torture run in plain text. */
   readonly lines: readonly string[];
   readonly folder: string;
 }
@@ -23,10 +22,7 @@ export type RunTortureTestFunction = (
 const INTERRUPTED = 130;
 const TELL_EVERY_MS = 450;
 
-/**
- * Shows a torture run in the console. Resolves when the user leaves the console, which ends the run. Rejects when the run fails
- * to start or to be recorded.
- */
+/** Resolves when the user leaves the console, which ends the run. Rejects if the run cannot start or be recorded. */
 export async function runTortureInConsole(
   invocation: CliCommandInvocation,
   driver: ClusterDriver,
@@ -70,9 +66,7 @@ function failureOf(error: unknown): TortureRunOutcome {
   return { verdict: 'failed', text: 'the run was aborted', problems: [text], folder: null };
 }
 
-/**
- * Passes the progress of a torture run to the console: important changes at once, others a few times a second, to save drawing.
- */
+/** Passes important changes to the console at once, and others a few times a second. */
 class Telling {
   #told: TortureRunState = { progress: null, end: null };
   #toldAt = Number.NEGATIVE_INFINITY;

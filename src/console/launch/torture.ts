@@ -79,7 +79,6 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
   }
 }
 
-/** Runs the torture test and writes its report to the run's folder. */
 async function runRecorded(
   wanted: Wanted,
   { driver, clients, connect }: TortureCluster,

@@ -17,10 +17,7 @@ export function addEvents(items: readonly ClusterEvent[], fresh: readonly Cluste
   return news.length === 0 ? items : merged(items, news).slice(-LIMITS.eventRing);
 }
 
-/**
- * Appends new events to the list and sorts the latest ones by time: each node reports separately, so events of one election
- * arrive out of order.
- */
+/** Each node reports separately, so the events of one election arrive out of order. */
 function merged(old: readonly ClusterEvent[], fresh: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const since = Math.min(...fresh.map(({ time }) => time)) - CLOSE_MS;
   let from = old.length;

@@ -52,7 +52,6 @@ export const nodeList = (state: State, nodes = visibleNodes(state)): List => ({
   select: (index) => ({ ...state, nodeCursor: nodes[index]?.id ?? null }),
 });
 
-/** Returns the nodes on which the console's fault keys act: the marked nodes, else the one under the cursor. */
 export function selectedNodes(state: State): readonly NodeId[] {
   if (state.marked.length > 0) return state.marked;
   return state.nodeCursor === null ? [] : [state.nodeCursor];

@@ -4,10 +4,9 @@ import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { KeyHistoryWithOptionalOrigins } from '../../client/kv-client.ts';
 import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
-import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { canReadKeys, type Revisions, shownRevisions } from './key-moment.ts';
-import { describeReadError, isStoreNewer, type Loading, load, NOT_LOADED, READ_DEADLINE_MS, reloadMs } from './load.ts';
+import { isStoreNewer, type Loading, load, NOT_LOADED, readOrStale, reloadMs } from './load.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';
 
@@ -65,10 +64,7 @@ function isOld({ at, loadedAt, history, answers }: KeyDetail, state: State): boo
 interface AskedNode {
   readonly id: NodeId;
   readonly state: NodeProcessState;
-  /**
-   * Past revision at which the key is read from this node. Absent: the newest revision. Null: the node's revision at that moment
-   * is not known.
-   */
+  /** Absent for the newest revision; null if the revision at the past moment is unknown. */
   readonly revision?: number | null;
 }
 
@@ -76,43 +72,16 @@ const REPLICA_DEADLINE_MS = 800;
 /** Maximum number of versions of a key that the console loads; the command `history KEY` lists all. */
 const MAX_VERSIONS = 200;
 
-/**
- * Loads the history of a key and its value on each node, as they are in the present or, with `at`, as they were at that past
- * moment.
- */
 export async function readDetail(driver: ClusterDriver, key: string, at: Revisions | null): Promise<LoadedKeyDetail> {
   const nodes = at?.nodes ?? driver.status().nodes.map(({ id, state }) => ({ id, state }));
   const answers = nodes.map(async (node) => [node.id, await askReplica(driver, node, key)] as const);
-  const [history, replicas] = await Promise.all([askHistory(driver, key, at), Promise.all(answers)]);
-  return { ...history, answers: new Map(replicas) };
+  const read = await readOrStale(driver.kv, at?.revision ?? null, (kv, options) =>
+    kv.history(key, { limit: MAX_VERSIONS }, options),
+  );
+  const history = 'problem' in read ? { history: null, problem: read.problem } : { history: read.result, problem: null };
+  return { ...history, answers: new Map(await Promise.all(answers)) };
 }
 
-/**
- * Requests a key's history with a quorum; if that fails, from any node. The history at a past revision can be read from any node.
- */
-async function askHistory(
-  { kv }: ClusterDriver,
-  key: string,
-  at: Revisions | null,
-): Promise<Pick<LoadedKeyDetail, 'history' | 'problem'>> {
-  const page = { limit: MAX_VERSIONS };
-  const options = { deadlineMs: READ_DEADLINE_MS };
-  try {
-    if (at !== null) return { history: await atRevision(kv, at.revision).history(key, page, options), problem: null };
-    return { history: await kv.history(key, page, options), problem: null };
-  } catch (first) {
-    if (at !== null) return { history: null, problem: describeReadError(first) };
-    try {
-      return { history: await kv.history(key, page, { ...options, consistency: 'stale' }), problem: null };
-    } catch (error) {
-      return { history: null, problem: describeReadError(error) };
-    }
-  }
-}
-
-/**
- * Reads a key from one node. For a past moment, reads the newest revision that the node had applied then, unless it is compacted.
- */
 async function askReplica({ kv }: ClusterDriver, { id, state, revision: past }: AskedNode, key: string): Promise<ReplicaAnswer> {
   if (state !== 'up') return { problem: state };
   if (past === null) return { problem: 'not known' };
@@ -121,7 +90,7 @@ async function askReplica({ kv }: ClusterDriver, { id, state, revision: past }: 
     const answer = await kv.get(key, { consistency: 'stale', node: id, deadlineMs: REPLICA_DEADLINE_MS, ...asOf });
     return { ...answer, ...asOf };
   } catch (error) {
-    return { problem: error instanceof RpcError && error.kind === 'COMPACTED' ? 'forgotten' : 'no answer' };
+    return { problem: error instanceof RpcError && error.kind === 'COMPACTED' ? 'compacted' : 'no answer' };
   }
 }
 
@@ -131,11 +100,9 @@ export interface ReplicaComparison {
   readonly node: NodeId;
   readonly verdict: ReplicaVerdict;
   readonly text: string;
-  /** The version of the key that this node has, if it differs from the newest version; null otherwise. */
   readonly other: KeyValue | null;
 }
 
-/** Compares the version of a key that each node has with the newest known version. */
 export function compareReplicas({ history, answers }: KeyDetail): readonly ReplicaComparison[] {
   const newest = newestOf(history, answers);
   return [...answers].map(([node, answer]): ReplicaComparison => {
@@ -152,11 +119,8 @@ export function compareReplicas({ history, answers }: KeyDetail): readonly Repli
 
 interface Newest {
   readonly kv: KeyValue | null;
-  /**
-   * Revision of the key's last change. If the key has no change left in the history, the oldest revision that can still be read.
-   */
+  /** The revision of the last change, or the oldest readable one if that change is compacted. */
   readonly changedAt: number;
-  /** Revision of the store when the newest version of the key was read. */
   readonly seenAt: number;
 }
 

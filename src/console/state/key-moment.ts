@@ -24,10 +24,7 @@ export interface Revisions {
   }[];
 }
 
-/**
- * Returns the revisions that the nodes had at the displayed past moment; null in the present, in an opened recording, or if no
- * revision is known.
- */
+/** Null in the present, in an opened recording, and if no revision is known. */
 export function shownRevisions({ moment, replay }: Pick<State, 'moment' | 'replay'>): Revisions | null {
   return moment === null || replay ? null : newestIn(moment);
 }
@@ -38,18 +35,12 @@ function newestIn(moment: Moment): Revisions | null {
   return known.length === 0 ? null : { revision: Math.max(...known), nodes };
 }
 
-/**
- * Whether keys can be read at the moment that the console displays. A recording contains revisions but no keys or values, so the
- * nodes must be asked for those.
- */
+/** A recording has revisions but no keys, so the nodes must be asked for those. */
 export function canReadKeys(state: Pick<State, 'moment' | 'replay'>): boolean {
   return state.moment === null || shownRevisions(state) !== null;
 }
 
-/**
- * Creates a client that reads keys at a past moment from old revisions on the nodes. If that is impossible, its errors
- * say what to do instead.
- */
+/** A client that reads old revisions. Where that is impossible, its errors say what to do instead. */
 export function clientAt(state: Pick<State, 'replay'>, moment: Moment, kv: KvClient): KvClient {
   const known = newestIn(moment);
   const time = formatClockTime(moment.wall, false);

@@ -11,7 +11,6 @@ import { slot } from './slot.ts';
 import type { State } from './state.ts';
 
 export interface LeaseOverview extends LeaseList {
-  /** Locks and elections with their owners; null if not loaded, or if the cluster does not report them. */
   readonly names: readonly LockOrElectionClaims[] | null;
 }
 

@@ -12,7 +12,6 @@ export interface LinkSummary {
   readonly state: LinkState;
   readonly rttMs: number | null;
   readonly queuedBytes: number;
-  /** Why the last connection failed. */
   readonly failure: string | null;
 }
 

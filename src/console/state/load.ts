@@ -1,5 +1,7 @@
 /** Loads data into a slot. Only the response to the slot's latest request is applied. */
 
+import type { KvClient, ReadOptions } from '../../client/kv-client.ts';
+import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { startTask, type Task } from './messages.ts';
 import type { Slot } from './slot.ts';
@@ -27,4 +29,21 @@ export function load<T>(state: State, into: Slot<Loading>, task: Task<T>): State
   const done = (later: State, result: T): State =>
     into.get(later).loading === id ? task.done(into.set(later, { loading: null, loadedAt: later.now }), result) : later;
   return startTask(into.set({ ...state, nextId: id + 1 }, { loading: id }), { ...task, done });
+}
+/** Reads with a quorum, and if that fails from any node. A past revision is not read again, since any node could answer. */
+export async function readOrStale<T>(
+  kv: KvClient,
+  at: number | null,
+  read: (kv: KvClient, options: ReadOptions) => Promise<T>,
+): Promise<{ readonly result: T; readonly stale: boolean } | { readonly problem: string }> {
+  const options = { deadlineMs: READ_DEADLINE_MS };
+  return read(at === null ? kv : atRevision(kv, at), options)
+    .then(
+      (result) => ({ result, stale: false }),
+      async (error: unknown) => {
+        if (at !== null) throw error;
+        return { result: await read(kv, { ...options, consistency: 'stale' }), stale: true };
+      },
+    )
+    .catch((error: unknown) => ({ problem: describeReadError(error) }));
 }

@@ -1,10 +1,7 @@
 /** Caches parts of the console's screen, which are requested ten times a second but rarely change. */
 import type { State } from './state.ts';
 
-/**
- * Caches the result of a function that draws a part of the console: it is reused while the named fields of the state and all
- * other arguments are identical. The function cannot read other fields.
- */
+/** Reuses the result while the named fields of the state and all other arguments are identical. */
 export function memoize<Name extends keyof State, More extends readonly unknown[], Drawn>(
   names: readonly Name[],
   draw: (state: Pick<State, Name>, ...more: More) => Drawn,

@@ -10,11 +10,8 @@ export type TimeStep = 'here' | 'event-back' | 'event-on' | 'election-back' | 'e
 export interface Moment {
   readonly wall: number;
   readonly status: ClusterStatus;
-  /** Cluster events until the displayed past moment, sorted by time. */
   readonly events: readonly ClusterEvent[];
-  /** Results of the invariant checks at the displayed past moment; null if none were recorded. */
   readonly checks: ClusterSafetyCheckResults | null;
-  /** Position in the recording: number of events until the displayed moment, and in the whole recording. */
   readonly place: { readonly count: number; readonly of: number };
 }
 
@@ -33,16 +30,12 @@ export class Traveller {
     this.#at = null;
   }
 
-  /**
-   * Start of the recording in wall-clock milliseconds; null while it is empty. Earlier events have no recorded cluster status.
-   */
+  /** Null while the recording is empty. */
   get begins(): number | null {
     return this.#recording.span?.from ?? null;
   }
 
-  /**
-   * Moves to another moment of the recording and returns it; null if there is none in that direction, or if nothing is recorded.
-   */
+  /** Null if there is no moment in that direction. */
   go(move: TimeStep): Moment | null {
     const recorded = this.#recording.span;
     if (recorded === null) return null;
@@ -102,7 +95,6 @@ export class Traveller {
   }
 }
 
-/** Returns how many events of the recording happened until a time, or until the selected event. */
 function happened(
   events: readonly RecordedClusterEvent[],
   { time, seq }: { readonly time: number; readonly seq: number | null },
@@ -113,7 +105,6 @@ function happened(
   return after < 0 ? events.length : after;
 }
 
-/** Whether a recorded event is an election that a node won. */
 function isElection({ event }: RecordedClusterEvent): boolean {
   return isRaftEventOfType(event, 'role') && event.raft.role === 'leader';
 }

@@ -4,20 +4,10 @@
  */
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 
-/**
- * At each refresh of the displayed round-trip times, changes up to this many milliseconds, or up to half of the old value, are
- * ignored as jitter.
- */
+/** A refresh ignores changes up to this size, or up to half of the old value. */
 const JITTER_MS = 3;
-/**
- * Between two refreshes of the displayed round-trip times, changes up to this many milliseconds are ignored: a busy machine may
- * cause them.
- */
+/** Between refreshes larger changes are ignored too, since a busy machine may cause them. */
 export const RTT_JITTER_MS = 12;
-/**
- * Interval in milliseconds between refreshes of the displayed round-trip times. A refresh also shows small changes that were
- * ignored before.
- */
 export const RTT_REFRESH_MS = 10_000;
 
 export function steadyRoundTrips(

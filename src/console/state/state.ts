@@ -38,12 +38,10 @@ export interface TranscriptEntry {
   } | null;
 }
 
-/** A lesson that is running in this console, and how it is displayed. */
 export interface LessonState {
   readonly shown: LessonPage;
   /** Digits typed so far when the lesson asks the learner to predict a number. */
   readonly typed: string;
-  /** True: only the lesson's title is drawn, to leave space for the view. */
   readonly folded: boolean;
 }
 
@@ -111,15 +109,11 @@ export interface State {
 
 const FLASH_MS: Readonly<Record<Severity, number>> = { info: 4_000, warn: 8_000, error: Number.POSITIVE_INFINITY };
 
-/** Shows a short message on the console's status line for a limited time; an error stays until the next key press. */
+/** Shows a notice on the status line for a while. An error stays until the next key. */
 export function notify(state: State, text: string, severity: Severity = 'info'): State {
   return { ...state, flash: { text, severity, until: state.now + FLASH_MS[severity] } };
 }
 
-/**
- * Removes the message on the console's status line when its time is over. After the same check, a second Ctrl-C no longer quits
- * if it came too late.
- */
 export function expireNotice(state: State): State {
   const flash = state.flash !== null && state.flash.until <= state.now ? null : state.flash;
   const quitArmedUntil = state.quitArmedUntil !== null && state.quitArmedUntil <= state.now ? null : state.quitArmedUntil;

@@ -110,10 +110,7 @@ export class TrafficGenerator {
   }
 }
 
-/**
- * The traffic from one start to its stop. Its keys have a lease if the store has leases: they expire if this program is killed,
- * and a late write cannot bring one back.
- */
+/** One run of the traffic. Its keys have a lease, so they expire if this program is killed, and no late write revives one. */
 class Run {
   readonly prefix = `traffic/${randomBytes(2).toString('hex')}/`;
   readonly totals = { ...NO_WRITES };

@@ -8,7 +8,6 @@ import { FAULT_OBSERVATION_MS, type Trial, type Trials } from './trials.ts';
 /** Milliseconds after the observation of a fault has ended during which its result can still change. */
 const LATE_MS = 2_000;
 
-/** Returns the observed faults for which it is known whether the forecast was right, but not yet reported in the event list. */
 export function unreportedOutcomes(
   { list }: Trials,
   events: readonly ClusterEvent[],
@@ -24,7 +23,6 @@ export function unreportedOutcomes(
     });
 }
 
-/** Whether it can still change if the forecast of a fault was right or wrong. */
 export function canOutcomeChange({ fault }: Trial, wall: number): boolean {
   return wall <= fault.since + FAULT_OBSERVATION_MS + LATE_MS;
 }

@@ -5,24 +5,17 @@ import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
 /** Milliseconds for which the effects of an injected fault are observed: later events have other causes. */
 export const FAULT_OBSERVATION_MS = 30_000;
-/**
- * Milliseconds for which the console keeps cluster statuses to forecast a fault's effects. The list of faults is read only twice
- * a second, so a fault is noticed late, and its forecast needs the status from before it.
- */
+/** A fault is noticed up to half a second late, and its forecast needs the status from before it. */
 const STATUSES_MS = 3_000;
 const SEEN_LATE_MS = 600;
 const MAX_TRIALS = 32;
 
-/**
- * The cluster's commit index at one moment, in wall-clock milliseconds. A new sample is stored when the index changes,
- * or whether entries wait.
- */
+/** A sample is stored when the commit index changes, or whether entries wait. */
 export interface CommitSample {
   readonly at: number;
   readonly commit: number;
   /** Revision of the store. It grows only with writes; the commit index also grows with elections and sessions. */
   readonly revision: number;
-  /** Whether the leader had uncommitted entries at that moment. */
   readonly waits: boolean;
 }
 
@@ -33,26 +26,19 @@ export interface Trial {
   readonly over: { readonly at: number; readonly by: 'healed' | 'another fault' } | null;
   /** Samples of the commit index from one second before the fault until the end of its observation. */
   readonly samples: readonly CommitSample[];
-  /**
-   * Whether the fault's forecast was right (`kept`) or wrong (`broken`), as last reported in the event list; null before that.
-   */
+  /** The verdict that the event list last reported. */
   readonly told: 'kept' | 'broken' | null;
 }
 
 export interface Trials {
-  /** The observed faults with their forecasts, oldest first. */
   readonly list: readonly Trial[];
   readonly samples: readonly CommitSample[];
-  /** Cluster statuses of the last seconds, oldest first. */
   readonly statuses: readonly { readonly at: number; readonly status: ClusterStatus }[];
 }
 
 export const NO_TRIALS: Trials = { list: [], samples: [], statuses: [] };
 
-/**
- * Updates the observation of all faults. A fault older than this console is not observed, because its forecast needs
- * the cluster status from before it.
- */
+/** A fault older than this console is not observed, because its forecast needs the status from before it. */
 export function updateTrials(trials: Trials, status: ClusterStatus, wall: number): Trials {
   const samples = withCommit(trials.samples, status, wall);
   const last = trials.statuses.at(-1)?.status ?? null;
@@ -74,7 +60,6 @@ function withCommit(samples: readonly CommitSample[], cluster: ClusterStatus, wa
   return [...samples.filter(({ at }) => wall - at <= FAULT_OBSERVATION_MS), { at: wall, commit, revision, waits }];
 }
 
-/** Adds new samples to the observation of a fault, or ends it if the fault was healed or another fault began. */
 function watched(trial: Trial, samples: readonly CommitSample[], { faults }: ClusterStatus, wall: number): Trial {
   const { fault, over } = trial;
   if (over !== null || wall > fault.since + FAULT_OBSERVATION_MS) return trial;

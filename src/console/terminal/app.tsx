@@ -11,7 +11,6 @@ export interface ConsoleAppProps {
   readonly store: Store;
   readonly onKeys: (keys: readonly LineEditorInputEvent[]) => void;
   readonly onSize: (size: Size) => void;
-  /** Called once the console's app is mounted, with functions that exist only from then on. */
   readonly onMounted: (app: MountedConsoleApp) => void;
 }
 

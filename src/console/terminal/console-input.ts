@@ -8,7 +8,6 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 
 export type TerminalInputStream = NodeJS.ReadableStream & { readonly isTTY?: boolean; setRawMode(raw: boolean): unknown };
 
-/** Callbacks for terminal input other than keys: the mouse, and replies to the console's queries. */
 export interface InputCallbacks {
   /** Called when the left button is pressed. `x` and `y` count from 0. */
   readonly onClick?: (x: number, y: number) => void;
@@ -21,15 +20,9 @@ export interface InputCallbacks {
 const ESCAPE_KEY_MS = 50;
 /** Milliseconds to wait for the rest of an escape sequence, even if its Escape character has already been reported as a key. */
 const REST_MS = 1_000;
-/**
- * After an Escape key, `[` and `O` may be typed keys or a late escape sequence. They are typed keys if nothing follows
- * within this many milliseconds.
- */
+/** After the Escape key, `[` and `O` are typed keys if nothing follows within this time. */
 const TYPED_MS = 500;
-/**
- * The Escape key as encoded by kitty's keyboard protocol, which Ink reads. Unlike a single Escape character, it cannot
- * begin a longer sequence.
- */
+/** The Escape key in kitty's protocol, which Ink reads. Unlike the bare character, it cannot begin a longer sequence. */
 const ESCAPE_KEY = '\x1b[27u';
 
 const WHOLE = new RegExp(
@@ -67,7 +60,6 @@ export class ConsoleInputStream extends PassThrough {
   readonly #terminal: TerminalInputStream;
   readonly #reports: InputCallbacks;
   readonly #decoder = new StringDecoder('utf8');
-  /** The incomplete escape sequence that is held back until more terminal input arrives. */
   #held = '';
   /** True if the Escape character of the incomplete sequence has already been reported as a key. */
   #isLate = false;
@@ -95,10 +87,7 @@ export class ConsoleInputStream extends PassThrough {
     return this;
   }
 
-  /**
-   * Does nothing, like `unref`. Ink calls both to hold and release standard input, but for this stream only raw mode starts and
-   * stops reading.
-   */
+  /** Ink calls `ref` and `unref`, but only raw mode starts and stops this stream. */
   ref(): this {
     return this;
   }
@@ -127,7 +116,6 @@ export class ConsoleInputStream extends PassThrough {
     return isEscapeKey(this.#held) ? ESCAPE_KEY_MS : REST_MS;
   }
 
-  /** Passes complete escape sequences and text on to Ink, and holds an incomplete sequence back until more input arrives. */
   #split(input: string): void {
     for (let at = 0; at < input.length; ) {
       WHOLE.lastIndex = at;
@@ -179,7 +167,6 @@ export class ConsoleInputStream extends PassThrough {
   }
 }
 
-/** Whether the held input is only the Escape key, pressed once or twice. */
 const isEscapeKey = (held: string): boolean => held === '\x1b' || held === '\x1b\x1b';
 /** Input that is already waiting arrives without a pause of this length. */
 const QUIET_MS = 50;

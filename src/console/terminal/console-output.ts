@@ -46,7 +46,6 @@ export class ConsoleOutputStream extends Writable {
     return this.#terminal.rows;
   }
 
-  /** Stops listening for changes of the terminal size. */
   release(): void {
     this.#terminal.off('resize', this.#onResize);
   }
@@ -63,10 +62,7 @@ export class ConsoleOutputStream extends Writable {
   }
 }
 
-/**
- * Adds the changes of terminal modes to the output that opens or closes the console's screen, so that they are reset
- * even if the process exits early.
- */
+/** Modes change together with the screen, so that they are reset even if the process exits early. */
 function withModes(text: string, capturesMouse: boolean): string {
   const mouse = capturesMouse ? MOUSE : { on: '', off: '' };
   return text
@@ -93,9 +89,7 @@ export function placeUncertainText(output: string): string {
   });
 }
 
-/**
- * Returns the cursor's column after a control sequence. Of the sequences that Ink writes, only G, H, E and F change the column.
- */
+/** Of the sequences that Ink writes, only G, H, E and F change the column. */
 function columnAfter(column: number, parameters: string, final: string): number {
   if (final === 'G') return Math.max(1, Number(parameters)) - 1;
   if (final === 'H') return Math.max(1, Number(parameters.split(';')[1] ?? 1)) - 1;
@@ -119,3 +113,6 @@ function placeText(text: string, start: number): string {
 }
 
 const leadingBlanks = (text: string): number => text.length - text.trimStart().length;
+/** The control sequence OSC 52, by which a terminal puts text on the clipboard of the machine where it runs, also over ssh. */
+/** OSC 52 puts text on the clipboard of the machine on which the terminal runs, also over ssh. */
+export const formatClipboardSequence = (text: string): string => `\x1b]52;c;${Buffer.from(text).toString('base64')}\x07`;

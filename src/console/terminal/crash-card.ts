@@ -7,7 +7,6 @@ import type { State } from '../state/state.ts';
 
 const LAST_EVENTS = 10;
 
-/** Formats the error report for stderr. It says that the cluster is not affected by the failure of its console. */
 export function formatCrashReport(error: unknown, state: State | null): string {
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
   const events = state?.events.items.slice(-LAST_EVENTS) ?? [];

@@ -6,7 +6,6 @@ import { DEFAULT_KEYMAP, VIEWS } from '../panes/all.ts';
 /** The keys that the user has chosen, by name of the console's action; keys are written as typed: `z,Ctrl-X`. */
 export type KeyBindingPreferences = ReadonlyMap<string, string>;
 
-/** Error for an invalid key binding; `next` says what to do instead. */
 export class KeyBindingError extends Error {
   override readonly name = 'KeyProblem';
   readonly next: string;
@@ -47,7 +46,6 @@ const RESERVED: Readonly<Record<string, string>> = {
   'ctrl-c': 'it interrupts',
   'ctrl-z': 'it puts the console into the background',
 };
-/** Maximum number of keys that a user can bind to one action. */
 const MAX_KEYS = 6;
 
 export const REBINDABLE_ACTIONS: readonly string[] = DEFAULT_KEYMAP.map(({ action }) => action).filter(
@@ -85,9 +83,7 @@ function usable(name: string, text: string): string {
   return name;
 }
 
-/**
- * Returns the key map with other keys for one action. Throws KeyBindingError when another action has the key in the same view.
- */
+/** Throws KeyBindingError if another action has one of the keys in the same view. */
 function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap {
   const wanted = keymap.find((binding) => binding.action === action);
   if (wanted === undefined) throw new KeyBindingError(`there is no action "${action}"`, 'config keys lists them');
@@ -115,10 +111,6 @@ function titles({ views }: KeyBinding): string {
     .join(', ');
 }
 
-/**
- * Lists the setting, the keys and the description of every action whose keys can be changed: `keys.undo   u   End the newest
- * fault.`
- */
 export function listKeyBindings(keymap: Keymap): readonly (readonly [string, string, string])[] {
   return keymap
     .filter(({ action }) => !FIXED_ACTIONS.includes(action))
@@ -129,7 +121,6 @@ export function listKeyBindings(keymap: Keymap): readonly (readonly [string, str
     ]);
 }
 
-/** Formats a key name as the `config` command accepts it. */
 export const formatKeyForConfig = (key: string): string => (key === ',' ? 'comma' : keyLabel(key));
 /**
  * The user's keys win: a default that one of them takes is dropped. Invalid choices are skipped and reported, since a bad

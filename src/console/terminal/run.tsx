@@ -21,9 +21,8 @@ import type { Clockwork } from '../state/pane.ts';
 import { Traveller } from '../state/recording-navigator.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
 import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './background.ts';
-import { formatClipboardSequence } from './clipboard.ts';
 import { ConsoleInputStream, discardInput, type TerminalInputStream } from './console-input.ts';
-import { ConsoleOutputStream, type TerminalOutput } from './console-output.ts';
+import { ConsoleOutputStream, formatClipboardSequence, type TerminalOutput } from './console-output.ts';
 import { formatCrashReport } from './crash-card.ts';
 import { editInExternalEditor } from './external-editor.ts';
 import { render } from './ink.ts';
@@ -32,10 +31,7 @@ import type { ConsoleExitResult, ConsoleOptions, LessonController } from './opti
 const EXIT_CRASH = 70;
 const SIGNALS = { SIGTERM: 143, SIGHUP: 129 } as const;
 
-/**
- * Runs the console until the user quits. Never rejects. The caller closes the driver afterwards; if the nodes are to
- * keep running, `detach` has already been called on it.
- */
+/** Runs the console until the user quits. Never rejects. The caller closes the driver afterwards. */
 export async function runConsole(driver: ClusterDriver, options: ConsoleOptions): Promise<ConsoleExitResult> {
   const stdin = options.stdin ?? process.stdin;
   const stdout = options.stdout ?? process.stdout;
@@ -63,26 +59,17 @@ class Session {
   readonly #replay: boolean;
   readonly #effects: EffectRunner;
   #app: MountedConsoleApp | null = null;
-  /**
-   * Moving average of the time that Ink takes to render a frame, in milliseconds. Slow machines and large screens get fewer
-   * frames.
-   */
+  /** A moving average. Slow machines and large screens get fewer frames. */
   #frameCostMs = 0;
   #background: Background = backgroundFromEnv(process.env);
   #drawCostMs = 0;
   #ended = false;
-  /**
-   * True while the console has released the screen, for example to another program. `#away` resolves when the console has it
-   * back.
-   */
+  /** True while another program has the screen, until `#away` resolves. */
   #isAway = false;
   #away: Promise<void> = Promise.resolve();
   #exited: Promise<void> = Promise.resolve();
   readonly #cleanups: (() => void)[] = [];
-  /**
-   * Functions that remove signal handlers, called after all other cleanups: if Ink's own handler were the only one, it
-   * would kill the process at once.
-   */
+  /** These remove signal handlers last: if Ink's handler were the only one, it would kill the process at once. */
   readonly #lastCleanups: (() => void)[] = [];
 
   constructor(
@@ -349,14 +336,11 @@ class Session {
     return outcome;
   }
 
-  /** Redraws the whole screen of the console, which removes output of other programs. */
   #redraw(): void {
     if (!this.#isAway) void this.#leaveScreen(() => Promise.resolve());
   }
 
-  /**
-   * Releases the console's screen while `during` runs. Calls run one after another, because Ink cannot leave the screen twice.
-   */
+  /** Calls run one after another, because Ink cannot leave the screen twice. */
   #leaveScreen(during: () => Promise<void>): Promise<void> {
     this.#isAway = true;
     this.#away = this.#away

@@ -27,10 +27,7 @@ const WORDS: Readonly<Record<ReplicaVerdict, string>> = {
   silent: '-',
 };
 
-/**
- * Maximum number of changed rows between two versions. With more changes, none are marked, because the comparison would
- * take too long.
- */
+/** With more changed rows, none are marked, because the comparison would take too long. */
 const MAX_ROW_CHANGES = 400;
 
 /** Draws the version of a key that each node has: one row for each node if `roomy`, else one row for all. */
@@ -53,10 +50,6 @@ function shortText({ verdict, text, other }: ReplicaComparison): string {
   return verdict === 'same' ? WORDS.same : `${WORDS[verdict]} (${other === null ? 'not there' : `rev ${other.modRevision}`})`;
 }
 
-/**
- * Combines two versions of a value: all rows of `after`, with the removed rows of `before` between them. Changes are not marked
- * if more than `MAX_ROW_CHANGES` rows differ.
- */
 export function diffRows(before: readonly Row[], after: readonly Row[]): readonly Row[] {
   const withText = (row: Row) => ({ row, text: plainText(row) });
   const changes = diffArrays(before.map(withText), after.map(withText), {

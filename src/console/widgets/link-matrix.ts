@@ -12,7 +12,6 @@ import { cursorAndMark, nodeLabel, roleGlyph, roleStyle } from './nodes.ts';
 
 const CELL = 7;
 
-/** Draws the matrix of network links between nodes. `column` is the selected one; without it there is no cursor. */
 export function linkMatrix(state: State, width: number, glyphs: Glyphs, column?: NodeId | null): readonly Row[] {
   const cursor = column !== undefined;
   const { nodes } = state.status;

@@ -96,10 +96,6 @@ function lastAnswer(state: State, node: ObservedNode): Row {
     : [];
 }
 
-/**
- * Draws a table with the replication progress that a node reports for its peers. Only a leader reports any; for other nodes there
- * is no table.
- */
 function peerRows(node: ObservedNode, width: number, glyphs: Glyphs): readonly Row[] {
   const peers = node.status?.peers ?? [];
   if (peers.length === 0 || node.state !== 'up') return [];

@@ -13,7 +13,6 @@ import type { Prompt } from '../actions/prompt.ts';
 import { dim, type Row, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 
-/** Draws the shell's prompt and the part of the typed command around the cursor that fits. */
 export function renderPromptLine(
   prompt: string,
   line: LineEditorState,
@@ -40,7 +39,6 @@ function searchPrompt(line: LineEditorState): string {
   return `(search) ${escapeForTerminal(line.search?.query ?? '')}: `;
 }
 
-/** Returns the end of a text that fits into `width` cells, after an ellipsis if the text is truncated. */
 function tailOf(text: string, width: number, already: boolean, glyphs: Glyphs): string {
   if (!already && measureTextWidth(text) <= width) return text;
   let from = Math.max(0, text.length - width);
@@ -49,7 +47,6 @@ function tailOf(text: string, width: number, already: boolean, glyphs: Glyphs): 
   return glyphs.ellipsis + text.slice(from);
 }
 
-/** Draws the candidates for completing the typed command in columns, as in a shell. */
 export function renderCandidates({ candidates }: Prompt, width: number, maxRows: number, glyphs: Glyphs): readonly Row[] {
   if (candidates.length === 0 || maxRows === 0) return [];
   const described = candidates.some(({ summary }) => summary !== '');

@@ -29,9 +29,7 @@ export function renderTorturePanel(
   ];
 }
 
-/**
- * Draws the state of the torture run (random faults under load) in one line, shown in all views except the one with its progress.
- */
+/** One line for the status line of the other views. */
 export function renderTortureLine({ progress, end }: TortureRunState, width: number, glyphs: Glyphs, quit: string): Row {
   if (end !== null) {
     const [glyph, style] = marks(end.verdict, glyphs);

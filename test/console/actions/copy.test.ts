@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
-import { formatClipboardSequence } from '../../../src/console/terminal/clipboard.ts';
+import { formatClipboardSequence } from '../../../src/console/terminal/console-output.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';

@@ -161,7 +161,7 @@ describe('asking for a key', () => {
     expect(history?.revision).toBe(8);
     expect([...answers]).toEqual([
       ['n1', { kv: expect.objectContaining({ value: '1' }), revision: 7 }],
-      ['n2', { problem: 'forgotten' }],
+      ['n2', { problem: 'compacted' }],
       ['n3', { problem: 'paused' }],
       ['n4', { problem: 'not known' }],
     ]);

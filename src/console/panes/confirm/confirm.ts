@@ -65,10 +65,6 @@ function decline(state: State, { yes }: Confirmation): State {
 
 const YES_NO = ' y/N ';
 
-/**
- * Whether a question fits on the console's status line. If not, the view shows the question, and the status line only takes the
- * answer.
- */
 function fitsOnLine({ question: asked, detail, expected }: Confirmation, width: number): boolean {
   return expected === null && measureTextWidth(escapeForTerminal(`${asked}: ${detail}`)) + YES_NO.length + 3 <= width;
 }
@@ -87,7 +83,6 @@ function questionLine(overlay: Confirmation, width: number, glyphs: Glyphs): Sta
   return { row: [span(lead, 'warn'), span(text, 'bold')], x: lead.length + text.length };
 }
 
-/** Draws the whole question that the user must answer, if the status line is too short for it. */
 function questionRows(overlay: Confirmation, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   if (fitsOnLine(overlay, width)) return [];
   const text = `${escapeForTerminal(overlay.question)}: ${escapeForTerminal(overlay.detail)}.`;

@@ -14,7 +14,6 @@ export interface KeyEdit {
   readonly purpose: 'edit' | 'restore';
   /** The version that the edit replaces; null if the key must not exist. */
   readonly base: KeyValue | null;
-  /** The new value. */
   readonly line: LineEditorState;
   /** `busy`: the external editor runs, or the value is being saved. */
   readonly stage: 'typing' | 'busy' | 'confirm' | 'conflict' | 'failed';

@@ -17,7 +17,6 @@ import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from './items.ts'
 
 interface Menu {
   readonly type: 'menu';
-  /** The nodes that were selected when the menu opened. */
   readonly nodes: readonly NodeId[];
   /** The letter of the item under the cursor. */
   readonly selected: string;

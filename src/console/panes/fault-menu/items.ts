@@ -26,7 +26,6 @@ type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action'>;
 
 const STALL_MS = 2_000;
 
-/** Key, label, fault, flag and value of each fault inside a node. */
 const NODE_FAULTS = [
   ['s', 'slow disk', 'disk', 'slow', '20ms..80ms'],
   ['w', 'hung disk', 'disk', 'hang', true],
@@ -65,7 +64,6 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[]): read
   );
 }
 
-/** Position of the selected item. The selection is a letter, since items come and go with the state of the cluster. */
 export function faultMenuCursor(items: readonly FaultMenuItem[], selected: string): number {
   return items.findIndex(({ key }) => key === selected);
 }

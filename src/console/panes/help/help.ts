@@ -73,7 +73,6 @@ function helpRow(lead: string, name: string, nameWidth: number, summary: string)
   ];
 }
 
-/** Draws the selected entry of the help. Its description is wrapped, while those of all other entries are truncated. */
 function chosenRows({ left, right }: HelpEntry, nameWidth: number, width: number, glyphs: Glyphs): readonly Row[] {
   const parts = wrapTextByWord(right, Math.max(1, width - nameWidth - 5), glyphs.ellipsis);
   return parts.map((part, place) => {

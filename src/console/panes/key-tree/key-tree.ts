@@ -76,10 +76,7 @@ const listKeys = (state: State, prefix: string): State => viewOf(state).filters?
 
 const SEPARATOR = /[/:.]$/;
 
-/**
- * Whether a row of the key tree stands for a prefix with further keys below it. Text after the parent prefix that ends without a
- * separator is a single key.
- */
+/** A row that ends without a separator is a single key. */
 const isBranch = ({ prefix }: KeyTreeRow, parent: string): boolean => prefix !== parent && SEPARATOR.test(prefix);
 
 /** Returns the prefix one level up in the key tree: `/registry/` for `/registry/pods/`. */
@@ -95,7 +92,7 @@ function renderKeyTree({ cursor, prefix, problem, report }: Level, { height, wid
   const title = panelTitle(`TREE OF KEYS${keys}`, width, glyphs, where);
   if (problem !== null) return [title, textRow(` ${problem}`, 'bad')];
   if (report === null) return [title, textRow(' Counting the keys', 'dim')];
-  if (report.rows.length === 0) return [title, textRow(' No key begins so.', 'dim')];
+  if (report.rows.length === 0) return [title, textRow(' No key has this prefix.', 'dim')];
   return [
     title,
     ...listTable(report.rows, columnsOf(report, width), { cursor, target: 'item' }, { width, height: height - 1 }, glyphs),

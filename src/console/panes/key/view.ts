@@ -47,7 +47,6 @@ export function renderKeyDetailView(state: State, open: OpenKey, area: Area, gly
   return [title, ...list, ...replicas, ...value];
 }
 
-/** Returns how many rows the displayed value of a key can be scrolled. */
 export function maxValueScrollOffset(state: State, open: OpenKey, area: Area, glyphs: Glyphs): number {
   const { versions, room } = partsOf(state, open, area, glyphs);
   const chosen = versions[open.version];
@@ -142,7 +141,6 @@ function valuePart(
   return [panelTitle(kind === 'empty' ? '(empty)' : kind, width, glyphs, remark === '' ? [] : [dim(remark)]), ...shown];
 }
 
-/** Draws the value of a key and marks what has changed since the previous version. */
 function valueLines(
   chosen: Version & { readonly type: 'put' },
   before: Version | null,

@@ -54,10 +54,7 @@ const MAX_ROWS = 400;
 /** The console requests the next page of the key list when the cursor is within this many rows of the last loaded one. */
 const AHEAD = 40;
 
-/**
- * Rows per page of the key list in clusters that are polled. Shorter pages, reloaded less often, limit the load on such a
- * cluster.
- */
+/** Shorter pages limit the load on a cluster that is polled. */
 const POLLED_PAGE = 40;
 
 const isPolled = ({ status }: State): boolean => status.polling !== undefined;

@@ -4,20 +4,16 @@ import { asRevision } from '../../../base/brand.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import type { ClusterDriver } from '../../../ops/cluster/driver.ts';
-import { atRevision } from '../../../ops/cluster/recording/past-keys.ts';
 import type { RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import { matchesWords } from '../../state/filter.ts';
-import { describeReadError, READ_DEADLINE_MS } from '../../state/load.ts';
+import { readOrStale } from '../../state/load.ts';
 
 export interface PageRequest {
   readonly prefix: string;
   /** Text that the names of the keys must contain. If not empty, one page has all results. */
   readonly search: string;
-  /**
-   * Which rows of the key list to load, relative to `key`. `from`: the rows at and after it; `after`: the rows after it;
-   * `before`: the rows before it; `end`: the last rows of the list; `around`: the displayed rows again.
-   */
+  /** The rows relative to `key`. `from` includes it, `end` is the end of the list, and `around` reloads the shown rows. */
   readonly kind: 'from' | 'after' | 'before' | 'end' | 'around';
   readonly key: string;
   readonly limit: number;
@@ -26,7 +22,6 @@ export interface PageRequest {
 }
 
 export interface SearchProgress {
-  /** Number of keys whose names were read. */
   readonly keys: number;
   readonly isComplete: boolean;
 }
@@ -37,28 +32,6 @@ export type PageResult =
 
 /** etcd counts all remaining keys for each page, so a long search would load it heavily. */
 const MAX_SEARCHED_KEYS = { own: 1_000_000, polled: 20_000 };
-
-/** Reads a page of the console's key list with a quorum. If that fails, reads it from any node and marks the result as stale. */
-export async function readPage(driver: ClusterDriver, request: PageRequest, signal: AbortSignal): Promise<PageResult> {
-  const maxKeys = driver.status().polling === undefined ? MAX_SEARCHED_KEYS.own : MAX_SEARCHED_KEYS.polled;
-  const read = async (kv: KvClient, options: ReadOptions) =>
-    request.search === ''
-      ? { result: await kv.range(queryOf(request), options) }
-      : searchKeys(kv, { ...request, maxKeys }, options);
-  const options = { deadlineMs: READ_DEADLINE_MS, signal };
-  try {
-    const kv = request.at === null ? driver.kv : atRevision(driver.kv, request.at);
-    return { ok: true, ...(await read(kv, options)), stale: false };
-  } catch (first) {
-    // A failed read of a past revision is not repeated: any node may answer it, and all have been tried.
-    if (request.at !== null) return unread(first);
-    try {
-      return { ok: true, ...(await read(driver.kv, { ...options, consistency: 'stale' })), stale: true };
-    } catch (error) {
-      return unread(error);
-    }
-  }
-}
 
 function queryOf({ prefix, kind, key, limit }: PageRequest): Partial<RangeQuery> {
   const end = prefix === '' ? null : prefixRangeEnd(prefix);
@@ -74,8 +47,6 @@ function queryOf({ prefix, kind, key, limit }: PageRequest): Partial<RangeQuery>
       return { start: prefix, end, limit, reverse: true };
   }
 }
-
-const unread = (error: unknown): PageResult => ({ ok: false, problem: describeReadError(error) });
 
 const MAX_MATCHES = 200;
 const PAGE_ROWS = 1_000;
@@ -103,4 +74,13 @@ export async function searchKeys(
     kvs.push(...(await Promise.all(part.map((key) => kv.get(key, options)))).flatMap((found) => found.kv ?? []));
   }
   return { result: { kvs, count: kvs.length, more: false, revision: asRevision(revision ?? 0) }, searched: { keys, isComplete } };
+}
+export async function readPage(driver: ClusterDriver, request: PageRequest, signal: AbortSignal): Promise<PageResult> {
+  const maxKeys = driver.status().polling === undefined ? MAX_SEARCHED_KEYS.own : MAX_SEARCHED_KEYS.polled;
+  const read = await readOrStale(driver.kv, request.at, async (kv, options) =>
+    request.search === ''
+      ? { result: await kv.range(queryOf(request), { ...options, signal }) }
+      : searchKeys(kv, { ...request, maxKeys }, { ...options, signal }),
+  );
+  return 'problem' in read ? { ok: false, ...read } : { ok: true, ...read.result, stale: read.stale };
 }

@@ -26,7 +26,6 @@ const selection = slot<{ readonly id: number | string | null }>({ id: null });
 const filterLeases = (state: State): readonly ListedLease[] =>
   filtered(state, 'leases', leaseData.get(state).overview?.leases ?? [], ({ id, keys = [] }) => `${id} ${keys.join(' ')}`);
 
-/** If the selected lease is gone, the cursor is on the first. */
 const leaseCursor = (state: State): number =>
   Math.max(
     0,
@@ -116,7 +115,7 @@ function leaseRows(state: State, { leases: loaded, count }: LeaseList, { width, 
       dim(count > loaded.length ? `the first of ${formatWithCommas(count)}; all: lease ls --limit 0` : ''),
     ],
   );
-  if (loaded.length === 0) return [title, textRow(' There are none. put KEY VALUE --ttl 30s makes one.', 'dim')];
+  if (loaded.length === 0) return [title, textRow(' There are no leases. put KEY VALUE --ttl 30s creates one.', 'dim')];
   if (leases.length === 0) return [title, textRow(' No lease matches. Esc clears the filter.', 'dim')];
   const columns: Columns<ListedLease> = [
     column('LEASE', 100, ({ id }) => String(id), { style: 'bold' }),

@@ -22,10 +22,7 @@ const MAX_DELAY_MS = 10_000;
 
 const MAX_LOSS = 0.9;
 
-/**
- * Milliseconds for which the submitted fault of a network link is shown as the current one, because the cluster status reports a
- * new fault late.
- */
+/** The status reports a new fault late, so a submitted edit counts as the current one for this long. */
 const SEEN_LATE_MS = 2_000;
 
 /** A key within this time belongs to the same edit. */

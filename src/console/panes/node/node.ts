@@ -40,7 +40,6 @@ export const nodePage: Overlay<OpenNode> = {
   dueInMs: ({ status }) => (status.nodes.some((node) => node.state !== 'up') ? 1_000 : null),
 };
 
-/** Draws all details of one node, and below them the replication progress that the leader reports for it. */
 function renderNodeDetailView(state: State, id: string, width: number, glyphs: Glyphs): readonly Row[] {
   const node = state.status.nodes.find((each) => each.id === id);
   if (node === undefined) return [textRow(' This node is no longer in the cluster.', 'warn')];

@@ -28,9 +28,7 @@ export const outputPage: Overlay<Output> = {
   hints: scrollHints,
 };
 
-/**
- * Command output of at most this many lines is shown in full, with long lines wrapped. In longer output each line takes one row.
- */
+/** Output of at most this many lines is wrapped. In longer output each line takes one row. */
 const WHOLE_LINES = 3;
 
 function renderOutputPanel(overlay: Output, { width, height }: Area, glyphs: Glyphs): readonly Row[] {

@@ -13,15 +13,9 @@ import type { State, TranscriptEntry } from '../../state/state.ts';
 
 /** Maximum number of rows for command output that is a single value. In longer output, each line takes one row. */
 const VALUE_ROWS = 12;
-/**
- * Number of rows for the shell's title and prompt. One more row below the prompt is always reserved, so that nothing moves while
- * the user types.
- */
+/** The title and the prompt. A row below the prompt is also reserved, so that nothing moves while the user types. */
 const FRAME_ROWS = 2;
 
-/**
- * Returns how many rows of earlier commands and output fit in a shell of this height. `below`: number of rows under the prompt.
- */
 export function transcriptHeight(height: number, below: number): number {
   return Math.max(0, height - FRAME_ROWS - Math.max(1, below));
 }
