@@ -1,11 +1,12 @@
-/** Deleted and too new data folders, as an operator meets them. */
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+/** Deleted, outdated and too new data folders, as an operator meets them. */
+import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { ids, leaderOf, testCluster } from './in-home.ts';
+import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 const cli = ({ home }: TestCluster, ...args: string[]) =>
@@ -38,6 +39,29 @@ it('saves every acknowledged write, with its lease, after all data folders were 
   onTestFinished(() => rescued.close());
   expect((await rescued.range({ prefix: 'k', countOnly: true })).count).toBeGreaterThanOrEqual(acknowledged);
   expect((await rescued.listLeases()).leases).toMatchObject([{ ttlMs: 600_000 }]);
+});
+
+it('survives a simulated power loss after it has refilled an outdated disk', async () => {
+  const cluster = await testCluster({ nodes: 3, operationLog: true });
+  const client = await cluster.client();
+  const [data, saved] = [clusterFilePaths.data(cluster.dir, 'n3'), join(cluster.home, 'saved')];
+  const isFilled = async () => ((await client.status(asNodeId('n3')).catch(() => null))?.keys === 1 ? true : null);
+  cpSync(data, saved, { recursive: true, filter: (path) => !path.includes('.node.lock') });
+  await cli(cluster, 'transfer', 'n1');
+  await client.put('k', 'v');
+  await until(async () => {
+    const { lastIndex, peers } = await client.status(await leaderOf(client, ids(3)));
+    return peers.every(({ matchIndex }) => matchIndex === lastIndex) ? true : null;
+  });
+  await cli(cluster, 'fault', 'kill', 'n3', '--yes');
+  for (const path of [data, clusterFilePaths.operations(cluster.dir, 'n3')]) rmSync(path, { recursive: true });
+  renameSync(saved, data);
+  await cluster.heal();
+  await until(isFilled);
+  const { outdatedDisk } = await client.status(asNodeId('n3'));
+  expect(await cli(cluster, 'fault', 'power-loss', 'n3', '--yes')).toMatchObject({ exit: 0 });
+  expect(JSON.parse((await cli(cluster, 'inspect', data, '--json')).out)).toMatchObject({ damage: [] });
+  expect(readdirSync(outdatedDisk?.keptIn ?? '')).toContain('wal');
 });
 
 it('leaves the data of a newer release alone', async () => {

@@ -1,6 +1,7 @@
 /** Starts one node: first its disk, then the replica, the port and the connections to peers. Stops them in the reverse order. */
 
 import { randomInt } from 'node:crypto';
+import { rm } from 'node:fs/promises';
 import { InvariantViolation } from '../../base/assert.ts';
 import { asMillis, asNodeId, type Millis, type NodeId } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
@@ -104,6 +105,8 @@ export async function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: No
     if (isStopping) return;
     let keptIn = '';
     await node.stop(async () => {
+      // A simulated power loss would bring the old data back.
+      if (config.operationLog !== null) await rm(config.operationLog, { force: true });
       keptIn = await setDataAside(config.dataDir);
     });
     node = await startParts(config, { ...hooks, acceptLoss: false, isNewCluster: false, onRefill, outdatedDisk: { keptIn } });

@@ -161,7 +161,7 @@ export class RaftCore {
         break;
       case 'state-diverged':
       case 'halted':
-        this.#withdraw(input.type);
+        this.#withdraw(input);
         break;
       case 'step-aside':
         this.#stepAside();
@@ -383,10 +383,11 @@ export class RaftCore {
     this.#state.outbox.tell({ type: 'snapshot', index: snapshot.last.index, state: 'taken', peer: null });
   }
 
-  #withdraw(cause: 'state-diverged' | 'halted'): void {
-    const reason = cause === 'halted' ? 'it has stopped serving' : 'its state differs from the majority';
+  #withdraw(input: Extract<RaftCoreInput, { readonly type: 'state-diverged' | 'halted' }>): void {
+    const reason = input.type === 'halted' ? 'it has stopped serving' : 'its state differs from the majority';
     this.#state.hasDiverged = true;
-    if (cause === 'halted') this.#state.suspectLeader();
+    if (input.type === 'halted') this.#state.suspectLeader();
+    if (input.type === 'halted' && input.appliesAll) this.#state.commitTo(this.lastIndex);
     if (!(this.#role instanceof RaftFollowerRoleHandler)) this.#follow(this.#state.term, reason);
   }
 

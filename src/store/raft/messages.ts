@@ -222,8 +222,8 @@ export type RaftCoreInput =
   | { readonly type: 'snapshot-unreadable'; readonly to: NodeId; readonly last: LogEntryId }
   /** The state machine differs from that of the majority: this node gives no votes and does not lead any more. */
   | { readonly type: 'state-diverged' }
-  /** The node leaves the cluster because of its disk. No further input follows. */
-  | { readonly type: 'halted' }
+  /** The node leaves the cluster because of its disk. No further input follows. `appliesAll`: uncommitted entries too. */
+  | { readonly type: 'halted'; readonly appliesAll: boolean }
   /** The leader has entries that a majority cannot store. It lets that majority elect a leader, which drops them. */
   | { readonly type: 'step-aside' }
   | { readonly type: 'transfer-leadership'; readonly to: NodeId }

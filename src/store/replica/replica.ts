@@ -375,7 +375,8 @@ export class KvReplica {
 
   #withdraw(halt: Halt): void {
     this.#halted = halt;
-    this.#core.step(this.#options.clock.now(), { type: 'halted' });
+    // The stored commit index lags, so the last acknowledged writes may lie beyond it, and no other node has them.
+    this.#core.step(this.#options.clock.now(), { type: 'halted', appliesAll: halt.cause === 'log-conflict' });
     this.leases.setLeadership(null);
     this.#endWork('NOT_LEADER');
   }

@@ -4,7 +4,7 @@ import { asTerm } from '../../base/brand.ts';
 import type { HardState } from '../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { DataDirectoryOpenContext } from './directory-context.ts';
-import type { Disk, ErrorFirstResultCallback } from './disk.ts';
+import { type Disk, type ErrorFirstResultCallback, writeAndSyncFile } from './disk.ts';
 import { encodeLastDurableBatchNumber, LAST_DURABLE_BATCH_FILE_NAME } from './durable-mark.ts';
 import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
 import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from './hard-state.ts';
@@ -139,12 +139,7 @@ function writeDraft(disk: Disk, path: string, bytes: Buffer, done: ErrorFirstCal
   disk.create(
     draftOf(path),
     createErrorFirstResultCallback(done, (file) => {
-      const steps = [
-        (next: ErrorFirstCallback) => file.write(bytes, 0, next),
-        (next: ErrorFirstCallback) => file.sync(next),
-        (next: ErrorFirstCallback) => file.close(next),
-      ];
-      runInSequence(steps, done);
+      writeAndSyncFile(file, bytes, 0, (error) => file.close((closeError) => done(error ?? closeError)));
     }),
   );
 }

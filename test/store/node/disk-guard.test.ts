@@ -169,8 +169,8 @@ describe('a disk that went back in time', () => {
       await start('n1');
       await reaches('n1', { halted: { cause: 'log-conflict', detail: expect.stringContaining('refill n1') } });
       await eventually(async () =>
-        expect(await call('n1', 'kv.range', { prefix: 'precious', consistency: 'stale', diverged: true })).toMatchObject({
-          count: 1,
+        expect(await call('n1', 'kv.range', { consistency: 'stale', diverged: true })).toMatchObject({
+          kvs: [{ key: 'first' }, { key: 'later' }, { key: 'precious' }],
         }),
       );
       await expect(call('n1', 'kv.get', { key: 'precious', consistency: 'stale' })).rejects.toThrow(/does not serve/);
