@@ -51,12 +51,12 @@ const MAX_NAMED = 5;
 async function unknownCluster(which: ClusterSelector): Promise<string> {
   const name = which.name ?? DEFAULT_CLUSTER_NAME;
   const hint = name === DEFAULT_CLUSTER_NAME ? '' : folderHint(name);
-  if (hint !== '') return `There is no cluster '${name}' on this machine.${hint}`;
   // The error message for an unknown cluster lists other names. It lists none if the folder with all clusters cannot be read.
   const others = await listClusterNames(resolveClustersHome(which)).catch(() => []);
   const more = others.length > MAX_NAMED ? ', …' : '';
   const here = others.length === 0 ? '' : ` Here are: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
-  return `There is no cluster '${name}'.${here} Start one with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}`;
+  const start = hint === '' ? ' Start one' : `${hint} Or start a new cluster`;
+  return `There is no cluster '${name}'.${here}${start} with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}`;
 }
 
 export type MemberWithProcess = ClusterConfig['nodes'][number] & ClusterNodeProcess;

@@ -31,7 +31,7 @@ export const isPathRatherThanClusterName = (text: string): boolean => /[/\\.~]/.
 /** A sentence for a name that was probably meant as a folder of the working directory; empty if there is no such folder. */
 export function folderHint(name: string): string {
   if (name === '' || isPathRatherThanClusterName(name) || !existsSync(`./${name}/`)) return '';
-  return ` To use the folder ${name}, write its path: --cluster ${quoteForPosixShell(`./${name}`)}`;
+  return ` Write --cluster ${quoteForPosixShell(`./${name}`)} to use the folder of that name.`;
 }
 
 /** Returns the folder of the cluster `name`. Throws if the name is not valid. */
