@@ -4,6 +4,7 @@ import { IDS, IS_PRIVILEGED, Site } from './blind-site.ts';
 import {
   BLACKOUTS,
   CREDENTIALS,
+  DISKS,
   DRIFT,
   FIREWALLS,
   followRemedy,
@@ -55,7 +56,7 @@ describe.concurrent.each([
   ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
   ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
   ['credentials and signals', 'machines', CREDENTIALS],
-  ['nodes that drift apart', 'machines', DRIFT],
+  ['nodes that drift apart', 'machines', [...DRIFT, ...DISKS]],
   ['a local cluster', 'local', ON_THIS_MACHINE],
 ] as const)('%s', (_, kind, troubles) => {
   const site = new Site(kind);

@@ -48,7 +48,7 @@ export class Site {
 
   async close(): Promise<void> {
     if (this.isLocal) await this.run(`raftkv-tui stop ${this.flags}`);
-    await Promise.all(IDS.map((id) => this.end(id, 'SIGKILL')));
+    await Promise.all([...this.#running.keys()].map((id) => this.end(id, 'SIGKILL')));
     for (const path of this.#mounts) sh(`umount --lazy '${path}'`);
     if (this.#isIsolated) for (const id of [DESK, ...IDS]) spawnSync('ip', ['netns', 'del', this.#namespace(id)]);
     rmSync(this.root, { recursive: true, force: true });
@@ -83,9 +83,9 @@ export class Site {
     return new PtyScreen(['attach', ...this.flags.split(' ')], this.root, 80, 24, this.#enter(DESK));
   }
 
-  start(id: string): void {
+  start(id: string, machine: string = id): void {
     const [program = '', ...words] = [
-      ...this.#enter(id),
+      ...this.#enter(machine),
       process.execPath,
       PROGRAM,
       'node',

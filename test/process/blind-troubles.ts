@@ -1,7 +1,7 @@
 /** Troubles that are caused without the fault commands, and an operator who follows printed remedies to the letter. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, vi } from 'vitest';
 import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
@@ -26,6 +26,9 @@ export interface Trouble {
   readonly says: RegExp;
   readonly exit: 0 | 1 | 4;
 }
+
+const LEFTOVER = 'leftover';
+const MOVED_FILES = ['node.json', 'members.json', 'node.crt', 'node.key'];
 
 const othersOf = (id: string): readonly string[] => IDS.filter((other) => other !== id);
 
@@ -225,6 +228,24 @@ export const DRIFT: readonly Trouble[] = [
   }),
 ];
 
+export const DISKS: readonly Trouble[] = [
+  trouble('a deleted data folder', 'halted', /Data files of n\d were removed/, 1, (site, { one }) => {
+    rmSync(site.path(one, 'data'), { recursive: true });
+    return [one];
+  }),
+  trouble('the old machine of a moved node', 'copy', /n\d has two copies/, 1, async (site, { one }) => {
+    const [port] = await findFreePorts(1);
+    await site.must(`raftkv-tui member update ${one}=${site.host(one)}:${port} ${site.flags}`);
+    await site.end(one, 'SIGTERM');
+    cpSync(site.path(one), site.path(LEFTOVER), { recursive: true });
+    copyFiles(site, one, MOVED_FILES);
+    site.start(one);
+    await site.must(`raftkv-tui can-stop leader --wait 1m ${site.flags}`);
+    site.start(LEFTOVER, one);
+    return [one];
+  }),
+];
+
 /** No console opens then: `attach` ends with the reason of each node. */
 export const BLACKOUTS: readonly Trouble[] = [
   trouble('expired certificates on all nodes', 'certificate', /certificate[^.]* has expired/, 4, (site) =>
@@ -337,7 +358,7 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
     },
   ],
   [/^correct that file/, (site, ids) => ids.map((id) => copyAndReload(site, id, ['admin.token', 'ca.crt']))],
-  [/^(?:raise the limit of open files|restart n\d)/, (site, ids) => Promise.all(ids.map((id) => site.restart(id)))],
+  [/^raise the limit of open files/, (site, ids) => Promise.all(ids.map((id) => site.restart(id)))],
   [
     /^remove "electionMs" from the node.json/,
     (site, [id = '']) => {
@@ -348,7 +369,7 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
   [
     /^stop n\d, move its folder/,
     (site, [id = '']) => {
-      copyFiles(site, id, ['node.json', 'members.json', 'node.crt', 'node.key']);
+      copyFiles(site, id, MOVED_FILES);
       return site.restart(id);
     },
   ],
@@ -363,6 +384,15 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
       ),
   ],
   [/^make the data folder of n\d writable/, (site, ids) => ids.map((id) => site.remountDisk(id, 'rw'))],
+  [/^stop the copy of/, (site) => site.end(LEFTOVER, 'SIGTERM')],
+  [
+    /^stop n\d, move its data folder aside/,
+    async (site, [id = '']) => {
+      await site.end(id, 'SIGTERM');
+      rmSync(site.path(id, 'data'), { recursive: true, force: true });
+      site.start(id);
+    },
+  ],
   [/^free space on that disk/, (site, ids) => ids.map((id) => rmSync(site.path(id, 'data/junk')))],
   [/^delete keys/, (site) => site.must(`raftkv-tui del --prefix fill/ --yes ${site.flags}`)],
   [

@@ -17,6 +17,8 @@ import { withSlowdown } from './slowdown.ts';
 /** A bound for one step that hangs, not for a slow machine. */
 const STEP_MS = 30_000;
 const ASK_MS = 5_000;
+/** For a write that is expected to fail. */
+const TRY_MS = 1_500;
 const POLL_MS = 150;
 const COMMAND_ATTEMPTS = 4;
 const MAX_CHANGES_BEFORE_KILL = 12;
@@ -113,13 +115,17 @@ export class Operator {
   async makeLeader(id: string): Promise<void> {
     await this.until(`${id} does not become leader`, async () => {
       const { leader } = await this.status(id);
-      if (leader !== null && leader !== id) await this.#ask(leader, 'cluster.transferLeadership', { to: id });
+      if (leader !== null && leader !== id) await this.#ask(this.urlOf(leader), 'cluster.transferLeadership', { to: id });
       return leader === id;
     });
   }
 
-  async status(id: string): Promise<MemberStatus> {
-    return parseRpcResult('node.status', await this.#ask(id, 'node.status', {}));
+  status(id: string): Promise<MemberStatus> {
+    return this.statusAt(this.urlOf(id));
+  }
+
+  async statusAt(url: string): Promise<MemberStatus> {
+    return parseRpcResult('node.status', await this.#ask(url, 'node.status', {}));
   }
 
   /** Waits until each running member has its vote, and serves linearizable reads. */
@@ -131,7 +137,7 @@ export class Operator {
         if (leader === null) throw new Error(waitsFor ?? 'it knows no leader');
         const { outgoing, voters } = configuration;
         if (repairing || outgoing.length > 0 || !running.every((each) => voters.includes(asNodeId(each)))) return false;
-        return this.#ask(id, 'kv.get', { key: 'probe' });
+        return this.#ask(this.urlOf(id), 'kv.get', { key: 'probe' });
       });
     }
   }
@@ -148,6 +154,15 @@ export class Operator {
     } finally {
       client.close();
     }
+  }
+
+  /** A new client writes once. Returns whether the write was acknowledged; the ledger then demands it. */
+  async tryWrite(): Promise<boolean> {
+    const { client, write } = this.programs.createWriter(false, TRY_MS);
+    return write()
+      .then(() => true)
+      .catch(() => false)
+      .finally(() => client.close());
   }
 
   async startPrograms(): Promise<void> {
@@ -198,11 +213,11 @@ export class Operator {
     return result.value;
   }
 
-  dial(id: string, token?: string): Promise<NodeConnection> {
+  dial(url: string, token?: string): Promise<NodeConnection> {
     const admin = this.programs.credentials('admin');
     const listeners = { onNotification: (): void => {}, onClose: (): void => {} };
     return dialNode({
-      url: this.urlOf(id),
+      url,
       ca: admin.ca,
       token: token ?? admin.token,
       timeoutMs: withSlowdown(ASK_MS),
@@ -215,10 +230,10 @@ export class Operator {
     await Promise.all([this.programs.stopWriters(), this.programs.stopWatchesAndLocks(), this.site.close()]);
   }
 
-  async #ask(id: string, method: string, params: object): Promise<unknown> {
-    const known = this.#connections.get(id);
-    const connection = known?.open === true ? known : await this.dial(id);
-    this.#connections.set(id, connection);
+  async #ask(url: string, method: string, params: object): Promise<unknown> {
+    const known = this.#connections.get(url);
+    const connection = known?.open === true ? known : await this.dial(url);
+    this.#connections.set(url, connection);
     return connection.request(method, params, withSlowdown(ASK_MS));
   }
 }

@@ -1,20 +1,31 @@
 /** The procedures of docs/operate.md. Each begins and ends with three running voters. */
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { poll } from '../../../base/wait.ts';
 import { createAccessToken } from '../../../ops/cluster/files/directory.ts';
 import { encodeClusterConnectionConfig } from '../../../ops/cluster/files/operator-folder.ts';
+import { clone, erase, revert, rewind } from './accidents.ts';
 import type { Operator } from './operator.ts';
-import { withSlowdown } from './slowdown.ts';
+import { createCluster, electsLeader, lastNumber } from './steps.ts';
 
-export const PROCEDURES = { restart, reinstall, replace, swap, move, readdress, credentials, restore, recover } as const;
+export const PROCEDURES = {
+  restart,
+  reinstall,
+  replace,
+  swap,
+  move,
+  migrate,
+  readdress,
+  credentials,
+  restore,
+  recover,
+  clone,
+  revert,
+  rewind,
+  erase,
+} as const;
 export type ProcedureName = keyof typeof PROCEDURES;
 
-/** Few heartbeats, so that several runs can share a machine. */
-const TIMING = '--heartbeat-ms 150 --election-ms 750';
 const CERTIFICATES = ['ca.crt', 'node.crt', 'node.key'];
-/** Time in which nodes that must not elect a leader would do so. */
-const ELECTION_CHANCE_MS = 2_500;
 /** Short, since any later election would hide a missing handover. */
 const HANDOVER_MS = 5_000;
 /** Enough that a cluster which reuses lost log indexes is still below them at its first lease. */
@@ -86,6 +97,23 @@ async function move(op: Operator): Promise<void> {
   op.site.start(id);
 }
 
+/** Both followers move while the programs run, and then the leader stops. */
+async function migrate(op: Operator): Promise<void> {
+  const [leader, ...followers] = op.draw();
+  await op.makeLeader(leader);
+  for (const id of followers) {
+    await op.prod(`member update ${id}=${await op.site.newAddress()}`);
+    await op.stop(id);
+    op.site.copy(id);
+    op.site.start(id);
+    await op.settle();
+  }
+  await op.until('a running client does not ask for the members', op.programs.haveAll('memberLists'));
+  await op.stop(leader);
+  await op.until('a running client does not follow the members to their new addresses', op.programs.haveAll('writes'));
+  op.site.start(leader);
+}
+
 /** The stopped cluster moves to new addresses, and restarts a second time. */
 async function readdress(op: Operator): Promise<void> {
   const ids = op.members;
@@ -120,7 +148,7 @@ async function credentials(op: Operator): Promise<void> {
   };
   await op.prod('renew');
   await distribute(`${tokens}\n${guest} guest\n`);
-  const connection = await op.until(`${id} refuses a new token`, () => op.dial(id, guest));
+  const connection = await op.until(`${id} refuses a new token`, () => op.dial(op.urlOf(id), guest));
   await distribute(`${tokens}\n`);
   await op.until(`${id} keeps the connection of a removed token`, async () => !connection.open);
 }
@@ -134,7 +162,6 @@ async function restore(op: Operator): Promise<void> {
     await op.programs.stopWatchesAndLocks();
     await op.stop(...op.members);
     op.programs.ledger.giveUp(op.programs.access.clusterId, (ack) => ack.revision <= revision);
-    rmSync(op.site.path('prod'), { recursive: true });
     await createCluster(op, 'restore saved', nodes);
   }
   await op.startPrograms();
@@ -165,14 +192,6 @@ async function recover(op: Operator): Promise<void> {
   await grow(op);
 }
 
-async function createCluster(op: Operator, command: string, count: number): Promise<void> {
-  const nodes: string[] = [];
-  while (nodes.length < count) nodes.push(`--node ${op.newName()}=${await op.site.newAddress()}`);
-  await op.command(`${command} ${nodes.join(' ')} ${TIMING} --out prod`, { writes: ['.'], done: /has files already/ });
-  for (const id of op.members) op.site.install(id);
-  await op.settle();
-}
-
 /** One node grows to three. Its machine is then set up again: from a copy of its first folder, and from the operator's. */
 async function grow(op: Operator): Promise<void> {
   const [first = ''] = op.members;
@@ -192,21 +211,4 @@ async function grow(op: Operator): Promise<void> {
   await op.stop(first);
   op.programs.blocked.clear();
   op.site.install(first);
-}
-
-async function electsLeader(op: Operator, ids: readonly string[]): Promise<boolean> {
-  const ask = async (): Promise<boolean> => {
-    const statuses = await Promise.all(ids.map((id) => op.until(`${id} does not start`, () => op.status(id))));
-    return statuses.some(({ role }) => role === 'leader');
-  };
-  return (
-    (await ask()) ||
-    (await poll(ask, { timeoutMs: withSlowdown(ELECTION_CHANCE_MS), intervalMs: 250, signal: op.signal })) === true
-  );
-}
-
-function lastNumber(output: string, pattern: RegExp): number {
-  const digits = [...output.matchAll(pattern)].at(-1)?.[1];
-  if (digits === undefined) throw new Error(`the command does not say what it keeps: ${output}`);
-  return Number(digits);
 }

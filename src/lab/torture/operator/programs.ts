@@ -16,8 +16,15 @@ const WRITE_PAUSE_MS = 400;
 const CALL_MS = 5_000;
 const ERROR_PAUSE_MS = 1_000;
 
+/** How many calls of a writer were answered. */
+interface Answered {
+  writes: number;
+  memberLists: number;
+}
+
 interface Writer {
   readonly client: ClusterClient;
+  readonly answered: Answered;
   write(): Promise<void>;
 }
 
@@ -30,6 +37,7 @@ export class Programs {
   #stops: (() => Promise<void>)[] = [];
   /** The clients of the present cluster. */
   #clients: ClusterClient[] = [];
+  #answered: readonly Answered[] = [];
   #longLived: { readonly clients: LongLivedClients; readonly rest: () => Promise<void> } | null = null;
 
   constructor(operatorDir: string) {
@@ -59,10 +67,11 @@ export class Programs {
   }
 
   /** A client whose writes go into the ledger. One that `ignoresIds` acts as clients up to release 0.2.0 do. */
-  createWriter(ignoresIds = false): Writer {
+  createWriter(ignoresIds = false, deadlineMs = CALL_MS): Writer {
     this.#writers += 1;
     const name = `client-${this.#writers}`;
     let [cluster, count] = ['', 0];
+    const answered = { writes: 0, memberLists: 0 };
     const dial: NodeDialer = async (options) => {
       const connection = await this.#dial(options);
       // The witness does not depend on the client's own check of the cluster id.
@@ -79,23 +88,27 @@ export class Programs {
         request: async (method, params, timeoutMs) => {
           const result = await connection.request(method, params, timeoutMs);
           if (method === 'kv.put') cluster = parseRpcResult('cluster.members', members).clusterId ?? '';
+          if (method === 'cluster.members') answered.memberLists += 1;
           return result;
         },
       };
     };
-    const client = this.connect({ dial });
+    const client = this.connect({ dial, defaultDeadlineMs: withSlowdown(deadlineMs) });
     const write = async (): Promise<void> => {
       count += 1;
       const key = `${LEDGER_PREFIX}${name}/${count}`;
       const written = await client.put(key, '');
       this.ledger.add(ignoresIds ? null : name, { ...written, key, cluster });
+      answered.writes += 1;
     };
-    return { client, write };
+    return { client, answered, write };
   }
 
   /** Starts the programs of a new cluster. The writers of a former one continue until `stopWriters`. */
   start(checkMs: number): void {
-    this.#clients = [false, true].map((ignoresIds) => this.#keepWriting(this.createWriter(ignoresIds)));
+    const writers = [false, true].map((ignoresIds) => this.createWriter(ignoresIds));
+    this.#answered = writers.map(({ answered }) => answered);
+    this.#clients = writers.map((writer) => this.#keepWriting(writer));
     const connect = (): ClusterClient => {
       const client = this.connect();
       this.#clients.push(client);
@@ -103,6 +116,13 @@ export class Programs {
     };
     const clients = new LongLivedClients(connect, checkMs);
     this.#longLived = { clients, rest: clients.work(withSlowdown(WRITE_PAUSE_MS)) };
+  }
+
+  /** Returns a check of whether each long-lived writer has had another such call answered, apart from a write in flight. */
+  haveAll(calls: keyof Answered): () => Promise<boolean> {
+    const inFlight = calls === 'writes' ? 1 : 0;
+    const before = this.#answered.map((answered) => answered[calls] + inFlight);
+    return async () => this.#answered.every((answered, at) => answered[calls] > (before[at] ?? 0));
   }
 
   /** Gives the programs the addresses in the operator's folder. */

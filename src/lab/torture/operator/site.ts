@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, cpSync, mkdirSync, openSync, rmSync, watch } from 'node:fs';
+import { closeSync, cpSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, watch } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { isPortFree } from '../../../ops/cluster/files/ports.ts';
@@ -86,6 +86,22 @@ export class Site {
   copy(id: string, files: readonly string[] = [''], from = `prod/${id}`): void {
     this.#log(`copy ${from}/${files.join(',')} to the machine of ${id}`);
     for (const file of files) cpSync(this.path(from, file), this.path('machines', id, file), { recursive: true });
+  }
+
+  /** Makes the machine `to` an exact copy of the stopped machine `from`. */
+  duplicate(from: string, to: string): void {
+    this.#log(`copy the machine ${from} to ${to}`);
+    rmSync(this.path('machines', to), { recursive: true, force: true });
+    // A killed node leaves the socket of its lock behind, which cannot be copied.
+    const filter = (path: string): boolean => !lstatSync(path).isSocket();
+    cpSync(this.path('machines', from), this.path('machines', to), { recursive: true, filter });
+  }
+
+  /** Deletes the content of a node's data folder, whether the node runs or not. */
+  erase(id: string): void {
+    this.#log(`delete the data of ${id}`);
+    const data = this.path('machines', id, 'data');
+    for (const name of readdirSync(data)) rmSync(join(data, name), { recursive: true, force: true, maxRetries: 3 });
   }
 
   /** Sets up a stopped node's machine from nothing, and starts the node. */

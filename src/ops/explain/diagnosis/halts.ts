@@ -6,7 +6,7 @@ import type { PeerConnectionStatus } from '../../../store/replica/ports.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { addressOf, hostOf, isLocal, onMachines, recoverFromLostDisks, restartNodes, startNodes } from './remedies.ts';
+import { addressOf, hostOf, isLocal, onMachines, recoverFromLostDisks, refillNodes, startNodes } from './remedies.ts';
 import { isReporting, type ReportingNode, reportOn } from './reports.ts';
 
 type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
@@ -49,7 +49,7 @@ function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingNode[]):
   const evidence = nodes.map(
     (node) => `${node.status.halted?.file} was ${verbOf(node)}. ${node.id} has revision ${node.status.revision} in memory.`,
   );
-  const next = hasWholeMajority(cluster) ? restartNodes(cluster, ids) : restoreFrom(cluster, `${best.id}.backup`);
+  const next = hasWholeMajority(cluster) ? refillNodes(cluster, ids) : restoreFrom(cluster, `${best.id}.backup`);
   return [{ ...HALTED, nodes: ids, text, evidence, remedy: [backUp(best.id), ...next] }];
 }
 

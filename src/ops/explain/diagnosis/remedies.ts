@@ -36,10 +36,11 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
   return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}${how}`);
 }
 
-export function restartNodes(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
-  return [
-    isLocal(cluster) ? runCommand('restart', ids.join(',')) : onMachines(cluster, ids, `restart ${joinWithConjunction(ids)}`),
-  ];
+/** Gives nodes an empty data folder, which the leader fills. */
+export function refillNodes(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
+  const byHandFor = (id: string): RemedyStep =>
+    onMachines(cluster, [id], `stop ${id}, move its data folder aside, and start it again`);
+  return ids.map((id) => (isLocal(cluster) ? runCommand('refill', id, '--yes') : byHandFor(id)));
 }
 
 /** Copies files from the operator's folder over those of running nodes, and makes the nodes read them. Another authority needs a restart. */

@@ -26,7 +26,7 @@ describe('a halted node', () => {
   const cut = withLinksToN3(remote, { connected: false, failure: 'it refuses (HTTP 403)', refusal: 'it has halted' });
 
   it.each<readonly [Halt, RegExp]>([
-    [removed, /^raftkv-tui backup n1.backup --from n1 --cluster .\/prod; on 127.0.0.1: restart n3$/],
+    [removed, /^raftkv-tui backup n1.backup --from n1 --cluster .\/prod; on 127.0.0.1: stop n3, move its data folder aside/],
     [{ cause: 'log-conflict', peer: asNodeId('n1') }, /backup n3.backup --from n3 .*; refill n3$/],
     [{ cause: 'older-disk', peer: asNodeId('n1') }, /^$/],
   ])('is one finding, without its links: %j', (halted, fix) => {
@@ -36,7 +36,7 @@ describe('a halted node', () => {
   it('is saved from the newest revision, and not restarted, when most nodes have lost their files', () => {
     const [outage] = examine({ ...halt(halt(remote, 'n2', removed, 9), 'n3', removed), leader: null });
     expect(outage?.fix).toMatch(/^raftkv-tui backup n2.backup --from n2 .*restore n2.backup --node n1=/);
-    expect(outage?.fix).not.toContain('restart');
+    expect(outage?.fix).not.toContain('aside');
   });
 });
 
