@@ -196,7 +196,7 @@ export class DebugSession implements ClusterDebugger {
         await this.#act(`replicate to ${request.node}`);
         return '';
       case 'propose':
-        return this.#propose(request.node);
+        return this.#propose(request.node, request.write);
       case 'kill-or-restart':
         return this.#killOrRestart(request.node);
       case 'until':
@@ -253,11 +253,11 @@ export class DebugSession implements ClusterDebugger {
     return () => exercise?.status.reached !== before?.reached || exercise?.status.problem !== before?.problem;
   }
 
-  async #propose(chosen: NodeId | null): Promise<string> {
+  async #propose(chosen: NodeId | null, write = this.#nextWrite): Promise<string> {
     const { leader, nodes } = this.timeline.run.world.driver.status();
     const node = nodes.find(({ id }) => id === chosen)?.status?.role === 'leader' ? chosen : leader;
     if (node === null) throw new UsageError('Only a leader accepts a write, and there is none. Hold an election first.');
-    await this.#act(`propose ${this.#nextWrite} to ${node}`);
+    await this.#act(write.includes(' ') ? `propose ${write}` : `propose ${write} to ${node}`);
     return '';
   }
 

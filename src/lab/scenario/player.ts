@@ -78,7 +78,7 @@ export class ScenarioInterpreter {
   async prepare(leader: NodeId | null, patienceMs: number): Promise<void> {
     const { driver } = this.#world;
     await this.#settle(patienceMs);
-    if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} does not come to lead`);
+    if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} did not become the leader`);
     if (this.#world.virtual?.hasSessions === false) return;
     await this.#world.run(driver.kv.delete(NOBODYS_KEY));
     await this.#settle(patienceMs);
@@ -102,16 +102,16 @@ export class ScenarioInterpreter {
         stage.names.give(statement.name, stage.nodes(statement.nodes));
         return done();
       case 'lead':
-        return (await this.#lead(stage.node(statement.node))) ? done() : failed('it does not come to lead');
+        return (await this.#lead(stage.node(statement.node))) ? done() : failed('it did not become the leader');
       case 'wait':
-        return (await this.#until(statement.condition)) ? done() : failed(`not so after ${SCENARIO_PATIENCE_MS / 1_000} s`);
+        return (await this.#until(statement.condition)) ? done() : failed(`still false after ${SCENARIO_PATIENCE_MS / 1_000} s`);
       case 'pass':
         await this.#world.pass(statement.ms);
         return done();
       case 'expect':
         return (await isScenarioConditionMet(statement.condition, stage))
           ? done()
-          : failed(statement.otherwise ?? 'it is not so');
+          : failed(statement.otherwise ?? 'the condition is false');
       case 'show':
         return done(
           await (statement.what === 'log'
@@ -204,7 +204,7 @@ export class ScenarioInterpreter {
     const place = this.#faults.findLastIndex(({ line }) => line === words || line.startsWith(`${words} `));
     const [fault] = place < 0 ? [] : this.#faults.splice(place, 1);
     if (fault === undefined)
-      throw new UsageError(`no fault was set by "${words}"`, { next: 'write end and the sentence that set it' });
+      throw new UsageError(`no fault was set by "${words}"`, { next: 'write end and the statement that injected it' });
     return this.#command({ type: 'command', line: `heal ${fault.id}`, at: null });
   }
 

@@ -129,8 +129,8 @@ class ScenarioRun {
   compare({ expected, line }: ScenarioBlockWithExpectedOutput, output: readonly string[]): void {
     const wanted = expected ?? [];
     if (isDeepStrictEqual(wanted, output) || isDeepStrictEqual(wanted, this.#legacyOutput)) return;
-    const seen = [...wanted.map((each) => `expected  ${each}`), ...output.map((each) => `came      ${each}`)];
-    throw new ScenarioFailure(this.#script.file, line, 'the scenario goes another way than it is written', seen);
+    const seen = [...wanted.map((each) => `expected  ${each}`), ...output.map((each) => `actual    ${each}`)];
+    throw new ScenarioFailure(this.#script.file, line, 'the output differs from the expected output', seen);
   }
 
   async #carryOut({ statement, line, text }: ScenarioLine): Promise<readonly string[]> {
@@ -145,7 +145,8 @@ class ScenarioRun {
       return lines;
     } catch (error) {
       if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) throw error;
-      if (error instanceof InvariantViolation) throw new ScenarioFailure(file, line, 'a promise was broken', [error.message]);
+      if (error instanceof InvariantViolation)
+        throw new ScenarioFailure(file, line, 'an invariant was violated', [error.message]);
       ScenarioScriptError.within(file, line, () => {
         throw error;
       });

@@ -48,7 +48,7 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
       expected = lines.slice(from, at);
     }
     if (sentences.length > 0) blocks.push({ sentences, expected, line });
-    else if (expected !== null) throw new ScenarioScriptError(file, line, `${RULE} has no sentence above it`);
+    else if (expected !== null) throw new ScenarioScriptError(file, line, `${RULE} has no statement above it`);
     at += 1;
   }
   return { file, title: titleOf(lines), shape: shapeOf(file, blocks), blocks };

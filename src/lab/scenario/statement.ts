@@ -119,7 +119,7 @@ export const SCENARIO_VERBS: readonly Verb[] = [
       const match = /^(\S+) = (\S.*)$/.exec(rest);
       const [, name = '', nodes = ''] = match ?? [];
       if (match === null || !NAME.test(name)) return undefined;
-      if (TAKEN.test(name)) throw new UsageError(`"${name}" means nodes already`, { next: 'choose another name' });
+      if (TAKEN.test(name)) throw new UsageError(`"${name}" already selects nodes`, { next: 'choose another name' });
       return { type: 'let', name, nodes };
     },
   },
@@ -236,9 +236,9 @@ function parseCommand(text: string): ScenarioCommand {
     throw new UsageError(`there is no verb "${first.text}"`, { next: near ?? 'docs/scenarios.md lists them' });
   }
   if (at !== null && spec.group !== 'keys and values')
-    throw new UsageError(`${spec.name} is not asked of one node`, { next: `write ${line}` });
+    throw new UsageError(`${spec.name} cannot be sent to one node`, { next: `write ${line}` });
   if (spec.group !== 'keys and values' && rest.some(({ text: word }) => word.split(',').includes('random')))
-    throw new UsageError('a scenario is the same every time: random has no place in it', { next: 'name a node' });
+    throw new UsageError('a scenario must be repeatable, so it cannot use random', { next: 'name a node' });
   splitArguments(spec, rest);
   return { type: 'command', line, at };
 }

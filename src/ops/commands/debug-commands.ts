@@ -46,7 +46,7 @@ function defineRequest(
 
 const countOf = ({ values }: CommandArgs): number => parseIntegerInRange(values.get('count') ?? '1', 'the count', 1, MAX_STEPS);
 
-function defineOnNode(name: 'timeout' | 'nominate' | 'replicate', summary: string): CommandSpec {
+function defineOnNode(name: 'timeout' | 'nominate', summary: string): CommandSpec {
   return defineRequest({ name, summary, params: [NODE], examples: [`${name} n2`] }, (args, context) => ({
     type: name,
     node: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)),
@@ -100,12 +100,32 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
   defineRequest(
     {
       name: 'propose',
-      summary: 'Append the next write (x=1, x=2 and so on) to the log of the leader alone.',
-      examples: ['propose'],
+      summary: 'Append a write to the log of the leader alone.',
+      params: [
+        {
+          name: 'write',
+          kind: 'text',
+          summary: 'KEY=VALUE [to NODE]; by default the next of x=1, x=2 and so on',
+          required: false,
+          rest: true,
+        },
+      ],
+      examples: ['propose', 'propose y=5', 'propose y=5 to n1'],
     },
-    (_, { cursor }) => ({ type: 'propose', node: cursor }),
+    ({ rest }) => ({ type: 'propose', node: null, ...(rest.length === 0 ? {} : { write: rest.join(' ') }) }),
   ),
-  defineOnNode('replicate', "Copy the leader's log to one node, while all other messages wait."),
+  defineRequest(
+    {
+      name: 'replicate',
+      summary: "Copy the leader's log to one node, while all other messages wait.",
+      params: [{ ...NODE, rest: true }],
+      examples: ['replicate n2', 'replicate to n2'],
+    },
+    ({ rest }, context) => ({
+      type: 'replicate',
+      node: parseSingleNodeId(rest.join(' ').replace(/^to /, ''), nodeScope(context)),
+    }),
+  ),
   defineRequest(
     {
       name: 'speed',

@@ -385,7 +385,7 @@ export const PROGRAM_COMMANDS = [
     effect: 'changes',
   }),
   program('learn', {
-    params: [param('[lesson]', 'the name or number of a lesson; ls lists them (default: a list to choose from)')],
+    params: [param('[lesson]', 'the name or number of a lesson or an exercise; ls lists them (default: a list to choose from)')],
     group: 'lessons',
     summary: 'Take a guided lesson on real nodes: predict a result, watch it happen, compare.',
     flags: {

@@ -180,6 +180,17 @@ describe('the debugger', () => {
     expect(await type('2', 'LOG')).not.toMatch(/n1[^\n]*\?/);
   });
 
+  it('takes the large steps as commands, in the words of a scenario', async () => {
+    const { move, type } = await open('3 without sessions');
+    await move(':propose y=5 to n1\r');
+    await move(':replicate to n2\r');
+    await type('', 'n2 appended y=5');
+    await move(':kill n1\r');
+    await move(':nominate n3\r');
+    await type('', 'n2 refused');
+    await type(':propose\r', 'Only a leader accepts a write');
+  });
+
   it('folds the messages that are not in the paper', async () => {
     const { move, type, filter } = await open('3 without sessions', 120, 40);
     await move('K');

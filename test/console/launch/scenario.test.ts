@@ -52,7 +52,7 @@ describe('scenario', () => {
         name: 'story',
         nodes: 3,
         ok: false,
-        failure: { line: 5, seen: ['expected  OK', 'expected  "2"', 'came      OK', 'came      "1"'] },
+        failure: { line: 5, seen: ['expected  OK', 'expected  "2"', 'actual    OK', 'actual    "1"'] },
       },
     ]);
   });

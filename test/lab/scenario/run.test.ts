@@ -11,18 +11,18 @@ describe('a scenario', () => {
   it('fails where the output is another one, with both', async () => {
     const { failure } = await tell(['cluster 3', 'put x 1', 'get x', '----', 'OK', '"2"']);
     expect(failure?.message.split('\n')).toEqual([
-      'a.txt:4: the scenario goes another way than it is written',
+      'a.txt:4: the output differs from the expected output',
       '  expected  OK',
       '  expected  "2"',
-      '  came      OK',
-      '  came      "1"',
+      '  actual    OK',
+      '  actual    "1"',
     ]);
   });
 
   it('fails where something is expected that is not so, with what is', async () => {
     const { failure } = await tell(['cluster 3 led by n2', 'expect n1 is leader']);
     expect(failure?.message.split('\n')).toEqual([
-      'a.txt:2: expect n1 is leader: it is not so',
+      'a.txt:2: expect n1 is leader: the condition is false',
       '  n1: following n2',
       '  n2: leading in t1',
       '  the other: following n2',
@@ -31,12 +31,12 @@ describe('a scenario', () => {
 
   it('takes the commands of redis-cli and etcdctl, as the shell does', async () => {
     const { failure } = await tell(['cluster 1', 'set b 2 nx', 'get b --prefix', 'dbsize', 'exists b', '----', 'none']);
-    expect(failure?.message.split('\n').slice(-2)).toEqual(['  came      (integer) 1', '  came      (integer) 1']);
+    expect(failure?.message.split('\n').slice(-2)).toEqual(['  actual    (integer) 1', '  actual    (integer) 1']);
   });
 
   it('fails where it waits in vain', async () => {
     const { failure } = await tell(['cluster 3 led by n1', 'kill n2,n3', 'wait for a leader in n2,n3']);
-    expect(failure?.message).toContain('a.txt:3: wait for a leader in n2,n3: not so after 20 s');
+    expect(failure?.message).toContain('a.txt:3: wait for a leader in n2,n3: still false after 20 s');
   });
 
   it.each([
@@ -161,6 +161,6 @@ describe('a scenario', () => {
       'expect n3 is down',
       'end pause',
     ]);
-    expect(failure?.message).toBe('a.txt:7: no fault was set by "pause"; write end and the sentence that set it');
+    expect(failure?.message).toBe('a.txt:7: no fault was set by "pause"; write end and the statement that injected it');
   });
 });

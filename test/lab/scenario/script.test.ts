@@ -39,15 +39,15 @@ describe('a script', () => {
       'cluster 3\nput x',
       'a.txt:2: put needs VALUE: the new value, up to 1 MiB; usage: put KEY VALUE [--ttl DURATION] [--lease ID] [--deadline DURATION] [--secret]',
     ],
-    ['cluster 3\nat n1 kill n2', 'a.txt:2: kill is not asked of one node; write kill n2'],
-    ['cluster 3\nkill random', 'a.txt:2: a scenario is the same every time: random has no place in it; name a node'],
-    ['cluster 3\nlet leader = n1', 'a.txt:2: "leader" means nodes already; choose another name'],
+    ['cluster 3\nat n1 kill n2', 'a.txt:2: kill cannot be sent to one node; write kill n2'],
+    ['cluster 3\nkill random', 'a.txt:2: a scenario must be repeatable, so it cannot use random; name a node'],
+    ['cluster 3\nlet leader = n1', 'a.txt:2: "leader" already selects nodes; choose another name'],
     ['cluster 3\nexpect n1 is folower', 'a.txt:2: a node cannot be "folower"; did you mean follower?'],
     [
       'cluster 3\nshow everything',
       'a.txt:2: "show everything" cannot be understood; write show log, or show log of n1,n2, or show roles, or show keys of $old',
     ],
-    ['cluster 3\n\n----\nOK', 'a.txt:3: ---- has no sentence above it'],
+    ['cluster 3\n\n----\nOK', 'a.txt:3: ---- has no statement above it'],
   ])('says where and what is wrong: %j', (text, message) => {
     expect(() => parseScenarioScript('a.txt', text)).toThrow(expect.objectContaining({ message }));
   });

@@ -80,8 +80,8 @@ export type DebuggerRequest =
   | { readonly type: 'speed'; readonly speed: number }
   | { readonly type: 'flight'; readonly verb: FlightVerb; readonly id: number }
   | { readonly type: 'timeout' | 'nominate' | 'replicate' | 'kill-or-restart'; readonly node: NodeId }
-  /** Goes to this node if it leads, else to the leader. */
-  | { readonly type: 'propose'; readonly node: NodeId | null }
+  /** Goes to this node if it leads, else to the leader. `write` is `KEY=VALUE`, or `KEY=VALUE to NODE`. */
+  | { readonly type: 'propose'; readonly node: NodeId | null; readonly write?: string }
   | { readonly type: 'until'; readonly condition: string }
   | { readonly type: 'save'; readonly file: string | null };
 
