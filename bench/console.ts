@@ -118,7 +118,7 @@ async function opening(): Promise<void> {
   for (let trial = 0; trial < trials; trial += 1) {
     const from = performance.now();
     const screen = new Watched(120, 40);
-    await screen.until('NODES 5/5');
+    await screen.until('5/5 up');
     times.push(performance.now() - from);
     processor.push(1_000 * processorSeconds(screen.pid));
     await sleep(300);
@@ -131,7 +131,7 @@ async function opening(): Promise<void> {
 
 async function watching(name: string, columns: number, rows: number): Promise<void> {
   const screen = new Watched(columns, rows);
-  await screen.until('NODES 5/5');
+  await screen.until('5/5 up');
   await sleep(Number(values.warm) * 1_000);
   const bytes = screen.bytes;
   const processor = processorSeconds(screen.pid);
@@ -146,12 +146,12 @@ async function watching(name: string, columns: number, rows: number): Promise<vo
 
 async function keys(name: string): Promise<void> {
   const screen = new Watched(120, 40);
-  await screen.until('NODES 5/5');
+  await screen.until('5/5 up');
   const pressed: Pressed[] = [];
   for (let i = 0; i < 100; i += 1) {
     pressed.push(await screen.press('3', 'FROM'));
     await sleep(30);
-    pressed.push(await screen.press('1', 'NODES'));
+    pressed.push(await screen.press('1', 'EVENTS'));
     await sleep(30);
   }
   record(

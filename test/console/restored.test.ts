@@ -48,18 +48,18 @@ describe.each([
       .rows.map(plainText)
       .join('\n');
 
-  it.each(['1', '2', 'enter'])('shows whole numbers and the rate after the key %s', (key) => {
+  it.each(['1', '2', 'enter'])('shows whole numbers and the leader after the key %s', (key) => {
     expect(screen(RESTORED, key)).not.toMatch(/[\d,]…|\d{14}|(revision|commit|applied) …/);
-    expect(screen({ ...RESTORED, name: 'default' }, key)).toContain(' 0/s');
+    expect(screen({ ...RESTORED, name: 'default' }, key)).toContain('default  3/3 up  ● n1 leads term 1');
   });
 
   it('does not count the lag of an empty node from index 0', () => {
-    expect(screen(EMPTY)).toMatch(/n3 .* 0 +all /);
+    expect(screen(EMPTY)).toMatch(/n3 +needs the snapshot/);
   });
 
   it('does not count an outdated node, and names its folder', () => {
     expect(screen(OUTDATED)).toMatch(/2\/3 up.*outdated folder/s);
-    expect(screen(withNode(OUTDATED, 'n2', { state: 'down' }))).toContain('Writes are stopped');
+    expect(screen(withNode(OUTDATED, 'n2', { state: 'down' }))).toContain('WRITES STOPPED');
   });
 
   it('says that the cluster was replaced', () => {

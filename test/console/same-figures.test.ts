@@ -9,8 +9,7 @@ const terms = (count: number): readonly number[] => Array.from({ length: count }
 it('gives a killed node one lag, although it acknowledged entries after its last status', () => {
   const led = withNode(fakeClusterStatus(3, terms(200)), 'n1', {}, { peers: [fakePeer('n2', 71), fakePeer('n3', 200)] });
   const state = consoleState(SIZE, withNode(led, 'n2', { state: 'down' }, fakeLog(terms(62), 62)));
-  expect(screenText(state)).toMatch(/n2 .*down.* 129 /);
-  expect(screenText(state)).toContain('129 entries behind');
+  expect(screenText(state)).toMatch(/n2 .* 129 behind/);
   expect(screenText(press(state, ['!']).state)).toContain('It lacks 129 entries');
 });
 

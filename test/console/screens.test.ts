@@ -73,9 +73,9 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
       expectGolden(steady(text), golden(`${name}-${columns}x${rows}`));
       expectGolden(steady(bench.output.styled), golden(`${observe}/${name}-${columns}x${rows}`));
     };
-    await bench.output.until(has('NODES 4/5', 'fault'));
+    await bench.output.until(has('4/5 up', 'fault'));
     tellScene(driver);
-    shows(await bench.output.until(has('asks for pre-votes')), 'overview');
+    shows(await bench.output.until(has('asks for pre-')), 'overview');
     shows(await bench.type('jf', has('FAULT ON n2')), 'fault-menu');
     shows(await bench.type('k', has('y/N')), 'confirm');
     await bench.type('n', has('Cancelled'), 250);
@@ -105,8 +105,8 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
     await bench.type('\x1b', (text) => !text.includes('HELP'));
     shows(await bench.type('\x10isol', has('PALETTE', 'isol_', ':isolate')), 'palette');
     await bench.type('\x1b', (text) => !text.includes('PALETTE'));
-    shows(await bench.type('\r', (text) => text.includes('NODE n2') && !text.includes('NODES 4/5')), 'node');
-    await bench.type('\x1b', has('NODES 4/5'));
+    shows(await bench.type('\r', (text) => text.includes('NODE n2') && !text.includes('LEADER')), 'node');
+    await bench.type('\x1b', has('LEADER'));
     await bench.type('d', () => !bench.output.alternate);
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
   }, 30_000);
@@ -154,7 +154,7 @@ describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, row
       expectGolden(text, golden(`${name}-${columns}x${rows}`));
       expectGolden(bench.output.styled, golden(`${observe}/${name}-${columns}x${rows}`));
     };
-    await bench.output.until(has('NODES 4/5'));
+    await bench.output.until(has('4/5 up'));
     await bench.type('4', has('KEYS 1 of 1', 'city:ulm'));
     shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 1280', 'behind')), 'open-key');
     shows(await bench.type('jj', has('VERSIONS 3 of 4', 'DELETED')), 'open-key-deleted');
@@ -172,7 +172,7 @@ describe.each(SIZES)('a fault and what was predicted of it at %ix%i', (columns, 
     const bench = new ConsoleBench(driver, columns, rows);
     driver.wall = () => bench.clock.wall();
     const size = `${columns}x${rows}`;
-    await bench.output.until(has('NODES 5/5'));
+    await bench.output.until(has('5/5 up'));
     bench.input.write('7');
     for (const command of ['isolate n5', 'kill n1']) {
       await driver.act(
@@ -259,7 +259,7 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
 describe('the console', () => {
   it('shows a healthy cluster in ASCII', async () => {
     const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3, [1, 1, 1, 2], 4)), 80, 24, { ascii: true, noColor: true });
-    const text = await bench.output.until(has('NODES 3/3', 'All nodes follow n1'));
+    const text = await bench.output.until(has('3/3 up', 'All nodes follow n1'));
     expectGolden(text, golden('healthy-ascii-80x24'));
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
     bench.input.write('d');
@@ -268,7 +268,7 @@ describe('the console', () => {
 
   it('follows the size of the terminal, down to nothing and back', async () => {
     const bench = new ConsoleBench(sceneDriver(), 80, 24);
-    await bench.output.until(has('NODES 4/5'));
+    await bench.output.until(has('4/5 up'));
     for (const [columns, rows] of [
       [120, 40],
       [60, 18],
@@ -297,11 +297,11 @@ describe('the console', () => {
     const driver = new FakeDriver(withNode(fakeClusterStatus(3), 'n2', { url: HOSTILE.join('') }));
     for (const [i, text] of HOSTILE.entries()) driver.kv.set(text, HOSTILE[HOSTILE.length - 1 - i] ?? '');
     const bench = new ConsoleBench(driver, 120, 40);
-    await bench.output.until(has('NODES 3/3'));
+    await bench.output.until(has('3/3 up'));
     for (const text of HOSTILE) driver.emit({ text, severity: 'error' });
-    await bench.output.until(has('EVENTS 7'));
+    await bench.output.until(has('lone'));
     await bench.type('j\r', has('NODE n2'));
-    await bench.type('\x1b', has('NODES 3/3'));
+    await bench.type('\x1b', has('LEADER'));
     await bench.type('4', has(`KEYS 1 of ${HOSTILE.length}`));
     for (let i = 2; i <= HOSTILE.length; i += 1) await bench.type('j', has(`KEYS ${i} of`));
     await bench.type('\r', has('VERSIONS'));
@@ -317,7 +317,7 @@ describe('the console', () => {
   it('gives the terminal back when something in it breaks, and says what', async () => {
     const driver = sceneDriver();
     const bench = new ConsoleBench(driver, 80, 24);
-    await bench.output.until(has('NODES 4/5'));
+    await bench.output.until(has('4/5 up'));
     driver.status = () => {
       throw new Error('the picture is torn');
     };

@@ -9,7 +9,12 @@ import type { State, TranscriptEntry } from '../../src/console/state/state.ts';
 import type { CommandResult } from '../../src/ops/commands/command.ts';
 import { consoleState, press, send } from '../support/console-state.ts';
 
-const screen = (state: State): string => renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
+/** Without the sides of the frame. */
+const screen = (state: State): string =>
+  renderFrame(state, UTF8_GLYPHS)
+    .rows.map(plainText)
+    .join('\n')
+    .replace(/^│| *│$/gm, '');
 
 /** Sixty answers of a line each. */
 function longShell(): State {
@@ -31,7 +36,7 @@ describe('the shell', () => {
     expect(screen(up)).toMatch(/SHELL.*\n> get k0\n/);
     const down = press(up, ['page-down']).state;
     expect(screen(down)).not.toContain('get k0\n');
-    expect(screen(press(down, Array<string>(30).fill('page-down')).state)).toContain('get k59\nv59\ndemo n1> ');
+    expect(screen(press(down, Array<string>(30).fill('page-down')).state)).toContain('get k59\nv59\ndemo n1>');
   });
 
   it('leaves no line out between two pages', () => {

@@ -9,7 +9,7 @@ it.each([
 ])('%s', async (_, introducer, final) => {
   const driver = sceneDriver();
   const bench = new ConsoleBench(driver, 80, 24);
-  await bench.output.until(has('NODES 4/5', 'fault'));
+  await bench.output.until(has('4/5 up', 'fault'));
   await bench.type('?', has('HELP'));
   // The Escape is taken for the key, which closes the help, before the rest comes.
   await bench.type('\x1b', (text) => !text.includes('HELP'));

@@ -124,7 +124,7 @@ describe('the past in the state', () => {
     expect(back.state.status.leader).toBe('n3');
     expect(back.state.events.items.map(({ text }) => text)).toContain('meanwhile');
     expect(back.state.moment).toBeNull();
-    expect(back.effects).toMatchObject([{ type: 'present' }, { name: 'recent-keys' }]);
+    expect(back.effects).toMatchObject([{ type: 'present' }, { name: 'recent-keys' }, { name: 'logs' }]);
   });
 
   it('says where the recording begins, to one who looks for more', () => {
@@ -201,15 +201,15 @@ describe('the past on the screen', () => {
     async (columns, rows) => {
       const driver = new FakeDriver(led('n1', 1));
       const bench = new ConsoleBench(driver, columns, rows);
-      await bench.output.until(has('NODES 3/3', 'n1 leads'));
+      await bench.output.until(has('3/3 up', 'n1 leads'));
       driver.emit(won(1, 100, 'n1', 1));
       await bench.output.until(has('won term 1'));
       driver.setClusterStatus(led('n2', 2));
       driver.emit(won(2, 5_100, 'n2', 2));
       await bench.output.until(has('won term 2', 'n2 leads'));
-      await bench.type('<', has('n2 leads', 'PAST', '2 of 2 events'));
+      await bench.type('<', has('n2 leads', 'PAST', 'step 2 of 2'));
       expectGolden(
-        await bench.type('<', has('n1 leads', 'Showing 12:04:31.320', '1 of 2 events', 'PAST')),
+        await bench.type('<', has('n1 leads', 'Showing 12:04:31.320', 'step 1 of 2', 'PAST')),
         join(import.meta.dirname, 'goldens', `past-${columns}x${rows}.golden.txt`),
       );
       await bench.type('4', has('KEYS', 'as of rev'));
@@ -234,7 +234,7 @@ describe('the past on the screen', () => {
       const file = join(dir, 'story.ndjson');
       const driver = new FakeDriver(led('n1', 1));
       const bench = new ConsoleBench(driver, 120, 40);
-      await bench.output.until(has('NODES 3/3', 'n1 leads'));
+      await bench.output.until(has('3/3 up', 'n1 leads'));
       driver.setClusterStatus(led('n2', 2));
       driver.setChecks(fakeChecks({ 'one-vote': 'n1 voted twice' }));
       driver.emit(won(1, 100, 'n2', 2));
@@ -251,7 +251,7 @@ describe('the past on the screen', () => {
       });
       await again.output.until(has('REPLAY', 'n2 leads'));
       await again.type('9', has('1 invariant VIOLATED', 'n1 voted twice', 'linearizable'));
-      await again.type('1', has('NODES 3/3'));
+      await again.type('1', has('3/3 up'));
       await again.type('f', has('this is a recording'));
       await again.type(':', has(':demo'));
       await again.type('get a\r', has('At 12:04:31 the newest revision was 3'));

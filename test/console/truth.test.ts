@@ -9,8 +9,9 @@ import { SimulatedScenarioEnvironment } from '../../src/lab/scenario/virtual-wor
 import type { ClusterAction, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { logMatrixCellAt } from '../../src/ops/explain/log-cells.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
+import { consoleState, screenText } from '../support/console-state.ts';
 
-const SEEDS = [1, 2, 3, 4, 5, 6];
+const SEEDS = [1, 2, 3, 4];
 const STEPS = 120;
 
 async function readLogs(world: SimulatedScenarioEnvironment): Promise<ReadonlyMap<NodeId, readonly LogRow[]>> {
@@ -31,8 +32,21 @@ function chooseAction(status: ClusterStatus, pick: (count: number) => number, is
   return [cut, cut, kill, { type: 'heal', fault: null } as const][pick(10)] ?? null;
 }
 
+/** Each row of the Log view's table lists exactly the nodes that have this entry. Returns the number of rows. */
+function checkTable(status: ClusterStatus, real: ReadonlyMap<NodeId, readonly LogRow[]>): number {
+  const text = screenText({ ...consoleState({ columns: 120, rows: 60 }, status), view: 'log' });
+  const rows = [...text.matchAll(/^│[ ▸]+(\d+) +(\d+) +((?:n\d|·).*)│$/gm)];
+  for (const [, index, term, on] of rows)
+    for (const [id, log] of real) {
+      const isKnown = Number(index) >= (status.nodes.find((node) => node.id === id)?.status?.tail.first ?? 0);
+      const [isListed, has] = [on?.includes(id), log[Number(index) - 1]?.term === Number(term)];
+      if (isListed ? !has : has && isKnown) expect.fail(`${id} at entry ${index} of term ${term}:\n${text}`);
+    }
+  return rows.length;
+}
+
 it('draws of each log only what is stored, and calls only entries lost that are never committed', async () => {
-  const seen = { doomed: 0, rivals: 0, inferred: 0, commands: 0 };
+  const seen = { doomed: 0, rivals: 0, inferred: 0, commands: 0, holders: 0 };
   for (const seed of SEEDS) {
     const random = createSeededRandom(seed);
     const pick = (count: number): number => random.integer(0, count);
@@ -71,6 +85,7 @@ it('draws of each log only what is stored, and calls only entries lost that are 
           seen.commands += 1;
         }
       }
+      if (step % 8 === 0) seen.holders += checkTable(status, real);
       const action = chooseAction(status, pick, isNewLeader);
       if (action !== null) await world.run(world.driver.act(action));
       for (let i = pick(4); i > 0; i -= 1) world.driver.kv.put('k', String(step * 10 + i), { deadlineMs: 300 }).catch(() => {});

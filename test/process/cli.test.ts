@@ -255,7 +255,7 @@ describe('a cluster on the command line', () => {
     expect(await run(['config', 'keys.undo', 'z,Ctrl-X'])).toEqual({ exit: 0, out: '', err: '' });
     const taken = await run(['config', 'keys.heal-all', 'z']);
     expect(taken.exit).toBe(2);
-    expect(taken.err).toContain('z is in use: "undo" has it in Overview');
+    expect(taken.err).toContain('z is in use: "undo" has it in Cluster');
     expect((await json('config', 'keys')).json).toMatchObject({ 'keys.undo': 'z,Ctrl-X', 'keys.heal-all': 'H' });
     expect((await json('config')).json).toMatchObject({ keys: { undo: 'z,Ctrl-X' } });
     expect((await run(['config', 'keys.undoo', 'y'])).err).toContain('undo');

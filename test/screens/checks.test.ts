@@ -19,7 +19,7 @@ describe('the view of the checks', () => {
     await leaderOf(client, ids(3));
     const screen = new PtyScreen(['attach'], cluster.home, 120, 40);
     onTestFinished(() => screen.close());
-    await screen.until((text) => text.includes('NODES 3/3') && text.includes('All nodes follow'));
+    await screen.until((text) => text.includes('3/3 up') && text.includes('All nodes follow'));
     await client.put('second', '2');
     await screen.press('9', (text) => line(text, 'state machine safety').includes('✓'));
     // The rotten node applies another value than its peers: same index, another state.

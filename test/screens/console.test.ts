@@ -31,22 +31,19 @@ describe('the console on a cluster of its own', () => {
 
   it('puts a key, kills the leader, elects another, heals, and finds the key', async () => {
     const screen = open(['start', '3']);
-    const first = leaderOn(await screen.until((text) => has('NODES 3/3', 'All nodes follow')(text) && leaderOn(text) !== null));
+    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
     await screen.press('8', has('SHELL'));
     await screen.press('put fruit "wild apple"\r', has('OK', 'rev 1'));
-    await screen.press('\x1b', has('NODES 3/3'));
-    // The cursor starts on n1; the leader is as many rows below.
+    await screen.press('\x1b', has('LEADER'));
+    // The cursor starts on n1; the leader is as many cards to the right.
     const steps = Number(first?.slice(1)) - 1;
-    await screen.press('j'.repeat(steps), (text) => new RegExp(`▸ ${first} `).test(text));
-    await screen.press('f', has(`FAULT ON ${first}`, 'election within'));
-    await screen.press(
-      'k',
-      (text) => has('NODES 2/3', `kill ${first}`, 'fault 1')(text) && ![null, first].includes(leaderOn(text)),
-    );
+    await screen.press('j'.repeat(steps), (text) => text.includes(`▸${first} `));
+    await screen.press('f', has(`FAULT ON ${first}`, 'a new leader'));
+    await screen.press('k', (text) => has('2/3 up', `kill ${first}`, 'fault 1')(text) && ![null, first].includes(leaderOn(text)));
     await screen.press('8', has('SHELL'));
     await screen.press('get fruit\r', has('"wild apple"'));
-    await screen.press('\x1b', has('NODES 2/3'));
-    await screen.press('u', has('NODES 3/3', 'FAULTS'));
+    await screen.press('\x1b', has('LEADER'));
+    await screen.press('u', has('3/3 up'));
     await screen.until((text) => !text.includes('fault 1') && text.includes('All nodes follow'));
     await screen.press('q', has('y/N'));
     const code = await answer(screen, 'y', screen.exited);
@@ -58,10 +55,10 @@ describe('the console on a cluster of its own', () => {
 
   it('explains an election, goes back before it, and replays what it saw', async () => {
     const screen = open(['start', '3'], 120, 40);
-    const first = leaderOn(await screen.until((text) => has('NODES 3/3', 'All nodes follow')(text) && leaderOn(text) !== null));
+    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
     await screen.press(
       ':kill leader\r',
-      (text) => has('NODES 2/3', '> kill leader')(text) && ![null, first].includes(leaderOn(text)),
+      (text) => has('2/3 up', '> kill leader')(text) && ![null, first].includes(leaderOn(text)),
     );
     const next = leaderOn(screen.text);
     await screen.press(
@@ -71,23 +68,23 @@ describe('the console on a cluster of its own', () => {
     await screen.press('\x1b', (text) => !text.includes('voted for it'));
     await screen.press('<', has('PAST', `${next} leads`));
     // The first election was over before this console looked; the time before the fault was not.
-    await screen.press('[[[[[', has('PAST', `${first} leads`, 'NODES 3/3'));
+    await screen.press('[[[[[', has('PAST', `${first} leads`, '3/3 up'));
     await screen.press('R', has('this is a past moment'));
     await screen.press('\x1b', has('LIVE', `${next} leads`));
     await screen.press(':record save story.ndjson\r', has('saved story.ndjson'));
     screen.keys('q');
     await answer(screen, 'y', screen.exited);
     const replay = open(['replay', 'story.ndjson'], 80, 24);
-    await replay.until(has('REPLAY', `${next} leads`, 'NODES 2/3'));
+    await replay.until(has('REPLAY', `${next} leads`, '2/3 up'));
     await replay.press('<', has(`${next} leads`));
-    await replay.press('[[[[[', has('NODES 3/3', `${first} leads`));
+    await replay.press('[[[[[', has('3/3 up', `${first} leads`));
     replay.keys('q');
     expect(await replay.exited).toBe(0);
   });
 
   it('asks a write of unknown outcome again, and it is applied once', async () => {
     const screen = open(['start', '3']);
-    const first = leaderOn(await screen.until((text) => has('NODES 3/3', 'All nodes follow')(text) && leaderOn(text) !== null));
+    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
     const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
     await screen.press('8', has('SHELL'));
     await screen.press('put fruit fig\r', has('OK', 'rev 1'));
@@ -104,12 +101,12 @@ describe('the console on a cluster of its own', () => {
 
   it('leaves the nodes running on d, and attach finds them', async () => {
     const first = open(['start', '1']);
-    await first.until(has('NODES 1/1', '● n1 leads'));
+    await first.until(has('1/1 up', '● n1 leads'));
     first.keys('d');
     expect(await first.exited).toBe(0);
     expect(await running(home.path)).toBe(1);
     const second = open(['attach']);
-    await second.until(has('NODES 1/1', '● n1 leads'));
+    await second.until(has('1/1 up', '● n1 leads'));
     second.keys('q');
     expect(await second.exited).toBe(0);
     expect(await running(home.path)).toBe(1);
@@ -126,7 +123,7 @@ describe('the console on a running cluster', () => {
 
   it('gives the terminal back on SIGHUP', async () => {
     const screen = open(['attach']);
-    await screen.until(has('NODES 3/3'));
+    await screen.until(has('3/3 up'));
     process.kill(screen.pid, 'SIGHUP');
     expect(await screen.exited).toBe(129);
     await screen.until(() => !screen.alternate);
@@ -134,7 +131,7 @@ describe('the console on a running cluster', () => {
 
   it('asks before writes would stop, and Enter means no', async () => {
     const screen = open(['attach', '--write']);
-    await screen.until(has('NODES 3/3', 'All nodes follow'));
+    await screen.until(has('3/3 up', 'All nodes follow'));
     await screen.press('a', has('3 selected'));
     await screen.press('f', has('FAULT ON n1 n2 n3'));
     await screen.press('k', has('kill n1,n2,n3', 'writes stop', 'y/N'));
@@ -144,7 +141,7 @@ describe('the console on a running cluster', () => {
 
   it('follows the size of the terminal', async () => {
     const screen = open(['attach']);
-    await screen.until(has('NODES 3/3', '● n'));
+    await screen.until(has('3/3 up', '● n'));
     for (const [columns, rows] of [
       [120, 40],
       [200, 60],
@@ -154,7 +151,7 @@ describe('the console on a running cluster', () => {
     ] as const) {
       screen.resize(columns, rows);
       await screen.until((text) =>
-        columns < 40 ? text.includes('needed, have 30x8') : has('NODES 3/3', ': command', 'q quit')(text),
+        columns < 40 ? text.includes('needed, have 30x8') : has('3/3 up', ': command', 'q quit')(text),
       );
       // A frame arrives in pieces: the whole of the new size must come, none of it wider than the terminal.
       await until(() => {
@@ -169,7 +166,7 @@ describe('the console on a running cluster', () => {
 
   it('cuts and heals one link with a key', async () => {
     const screen = open(['attach'], 120, 40);
-    await screen.until(has('NODES 3/3', '● n'));
+    await screen.until(has('3/3 up', '● n'));
     // An attached console only looks until it is told otherwise.
     await screen.press('3', has('FROM'));
     await screen.press(' ', has('Read-only.'));
@@ -183,7 +180,7 @@ describe('the console on a running cluster', () => {
     const client = await cluster.client();
     await client.put('vegetable:carrot', 'orange');
     const screen = open(['attach']);
-    await screen.until(has('NODES 3/3', '● n'));
+    await screen.until(has('3/3 up', '● n'));
     await screen.press(':', has(':default n'));
     await screen.press('ge\t', (text) => /> get *\n.*KEY/.test(text));
     await screen.press('veg\t', has('> get vegetable:carrot'));
@@ -194,12 +191,12 @@ describe('the console on a running cluster', () => {
 
   it('gives the terminal back on SIGTERM and on two Ctrl-C', async () => {
     const killed = open(['attach']);
-    await killed.until(has('NODES 3/3'));
+    await killed.until(has('3/3 up'));
     process.kill(killed.pid, 'SIGTERM');
     expect(await killed.exited).toBe(143);
     expect(killed.alternate).toBe(false);
     const interrupted = open(['attach']);
-    await interrupted.until(has('NODES 3/3'));
+    await interrupted.until(has('3/3 up'));
     await interrupted.press('\x03', has('Ctrl-C again quits'));
     interrupted.keys('\x03');
     expect(await interrupted.exited).toBe(0);

@@ -17,7 +17,7 @@ function open(args: readonly string[], columns = 80, rows = 24): PtyScreen {
 it('shows the whole election after kill leader: to a later console, in a recording, and not without the admin token', async () => {
   const owner = open(['start', '3']);
   await owner.until(has('3/3 up', 'leads'));
-  await owner.press(':kill leader\r', (text) => /2\/3 up {2}T\d+ ● n\d leads/.test(text));
+  await owner.press(':kill leader\r', (text) => /2\/3 up {2}● n\d leads/.test(text));
 
   const isWhole = (text: string): boolean =>
     /pre-candidate.* pre-vote T[^\n]*granted.*pre-vote-reply[^\n]*majority.* vote T[^\n]*granted.* vote-reply[^\n]*majority.* leader T.* append T[^\n]*appended.*append-reply/s.test(

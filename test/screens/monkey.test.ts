@@ -43,7 +43,7 @@ async function play(home: string, random: RandomSource, end: number, told: strin
   void screen.exited.then((exit) => {
     code = exit;
   });
-  await Promise.race([screen.until((text) => text.includes('NODES')), screen.exited]);
+  await Promise.race([screen.until((text) => text.includes('1 Cluster')), screen.exited]);
   expect(code, `${told}: ${screen.text}`).toBeNull();
   screen.takeWritten();
   let rest = '';

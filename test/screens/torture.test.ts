@@ -31,7 +31,7 @@ describe('torture in the console', () => {
     const shown = torture('--seconds', '15', '--faults', 'kill-leader,transfer');
     await shown.until((text) => /TORTURE epoch \d+: fault/.test(text) && text.includes('CHECKS'));
     await shown.until((text) => /leader changes [1-9]/.test(text) && text.includes('✓ election safety'));
-    await shown.press('1', (text) => text.includes('NODES') && text.includes('Torture, epoch'));
+    await shown.press('1', (text) => text.includes(' LOG ') && text.includes('Torture, epoch'));
     await shown.press('9', (text) => text.includes('histories checked'));
     // The title is drawn before the verdict, and what stood in its row goes with it.
     const isOver = (text: string): boolean => text.includes('q quits and prints the report') && !text.includes('active faults');

@@ -1,5 +1,5 @@
 /**
- * Renders a stored value as terminal rows: indented JSON coloured by type, bytes as a hex dump, other text escaped. The
+ * Renders a stored value as terminal rows: indented JSON, bytes as a hex dump, other text escaped. The
  * number of rows is limited.
  */
 
@@ -12,7 +12,7 @@ import {
   parseKubernetesObjectName,
 } from '../../base/text/kubernetes-object.ts';
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
-import { dim, type Row, type Span, span } from './rows.ts';
+import { dim, type Row, span } from './rows.ts';
 
 /** Values with more characters than this are shown as plain text and not parsed as JSON. */
 const MAX_JSON = 65_536;
@@ -32,9 +32,8 @@ export function valueRows(value: string, width: number): ValueRows {
   const object = parseKubernetesObjectName(value);
   if (object !== null) return { kind: 'Kubernetes object', rows: objectRows(object), cut: false };
   if (isNonUtf8ByteText(value)) return byteRows(value, width);
-  const json = value.length <= MAX_JSON && /^\s*[[{]/.test(value) ? parsed(value) : null;
-  if (json === null) return textRows(value, width);
-  const lines = JSON.stringify(json.value, null, 2).split('\n');
+  if (value.length > MAX_JSON || !/^\s*[[{]/.test(value) || !isJson(value)) return textRows(value, width);
+  const lines = indentJson(value);
   const rows = lines.slice(0, MAX_ROWS).flatMap((line) => wrapJson(line, width));
   return { kind: 'JSON', rows: rows.slice(0, MAX_ROWS), cut: rows.length > MAX_ROWS || lines.length > MAX_ROWS };
 }
@@ -64,7 +63,7 @@ function byteRows(value: string, width: number): ValueRows {
           .padEnd(OFFSET_CELLS - 2),
         'dim',
       ),
-      span(hex, 'number'),
+      span(hex),
       dim(` ${part.toString('latin1').replace(/[^ -~]/g, '.')}`),
     ]);
   }
@@ -77,38 +76,46 @@ function objectRows({ apiVersion, kind, name, namespace }: KubernetesObjectName)
     ['namespace', namespace ?? 'none'],
     ['name', name],
   ] as const;
-  return fields.map(([label, text]) => [span(label.padEnd(11), 'title'), span(escapeForTerminal(text), 'string')]);
+  return fields.map(([label, text]) => [span(label.padEnd(11), 'title'), span(escapeForTerminal(text))]);
 }
 
-function parsed(value: string): { readonly value: unknown } | null {
+function isJson(value: string): boolean {
   try {
-    return { value: JSON.parse(value) };
+    JSON.parse(value);
+    return true;
   } catch {
-    return null;
+    return false;
   }
+}
+
+/** Changes only the white space between tokens. Parsing would round numbers, reorder names and drop duplicates. */
+function indentJson(json: string): readonly string[] {
+  const lines = [''];
+  let depth = 0;
+  for (const [token] of json.matchAll(/"(?:[^"\\]|\\.)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s"[\]{},:]+/g)) {
+    if (lines.length > MAX_ROWS) break;
+    if (token === '}' || token === ']') lines.push('  '.repeat(--depth));
+    lines[lines.length - 1] += token === ':' ? ': ' : /^[[{]/.test(token) ? token.replace(/\s/g, '') : token;
+    if (token === '{' || token === '[') depth += 1;
+    if (token === '{' || token === '[' || token === ',') lines.push('  '.repeat(depth));
+  }
+  return lines;
 }
 
 /** Renders a stored value that is text: line breaks start a new row, and control characters are escaped. */
 function textRows(value: string, width: number): ValueRows {
   const head = value.slice(0, MAX_TEXT);
   const lines = head
-    .split(/\r?\n/)
+    .split('\n')
     .flatMap((line) => (line === '' ? [''] : wrapTextByGrapheme(escapeForTerminal(line), width, MAX_ROWS)));
   const cut = head.length < value.length || lines.length > MAX_ROWS;
   return { kind: 'text', rows: lines.slice(0, MAX_ROWS).map((line) => [span(line)]), cut };
 }
 
+/** The name of a member is bold. */
 function wrapJson(line: string, width: number): readonly Row[] {
-  const harmless = escapeForTerminal(line);
-  if (harmless.length > width) return wrapTextByGrapheme(harmless, width, MAX_ROWS).map((part) => [span(part, 'string')]);
-  return [coloured(harmless)];
-}
-
-function coloured(line: string): Row {
-  const match = /^(\s*)("(?:[^"\\]|\\.)*")?(:\s)?(.*)$/.exec(line);
-  const [, indent = '', name, colon = '', rest = ''] = match ?? [];
-  const spans: Span[] = [span(indent)];
-  if (name !== undefined) spans.push(span(name, colon === '' ? 'string' : 'title'));
-  spans.push(dim(colon), span(rest, /^"/.test(rest) ? 'string' : /^[-\dtfn]/.test(rest) ? 'number' : 'dim'));
-  return spans.filter(({ text }) => text !== '');
+  return wrapTextByGrapheme(escapeForTerminal(line), width, MAX_ROWS).map((part, i) => {
+    const name = i > 0 ? '' : (/^ *"(?:[^"\\]|\\.)*"(?=: )/.exec(part)?.[0] ?? '');
+    return [span(name, 'bold'), span(part.slice(name.length))];
+  });
 }

@@ -60,5 +60,12 @@ export function scrollTop(count: number, cursor: number, height: number): number
 /** The rows between the header and the tabs above, and the status line and the footer below. */
 export const bodyRows = ({ rows }: Size): number => Math.max(0, rows - 4);
 
+/** A very small terminal has no room for frames. */
+export const isFramed = ({ columns, rows }: Size): boolean => columns >= 60 && rows >= 16;
+
+/** The body without its frame. The top line belongs to the pane, since it has the title. */
+export const innerArea = (size: Size): Area =>
+  isFramed(size) ? { width: size.columns - 2, height: bodyRows(size) - 1 } : { width: size.columns, height: bodyRows(size) };
+
 /** The nearest valid position in a list of `count` rows; 0 in an empty list. */
 export const clampIndex = (index: number, count: number): number => Math.max(0, Math.min(count - 1, index));

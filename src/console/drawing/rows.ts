@@ -15,14 +15,11 @@ export type Style =
   | 'bad'
   | 'leader'
   | 'ghost'
-  | 'string'
-  | 'number'
+  | 'band'
   | 'term0'
   | 'term1'
   | 'term2'
-  | 'term3'
-  | 'term4'
-  | 'term5';
+  | 'term3';
 
 export interface Span {
   readonly text: string;

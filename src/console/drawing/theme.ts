@@ -11,106 +11,10 @@ export interface Theme {
   readonly selected: string;
 }
 
-const DARK: Theme = {
-  styles: {
-    plain: '',
-    dim: '90',
-    bold: '1',
-    title: '1;36',
-    active: '1;30;46',
-    key: '1;33',
-    good: '32',
-    warn: '33',
-    bad: '1;31',
-    leader: '1;32',
-    ghost: '90',
-    string: '32',
-    number: '33',
-    term0: '36',
-    term1: '33',
-    term2: '35',
-    term3: '32',
-    term4: '94',
-    term5: '97',
-  },
-  selected: '48;5;237',
-};
-
 /**
- * Colours for a light terminal background. Each has a contrast of at least 4.5 to 1 on white, on cream and on the row under the
- * cursor.
+ * Each colour has one meaning: green is healthy, yellow is at risk, red is broken, and cyan marks keys and the selection. Terms
+ * have colours of their own, and nothing else has any.
  */
-const LIGHT: Theme = {
-  styles: {
-    plain: '',
-    dim: '38;5;240',
-    bold: '1',
-    title: '1;38;5;24',
-    active: '1;38;5;231;48;5;24',
-    key: '1;38;5;90',
-    good: '38;5;22',
-    warn: '38;5;94',
-    bad: '1;38;5;124',
-    leader: '1;38;5;22',
-    ghost: '38;5;241',
-    string: '38;5;22',
-    number: '38;5;94',
-    term0: '38;5;23',
-    term1: '38;5;94',
-    term2: '38;5;90',
-    term3: '38;5;22',
-    term4: '38;5;25',
-    term5: '38;5;88',
-  },
-  selected: '48;5;254',
-};
-
-/**
- * Theme with the 16 standard terminal colours, which users can redefine in their terminal. The row under the cursor is
- * underlined.
- */
-const SIXTEEN: Theme = { styles: { ...DARK.styles, dim: '', ghost: '2', term5: '1' }, selected: '1;4' };
-
-/**
- * Colours for colour-blind readers on a dark background: Okabe and Ito's palette, told apart by all common kinds of colour
- * vision, in the nearest of 256 colours; no red against green.
- */
-const COLOUR_BLIND: Theme = {
-  styles: {
-    ...DARK.styles,
-    good: '38;5;74',
-    warn: '38;5;227',
-    bad: '1;38;5;208',
-    leader: '1;38;5;74',
-    key: '1;38;5;227',
-    string: '38;5;74',
-    number: '38;5;214',
-    term0: '38;5;74',
-    term1: '38;5;214',
-    term2: '38;5;175',
-    term3: '38;5;36',
-    term4: '38;5;33',
-    term5: '38;5;227',
-  },
-  selected: '48;5;237',
-};
-
-/** Colours for colour-blind readers on a light background: dark blue, brown and purplish red. */
-const COLOUR_BLIND_ON_LIGHT: Theme = {
-  styles: {
-    ...LIGHT.styles,
-    good: '38;5;25',
-    bad: '1;38;5;125',
-    leader: '1;38;5;25',
-    string: '38;5;25',
-    term0: '38;5;25',
-    term2: '38;5;125',
-    term3: '38;5;23',
-    term4: '38;5;54',
-  },
-  selected: '48;5;254',
-};
-
 const MONO: Theme = {
   styles: {
     plain: '',
@@ -123,18 +27,76 @@ const MONO: Theme = {
     warn: '1',
     bad: '1',
     leader: '1',
+    band: '1;7',
     ghost: '2',
-    string: '',
-    number: '',
     term0: '',
     term1: '',
     term2: '',
     term3: '',
-    term4: '',
-    term5: '',
   },
   selected: '1',
 };
+
+const themeOf = (base: Theme, styles: Partial<Theme['styles']>, selected = base.selected): Theme => ({
+  styles: { ...base.styles, ...styles },
+  selected,
+});
+
+/** The SGR parameters of a text colour from the palette of 256. */
+const ink = (colour: number): string => `38;5;${colour}`;
+
+const termsOf = (a: string, b: string, c: string, d: string): Partial<Theme['styles']> => ({
+  term0: a,
+  term1: b,
+  term2: c,
+  term3: d,
+});
+
+const SIGNALS = { active: '1;30;46', key: '1;36', good: '32', warn: '33', bad: '1;31', leader: '1;32' };
+
+const DARK = themeOf(
+  MONO,
+  { ...SIGNALS, dim: '90', ghost: '90', band: `1;${ink(231)};48;5;160`, ...termsOf(ink(146), ink(68), ink(140), ink(175)) },
+  '48;5;237',
+);
+
+/** Each colour has a contrast of at least 4.5 to 1 on white, on cream and on the row under the cursor. */
+const LIGHT = themeOf(
+  DARK,
+  {
+    dim: ink(240),
+    ghost: ink(241),
+    active: `1;${ink(231)};48;5;23`,
+    key: `1;${ink(23)}`,
+    good: ink(22),
+    warn: ink(94),
+    bad: `1;${ink(124)}`,
+    leader: `1;${ink(22)}`,
+    ...termsOf(ink(60), ink(25), ink(55), ink(90)),
+  },
+  '48;5;254',
+);
+
+/** The 16 standard colours, which users can redefine in their terminal. The row under the cursor is underlined. */
+const SIXTEEN = themeOf(MONO, { ...SIGNALS, band: '1;97;41', ...termsOf('95', '94', '35', '34') }, '1;4');
+
+/** After Okabe and Ito, in the nearest of 256 colours: no red against green. Blue is healthy, so no term is blue. */
+const COLOUR_BLIND = themeOf(DARK, {
+  good: ink(74),
+  warn: ink(227),
+  bad: `1;${ink(208)}`,
+  leader: `1;${ink(74)}`,
+  band: `1;${ink(16)};48;5;208`,
+  ...termsOf(ink(252), ink(139), ink(187), ink(175)),
+});
+
+const COLOUR_BLIND_ON_LIGHT = themeOf(LIGHT, {
+  good: ink(25),
+  bad: `1;${ink(125)}`,
+  leader: `1;${ink(25)}`,
+  band: `1;${ink(231)};48;5;125`,
+  ...termsOf(ink(236), ink(60), ink(54), ink(58)),
+});
 
 /** Whether the terminal's own background is dark or light, which determines the colours of the console's texts. */
 export type Background = 'dark' | 'light';
@@ -183,7 +145,7 @@ function isBlank(each: Span): boolean {
 
 /** Whether a text style is visible on spaces, as a background, an underline or inverse video is. */
 function showsOnBlanks({ style, selected, inverse }: Span): boolean {
-  return selected || inverse || style === 'active';
+  return selected || inverse || style === 'active' || style === 'band';
 }
 
 /** SGR sequences cached by theme and text style: a screen needs thousands, with a few dozen different values. */

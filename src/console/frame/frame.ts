@@ -2,11 +2,12 @@
 
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapTextByWord } from '../../base/text/cell-width.ts';
-import { bodyRows, MIN_SIZE, sizeClass } from '../drawing/layout.ts';
-import { fitRows, textRow, truncateRow } from '../drawing/rows.ts';
+import { bodyRows, innerArea, isFramed, MIN_SIZE, sizeClass } from '../drawing/layout.ts';
+import { fitRows, type Row, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type Drawing, overlayOf, renderDocks, viewOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
+import { framePanel } from '../widgets/box.ts';
 import { renderFooter } from './footer.ts';
 import { renderHeader } from './header.ts';
 import { renderStatusLine } from './status-line.ts';
@@ -34,14 +35,26 @@ export function renderFrame(live: State, glyphs: Glyphs): Drawing {
   return { rows: fitRows(all, rows).map((row) => truncateRow(row, columns, glyphs.ellipsis)), cursor };
 }
 
+/** The view and the overlay get a frame each. An overlay at the bottom covers the last rows of the view. */
 function renderBody(state: State, glyphs: Glyphs): Drawing {
-  const area = { width: state.size.columns, height: bodyRows(state.size) };
-  const overlay = overlayOf(state);
-  const panel = (state.overlay && overlay?.render?.(state, state.overlay, area, glyphs).slice(0, area.height)) ?? [];
-  if (overlay?.isFull) return { rows: fitRows(panel, area.height), cursor: null };
-  const drawn = viewOf(state).render(state, area, glyphs);
+  const [body, area] = [{ width: state.size.columns, height: bodyRows(state.size) }, innerArea(state.size)];
+  const border = Number(isFramed(state.size));
+  const framed = (rows: readonly Row[], height: number): readonly Row[] =>
+    border === 0 ? fitRows(rows, height) : framePanel(rows, body.width, height, glyphs);
+  const [view, overlay] = [viewOf(state), overlayOf(state)];
+  const own = (state.overlay && overlay?.render?.(state, state.overlay, area, glyphs).slice(0, area.height)) ?? [];
+  if (overlay?.isFull) return { rows: framed(own, body.height), cursor: null };
+  const panel = own.length === 0 ? [] : framed(own, own.length + border);
+  const drawn = view.render(state, view.hasFrames ? body : area, glyphs);
   const { rows, cursor } = 'rows' in drawn ? drawn : { rows: drawn, cursor: null };
-  return { rows: [...fitRows(rows, area.height - panel.length), ...panel], cursor: overlay === undefined ? cursor : null };
+  const height = body.height - panel.length;
+  // A frame of which only the title would remain is left out.
+  const isCut = panel.length > 0 && rows[height - 1]?.some(({ style }) => style === 'title');
+  const above = view.hasFrames ? rows.slice(0, isCut ? height - 1 : height) : framed(rows, height);
+  return {
+    rows: [...fitRows(above, height), ...panel],
+    cursor: overlay === undefined && cursor ? { ...cursor, x: cursor.x + border } : null,
+  };
 }
 
 function tooSmall(state: State, glyphs: Glyphs): Drawing {

@@ -1,58 +1,67 @@
 /** The first row: a summary of the cluster. */
 
-import { majority } from '../../base/majority.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge } from '../../base/text/duration.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { formatLeader, formatUnknownCount } from '../../ops/commands/status-report.ts';
-import { isServing, listVoters } from '../../ops/explain/connectivity.ts';
+import { isServing } from '../../ops/explain/connectivity.ts';
 import { findNamedLeader } from '../../ops/explain/diagnosis/reports.ts';
-import { countSpareNodes } from '../../ops/explain/diagnosis/summary.ts';
 import type { FindingKind } from '../../ops/explain/finding.ts';
-import { dim, EMPTY_ROW, type Row, rowWidth, type Style, span, spread } from '../drawing/rows.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { fitRow, type Row, rowWidth, span, spread } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { findingsOf } from '../state/diagnosis.ts';
 import { lateAfterMs } from '../state/liveness.ts';
+import { stoppedSince, whyWritesStop } from '../state/outage.ts';
+import { homeOf } from '../state/pane.ts';
 import { clusterCommit } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
 import { nodeLabel } from '../widgets/nodes.ts';
 import { renderDebugLabel } from './virtual-time.ts';
 
-/** Draws the cluster summary at the top. On a narrow screen, the least important parts are omitted. */
+/** Draws the cluster summary, as a red band while writes are stopped. On a narrow screen, the last parts are omitted. */
 export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   const { status } = state;
-  const count = status.nodes.length;
-  const up = status.nodes.filter(isServing).length;
-  const name = [span(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold')];
-  if (status.isReplaced) return spread(name, [span('REPLACED ', 'bad')], width, glyphs.ellipsis);
-  const right = state.debug === null ? liveness(state) : renderDebugLabel(state.debug);
-  const commit = [dim('commit '), span(String(clusterCommit(state)))];
-  const parts: readonly Row[] = [
-    name,
-    ...(isBroken(state) ? [[span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')]] : []),
-    ...alarmPart(state),
-    [span(`${up}/${count} up${formatUnknownCount(status)}`, up === count ? 'good' : 'warn')],
-    [
-      span(status.term === 0 && status.nodes.every((node) => node.status === null) ? '' : `T${status.term} `),
-      status.leader === null
-        ? span(formatLeader(status), findNamedLeader(status) === null ? 'bad' : 'leader')
-        : span(`${glyphs.leader} ${nodeLabel(state, status.leader, glyphs)} leads`, 'leader'),
-    ],
-    quorumPart(state),
-    commit,
-    // The number of commits per second describes the present, so it is hidden while a past moment is displayed.
-    ...(state.moment === null
-      ? [[span(`${formatWithCommas(state.rate.perSecond)}/s`, state.rate.perSecond > 0 ? 'plain' : 'dim')] as Row]
-      : []),
-    ...(status.faults.length === 0 ? [] : [[span(formatCountWithNoun(status.faults.length, 'fault'), 'warn')]]),
-  ];
-  let line: Row = EMPTY_ROW;
-  for (const part of parts) {
-    const next = line.length === 0 ? part : [...line, span('  '), ...part];
-    if (rowWidth(next) + rowWidth(right) + 2 <= width) line = next;
-    else if (part !== commit) break;
+  const name = span(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold');
+  if (status.isReplaced) return spread([name], [span('REPLACED ', 'bad')], width, glyphs.ellipsis);
+  const label = state.debug === null ? liveness(state) : renderDebugLabel(state.debug);
+  const faults = status.faults.length === 0 ? [] : [span(`${formatCountWithNoun(status.faults.length, 'fault')}  `, 'warn')];
+  const broken = isBroken(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
+  const stop = whyWritesStop(status);
+  // In the debugger, an election is the subject and not an alarm.
+  if (stop !== null && !(state.debug !== null && stop.startsWith('no leader'))) {
+    const since = state.debug === null ? stoppedSince(state.metrics.phases, state.wall) : null;
+    const length = since === null || state.wall - since < 1_000 ? '' : ` for ${formatAge(state.wall - since)}`;
+    const parts = [name, ...broken, span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(stop, width)}`)];
+    const left = parts.flatMap((part) => [part, span('  ')]).slice(0, -1);
+    const right = rowWidth([...left, ...faults, ...label]) + 2 <= width ? [...faults, ...label] : label;
+    const room = width - rowWidth(right) - 1;
+    return [...fitRow(left, room, glyphs.ellipsis), span(' '), ...right].map((each) => ({ ...each, style: 'band' }));
   }
+  const right = width < 80 ? label : [...faults, ...label];
+  let line: Row = [name];
+  for (const part of [...broken, ...alarmPart(state), ...summaryParts(state, glyphs)])
+    if (rowWidth([...line, part, ...right]) + 4 <= width) line = [...line, span('  '), part];
   return spread(line, right, width, glyphs.ellipsis);
+}
+
+function summaryParts(state: State, glyphs: Glyphs): Row {
+  const { status, rate, moment, checks } = state;
+  const up = status.nodes.filter(isServing).length;
+  const leader = findLeaderNode(status);
+  return [
+    span(`${up}/${status.nodes.length} up${formatUnknownCount(status)}`, up === status.nodes.length ? 'plain' : 'warn'),
+    leader === null
+      ? span(formatLeader(status), findNamedLeader(status) === null ? 'warn' : 'leader')
+      : span(
+          `${glyphs.leader} ${nodeLabel(state, leader.id, glyphs)} leads term ${leader.status?.term ?? status.term}`,
+          'leader',
+        ),
+    ...(state.view === homeOf(state) ? [] : [span(`commit ${clusterCommit(state)}`)]),
+    // The rate describes the present.
+    ...(moment === null && rate.perSecond >= 1 ? [span(`${formatWithCommas(rate.perSecond)} commits/s`)] : []),
+    ...(checks?.traffic.verdict === 'linearizable' ? [span(`${glyphs.holds} linearizable`, 'good')] : []),
+  ];
 }
 
 /** Whether any invariant is violated, so that the header must show an alarm; view 9 shows which. */
@@ -63,7 +72,6 @@ function isBroken({ checks }: State): boolean {
 
 /** Names of the errors that the other parts of the header do not show. */
 const ALARMS: Partial<Record<FindingKind, string>> = {
-  'no-commit': 'WRITES STALLED',
   alarm: 'ALARM',
   diverged: 'DATA DIFFER',
   'disk-full': 'DISK FULL',
@@ -73,19 +81,9 @@ const ALARMS: Partial<Record<FindingKind, string>> = {
 };
 
 /** The header keeps an error in sight while a prompt or a message takes the status line. */
-function alarmPart(state: State): readonly Row[] {
+function alarmPart(state: State): Row {
   const [label] = findingsOf(state).flatMap(({ kind, severity }) => (severity === 'error' ? (ALARMS[kind] ?? []) : []));
-  return label === undefined ? [] : [[span(label, 'bad')]];
-}
-
-function quorumPart({ status }: State): Row {
-  if (status.nodes.length === 0) return EMPTY_ROW;
-  const quorum = majority(listVoters(status).length);
-  const spare = countSpareNodes(status);
-  if (spare === null) return [dim('quorum '), span(String(quorum))];
-  const style: Style = spare < 0 ? 'bad' : spare === 0 && status.nodes.length > 1 ? 'warn' : 'plain';
-  const words = spare < 0 ? 'not reached' : `${spare === 0 ? 'none' : String(spare)} to spare`;
-  return [dim('quorum '), span(`${quorum}, `), span(words, style)];
+  return label === undefined ? [] : [span(label, 'bad')];
 }
 
 /** Returns the label in the console's header that says whether the displayed data are live, outdated or from the past. */

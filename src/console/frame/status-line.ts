@@ -7,7 +7,8 @@ import type { HealthSummary } from '../../ops/explain/diagnosis/summary.ts';
 import { dim, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
-import { findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
+import { describeWayOut, findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
+import { whyWritesStop } from '../state/outage.ts';
 import { overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
 import type { Severity, State } from '../state/state.ts';
@@ -23,8 +24,12 @@ export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wa
 
 function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): Row {
   const { flash, moment, torture } = state;
-  const health = healthOf(state, findingsOf(state));
-  const alarm = health.severity === 'error' ? textRow(`  ${sanitizeUntrustedText(health.texts.at(-1) ?? '', width)}`, 'bad') : [];
+  const isStopped = whyWritesStop(state.status) !== null;
+  const health = (isStopped ? describeWayOut(state) : null) ?? healthOf(state, findingsOf(state));
+  const alarm =
+    health.severity === 'error' && !isStopped
+      ? textRow(`  ${sanitizeUntrustedText(health.texts.at(-1) ?? '', width)}`, 'bad')
+      : [];
   const withAlarm = (text: string, style: Style): Row => {
     const row = [span(' '), span(sanitizeUntrustedText(text, width), style)];
     return rowWidth([...row, ...alarm]) <= width ? [...row, ...alarm] : row;
@@ -54,6 +59,6 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
 function momentText({ replay }: State, moment: Moment, wall: number): string {
   const { count, of } = moment.place;
   const where = `Showing ${formatClockTime(moment.wall)}`;
-  const place = `${formatWithCommas(count)} of ${formatCountWithNoun(of, 'event')}`;
+  const place = `step ${formatWithCommas(count)} of ${formatWithCommas(of)}`;
   return replay ? `${where}, ${place}` : `${where}, ${formatAge(wall - moment.wall)} ago, ${place}; Esc returns to live`;
 }

@@ -1,33 +1,22 @@
-/** The tab bar. Where it does not fit, titles are shortened, the longest first, and then left out. */
+/** The tab bar. It names the main views and the open one; the others have only their keys. */
 
-import { type Row, rowWidth, span, truncateRow } from '../drawing/rows.ts';
+import { clickable, dim, type Row, rowWidth, span, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { keyLabel } from '../input/keymap.ts';
-import { tabOf, tabsOf, type View } from '../state/pane.ts';
+import { tabOf, tabsOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
 
 export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
-  const [views, active] = [tabsOf(state), tabOf(state)];
-  const draw = (titleOf: (view: View) => string, end: string): Row =>
-    views.map((view) => {
+  const views = tabsOf(state).toSorted((a, b) => Number(b.isMain ?? 0) - Number(a.isMain ?? 0));
+  const draw = (hasTitles: boolean): Row =>
+    views.flatMap((view) => {
       const key = keyLabel(state.keymap.find(({ action }) => action === `view-${view.id}`)?.keys[0] ?? view.key);
-      const text = `${key} ${view === active ? view.title : titleOf(view)}`.trimEnd();
-      const style = view === active ? 'active' : view.hasAlert?.(state) ? 'warn' : 'dim';
-      return { ...span(` ${text}${end}`, style), target: { type: 'view', view: view.id } };
+      const closed = [span(` ${key}`, 'key'), dim(hasTitles && view.isMain ? ` ${view.title} ` : '')];
+      return clickable(view === tabOf(state) ? [span(` ${key} ${view.title} `, 'active')] : closed, {
+        type: 'view',
+        view: view.id,
+      });
     });
-  const full = draw(({ title }) => title, ' ');
-  if (rowWidth(full) <= width) return full;
-  const longest = views
-    .filter(({ shortTitle }) => shortTitle)
-    .sort((a, b) => a.title.length - b.title.length)
-    .reverse();
-  for (let count = 0; count <= longest.length; count += 1) {
-    const tight = draw((view) => (longest.slice(0, count).includes(view) && view.shortTitle) || view.title, '');
-    if (rowWidth(tight) <= width) return tight;
-  }
-  return truncateRow(
-    draw(() => '', ' '),
-    width,
-    glyphs.ellipsis,
-  );
+  const whole = [...draw(true), dim(' more')];
+  return truncateRow(rowWidth(whole) <= width ? whole : draw(false), width, glyphs.ellipsis);
 }

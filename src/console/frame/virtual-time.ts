@@ -7,7 +7,7 @@ import { type Row, textRow } from '../drawing/rows.ts';
 import { type KeyBinding, type Keymap, keyFor } from '../input/keymap.ts';
 import { keyDetail } from '../state/key-detail.ts';
 import { leaseData } from '../state/leases.ts';
-import { logEntries } from '../state/logs.ts';
+import { forgetLogs } from '../state/logs.ts';
 import { NO_METRICS } from '../state/metrics.ts';
 import { isRewound, type State } from '../state/state.ts';
 import { NO_TRIALS } from '../state/trials.ts';
@@ -16,7 +16,7 @@ export function takeDebugStatus(before: State, debug: DebuggerStatus, items: rea
   const state = { ...before, debug, narration: debug.narration, events: { ...before.events, items } };
   if (!isRewound(state, before)) return state;
   const cleared: State = { ...state, metrics: NO_METRICS, trials: NO_TRIALS, rate: { perSecond: 0, samples: [] } };
-  return logEntries.reset(leaseData.reset(keyDetail.reset(cleared)));
+  return forgetLogs(leaseData.reset(keyDetail.reset(cleared)));
 }
 
 /** Nodes in virtual time are never late, and their timers do not run with the real clock. */

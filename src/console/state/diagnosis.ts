@@ -2,7 +2,7 @@
 import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
 import { formatRemedy, type RemedyTarget } from '../../ops/commands/remedy.ts';
 import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
-import type { Finding } from '../../ops/explain/finding.ts';
+import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
 import { type DiagnosisContext, listFindings } from '../../ops/explain/findings.ts';
 import { memoize } from './memoize.ts';
 import type { State } from './state.ts';
@@ -21,4 +21,18 @@ export const remedyTarget = ({ status }: Pick<DiagnosisContext, 'status'>): Reme
 /** The health of the cluster in one line, with a remedy as it is typed at the prompt. */
 export function healthOf(context: Pick<DiagnosisContext, 'status'>, findings: readonly Finding[]): HealthSummary {
   return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, remedyTarget(context)));
+}
+
+/** The causes of an outage and its remedy. The header has the outage itself. */
+export function describeWayOut(state: State): HealthSummary | null {
+  const [outage] = findingsOf(state);
+  if (outage === undefined || !isOutage(outage)) return null;
+  const next = `Next: ${formatRemedy(
+    outage.remedy.filter(({ when }) => when === undefined),
+    remedyTarget(state),
+  )}`;
+  const causes = outage.causes?.length ? outage.causes : problemsOf(state).slice(1, 2);
+  const lines = [causes.map(describeFinding), causes.map(({ text }) => text), causes.slice(0, 1).map(({ text }) => text)];
+  const [first = next, ...rest] = lines.map((parts) => [...parts, next].join(' '));
+  return { severity: 'error', texts: [first, ...rest, next] };
 }

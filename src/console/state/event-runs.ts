@@ -86,7 +86,7 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const told = new Map<number, ClusterEvent>();
   const open = new Map<NodeId, Run>();
   const close = (run: Run): void => {
-    if (run.asked.length < 2) return;
+    if (run.asked.length === 0 || run.places.length < 2) return;
     for (const place of run.places) hidden.add(place);
     told.set(run.at, summary(run));
   };
@@ -149,7 +149,8 @@ function extended(run: Run | null, ballot: Ballot, event: ClusterEvent, place: n
 function summary({ term, asked, grantedBy, refusedBy }: Run): ClusterEvent {
   const first = asked[0];
   const last = asked.at(-1);
-  const text = `${asked.length} pre-vote rounds for term ${term} in ${formatTimeBetween(first?.time ?? 0, last?.time ?? 0)}`;
+  const length = formatTimeBetween(first?.time ?? 0, last?.time ?? 0);
+  const text = asked.length === 1 ? `pre-vote for term ${term}` : `${asked.length} pre-vote rounds for term ${term} in ${length}`;
   const by = (verb: string, nodes: ReadonlySet<NodeId>) =>
     nodes.size === 0 ? [] : [`${verb} by ${joinWithConjunction([...nodes].sort())}`];
   const answers = [...by('granted', grantedBy), ...by('refused', refusedBy)].join(', ') || 'no answer';

@@ -1,7 +1,6 @@
 /** Whether a node answers in time, and how far its election timer has run. */
 
 import { LIMITS } from '../../base/limits.ts';
-import { majority } from '../../base/majority.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 
 /** Milliseconds after which a running node's last status response counts as late, so that the console shows its age. */
@@ -29,24 +28,11 @@ export interface ElectionTimer {
 
 /** Computes how far a node's election timer has run. Null if the node is the leader, receives heartbeats, or does not run. */
 export function electionTimer({ state, status, seenAt }: ObservedNode, now: number): ElectionTimer | null {
-  if (state !== 'up' || status?.election == null || seenAt === null) return null;
+  if (state !== 'up' || status?.election == null || status.role === 'learner' || seenAt === null) return null;
   const age = Math.max(0, now - seenAt);
   if (age > FRESH_MS) return null;
   const { elapsedMs, timeoutMs } = status.election;
   const standing = status.role === 'candidate' || status.role === 'pre-candidate';
   if (!standing && status.leader !== null && elapsedMs < HEARS_MS) return null;
   return { part: Math.max(0, Math.min(1, (elapsedMs + age) / Math.max(1, timeoutMs))) };
-}
-
-/** Describes a node for the node table: the leader that it follows (`n1`), a candidate's votes (`vote 2/3`), `none`, or `-`. */
-export function formatLeaderOrVotes({ id, state, status }: ObservedNode): string {
-  if (state !== 'up' || status === null) return '-';
-  if (status.role === 'leader') return '-';
-  const voters = status.configuration.voters.length;
-  const quorum = majority(voters);
-  if (status.votes !== null && (status.role === 'candidate' || status.role === 'pre-candidate')) {
-    const granted = new Set([...status.votes.granted, id]).size;
-    return `${status.role === 'candidate' ? 'vote' : 'pre'} ${granted}/${quorum}`;
-  }
-  return status.leader ?? 'none';
 }

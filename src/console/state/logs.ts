@@ -1,17 +1,32 @@
 /** Log entries that the statuses do not contain. */
 
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
-import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { type ClusterStatusWithLogEntries, findLeaderNode, followsLeader } from '../../ops/explain/log-cells.ts';
+import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import {
+  type ClusterStatusWithLogEntries,
+  doesClusterReportLogEntries,
+  type EntryId,
+  findLeaderNode,
+  followsLeader,
+} from '../../ops/explain/log-cells.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
 import { type Loading, load, NOT_LOADED } from './load.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';
+import { findTermStarts } from './term-starts.ts';
 
 interface LogEntries extends Loading {
   readonly loaded: ReadonlyMap<NodeId, readonly LogRow[]>;
+  /** The last term of each node when its entries were read. */
+  readonly lastTerms: ReadonlyMap<NodeId, number>;
   /** Names the ranges in `loaded`. */
   readonly ranges: string;
+}
+
+interface History extends Loading {
+  readonly entries: readonly EntryId[];
+  /** The term of the newest committed entry at the last search. */
+  readonly term: number;
 }
 
 export interface LogRange {
@@ -20,28 +35,77 @@ export interface LogRange {
   readonly count: number;
 }
 
-export const logEntries = slot<LogEntries>({ ...NOT_LOADED, loaded: new Map(), ranges: '' });
+export const logEntries = slot<LogEntries>({ ...NOT_LOADED, loaded: new Map(), lastTerms: new Map(), ranges: '' });
+const history = slot<History>({ ...NOT_LOADED, entries: [], term: 0 });
 
 const MAX_ROWS = 256;
 /** Entries that are read on both sides of a node's commit index, where a conflict begins. */
 const PROBE = { before: 8, count: 128 };
 
-export const logsOf = (state: State): ClusterStatusWithLogEntries => ({
-  status: state.status,
-  loaded: logEntries.get(state).loaded,
-});
+const CURRENT = new WeakMap<ClusterStatus, readonly [LogEntries, History, ClusterStatusWithLogEntries]>();
 
-/** Loads the `wanted` entries, and those at which logs conflict. */
-export function loadLogs(state: State, wanted: readonly LogRange[] = []): State {
-  if (state.moment !== null || logEntries.get(state).loading !== null) return state;
-  const all = [...wanted, ...conflictRanges(state.status)];
+/** The entries of a node are left out if its last term has changed since they were read: they may have been replaced. */
+export function logsOf(state: State): ClusterStatusWithLogEntries {
+  const [{ status }, entries, past] = [state, logEntries.get(state), history.get(state)];
+  const known = CURRENT.get(status);
+  if (known?.[0] === entries && known[1] === past) return known[2];
+  const loaded = new Map([...entries.loaded].filter(([id]) => entries.lastTerms.get(id) === lastTermOf(status, id)));
+  const logs = { status, loaded, history: past.entries };
+  CURRENT.set(status, [entries, past, logs]);
+  return logs;
+}
+
+/** After a step back in virtual time, other entries may take the same indexes and terms. */
+export const forgetLogs = (state: State): State => history.reset(logEntries.reset(state));
+
+/** Entries from the leader, and from each node whose log may have others. Only a simulated node can be read while it is down. */
+export function rangesOf({ status, debug }: State, first: number, last: number): readonly LogRange[] {
+  const leader = findLeaderNode(status);
+  const isCopy = (node: ObservedNode): boolean =>
+    leader !== null &&
+    node !== leader &&
+    node.status?.lastTerm === leader.status?.term &&
+    (node.status?.compactedIndex ?? 0) >= Math.min(last, leader.status?.compactedIndex ?? 0);
+  return status.nodes
+    .filter((node) => (node.state === 'up' || debug !== null) && !isCopy(node) && (node.status?.lastIndex ?? 0) >= first)
+    .map(({ id }) => ({ node: id, first, count: last - first + 1 }));
+}
+
+/** Loads the `wanted` entries, those at which logs conflict, and the beginnings of the newest terms. */
+export function loadLogs(before: State, wanted: readonly LogRange[] = []): State {
+  if (before.moment !== null || !doesClusterReportLogEntries(before.status)) return before;
+  const state = loadHistory(before);
+  const { status } = state;
+  if (logEntries.get(state).loading !== null) return state;
+  const all = [...wanted, ...conflictRanges(status)];
   // Uncommitted entries are replaced when a node turns to a new leader.
-  const ranges = all.map(({ node, first, count }) => `${node} ${first} ${count} ${lastTermOf(state.status, node)}`).join();
+  const ranges = all.map(({ node, first, count }) => `${node} ${first} ${count} ${lastTermOf(status, node)}`).join();
   if (logEntries.get(state).ranges === ranges) return state;
+  const lastTerms = new Map(status.nodes.map(({ id }) => [id, lastTermOf(status, id)]));
+  const kept = [...logsOf(state).loaded].filter(([id]) => status.nodes.some((node) => node.id === id && node.state !== 'up'));
   return load(state, logEntries, {
     name: 'logs',
     run: ({ driver }) => readRanges(driver, all),
-    done: (later, loaded) => logEntries.set(later, { loaded, ranges }),
+    done: (later, loaded) => logEntries.set(later, { loaded: new Map([...kept, ...loaded]), lastTerms, ranges }),
+  });
+}
+
+/** Searches once for each term, as soon as the statuses do not contain the whole log. */
+function loadHistory(state: State): State {
+  const { entries, term, loading } = history.get(state);
+  const leader = findLeaderNode(state.status);
+  const led = leader?.status;
+  const newest = led?.tail.terms[led.commitIndex - led.tail.first];
+  if (leader === null || led == null || newest === undefined || newest <= Math.max(1, term) || loading !== null) return state;
+  if (led.tail.first <= led.compactedIndex + 1) return state;
+  return load(state, history, {
+    name: 'terms',
+    run: ({ driver }) => {
+      const read = async (index: number): Promise<EntryId | null> =>
+        (await driver.logRows(leader.id, asLogIndex(index), 1).catch(() => []))[0] ?? null;
+      return findTermStarts(read, [led.compactedIndex + 1, led.commitIndex], entries);
+    },
+    done: (later, found) => history.set(later, { entries: found, term: newest }),
   });
 }
 

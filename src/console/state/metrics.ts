@@ -1,6 +1,7 @@
 /** The cluster's metrics over time, one sample a second, derived from cluster statuses. Pure. */
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { addPhase, type Phase } from './outage.ts';
 
 /** Maximum number of metrics samples: ten minutes with one sample a second. */
 const MAX_SAMPLES = 600;
@@ -10,6 +11,8 @@ export interface MetricsSample {
   /** The second that the metrics sample describes, counted since 1970. */
   readonly second: number;
   readonly commitsPerSecond: number;
+  /** Changes of the store. Elections and sessions also commit entries. */
+  readonly writesPerSecond: number;
   /** Average number of uncommitted entries in the leader's log during that second. */
   readonly waiting: number;
   /**
@@ -33,17 +36,19 @@ type CallCounts = ReadonlyMap<string, number>;
 export interface MetricsHistory {
   /** Metrics samples, oldest first, at most one a second. Seconds without data have no sample. */
   readonly samples: readonly MetricsSample[];
+  readonly phases: readonly Phase[];
   /** Values collected in the current second. They become a metrics sample when the second is over. */
   readonly open: {
     readonly second: number;
     readonly commit: number;
+    readonly revision: number;
     readonly waiting: number;
     readonly looks: number;
     readonly etcdCalls?: CallCounts;
   } | null;
 }
 
-export const NO_METRICS: MetricsHistory = { samples: [], open: null };
+export const NO_METRICS: MetricsHistory = { samples: [], phases: [], open: null };
 
 /** Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. */
 export function addMetricsSample(metrics: MetricsHistory, cluster: ClusterStatus, wall: number): MetricsHistory {
@@ -53,17 +58,21 @@ export function addMetricsSample(metrics: MetricsHistory, cluster: ClusterStatus
   const waiting = leader == null ? 0 : leader.lastIndex - leader.commitIndex;
   const { open } = metrics;
   const etcdCalls = countEtcdCalls(cluster);
-  const next = { second, commit, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
-  if (open === null || second < open.second) return { samples: metrics.samples, open: next };
-  if (second === open.second) return { ...metrics, open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 } };
+  const phases = addPhase(metrics.phases, cluster, wall);
+  const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
+  const next = { second, commit, revision, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
+  if (open === null || second < open.second) return { ...metrics, phases, open: next };
+  if (second === open.second)
+    return { ...metrics, phases, open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 } };
   const seconds = second - open.second;
   // A node that has restarted counts from 0 again.
   const calls = [...etcdCalls].reduce((sum, [id, count]) => sum + Math.max(0, count - (open.etcdCalls?.get(id) ?? count)), 0);
   const sample = {
     ...sampleOf(cluster, open, commit, seconds),
+    writesPerSecond: open.commit === 0 ? 0 : Math.max(0, revision - open.revision) / seconds,
     ...(etcdCalls.size > 0 && { etcdCallsPerSecond: calls / seconds }),
   };
-  return { samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), open: next };
+  return { samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), phases, open: next };
 }
 
 function countEtcdCalls({ nodes }: ClusterStatus): CallCounts {
@@ -76,7 +85,7 @@ function sampleOf(
   open: NonNullable<MetricsHistory['open']>,
   commit: number,
   seconds: number,
-): MetricsSample {
+): Omit<MetricsSample, 'writesPerSecond'> {
   const up = cluster.nodes.flatMap(({ state, status }) => (state === 'up' && status !== null ? [status] : []));
   // 0 means that no node had reported.
   const commitsPerSecond = open.commit === 0 ? 0 : Math.max(0, commit - open.commit) / seconds;

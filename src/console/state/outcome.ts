@@ -45,6 +45,8 @@ interface Seen {
   readonly written: readonly number[];
   /** Whether the leader had uncommitted entries when the observation of the fault ended. */
   readonly waits: boolean;
+  /** Since when entries have waited without a break. An idle cluster commits nothing either. */
+  readonly waitsSince: number;
   /** Whether commits before the fault were so frequent that a later gap is an effect of the fault. */
   readonly steady: boolean;
 }
@@ -74,7 +76,8 @@ function seenOf(trial: Trial, events: readonly ClusterEvent[], wall: number): Se
   const grown = growths(samples, 'commit');
   const written = growths(samples, 'revision');
   const steady = grown.filter((at) => at <= since && at > since - GRACE_MS).length >= 3;
-  return { trial, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, steady };
+  const waitsSince = samples[samples.findLastIndex(({ waits }) => !waits) + 1]?.at ?? end;
+  return { trial, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, waitsSince, steady };
 }
 
 function growths(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
@@ -101,8 +104,8 @@ function contradictions(seen: Seen): readonly string[] {
   const told: string[] = [];
   if (forecast.election === false && first !== undefined) told.push(`${first.node} was elected`);
   if (forecast.election === true) {
-    if (first === undefined && lasted > forecast.withinMs + GRACE_MS) told.push('no node was elected');
-    if (first !== undefined && first.at - fault.since > forecast.withinMs) told.push('the election took longer');
+    if (first === undefined && lasted > forecast.withinMs + GRACE_MS) told.push('no leader within the predicted time');
+    if (first !== undefined && first.at - fault.since > forecast.withinMs) told.push('elected later than predicted');
   }
   if (forecast.writes === 'pause' && first !== undefined && !forecast.winners.includes(first.node))
     told.push(`${first.node} was not expected to win`);
@@ -116,9 +119,8 @@ function contradictions(seen: Seen): readonly string[] {
  * Returns the time since which entries wait without any commit, if that is long enough to count writes as stopped; null
  * otherwise.
  */
-function stoppedSince({ trial, grown, waits, end }: Seen): number | null {
-  const last = grown.at(-1) ?? trial.fault.since;
-  const from = Math.max(last, trial.fault.since);
+function stoppedSince({ trial, grown, waits, waitsSince, end }: Seen): number | null {
+  const from = Math.max(grown.at(-1) ?? 0, waitsSince, trial.fault.since);
   return waits && end - from > Math.max(SETTLED_MS, trial.forecast.withinMs + GRACE_MS) ? from : null;
 }
 
@@ -174,6 +176,6 @@ function longestGap(grown: readonly number[], since: number): number {
 
 /** Formats for the event list whether a fault had the predicted effects. */
 export function formatOutcome({ fault }: Trial, { verdict, predicted, observed, wrong }: TrialOutcome): string {
-  if (verdict === 'kept') return `${fault.command}: result as predicted: ${observed}`;
-  return `${fault.command}: result not as predicted: ${wrong.join(', ')}; predicted: ${predicted}; observed: ${observed}`;
+  if (verdict === 'kept') return `${fault.command}: as predicted: ${observed}`;
+  return `${fault.command}: not as predicted: ${wrong.join(', ')}; predicted: ${predicted}; observed: ${observed}`;
 }

@@ -5,7 +5,7 @@ import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
-import { type Area, bodyRows } from '../drawing/layout.ts';
+import { type Area, innerArea } from '../drawing/layout.ts';
 import type { ClickTarget, Row } from '../drawing/rows.ts';
 import { type Glyphs, UTF8_GLYPHS } from '../drawing/theme.ts';
 import type { KeyBinding, Keymap } from '../input/keymap.ts';
@@ -120,7 +120,10 @@ export interface View extends Pane {
   /** `view-ID` is the action that opens it. */
   readonly id: string;
   readonly title: string;
-  readonly shortTitle?: string;
+  /** The tab bar names the main views, and lists only the keys of the others. */
+  readonly isMain?: true;
+  /** The view draws its own frames, and gets the whole body. */
+  readonly hasFrames?: true;
   /** The key that opens it, and what the help adds to its description. */
   readonly key: string;
   readonly note?: string;
@@ -152,8 +155,6 @@ export interface View extends Pane {
   onKey?(state: State, key: LineEditorInputEvent): State | null;
   /** What the view shows itself, so that the status line does not repeat it. */
   shows?(state: State): 'torture' | 'output' | null;
-  /** Whether the tab is drawn as a warning. */
-  hasAlert?(state: State): boolean;
   /** Whether the console starts in this view instead of the first. */
   isStart?(state: State): boolean;
 }
@@ -237,7 +238,5 @@ export function show<Name extends keyof Requests>(state: State, name: Name, requ
 export const renderDocks = (state: State, glyphs: Glyphs): readonly Row[] =>
   registry.get(state).docks.flatMap((dock) => dock.render(state, glyphs));
 
-export const viewArea = (state: State): Area => ({
-  width: state.size.columns,
-  height: Math.max(0, bodyRows(state.size) - renderDocks(state, UTF8_GLYPHS).length),
-});
+export const viewArea = (state: State): Area =>
+  innerArea({ ...state.size, rows: state.size.rows - renderDocks(state, UTF8_GLYPHS).length });

@@ -11,6 +11,9 @@ const STEADY_PER_SECOND = 10;
 /** Whether commits are so frequent that frames follow each other anyway, and other news can wait for the next one. */
 export const isUnderSteadyLoad = ({ rate, moment }: State): boolean => rate.perSecond >= STEADY_PER_SECOND && moment === null;
 
+/** The number of entries by which the statuses of healthy nodes differ under steady load; otherwise 0. */
+export const loadSlack = (state: State): number => (isUnderSteadyLoad(state) ? Math.ceil(state.rate.perSecond) : 0);
+
 export function updateRate(state: State): State {
   const commit = highestCommit(state);
   const { samples } = state.rate;

@@ -1,13 +1,34 @@
 /** Frames with a title, and the small shapes that the widgets share. */
-
 import { measureTextWidth, padEndToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
-import { fitRow, fitRows, type Row, rowWidth, type Span, type Style, span, truncateRow } from '../drawing/rows.ts';
+import { dim, fitRow, fitRows, type Row, rowWidth, type Span, type Style, span, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 
 /** A frame is its four corners, then its horizontal and its vertical line. */
 const SHAPES = {
-  unicode: { light: '╭╮╰╯─│', heavy: '┏┓┗┛━┃', wall: '╳', yes: '●', no: '○', from: '◂', lasting: '╌', down: '▼', gap: '━' },
-  ascii: { light: '++++-|', heavy: '####=#', wall: 'X', yes: '*', no: 'o', from: '<', lasting: '-', down: 'v', gap: '_' },
+  unicode: {
+    light: '╭╮╰╯─│',
+    heavy: '┏┓┗┛━┃',
+    wall: '╳',
+    yes: '●',
+    no: '○',
+    from: '◂',
+    lasting: '╌',
+    down: '▼',
+    gap: '━',
+    foot: '┴',
+  },
+  ascii: {
+    light: '++++-|',
+    heavy: '####=#',
+    wall: 'X',
+    yes: '*',
+    no: 'o',
+    from: '<',
+    lasting: '-',
+    down: 'v',
+    gap: '_',
+    foot: '+',
+  },
 } as const;
 
 export const shapesOf = (glyphs: Glyphs): (typeof SHAPES)[keyof typeof SHAPES] => SHAPES[glyphs.braille ? 'unicode' : 'ascii'];
@@ -69,16 +90,34 @@ export function centre(text: string, width: number, glyphs: Glyphs): string {
 
 export interface Label {
   readonly x: number;
-  readonly span: Span;
+  readonly text: Span;
 }
 
 /** Puts labels on a row. Of two that would touch, the earlier in the list stays. */
 export function placeLabels(labels: readonly Label[], width: number): Row {
   const placed: Label[] = [];
-  for (const { span, x: wanted } of labels) {
-    const x = Math.max(0, Math.min(wanted, width - span.cells));
-    if (placed.every((other) => x > other.x + other.span.cells || other.x > x + span.cells)) placed.push({ x, span });
+  for (const { text, x: wanted } of labels) {
+    const x = Math.max(0, Math.min(wanted, width - text.cells));
+    if (placed.every((other) => x > other.x + other.text.cells || other.x > x + text.cells)) placed.push({ x, text });
   }
   placed.sort((a, b) => a.x - b.x);
-  return placed.flatMap(({ x, span }, i) => [blanks(x - (placed[i - 1]?.x ?? 0) - (placed[i - 1]?.span.cells ?? 0)), span]);
+  return placed.flatMap(({ x, text }, i) => [blanks(x - (placed[i - 1]?.x ?? 0) - (placed[i - 1]?.text.cells ?? 0)), text]);
+}
+
+/** Frames rows of `width - 2` cells. The rules of their titles become the top line, and lines across. */
+export function framePanel(rows: readonly Row[], width: number, height: number, glyphs: Glyphs): readonly Row[] {
+  if (height < 2) return [];
+  const [topLeft, topRight, bottomLeft, bottomRight, line = '', side] = shapesOf(glyphs).light;
+  const ink = (text = ''): Span => dim(text);
+  const inner = fitRows(rows, height - 1).map((row) => fitRow(row, width - 2, glyphs.ellipsis));
+  const framed = inner.map((row, y) => {
+    const [first, last] = [row[0], row.at(-1)];
+    const left = first?.style === 'dim' && first.text === `${line} ` ? (y === 0 ? topLeft : glyphs.junctions.toRight) : side;
+    const right = last?.style === 'dim' && last.text.endsWith(line) ? (y === 0 ? topRight : glyphs.junctions.toLeft) : side;
+    return [ink(left), ...row, ink(right)];
+  });
+  const bottom = (inner.at(-1) ?? []).map(({ text, cells, style }) =>
+    style === 'dim' && text === ` ${side} ` ? `${line}${shapesOf(glyphs).foot}${line}` : line.repeat(cells),
+  );
+  return [...framed, [ink(`${bottomLeft}${bottom.join('')}${bottomRight}`)]];
 }

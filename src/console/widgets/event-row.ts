@@ -17,9 +17,9 @@ export function renderEventRow(
   glyphs: Glyphs,
   withKind = true,
 ): Row {
-  const wide = width >= 60;
+  const wide = width >= (withKind ? 60 : 90);
   const names = [...new Set(shown.flatMap((each) => each.node ?? []))];
-  const name = shortenName(event.node ?? '--', names, 8, glyphs.ellipsis);
+  const name = shortenName(event.node ?? '', names, 8, glyphs.ellipsis);
   const node = padEndToWidth(sanitizeUntrustedText(name, 8), wide ? 4 : 3);
   const row = [
     dim(` ${formatClockTime(event.time, wide)} `),

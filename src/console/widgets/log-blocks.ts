@@ -1,5 +1,4 @@
 /** Draws each node's log as blocks in the colour of their term: solid if committed, in brackets if not. */
-
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
@@ -36,7 +35,8 @@ export function drawLogBlocks(
 ): { readonly ruler: Row; readonly rows: readonly Row[] } {
   const { logs, width, cursor = null, slack = 0 } = scene;
   const wanted = (index: number): number => {
-    const labels = nodes.map((node) => entryLabels(scene, index, cellAt(node, index, logs))[0] ?? '');
+    const cells = nodes.map((node) => cellAt(node, index, logs));
+    const labels = cells.map((cell) => `${cell.state === 'doomed' ? 'x ' : ''}${entryLabels(scene, index, cell)[0] ?? ''}`);
     return 3 + Math.max(String(index).length - 1, ...labels.map(measureTextWidth));
   };
   const columns = planLogColumns(logs, { width, cursor, slack, wanted });
@@ -128,17 +128,17 @@ function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly
   const labels = columns.flatMap(({ first, last, type, width: cells }, i): (Label & { readonly rank: number })[] => {
     const start = x;
     x += cells;
-    if (first === cursor) return [{ x: start, span: span(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
+    if (first === cursor) return [{ x: start, text: span(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
     if (type === 'tip') return [];
     const head = {
       x: start + Number(type === 'entry'),
-      span: dim(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`),
+      text: dim(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`),
       rank: 1,
     };
     const end = dim(String(last));
-    return last === first || columns[i + 1]?.type === 'stretch' || head.span.cells + end.cells + 2 > cells
+    return last === first || columns[i + 1]?.type === 'stretch' || head.text.cells + end.cells + 2 > cells
       ? [head]
-      : [head, { x: x - 1 - end.cells, span: end, rank: 2 }];
+      : [head, { x: x - 1 - end.cells, text: end, rank: 2 }];
   });
   return placeLabels(
     labels.sort((a, b) => a.rank - b.rank),

@@ -1,5 +1,4 @@
 /** Divides the logs into columns: stretches in which no node's log changes, and single entries at the end or the cursor. Pure. */
-
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
@@ -61,7 +60,9 @@ export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan)
   // A short log shows every entry. Of a long one, the single entries take up to half of the width.
   for (let cap = WIDTHS.longestEntry; tip === null && cap >= WIDTHS.entry && end * WIDTHS.entry <= width; cap -= 1)
     if (sumOf(withEntries(end, cap)) <= width) return withEntries(end, cap);
-  const cap = width < 100 ? 14 : 20;
+  // All single entries have one width, so that they keep their places as the log grows.
+  const longest = Math.max(...[0, 1, 2, 3].map((back) => plan.wanted(Math.max(1, (cursor ?? end) - back))));
+  const cap = Math.min(width < 100 ? 16 : 24, Math.max(12, 4 * Math.ceil(longest / 4)));
   const fixed = (count: number): readonly LogColumn[] =>
     withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));
   let count = tip === null ? Math.max(1, Math.floor(width / 2 / cap)) : 0;

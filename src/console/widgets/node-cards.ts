@@ -1,5 +1,4 @@
 /** Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table if cards do not fit. */
-
 import type { NodeId } from '../../base/brand.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
@@ -8,12 +7,19 @@ import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { isOutdated } from '../../ops/explain/connectivity.ts';
 import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
-import { clampLogPositionsToLeader, countLaggingEntries, lacksSnapshot } from '../../ops/explain/log-cells.ts';
+import {
+  clampLogPositionsToLeader,
+  countLaggingEntries,
+  doesClusterReportLogEntries,
+  lacksSnapshot,
+} from '../../ops/explain/log-cells.ts';
 import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
+import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
+import { electionTimer } from '../state/liveness.ts';
 import { beside, blanks, drawBox, firstFitting, shapesOf } from './box.ts';
 import { groupNodes, isCut, type NodeGroup } from './node-groups.ts';
-import { countVotes, electionTimer, formatTally, nodeState } from './node-state.ts';
+import { countVotes, formatTally, nodeState } from './node-state.ts';
 
 export interface NodesScene {
   readonly status: ClusterStatus;
@@ -55,20 +61,24 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
   const cardHeight = height > CARD.height ? CARD.height : CARD.shortHeight;
   const spare = width - cardWidth * shown.length - WALL_CELLS * (groups.length - 1);
   const gap = spare >= shown.length + groups.length - 2 ? 1 : 0;
+  const pad = cardWidth >= leastWidth(status) + 2 ? 1 : 0;
   const hasCaptions = height > cardHeight;
-  const column = (text: string, style: Style): readonly Row[] =>
+  const pillar = (text: string, style: Style): readonly Row[] =>
     Array.from({ length: cardHeight + Number(hasCaptions) }, () => textRow(text, style));
+  // The cells that remain widen the first cards, so that the row ends where the panels below it end.
+  const rest = cardWidth < CARD.most ? spare - gap * (shown.length + groups.length - 2) : 0;
+  const widthOf = (node: ObservedNode): number => cardWidth + Number(shown.indexOf(node) < rest);
   const wall = ' '.repeat(gap);
   const blocks = groups.flatMap((group, i) => {
     const cards = beside(
       group.nodes.map((node, k) =>
-        drawCard(scene, node, cardWidth, cardHeight).map((row) => [blanks(k === 0 ? 0 : gap), ...row]),
+        drawCard(scene, node, widthOf(node), cardHeight, pad).map((row) => [blanks(k === 0 ? 0 : gap), ...row]),
       ),
     );
     const cells = rowWidth(cards[0] ?? []);
     const caption = all.length === 1 ? [] : [blanks(1), ...say(captionOf(status, group), cells - 1)];
     const rows = hasCaptions ? [fitRow(caption, cells, ''), ...cards] : cards;
-    return i === 0 ? [rows] : [column(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
+    return i === 0 ? [rows] : [pillar(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
   });
   const rows = beside(blocks);
   return rows.map((row) => [blanks(Math.floor((width - rowWidth(row)) / 2)), ...row]);
@@ -82,9 +92,11 @@ export function measureNodes(status: ClusterStatus, width: number): { readonly l
   return { least: CARD.shortHeight + Number(groups > 1), most: CARD.height + 1 };
 }
 
-function fitCards({ nodes }: ClusterStatus, count: number, groups: number, width: number): number | null {
-  const digits = String(Math.max(0, ...nodes.map(({ status }) => status?.commitIndex ?? 0))).length;
-  const least = Math.max(CARD.least, 'commit '.length + digits + 2);
+const leastWidth = ({ nodes }: ClusterStatus): number =>
+  Math.max(CARD.least, ...nodes.map(({ status }) => `commit ${status?.commitIndex ?? 0}`.length + 2));
+
+function fitCards(status: ClusterStatus, count: number, groups: number, width: number): number | null {
+  const least = leastWidth(status);
   const each = (gaps: number): number => Math.floor((width - WALL_CELLS * (groups - 1) - gaps) / Math.max(1, count));
   const spaced = each(count + groups - 2);
   const cells = spaced >= least + 2 ? spaced : each(0);
@@ -125,11 +137,11 @@ function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
   return { texts: [`${name} ${tally}`, `${short} ${tally}`, `${short} ${votes.join('/')}`], style };
 }
 
-function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number): readonly Row[] {
+function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number, pad: number): readonly Row[] {
   const { status, glyphs } = scene;
   const { word, style } = nodeState(node, status);
   const commit = String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-');
-  const pad = width >= Math.max(CARD.least, 'commit '.length + commit.length + 2) + 2 ? 1 : 0;
+
   const room = width - 2 - 2 * pad;
   const pair = (label: string, value: string): Row => [
     dim(label.padEnd(room - value.length)),
@@ -171,7 +183,7 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   const timer = electionTimer(node, now);
   if (timer !== null) {
     const cells = Math.min(12, width - 6);
-    const run = Math.round(timer * cells);
+    const run = Math.round(timer.part * cells);
     return [dim('timer '), span(glyphs.fold.repeat(run), 'warn'), dim(glyphs.dot.repeat(cells - run))];
   }
   if (status.leader === null) return textRow('no leader', 'dim');
@@ -185,7 +197,10 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
 function troubleOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const { status, glyphs, now, lateMs = Number.POSITIVE_INFINITY } = scene;
   const warn = (...texts: readonly string[]): Phrase => ({ texts, style: 'warn' });
-  if (node.state !== 'up') return null;
+  const lag = countLaggingEntries(node, status);
+  const behind = warn(`${formatWithCommas(lag)} behind`, 'behind');
+  // The log panel has the lag of a stopped node, unless the cluster reports no entries.
+  if (node.state !== 'up') return lag > 0 && !doesClusterReportLogEntries(status) ? behind : null;
   const age = now - (node.seenAt ?? now);
   if (age > lateMs) return warn(`no answer for ${formatAge(age)}`, 'no answer', 'silent');
   if (node.status?.fullDisk !== undefined) return { texts: ['disk full', 'full'], style: 'bad' };
@@ -202,35 +217,22 @@ function troubleOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   if (fault !== undefined) return warn(fault.command, `${fault.kind} fault`, fault.kind);
   if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;
   if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
-  const lag = countLaggingEntries(node, status);
-  return lag > Math.max(CLOSE_ENTRIES, scene.slack ?? 0) ? warn(`${formatWithCommas(lag)} behind`, 'behind') : null;
-}
-
-/** One row for each node, in columns of equal width: name, role and term, and then `more`. */
-export function drawNodeLines(
-  scene: NodesScene,
-  nodes: readonly ObservedNode[],
-  more: (node: ObservedNode) => readonly Row[],
-): readonly Row[] {
-  const cells = nodes.map((node) => [
-    [blanks(node.id === scene.cursor ? 0 : 1), ...titleOf(scene, node, 26)],
-    [...say(roleOf(scene, node), 18)],
-    [dim('term '), span(String(node.status?.term ?? '-'))],
-    ...more(node),
-  ]);
-  // A role has room for the votes of an election, so that the columns stay in place.
-  const widthOf = (x: number): number => 2 + Math.max(x === 1 ? 17 : 0, ...cells.map((row) => rowWidth(row[x] ?? [])));
-  return cells.map((row) => row.flatMap((cell, x) => fitRow(cell, widthOf(x), '')));
+  return lag > Math.max(CLOSE_ENTRIES, scene.slack ?? 0) ? behind : null;
 }
 
 function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: number, height: number): readonly Row[] {
   const { status, glyphs, cursor } = scene;
   const nodes = groups.flatMap((group) => group.nodes);
-  const lines = drawNodeLines(scene, nodes, (node) => [
-    [dim('commit '), span(String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-'))],
-    say(troubleOf(scene, node) ?? { texts: [], style: 'dim' }, width / 3),
-    contactOf(scene, node, 18),
-  ]);
+  const columns: Columns<ObservedNode> = [
+    column('', 100, (node) => [blanks(node.id === cursor ? 0 : 1), ...titleOf(scene, node, Math.floor(width / 3))]),
+    // A role has room for the votes of an election, so that the columns stay in place.
+    column('', 90, (node) => say(roleOf(scene, node), width < 60 ? 12 : 17), { minWidth: width < 60 ? 12 : 17 }),
+    column('', 80, (node) => [dim('term '), span(String(node.status?.term ?? '-'))]),
+    column('', 70, (node) => [dim('commit '), span(String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-'))]),
+    column('', 50, (node) => contactOf(scene, node, 14)),
+    column('', 60, (node) => say(troubleOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4)),
+  ];
+  const [, ...lines] = table(nodes, columns, width - 2, glyphs);
   const rows = nodes.flatMap((node, i) => {
     const line = clickable(fitRow(lines[i] ?? [], width - 2, ' '), { type: 'node', node: node.id });
     const group = groups.slice(1).find((each) => each.nodes[0] === node);

@@ -1,6 +1,3 @@
-/** The state of a node as a word, a glyph and a colour. */
-
-import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import type { Style } from '../drawing/rows.ts';
@@ -15,7 +12,7 @@ export interface NodeState {
 
 const state = (word: string, glyph: NodeState['glyph'], style: Style): NodeState => ({ word, glyph, style });
 
-export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'leader'>): NodeState {
+export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'leader'> = { leader: node.id }): NodeState {
   const { silence, status, unknown } = node;
   if (unknown !== undefined) return state('unknown', 'unknown', 'warn');
   if (node.state === 'down') return state('down', 'down', 'bad');
@@ -41,20 +38,6 @@ export function formatTally(count: number, of: number, glyphs: Glyphs): string {
 export function countVotes({ id, state, status }: ObservedNode): readonly [has: number, needs: number] | null {
   if (state !== 'up' || status === null || !status.role.endsWith('candidate') || status.votes === null) return null;
   return [new Set([...status.votes.granted, id]).size, majority(status.configuration.voters.length)];
-}
-
-/** A follower counts as connected to its leader for this long after a heartbeat. */
-const HEARS_MS = LIMITS.heartbeatMs * 4;
-/** An older status says nothing about the timer. */
-const FRESH_MS = 1_500;
-
-/** The elapsed share of a node's election timeout. Null if the node leads, receives heartbeats, or does not run. */
-export function electionTimer({ state, status, seenAt }: ObservedNode, now: number): number | null {
-  if (state !== 'up' || status?.election == null || status.role === 'learner' || seenAt === null) return null;
-  const age = Math.max(0, now - seenAt);
-  const { elapsedMs, timeoutMs } = status.election;
-  if (age > FRESH_MS || (status.leader !== null && !status.role.endsWith('candidate') && elapsedMs < HEARS_MS)) return null;
-  return Math.min(1, (elapsedMs + age) / Math.max(1, timeoutMs));
 }
 
 const TERM_STYLES = ['term0', 'term1', 'term2', 'term3'] as const;

@@ -3,12 +3,12 @@
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatDurationMs } from '../../base/text/duration.ts';
-import { formatClockTime, formatWithCommas } from '../../base/text/wording.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
-import { dim, fitRow, fitRows, type Row, type Style, span } from '../drawing/rows.ts';
+import { dim, fitRows, type Row, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type MetricsSample, metricSeries } from '../state/metrics.ts';
 import type { State } from '../state/state.ts';
@@ -19,7 +19,6 @@ interface Plot {
   readonly text: (value: number) => string;
   /** Lower limit for the value at the plot's upper edge, so that small fluctuations do not look large. */
   readonly least: number;
-  readonly style: Style;
 }
 
 const PLOTS: readonly Plot[] = [
@@ -28,13 +27,12 @@ const PLOTS: readonly Plot[] = [
     pick: ({ commitsPerSecond }) => commitsPerSecond,
     text: (value) => formatWithCommas(value),
     least: 10,
-    style: 'good',
   },
-  { title: 'COMMIT LATENCY (EST)', pick: ({ commitMs }) => commitMs, text: formatDurationMs, least: 10, style: 'term4' },
-  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 10, style: 'term1' },
-  { title: 'LOOP DELAY P99', pick: ({ loopMs }) => loopMs, text: formatDurationMs, least: 10, style: 'term2' },
-  { title: 'NOT YET COMMITTED', pick: ({ waiting }) => waiting, text: formatWithCommas, least: 10, style: 'warn' },
-  { title: 'MEMORY', pick: ({ memoryBytes }) => memoryBytes, text: formatByteSize, least: 1_048_576, style: 'plain' },
+  { title: 'COMMIT LATENCY (EST)', pick: ({ commitMs }) => commitMs, text: formatDurationMs, least: 10 },
+  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 10 },
+  { title: 'LOOP DELAY P99', pick: ({ loopMs }) => loopMs, text: formatDurationMs, least: 10 },
+  { title: 'NOT YET COMMITTED', pick: ({ waiting }) => waiting, text: formatWithCommas, least: 10 },
+  { title: 'MEMORY', pick: ({ memoryBytes }) => memoryBytes, text: formatByteSize, least: 1_048_576 },
 ];
 
 const ETCD_CALLS: Plot = {
@@ -42,7 +40,6 @@ const ETCD_CALLS: Plot = {
   pick: ({ etcdCallsPerSecond = null }) => etcdCallsPerSecond,
   text: (value) => formatWithCommas(value),
   least: 10,
-  style: 'term3',
 };
 
 /** Only as many plots are drawn as fit, so the order counts. */
@@ -52,14 +49,15 @@ export function plotsOf({ metrics }: State): readonly Plot[] {
 
 const MIN_ROWS = 7;
 
-const MAX_IN_COLUMN = 2;
+const MAX_IN_COLUMN = 4;
 
 /** Draws plots of the first metrics below each other in a column, as many as fit. */
 export function renderPlotColumn(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const count = Math.min(MAX_IN_COLUMN, Math.floor(height / MIN_ROWS));
   const tall = Math.floor(height / Math.max(1, count));
+  // The timeline beside them has the rate.
   return plotsOf(state)
-    .slice(0, count)
+    .slice(1, count + 1)
     .flatMap((plot) => fitRows(renderPlot(state, plot, width, tall, glyphs), tall));
 }
 
@@ -67,7 +65,7 @@ export function renderPlotColumn(state: State, { width, height }: Area, glyphs: 
 export function renderPlot(state: State, plot: Plot, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const perCell = glyphs.braille ? 2 : 1;
   const label = 8;
-  const cells = Math.max(1, width - label);
+  const cells = Math.max(1, width - label - 1);
   const series = metricSeries(state.metrics, state.wall, cells * perCell, plot.pick);
   const known = series.filter((value) => value !== null);
   const top = chooseChartMaximum(series, plot.least);
@@ -78,39 +76,34 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
   const most = known.length === 0 ? [] : [dim(`max ${plot.text(Math.max(...known))}`)];
   const area = draw(series, room, top).map((line, y): Row => {
     const mark = y === 0 ? plot.text(top) : y === room - 1 ? '0' : '';
-    return [dim(`${mark.padStart(label - 1)} `), span(line, plot.style)];
+    return [dim(`${mark.padStart(label - 1)} `), span(line)];
   });
-  return [panelTitle(title, width, glyphs, most), ...area, axisRow(state, cells, perCell, label, width, glyphs)];
+  return [panelTitle(title, width, glyphs, most), ...area, axisRow(state, cells, perCell, label, glyphs)];
 }
 
 /**
  * Draws the time axis under a plot. It marks where faults were injected (`!`) and healed (`+`), and where a leader was elected.
  */
-function axisRow(state: State, cells: number, perCell: number, label: number, width: number, glyphs: Glyphs): Row {
+function axisRow(state: State, cells: number, perCell: number, label: number, glyphs: Glyphs): Row {
   const last = Math.floor(state.wall / 1_000) - 1;
   const marks = new Map<number, readonly [string, Style]>();
   for (const event of state.events.items) {
     const mark = markOf(event, glyphs);
-    const ago = last - Math.floor(event.time / 1_000);
+    // An event of the present second has no column yet, and takes the last.
+    const ago = Math.max(0, last - Math.floor(event.time / 1_000));
     const cell = cells - 1 - Math.floor(ago / perCell);
     // If two events share a cell of the plot's time axis, an injected fault takes precedence.
-    if (mark !== null && ago >= 0 && cell >= 0 && marks.get(cell)?.[0] !== '!') marks.set(cell, mark);
+    if (mark !== null && cell >= 0 && marks.get(cell)?.[0] !== '!') marks.set(cell, mark);
   }
   const line: Row = Array.from({ length: cells }, (_, x) => {
     const [glyph, style] = marks.get(x) ?? [glyphs.horizontal, 'dim'];
     return span(glyph, style);
   });
-  const clock = formatClockTime(state.wall, false);
-  const old = `-${cells * perCell}s`;
-  return fitRow(
-    [dim(`${(width >= 60 ? old : '').padStart(label - 1)} `), ...line.slice(0, cells - clock.length - 1), dim(` ${clock}`)],
-    width,
-    glyphs.ellipsis,
-  );
+  return [dim(`${`-${cells * perCell}s`.padStart(label - 1)} `), ...line];
 }
 
 function markOf(event: ClusterEvent, glyphs: Glyphs): readonly [string, Style] | null {
   if (event.kind === 'fault' || (event.kind === 'command' && event.fault !== null))
-    return event.severity === 'warn' || event.kind === 'command' ? ['!', 'bad'] : ['+', 'good'];
+    return event.severity === 'warn' || event.kind === 'command' ? ['!', 'warn'] : ['+', 'good'];
   return isRaftEventOfType(event, 'role') && event.raft.role === 'leader' ? [glyphs.leader, 'leader'] : null;
 }

@@ -1,56 +1,56 @@
-/** Draws writes, leaders and faults on one time axis, one column for each second. */
-
-import { padEndToWidth, sanitizeUntrustedText, truncateTextToWidth } from '../../base/text/cell-width.ts';
+/** Draws writes, leaders and faults on one time axis, one column for each half second. */
+import { isSingleWidthText, padEndToWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
 import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
+import type { Phase } from '../state/outage.ts';
 import { blanks, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
 import { termStyle } from './node-state.ts';
-import type { Phase } from './outage.ts';
 
 export interface Timeline {
   readonly phases: readonly Phase[];
   /** Writes per second, by the second since 1970. */
   readonly writes: ReadonlyMap<number, number>;
-  /** The seconds in which writes of the traffic were refused (`x`) or got no answer (`?`). */
-  readonly failures: ReadonlyMap<number, 'x' | '?'>;
+  /** When writes of the traffic were refused (`x`) or got no answer (`?`). */
+  readonly failures: readonly (readonly [wall: number, sign: 'x' | '?'])[];
   /** The right end, and the moment that time travel shows, in milliseconds since 1970. */
   readonly end: number;
   readonly cursor: number | null;
 }
 
 interface Column {
-  readonly second: number;
-  /** All phases that touch this second. */
+  readonly from: number;
+  /** All phases that touch this column. */
   readonly phases: readonly Phase[];
 }
 
-export const TIMELINE_LABEL_CELLS = 8;
+const LABEL_CELLS = 8;
+const COLUMN_MS = 500;
 /** A steady rate leaves this much room above its bars, and a single write stays small. */
-const HEADROOM = 1.25;
+const HEADROOM = 1.45;
 const LEAST_PEAK = 8;
 
 /** Two rows show writes and leaders, the third faults, the fourth the axis. Further rows make the bars taller. */
 export function drawTimeline(timeline: Timeline, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const { phases, end, cursor } = timeline;
-  const count = Math.max(1, width - TIMELINE_LABEL_CELLS - 1);
-  const now = Math.floor(end / 1_000);
-  const shown = cursor === null ? null : Math.floor(cursor / 1_000);
-  const first = Math.min(now - count + 1, (shown ?? now) - (shown === null ? 0 : Math.floor(count / 4)));
+  const count = Math.max(1, width - LABEL_CELLS - 1);
+  // The picture moves once a second.
+  const present = Math.floor(end / 1_000 + 1) * 1_000 - count * COLUMN_MS;
+  const start = cursor === null ? present : Math.min(present, (Math.floor(cursor / COLUMN_MS) - (count >> 2)) * COLUMN_MS);
   const recent = phases.slice(
     Math.max(
       0,
-      phases.findLastIndex(({ at }) => at < first * 1_000),
+      phases.findLastIndex(({ at }) => at < start),
     ),
   );
   const columns = Array.from({ length: count }, (_, x): Column => {
-    const from = (first + x) * 1_000;
+    const from = start + x * COLUMN_MS;
     return {
-      second: first + x,
-      phases: recent.filter(({ at }, i) => at < from + 1_000 && (recent[i + 1]?.at ?? end + 1) > from),
+      from,
+      phases: recent.filter(({ at }, i) => at < from + COLUMN_MS && (recent[i + 1]?.at ?? Number.POSITIVE_INFINITY) > from),
     };
   });
-  const x = shown === null ? null : shown - first;
+  const x = cursor === null ? null : Math.floor((cursor - start) / COLUMN_MS);
   const rows: readonly (readonly [string, Row])[] = [
     ...drawWrites(timeline, columns, Math.max(1, height - 3), x, glyphs).map(
       (row, y, all) => [y === all.length - 1 ? 'writes' : '', row] as const,
@@ -59,7 +59,7 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
     ['faults', drawFaults(columns, glyphs)],
     ['', drawAxis(timeline, columns, x, glyphs)],
   ];
-  return rows.slice(0, height).map(([label, row]) => [dim(` ${label}`.padEnd(TIMELINE_LABEL_CELLS)), ...row]);
+  return rows.slice(0, height).map(([label, row]) => [dim(` ${label}`.padEnd(LABEL_CELLS)), ...row]);
 }
 
 /** Splits a list wherever the key changes. */
@@ -79,20 +79,22 @@ function runsOf<T>(
 const isStopped = ({ phases }: Column): boolean => phases.some((phase) => phase.isStopped);
 
 function drawWrites(
-  { writes, failures }: Timeline,
+  { writes, failures, end }: Timeline,
   columns: readonly Column[],
   height: number,
   cursor: number | null,
   glyphs: Glyphs,
 ): readonly Row[] {
-  const peak = HEADROOM * Math.max(LEAST_PEAK, ...columns.map(({ second }) => writes.get(second) ?? 0));
+  // The present second has no figure yet.
+  const rateOf = ({ from }: Column): number => writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
+  const signs = new Map(failures.map(([wall, sign]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, sign]));
+  const peak = HEADROOM * Math.max(LEAST_PEAK, ...columns.map(rateOf));
   const cell = (column: Column, x: number, y: number): readonly [string, Style] => {
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
-    const failure = failures.get(column.second);
+    const failure = signs.get(column.from);
     if (failure !== undefined) return [y > 0 ? ' ' : failure, failure === 'x' ? 'bad' : 'warn'];
     if (isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
-    // The present second has no figure yet.
-    const count = writes.get(column.second) ?? (x === columns.length - 1 ? writes.get(column.second - 1) : 0) ?? 0;
+    const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || column.phases.length === 0 ? ' ' : glyphs.dot, 'dim'];
     return [glyphs.bars[Math.max(0, Math.min(8, Math.ceil((8 * height * count) / peak) - 8 * y))] ?? ' ', 'good'];
   };
@@ -122,54 +124,42 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
   });
 }
 
-/** Each fault begins with a mark and its command. The line continues while any fault is active. */
+/** Each fault begins with a mark, and a line continues while any is active. Its command stands where there is room. */
 function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
-  const newest = columns.map(({ phases }) =>
-    phases
-      .flatMap(({ faults }) => faults)
-      .sort((a, b) => a.id - b.id)
-      .at(-1),
-  );
-  const runs = runsOf(newest, (fault) => fault?.id);
-  return runs.flatMap(({ x, items: [fault], items: { length } }, i) => {
-    if (fault === undefined) return [];
-    const next = runs.slice(i + 1).find(({ items }) => items[0] !== undefined)?.x ?? columns.length;
-    const isFirst = runs.findIndex(({ items }) => items[0]?.id === fault.id) === i;
-    const name = sanitizeUntrustedText(fault.command, 40);
-    const label = isFirst
-      ? firstFitting([`${glyphs.commit} ${name} `, `${glyphs.commit} ${fault.kind} `, glyphs.commit], next - x)
-      : '';
-    const text = truncateTextToWidth(label.padEnd(length, shapesOf(glyphs).lasting), next - x, glyphs.ellipsis);
-    const lead = runs.slice(0, i).every(({ items }) => items[0] === undefined) ? x : 0;
-    return [blanks(lead), span(padEndToWidth(text, next - x), 'bad')];
-  });
+  const active = columns.map(({ phases }) => phases.flatMap(({ faults }) => faults));
+  const starts = active.map((faults, x) => faults.findLast(({ id }) => !active[x - 1]?.some((fault) => fault.id === id)));
+  let line = active.map(({ length }, x) => (starts[x] ? glyphs.commit : length > 0 ? shapesOf(glyphs).lasting : ' ')).join('');
+  for (const [x, fault] of [...starts.entries()].reverse()) {
+    if (fault === undefined) continue;
+    const command = sanitizeUntrustedText(fault.command, 40);
+    const names = [...(isSingleWidthText(command) ? [command] : []), fault.kind];
+    const isFree = (from: number, to: number): boolean => from >= 0 && to <= line.length && /^[ ╌-]*$/.test(line.slice(from, to));
+    const [from, name] =
+      names
+        .flatMap((each) => [[x + 1, each] as const, [x - each.length - 2, each] as const])
+        .find(([at, each]) => isFree(at, at + each.length + 2)) ?? [];
+    if (from !== undefined && name !== undefined) line = `${line.slice(0, from)} ${name} ${line.slice(from + name.length + 2)}`;
+  }
+  return [span(line, 'warn')];
 }
 
 function drawAxis({ phases, end }: Timeline, columns: readonly Column[], cursor: number | null, glyphs: Glyphs): Row {
-  const first = columns[0]?.second ?? 0;
+  const start = columns[0]?.from ?? 0;
   const ago = (x: number): string => {
-    const seconds = Math.floor(end / 1_000) - first - x;
+    const seconds = Math.floor(end / 1_000) - Math.floor((start + x * COLUMN_MS) / 1_000);
     return seconds === 0 ? 'now' : `-${seconds} s`;
   };
   const runs = runsOf(phases, (phase) => phase.isStopped);
   const gaps = runs.flatMap(({ items: [{ at, isStopped }] }, i): readonly Label[] => {
     const until = runs[i + 1]?.items[0].at;
     // The header has the length of an outage that continues.
-    if (!isStopped || i === 0 || until === undefined || until < first * 1_000 || at >= (first + columns.length) * 1_000)
-      return [];
-    const label = span(`no writes for ${Math.max(0.1, (until - at) / 1_000).toFixed(1)} s`, 'bad');
-    const x = Math.floor((at + until) / 2_000) - first - Math.floor(label.cells / 2);
-    return [{ x: Math.min(x, columns.length - label.cells - 5), span: label }];
+    if (!isStopped || i === 0 || until === undefined || until < start || at >= start + columns.length * COLUMN_MS) return [];
+    const text = span(`no writes for ${Math.max(0.1, (until - at) / 1_000).toFixed(1)} s`, 'bad');
+    const x = Math.floor(((at + until) / 2 - start) / COLUMN_MS - text.cells / 2);
+    return [{ x: Math.min(x, columns.length - text.cells - 5), text }];
   });
-  const mark =
-    cursor === null
-      ? []
-      : [
-          {
-            x: cursor,
-            span: span(cursor + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(cursor)}`, 'key'),
-          },
-        ];
-  const ends = [columns.length - 1, 0].map((x) => ({ x, span: dim(ago(x)) }));
+  const words = cursor === null ? '' : cursor + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(cursor)}`;
+  const mark = cursor === null ? [] : [{ x: cursor, text: span(words, 'key') }];
+  const ends = [columns.length - 1, 0].map((x) => ({ x, text: dim(ago(x)) }));
   return placeLabels([...mark, ...gaps.toReversed(), ...ends], columns.length);
 }

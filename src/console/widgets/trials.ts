@@ -1,16 +1,13 @@
 /** Draws the forecast of a fault and its observed effects, side by side or below each other. */
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
-import { formatAge } from '../../base/text/duration.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ActiveFault } from '../../ops/cluster/driver.ts';
-import { describeLinkFaultAfterUndo } from '../../ops/explain/link-rule.ts';
 import { panelTitle } from '../drawing/panel.ts';
 import { dim, type Row, type Span, span, textRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
-import { keyFor } from '../input/keymap.ts';
 import { evaluateTrial, type TrialOutcome } from '../state/outcome.ts';
-import { readOnlyReason, type State } from '../state/state.ts';
+import type { State } from '../state/state.ts';
 import type { Trial } from '../state/trials.ts';
 
 export function findTrial({ trials }: State, fault: Pick<ActiveFault, 'id'>): Trial | null {
@@ -85,45 +82,4 @@ export function renderEndedFaults(state: State, width: number, height: number, g
     ];
   });
   return [panelTitle(`ENDED ${ended.length}`, width, glyphs), ...rows];
-}
-
-export function renderFaultsPanel(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  const { faults } = state.status;
-  const note: Row = faults.length === 0 ? [] : [span(keyFor(state.keymap, 'heal-all'), 'key'), dim(' heals all')];
-  const title = panelTitle(`FAULTS ${faults.length}`, width, glyphs, note);
-  if (faults.length === 0)
-    return [
-      title,
-      readOnlyReason(state) !== null
-        ? [dim(' None.')]
-        : [dim(' None. Press '), span(keyFor(state.keymap, 'fault-menu'), 'key'), dim(' to inject a fault.')],
-    ].slice(0, height);
-  const newest = faults.at(-1);
-  const rows = faults
-    .slice(-Math.max(1, height - 1))
-    .map(
-      (fault): Row => [
-        span(` ${fault.id} `, 'bold'),
-        span(sanitizeUntrustedText(fault.command, width), 'warn'),
-        dim(`  ${ageOf(fault, state.wall)}`),
-        ...(isBroken(state, fault) ? [span(`  ${glyphs.broken} not as predicted`, 'bad')] : []),
-        ...(fault === newest ? [span(`  ${keyFor(state.keymap, 'undo')}`, 'key'), dim(` ${undoes(fault)}`)] : []),
-      ],
-    );
-  return [title, ...rows].slice(0, height);
-}
-
-function undoes(fault: ActiveFault): string {
-  const back = describeLinkFaultAfterUndo(fault);
-  return back === null ? 'undoes' : `goes back to ${back}`;
-}
-
-function isBroken(state: State, fault: ActiveFault): boolean {
-  const trial = findTrial(state, fault);
-  return trial !== null && shownOutcome(state, trial).verdict === 'broken';
-}
-
-function ageOf({ since, until }: ActiveFault, wall: number): string {
-  const left = until === null ? '' : `, ${formatAge(until - wall)} left`;
-  return `${formatAge(wall - since)}${left}`;
 }

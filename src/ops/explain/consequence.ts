@@ -109,8 +109,8 @@ function ofLosing(
   if (nodes.every((id) => !before.running.has(id))) return { level: 0, text: describeIdleNodes(status, before, nodes) };
   const after = predictConnectivityAfterAction(before, status, action);
   const { text, stops } = compare(status, before, after);
-  const election = stops ? '' : `${formatElectionForecast(forecastConnectivityChangeImpact(status, after, noticeOf(action)))}, `;
-  const leads = status.leader !== null && nodes.includes(status.leader) ? `${status.leader} leads: ${election}` : '';
+  const forecast = forecastConnectivityChangeImpact(status, after, noticeOf(action));
+  const leads = forecast.election === true ? `${formatElectionForecast(forecast)}; ` : '';
   return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${lasting(action.forMs)}` };
 }
 
@@ -172,12 +172,13 @@ function compare(
   const quorum = majority(count);
   const left = maxVotersReachableByLeader(withObservedTroubles(after, status));
   const had = maxVotersReachableByLeader(withObservedTroubles(before, status)) >= quorum;
+  const remain = `${left} of ${count} ${left === 1 ? 'remains' : 'remain'}`;
   if (left < quorum) {
     const writes = had ? 'writes stop' : 'writes stay stopped';
-    return { text: `${left} of ${count} left, no quorum: ${writes}`, stops: had };
+    return { text: `${remain}, no quorum: ${writes}`, stops: had };
   }
   const spare = left === quorum ? ', none to spare' : '';
-  return { text: `${left} of ${count} left, quorum ${quorum}${spare}`, stops: false };
+  return { text: `${remain}${spare}`, stops: false };
 }
 
 function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {

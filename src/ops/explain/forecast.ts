@@ -120,14 +120,9 @@ function isUnsure({ leader }: ClusterStatus, { kind, nodes, command }: ActiveFau
 /** Formats a duration in milliseconds as seconds: `2 s`, `0.5 s`. */
 const secondsText = (ms: number): string => `${ms / 1_000} s`;
 
-/** Describes which nodes can win the predicted election: `n2 or n3 can win`, `4 can win`. */
-export function formatElectableNodes({ winners }: FaultForecast): string {
-  if (winners.length === 0) return 'no known node can win';
-  return `${winners.length > 2 ? winners.length : joinWithConjunction(winners, 'or')} can win`;
-}
-
-export function formatElectionForecast(forecast: FaultForecast): string {
-  return `election within ${secondsText(forecast.withinMs)} (${formatElectableNodes(forecast)})`;
+export function formatElectionForecast({ winners, withinMs }: FaultForecast): string {
+  if (winners.length === 0) return 'an election that no known node can win';
+  return `a new leader${winners.length > 2 ? '' : ` (${joinWithConjunction(winners, 'or')})`} within ${secondsText(withinMs)}`;
 }
 
 /** Formats the whole prediction of a fault's effect in one line: lost nodes, election, and whether writes continue. */

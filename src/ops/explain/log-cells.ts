@@ -191,7 +191,8 @@ function acknowledged(node: ObservedNode, index: number, logs: ClusterStatusWith
   const leader = findLeaderNode(logs.status);
   if (leader === null || !followsLeader(node, leader)) return null;
   const match = leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
-  if (index > match) return null;
+  // A status with a conflict is older than the acknowledgement, and the two would not make one log.
+  if (index > match || knowledgeOf(logs).of(node).doomedFrom < index) return null;
   const term = termAt(leader, index, logs);
   return { state: term === 0 ? 'unknown' : 'logged', term };
 }

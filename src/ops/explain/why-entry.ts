@@ -6,6 +6,7 @@ import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import type { ExplanationContext } from './explanation-context.ts';
 import {
+  type EntryId,
   findLeaderNode,
   findNodesWithLogEntry,
   type LogMatrixCell,
@@ -44,7 +45,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   const verdict = committed
     ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(cluster).length} are enough.`
     : `${name} is not committed: ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
-  const fate = own.state === 'doomed' ? DOOMED : explainPendingCommit(cluster, leader, index, own.term, enough);
+  const fate = own.state === 'doomed' ? DOOMED : explainPendingCommit(cluster, { index, term: own.term }, at, enough);
   const waits = committed ? [] : [fate];
   const unwritten =
     writing.length === 0
@@ -84,12 +85,13 @@ function findBestInformedNode({ nodes }: ClusterStatus, index: number): Observed
  */
 export function explainPendingCommit(
   status: ClusterStatus,
-  leader: ObservedNode | null,
-  index: number,
-  term: number,
+  { index, term }: EntryId,
+  at: (node: ObservedNode) => LogMatrixCell,
   enough: boolean,
 ): string {
+  const leader = findLeaderNode(status);
   if (leader?.status == null) return 'There is no leader, so nothing can be committed now.';
+  if (term < leader.status.term && at(leader).term !== term) return `The leader ${leader.id} does not have it. It may still be committed, or be replaced.`;
   if (term < leader.status.term)
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
   if (enough) return `It is committed as soon as ${leader.id} has the replies.`;

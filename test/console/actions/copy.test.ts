@@ -10,7 +10,7 @@ it('copies a value to the clipboard of the terminal, from the list and from an o
   const driver = new FakeDriver(fakeClusterStatus(3));
   driver.kv.set('greeting', 'grüezi \x1b]0;x\x07');
   const bench = new ConsoleBench(driver, 80, 24);
-  await bench.output.until(has('NODES 3/3'));
+  await bench.output.until(has('3/3 up'));
   await bench.type('4', has('KEYS 1 of 1'));
   await bench.type('y', has('Copied the value (14 bytes)'));
   expect(bench.output.written).toContain(`\x1b]52;c;${Buffer.from('grüezi \x1b]0;x\x07').toString('base64')}\x07`);
@@ -26,7 +26,7 @@ it('copies bytes as base64, and offers no line to edit them', async () => {
   const driver = new FakeDriver(fakeClusterStatus(3));
   driver.kv.set('logo', bytesToText(Uint8Array.of(0x89, 0xff)));
   const bench = new ConsoleBench(driver, 80, 24);
-  await bench.output.until(has('NODES 3/3'));
+  await bench.output.until(has('3/3 up'));
   await bench.type('4', has('(binary data, 2 B: 89 ff)'));
   await bench.type('y', has('Copied the value in base64 (4 bytes)'));
   await bench.type('e', has('This value is not text.'));

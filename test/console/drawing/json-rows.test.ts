@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { summarizeValue, valueRows } from '../../../src/console/drawing/json-rows.ts';
@@ -23,4 +24,36 @@ describe('a value that is not UTF-8', () => {
     const large = valueRows(bytesToText(Buffer.alloc(1_048_576, 0xff)), 80);
     expect([large.rows.length, large.cut]).toEqual([500, true]);
   });
+});
+
+describe('a value that is JSON', () => {
+  it('keeps its numbers, escapes, order and repeated names', () => {
+    const value = '{"b":12345678901234567890,"2":1.0,"1":[1e400,-0,{ }],"b":"\\u00e9 ,:"}';
+    expect(textsOf(value, 80)).toEqual([
+      '{',
+      '  "b": 12345678901234567890,',
+      '  "2": 1.0,',
+      '  "1": [',
+      '    1e400,',
+      '    -0,',
+      '    {}',
+      '  ],',
+      '  "b": "\\u00e9 ,:"',
+      '}',
+    ]);
+  });
+
+  it('is indented as JSON.stringify does it', () => {
+    const values = fc.array(fc.jsonValue({ stringUnit: 'grapheme-ascii', maxDepth: 3 }), { maxLength: 4 });
+    fc.assert(
+      fc.property(
+        values,
+        (value) => void expect(textsOf(JSON.stringify(value), 500).join('\n')).toBe(JSON.stringify(value, null, 2)),
+      ),
+    );
+  });
+});
+
+it('shows a carriage return at the end of a line', () => {
+  expect(textsOf('a\r\nb', 80)).not.toEqual(textsOf('a\nb', 80));
 });

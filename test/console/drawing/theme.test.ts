@@ -42,7 +42,7 @@ const backgroundOf = (sgr: string): Colour => colour(Number(/48;5;(\d+)/.exec(sg
 function minContrast({ styles, selected }: Theme, paper: readonly Colour[]): number {
   const values = Object.entries(styles).flatMap(([name, sgr]) => {
     const ink = foreground(sgr);
-    const behind = name === 'active' ? [] : [...paper, backgroundOf(selected)];
+    const behind = name === 'active' || name === 'band' ? [backgroundOf(sgr)] : [...paper, backgroundOf(selected)];
     return ink === null ? [] : behind.map((each) => contrast(ink, each));
   });
   expect(values.length).toBeGreaterThan(10);

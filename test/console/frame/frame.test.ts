@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
+import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
 import type { Size } from '../../../src/console/drawing/layout.ts';
 import { plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, type Glyphs, selectTheme, toAnsi, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
@@ -19,7 +19,6 @@ import {
   fakeEvent,
   fakeFault,
   fakeNode,
-  fakePeer,
   fakeRows,
   fakeStatus,
   withNode,
@@ -190,19 +189,17 @@ describe('the frame', { timeout: 30_000 }, () => {
 
   it('shows the cursor row without any colour', () => {
     const { rows } = renderFrame(consoleState(), ASCII_GLYPHS);
-    const row = rows.find((line) => plainText(line).startsWith('> n1')) ?? [];
+    const row = rows.find((line) => plainText(line).includes('>n1')) ?? [];
     expect(toAnsi(row, selectTheme('dark', true))).not.toMatch(/\[[0-9;]*(?:3|4|9)[0-7]/);
-    expect(plainText(row)).toMatch(/^> n1/);
+    expect(plainText(row)).toMatch(/^#= >n1/);
   });
 });
 
 it('cuts no digit of a place in a long log', () => {
-  const peers = [fakePeer('n2', 1_234_567), fakePeer('n3', 1_234_566, { state: 'probe' })];
-  const status = withNode(fakeClusterStatus(3), 'n1', {}, { peers });
+  const commitIndex = asLogIndex(123_456_789);
+  const status = withNode(fakeClusterStatus(5), 'n1', {}, { commitIndex, lastIndex: commitIndex });
   const { rows } = renderFrame(consoleState({ columns: 80, rows: 24 }, status), UTF8_GLYPHS);
-  const text = rows.map(plainText).join('\n');
-  expect(text).toContain('m 1234567 › 1234568');
-  expect(text).toContain('› 1234567 probe');
+  expect(rows.map(plainText).join('\n')).toMatch(/n1 .*commit 123456789/);
 });
 
 it('offers in a console that only looks what works there, and the key that changes that', () => {
@@ -223,7 +220,7 @@ it('says that a running node does not answer, once its answer is later than the 
     return renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
   };
   const polled = { requestsPerSecond: 1, isSlowedDown: false };
-  expect(shown(undefined, 3_000)).toMatch(/NO CONTACT 3s(.|\n)*no answer 3s/);
+  expect(shown(undefined, 3_000)).toMatch(/NO CONTACT 3s(.|\n)*no answer for 3s/);
   expect(shown(polled, 3_000)).not.toMatch(/no answer|NO CONTACT/);
-  expect(shown(polled, 11_000)).toMatch(/NO CONTACT 11s(.|\n)*no answer 11s/);
+  expect(shown(polled, 11_000)).toMatch(/NO CONTACT 11s(.|\n)*no answer for 11s/);
 });

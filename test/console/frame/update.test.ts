@@ -67,7 +67,7 @@ describe('restarting', () => {
     expect(leader.state.overlay).toMatchObject({
       type: 'confirm',
       question: 'restart n1',
-      detail: expect.stringContaining('n1 leads'),
+      detail: expect.stringContaining('a new leader'),
     });
     expect(press(leader.state, ['y']).effects).toEqual([expect.objectContaining({ type: 'act', line: 'restart n1' })]);
     expect(press(healthy(), ['j', 'R']).effects).toEqual([expect.objectContaining({ type: 'act', line: 'restart n2' })]);
@@ -166,7 +166,7 @@ describe('faults from keys', () => {
     expect(asked.state.overlay).toMatchObject({
       type: 'confirm',
       question: 'kill n2',
-      detail: '2 of 5 left, no quorum: writes stop',
+      detail: '2 of 5 remain, no quorum: writes stop',
     });
     for (const no of ['n', 'enter', 'escape']) {
       const { state, effects } = press(asked.state, [no]);
@@ -206,7 +206,7 @@ describe('faults from keys', () => {
     }).state;
     const { state, effects } = press(changed, ['y']);
     expect(effects).toEqual([]);
-    expect(state.overlay).toMatchObject({ type: 'confirm', detail: '2 of 5 left, no quorum: writes stop' });
+    expect(state.overlay).toMatchObject({ type: 'confirm', detail: '2 of 5 remain, no quorum: writes stop' });
   });
 
   it('has the name of the cluster typed before all nodes stop', () => {

@@ -95,7 +95,7 @@ describe('the debugger', () => {
     await type('\r\r', 'RequestVote from n', 'in term 2 it has voted for n', 'candidateId', 'lastLogIndex');
     await type('\x1b', 'WHAT HAPPENED', 'Esc nodes');
     await move('>');
-    expect(await until('a leader')).toMatch(/T3 ● n[13] leads/);
+    expect(await until('a leader')).toMatch(/● n[13] leads term 3/);
     await replay();
   });
 

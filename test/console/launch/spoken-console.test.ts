@@ -53,7 +53,7 @@ describe('the spoken console', () => {
     wall += 1_000;
     const fault = fakeFault(1, 'kill n1', { since: wall - 50 });
     spoken.status({ ...withNode(before, 'n1', { state: 'down' }), leader: null, faults: [fault] });
-    expect(said).toEqual([expect.stringMatching(/^Expected of kill n1: n1 drops out, election within 0.5 s/)]);
+    expect(said).toEqual([expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/)]);
     wall += 4_000;
     vi.advanceTimersByTime(1_000);
     expect(said.slice(1)).toEqual([expect.stringMatching(/^kill n1: result not as predicted: no node was elected.*\.$/)]);
@@ -96,8 +96,8 @@ describe('the spoken console', () => {
     driver.setClusterStatus({ ...after, leader: asNodeId('n2'), term: asTerm(2), faults: [fault] });
     vi.advanceTimersByTime(40_000);
     expect(said.slice(1)).toEqual([
-      expect.stringMatching(/^Expected of kill n1: n1 drops out, election within 0.5 s/),
-      expect.stringMatching(/^kill n1: result as predicted: n2 leads term 2 after 96 ms/),
+      expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/),
+      expect.stringMatching(/^kill n1: as predicted: n2 leads term 2 after 96 ms/),
       'n1 is down (fault 1: kill n1). If n2 or n3 fails, writes stop.',
     ]);
     speaker.stop();

@@ -47,9 +47,7 @@ describe('repeated pre-votes', () => {
   it('end at anything else, so that what caused what keeps its order', () => {
     const events = [...attempt(0, 'n3'), at(10, 'n1', 'cut', { kind: 'fault' }), ...attempt(700, 'n3'), ...attempt(1_400, 'n3')];
     expect(texts(events)).toEqual([
-      'n3 asks',
-      'n3 refused',
-      'n3 refused',
+      'n3 pre-vote for term 3; refused by n2 and n4',
       'n1 cut',
       'n3 2 pre-vote rounds for term 3 in 700 ms; refused by n2 and n4',
     ]);

@@ -75,7 +75,7 @@ describe('a fault and what was predicted of it', () => {
   it('comes out as predicted: another leads in time and commits go on', () => {
     const { verdict, predicted, observed } = judged(KILL, 400);
     expect(verdict).toBe('kept');
-    expect(predicted).toBe('n1 drops out, election within 0.5 s (n2 or n3 can win), writes pause meanwhile');
+    expect(predicted).toBe('n1 drops out, a new leader (n2 or n3) within 0.5 s, writes pause meanwhile');
     expect(observed).toBe('n3 leads term 2 after 96 ms, no gap in commits');
   });
 
@@ -116,8 +116,8 @@ describe('a fault and what was predicted of it', () => {
   });
 
   it.each([
-    ['nobody is elected', [[3_000, at(115, killed, null)]], 'no node was elected'],
-    ['the election takes longer', [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]], 'the election took longer'],
+    ['nobody is elected', [[3_000, at(115, killed, null)]], 'no leader within the predicted time'],
+    ['the election takes longer', [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]], 'elected later than predicted'],
     ['the one that was lost leads again', [[200, at(115, killed, 'n1'), won(90, 'n1')]], 'n1 was not expected to win'],
   ] as const)('is marked when %s', (_, more: readonly Frame[], wrong) => {
     expect(judged([...BUSY, [80, at(115, killed, null)], ...more], 3_100)).toMatchObject({ verdict: 'broken', wrong: [wrong] });
@@ -136,6 +136,17 @@ describe('a fault and what was predicted of it', () => {
     const slow = [set('link n1 n2 --delay 80ms..120ms')];
     const stuck: readonly Frame[] = [...BUSY, [80, at(115, slow, 'n1', 4)], [5_000, at(115, slow, 'n1', 4)]];
     expect(judged(stuck, 5_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
+  });
+
+  it('does not count idle time as a stop of writes', () => {
+    const slow = [set('link n1 n2 --delay 80ms..120ms')];
+    const oneWrite: readonly Frame[] = [
+      [-2_000, at(5)],
+      [80, at(5, slow)],
+      [6_000, at(5, slow, 'n1', 1)],
+    ];
+    expect(judged(oneWrite, 6_100)).toMatchObject({ verdict: 'kept', wrong: [] });
+    expect(judged(oneWrite, 9_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
   });
 
   it('expects no election where the leader keeps its majority, and marks one', () => {
@@ -210,7 +221,7 @@ describe('a fault and what was predicted of it', () => {
     if (trial === undefined) throw new RangeError('no trial');
     const events = read.events().map(({ event }) => event);
     expect(formatOutcome(trial, evaluateTrial(trial, events, FAKE_NOW + 400))).toBe(
-      'kill n1: result as predicted: n3 leads term 2 after 96 ms, no gap in commits',
+      'kill n1: as predicted: n3 leads term 2 after 96 ms, no gap in commits',
     );
   });
 });
@@ -241,7 +252,7 @@ describe('the console', () => {
     const told = state.events.items.filter(({ kind }) => kind === 'note');
     expect(told).toEqual([
       expect.objectContaining({
-        text: 'kill n1: result as predicted: n3 leads term 2 after 96 ms, no gap in commits',
+        text: 'kill n1: as predicted: n3 leads term 2 after 96 ms, no gap in commits',
         severity: 'info',
         fault: 1,
       }),
@@ -255,7 +266,7 @@ describe('the console', () => {
     const past = send(start, ...BUSY.map(data), { type: 'moment', move: 'here', moment }).state;
     const { state } = send(past, ...KILL.slice(15).map(data), { type: 'clock', now: 400, wall: FAKE_NOW + 400 });
     expect(state.events.items).toEqual([]);
-    expect(state.live?.events.at(-1)?.text).toContain('kill n1: result as predicted');
+    expect(state.live?.events.at(-1)?.text).toContain('kill n1: as predicted');
   });
 });
 

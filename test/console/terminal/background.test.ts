@@ -25,12 +25,12 @@ describe('the background of a terminal', () => {
 
   it('is asked for, and the answer changes the colours of the screen', async () => {
     const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3)), 80, 24, { theme: 'auto' });
-    await bench.output.until(has('NODES 3/3'));
+    await bench.output.until(has('3/3 up'));
     expect(bench.output.written).toContain('\x1b]11;?\x1b\\');
     const before = bench.output.styled;
     bench.input.write('\x1b]11;rgb:ffff/ffff/ffff\x1b\\');
     await bench.output.until(() => bench.output.styled !== before);
-    expect(bench.output.text).toContain('NODES 3/3');
+    expect(bench.output.text).toContain('3/3 up');
     expect(bench.output.styled).toContain('⟦b 24:');
     bench.input.write('d');
     await bench.ended;

@@ -22,7 +22,7 @@ describe.each([
     for (const [i, value] of VALUES.entries())
       driver.kv.set(`key${i} ${value.slice(0, 12)}`, `${value} ${value} ${value} ${value} ${value}`);
     const bench = new ConsoleBench(driver, columns, rows);
-    await bench.output.until(has('NODES 3/3'));
+    await bench.output.until(has('3/3 up'));
     await bench.type('4', (text) => has('KEYS 1 of 5', 'key4')(text) && !text.includes('asking'));
     await bench.type('j', has('KEYS 2 of 5'));
     await bench.type('j', has('KEYS 3 of 5'));
@@ -39,7 +39,7 @@ describe.each([
   it('gives back the automatic wrap and the wheel', async () => {
     const driver = new FakeDriver(fakeClusterStatus(3));
     const bench = new ConsoleBench(driver, columns, rows);
-    await bench.output.until(has('NODES 3/3'));
+    await bench.output.until(has('3/3 up'));
     expect(bench.output.written).toMatch(/\[\?1049h.*\[\?7l.*\[\?1000h/);
     bench.input.write('d');
     await bench.ended;

@@ -21,7 +21,7 @@ it('gives the terminal back, leaves nobody listening, and ends with a report', a
     leave: async () => {},
   };
   const bench = new ConsoleBench(driver, 80, 24, { lessons: lessons as never });
-  await bench.output.until(has('NODES 3/3'));
+  await bench.output.until(has('3/3 up'));
   driver.emit({ text: 'just before' });
   await bench.output.until(has('just before'));
   const broken = new Proxy(

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
-import { addPhase, type Phase, stoppedSince, whyWritesStop } from '../../../src/console/widgets/outage.ts';
+import { addPhase, type Phase, stoppedSince, whyWritesStop } from '../../../src/console/state/outage.ts';
 import { drawTimeline } from '../../../src/console/widgets/timeline.ts';
 import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
 
@@ -18,23 +18,23 @@ const phases = (
   ] as const
 ).reduce<readonly Phase[]>((all, [at, status]) => addPhase(all, status, at), []);
 const writes = new Map(Array.from({ length: 59 }, (_, second) => [second, 50]));
-const draw = (cursor: number | null, end = 59_500): readonly string[] =>
-  drawTimeline({ phases, writes, failures: new Map([[31, '?']]), end, cursor }, 69, 4, UTF8_GLYPHS).map((row) =>
+const draw = (cursor: number | null, end = 44_500): readonly string[] =>
+  drawTimeline({ phases, writes, failures: [[31_100, '?']], end, cursor }, 69, 4, UTF8_GLYPHS).map((row) =>
     plainText(row).trimEnd(),
   );
 
 it('draws writes, leaders and faults on one axis, with the gap of an outage', () => {
   expect(draw(null)).toEqual([
-    ` writes ${'▇'.repeat(30)}━?━${'▇'.repeat(27)}`,
-    ` leader  n1 · term 1${' '.repeat(20)} n2 · term 2`,
+    ` writes ${'▆'.repeat(30)}━━?━━${'▆'.repeat(25)}`,
+    ` leader  n1 · term 1${' '.repeat(18)}none n2 · term 2`,
     ` faults ${' '.repeat(30)}▲ kill n1 ${'╌'.repeat(20)}`,
-    `        -59 s${' '.repeat(17)}no writes for 1.9 s${' '.repeat(16)}now`,
+    `        -29 s${' '.repeat(17)}no writes for 1.9 s${' '.repeat(16)}now`,
   ]);
 });
 
 it('carries the cursor of time travel, and scrolls back to it', () => {
-  expect(draw(10_000)[3]).toContain('▲ -49 s');
-  expect(draw(31_000, 600_000)[0]).toMatch(/▇━▼━▇/);
+  expect(draw(20_000)[3]).toContain('▲ -24 s');
+  expect(draw(31_000, 600_000)[0]).toMatch(/▆━━▼━━▆/);
 });
 
 it('knows since when writes are stopped', () => {

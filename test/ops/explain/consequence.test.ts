@@ -33,32 +33,26 @@ const changed = (command: string, former: string): ActiveFault => ({
 });
 
 const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][] = [
-  ['leader of five', clusterStatusOf(5), kill('n1'), 0, 'n1 leads: election within 0.5 s (4 can win), 4 of 5 left, quorum 3'],
-  ['follower of five', clusterStatusOf(5), kill('n2'), 0, '4 of 5 left, quorum 3'],
-  ['two of five', clusterStatusOf(5), kill('n2,n3'), 1, '3 of 5 left, quorum 3, none to spare'],
-  ['three of five', clusterStatusOf(5), kill('n1,n2,n3'), 1, 'n1 leads: 2 of 5 left, no quorum: writes stop'],
-  ['the last spare', clusterStatusOf(5, { states: down('n4,n5') }), kill('n3'), 1, '2 of 5 left, no quorum: writes stop'],
+  ['leader of five', clusterStatusOf(5), kill('n1'), 0, 'a new leader within 0.5 s; 4 of 5 remain'],
+  ['follower of five', clusterStatusOf(5), kill('n2'), 0, '4 of 5 remain'],
+  ['two of five', clusterStatusOf(5), kill('n2,n3'), 1, '3 of 5 remain, none to spare'],
+  ['three of five', clusterStatusOf(5), kill('n1,n2,n3'), 1, '2 of 5 remain, no quorum: writes stop'],
+  ['the last spare', clusterStatusOf(5, { states: down('n4,n5') }), kill('n3'), 1, '2 of 5 remain, no quorum: writes stop'],
   [
     'after the end',
     clusterStatusOf(5, { states: down('n3,n4,n5'), leader: null }),
     kill('n2'),
     0,
-    '1 of 5 left, no quorum: writes stay stopped',
+    '1 of 5 remains, no quorum: writes stay stopped',
   ],
   ['a dead one', clusterStatusOf(3, { states: down('n2') }), kill('n2'), 0, 'n2 is not running'],
-  [
-    'a paused one',
-    clusterStatusOf(3, { states: { n2: 'paused' } }),
-    kill('n2'),
-    0,
-    'n2 is paused; 2 of 3 left, quorum 2, none to spare',
-  ],
+  ['a paused one', clusterStatusOf(3, { states: { n2: 'paused' } }), kill('n2'), 0, 'n2 is paused; 2 of 3 remain, none to spare'],
   [
     'a paused and a dead one',
     clusterStatusOf(5, { states: { n2: 'paused', n3: 'down' } }),
     kill('n2,n3'),
     0,
-    'n2 is paused; n3 is not running; 3 of 5 left, quorum 3, none to spare',
+    'n2 is paused; n3 is not running; 3 of 5 remain, none to spare',
   ],
   [
     'a transfer to a paused one',
@@ -67,21 +61,21 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     0,
     'n2 is paused: it cannot become leader',
   ],
-  ['the only one', clusterStatusOf(1), kill('n1'), 1, 'n1 leads: 0 of 1 left, no quorum: writes stop'],
-  ['for a while', clusterStatusOf(5), { type: 'pause', nodes: ids('n2'), forMs: 10_000 }, 0, '4 of 5 left, quorum 3, for 10s'],
+  ['the only one', clusterStatusOf(1), kill('n1'), 1, '0 of 1 remain, no quorum: writes stop'],
+  ['for a while', clusterStatusOf(5), { type: 'pause', nodes: ids('n2'), forMs: 10_000 }, 0, '4 of 5 remain, for 10s'],
   [
     'isolation counts as loss',
     clusterStatusOf(3, { faults: [faultOf(1, 'isolate', 'isolate n3', ['n3'])] }),
     kill('n2'),
     1,
-    '1 of 3 left, no quorum: writes stop',
+    '1 of 3 remains, no quorum: writes stop',
   ],
   [
     'majority side',
     clusterStatusOf(5),
     partition('n1,n2', 'n3,n4,n5'),
     0,
-    'n3, n4, n5 keep quorum 3; n1 leads on the other side: election within 1.5 s (3 can win)',
+    'n3, n4, n5 keep quorum 3; n1 leads on the other side: a new leader within 1.5 s',
   ],
   ['leader stays', clusterStatusOf(5), partition('n1,n2,n3', 'n4,n5'), 0, 'n1, n2, n3 keep quorum 3'],
   // The bug: nodes in overlapping groups counted as cut off from each other.
@@ -97,7 +91,7 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(4),
     partition('n1,n3', 'n2,n3,n4'),
     0,
-    'n2, n3, n4 reach a majority, 3 of 4; n1 does not: election within 1.5 s (3 can win)',
+    'n2, n3, n4 reach a majority, 3 of 4; n1 does not: a new leader within 1.5 s',
   ],
   [
     'a ring of seven',
@@ -111,7 +105,7 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(5, { faults: [faultOf(1, 'partition', 'partition n1,n2,n3 / n3,n4,n5')] }),
     kill('n1'),
     0,
-    'n1 leads: election within 0.5 s (3 can win), 4 of 5 left, quorum 3',
+    'a new leader within 0.5 s; 4 of 5 remain',
   ],
   ['three ways', clusterStatusOf(5), partition('n1,n2', 'n3,n4', 'n5'), 1, 'no side has a quorum: writes stop'],
   [
@@ -127,7 +121,7 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(5, { faults: [faultOf(1, 'link', 'link n1 n5 --drop 1'), faultOf(2, 'link', 'link n4 n1 --drop 1')] }),
     cut('n1', 'n3', true),
     0,
-    'n1 and n3: every message is lost; n1 loses its quorum: election within 1.5 s (4 can win)',
+    'n1 and n3: every message is lost; n1 loses its quorum: a new leader within 1.5 s',
   ],
   ['cut of two', clusterStatusOf(2), cut('n1', 'n2'), 1, 'n1 to n2: every message is lost; no quorum: writes stop'],
   [
@@ -170,14 +164,14 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(5),
     { type: 'restart', nodes: ids('n1') },
     0,
-    'n1 is stopped and started again; until then: n1 leads: election within 0.5 s (4 can win), 4 of 5 left, quorum 3',
+    'n1 is stopped and started again; until then: a new leader within 0.5 s; 4 of 5 remain',
   ],
   [
     'restart of all',
     clusterStatusOf(3, { states: down('n2') }),
     { type: 'restart', nodes: ids('n1,n2,n3') },
     1,
-    'n2 comes back; 3 of 3, quorum 2; n1, n3 are stopped and started again; until then: n1 leads: 0 of 3 left, no quorum: writes stop',
+    'n2 comes back; 3 of 3, quorum 2; n1, n3 are stopped and started again; until then: 0 of 3 remain, no quorum: writes stop',
   ],
   ['nothing to heal', clusterStatusOf(3), { type: 'heal', fault: null }, 0, 'no fault is active'],
   [
@@ -214,28 +208,28 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(5),
     disk('n1', { hang: true }),
     0,
-    'writes on n1 hang; n1 leads: election within 3.5 s (4 can win), 4 of 5 left, quorum 3, for 5s',
+    'writes on n1 hang; a new leader within 3.5 s; 4 of 5 remain, for 5s',
   ],
   [
     'full disks of a majority',
     clusterStatusOf(3),
     disk('n2,n3', { full: true }),
     1,
-    'n2, n3 have full disks; 1 of 3 left, no quorum: writes stop, for 5s',
+    'n2, n3 have full disks; 1 of 3 remains, no quorum: writes stop, for 5s',
   ],
   [
     'one more than a failing disk allows',
     clusterStatusOf(3, { faults: [faultOf(1, 'disk', 'disk n3 --fail sync', ['n3'])] }),
     kill('n2'),
     1,
-    '1 of 3 left, no quorum: writes stop',
+    '1 of 3 remains, no quorum: writes stop',
   ],
   [
     'a slow disk takes nobody out',
     clusterStatusOf(3, { faults: [faultOf(1, 'disk', 'disk n3 --slow 20ms', ['n3'])] }),
     kill('n2'),
     0,
-    '2 of 3 left, quorum 2, none to spare',
+    '2 of 3 remain, none to spare',
   ],
   [
     'healing a disk',
@@ -271,7 +265,7 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(3),
     { type: 'power-loss', nodes: ids('n2,n3'), seed: null, forMs: null },
     1,
-    'unsynced writes may be lost; 1 of 3 left, no quorum: writes stop',
+    'unsynced writes may be lost; 1 of 3 remains, no quorum: writes stop',
   ],
   [
     'rot',
@@ -297,8 +291,8 @@ describe('consequenceOf', () => {
 
   it('reads a partition that is already in force from the command that set it', () => {
     const status = clusterStatusOf(5, { faults: [faultOf(1, 'partition', 'partition n1,n2,n3 / n4,n5 --for 10s')] });
-    expect(predictActionConsequence(status, kill('n3')).text).toBe('2 of 5 left, no quorum: writes stop');
-    expect(predictActionConsequence(status, kill('n4')).text).toBe('3 of 5 left, quorum 3, none to spare');
+    expect(predictActionConsequence(status, kill('n3')).text).toBe('2 of 5 remain, no quorum: writes stop');
+    expect(predictActionConsequence(status, kill('n4')).text).toBe('3 of 5 remain, none to spare');
   });
 
   it('does not take a slow link for a cut one', () => {

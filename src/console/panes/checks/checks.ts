@@ -25,7 +25,6 @@ import { renderTorturePanel } from '../../widgets/torture.ts';
 export const checksView: View = {
   id: 'checks',
   title: 'Checks',
-  shortTitle: 'Chk',
   key: '9',
   keys: [...TRAFFIC_KEYS, OPEN, FILTER, QUIET_FAULT_MENU, WHY_PROBLEM, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   filters: [wordFilter('checks')],

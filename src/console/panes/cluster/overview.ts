@@ -1,286 +1,113 @@
-/**
- * Draws the overview, the first view of the console: nodes, newest log entries and events, and further panels if there is space.
- */
-
-import { formatDurationMs } from '../../../base/text/duration.ts';
-import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import { doesClusterReportLogEntries, findLeaderNode, lacksMetrics } from '../../../ops/explain/log-cells.ts';
+/** Draws the first view: the nodes, their logs, the timeline, and keys beside events. */
+import { formatWithCommas } from '../../../base/text/wording.ts';
+import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
-import { labelled, panelTitle, wrapLabelled } from '../../drawing/panel.ts';
-import { dim, fitRows, type Row, rowWidth, sideBySide, span, textRow } from '../../drawing/rows.ts';
+import { panelTitle } from '../../drawing/panel.ts';
+import { dim, fitRow, fitRows, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { foldEvents } from '../../state/event-runs.ts';
+import { visibleNodes } from '../../state/filter.ts';
+import { lateAfterMs } from '../../state/liveness.ts';
 import { memoize } from '../../state/memoize.ts';
-import { readOnlyReason, type State } from '../../state/state.ts';
+import { loadSlack } from '../../state/rate.ts';
+import type { State } from '../../state/state.ts';
+import { beside, framePanel } from '../../widgets/box.ts';
 import { NO_EVENTS, renderEventRow } from '../../widgets/event-row.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../../widgets/findings.ts';
-import { linkMatrix } from '../../widgets/link-matrix.ts';
-import { renderLogLegend, renderLogMatrix } from '../../widgets/log-matrix.ts';
+import { drawLogLegend } from '../../widgets/log-blocks.ts';
+import { drawLogs } from '../../widgets/log-panel.ts';
+import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
 import { renderPlotColumn } from '../../widgets/plots.ts';
-import { renderFaultsPanel } from '../../widgets/trials.ts';
+import { drawTimeline } from '../../widgets/timeline.ts';
 import { renderDatabases } from './databases.ts';
-import { renderNodeTable } from './node-table.ts';
 import { renderRecentKeys } from './recent-keys-panel.ts';
-import { hasTraffic, renderTrafficStrip } from './traffic-strip.ts';
 
-export function renderClusterOverview(state: State, area: Area, glyphs: Glyphs): readonly Row[] {
-  if (!doesClusterReportLogEntries(state.status)) return withDatabases(state, area, glyphs);
-  if (!hasUnexplainedProblem(state)) return withLogs(state, area, glyphs);
-  const problems = renderFindingsPanel(state, area.width, Math.floor(area.height * 0.35), glyphs);
-  const height = area.height - problems.length;
-  return [...fitRows(withLogs(state, { ...area, height }, glyphs), height), ...problems];
-}
+type Rows = readonly Row[];
 
-function withLogs(state: State, area: Area, glyphs: Glyphs): readonly Row[] {
-  switch (sizeClass(state.size)) {
-    case 'L':
-      return large(state, area, glyphs);
-    case 'M':
-      return medium(state, area, glyphs);
-    default:
-      return small(state, area, glyphs);
-  }
-}
-
-/** From this width on, a small screen shows keys and events side by side. */
+/** From this width on, the keys have room beside the events. */
 const SPLIT_FROM = 76;
+const SIDE_CELLS = 60;
 
-function small(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const count = state.status.nodes.length;
-  const bar = hasTraffic(state) ? 2 : 0;
-  const nodePanel = { least: Math.min(count + 2, height), most: count + 2 };
-  const logPanel = { least: Math.min(count + 2, 4), most: count + 2 };
-  const lists = { least: height < 2 * count + 8 + bar ? 3 : 4, most: height };
-  // A lesson leaves few rows, and speaks of the logs.
-  const [nodes = 0, traffic = 0, strip = 0, bottom = 0] = shareHeight(height, [
-    nodePanel,
-    { least: bar, most: bar },
-    state.lesson === null ? logPanel : { ...logPanel, least: Math.min(count + 2, 8) },
-    lists,
+export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  if (sizeClass(state.size) !== 'L') return drawCluster(state, width, height, glyphs);
+  const main = fitRows(drawCluster(state, width - SIDE_CELLS, height, glyphs), height);
+  const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
+  const top = 16 + state.status.nodes.length;
+  const details = node === undefined ? [] : renderNodeDetails(state, node, SIDE_CELLS - 2, glyphs);
+  const plots = renderPlotColumn(state, { width: SIDE_CELLS - 2, height: height - top - 1 }, glyphs);
+  const side = [...framePanel(details, SIDE_CELLS, top, glyphs), ...framePanel(plots, SIDE_CELLS, height - top, glyphs)];
+  return beside([main.map((row) => fitRow(row, width - SIDE_CELLS, glyphs.ellipsis)), side]);
+}
+
+function drawCluster(state: State, width: number, height: number, glyphs: Glyphs): Rows {
+  const { status, now, nodeCursor: cursor, marked, roundTrips } = state;
+  const count = status.nodes.length;
+  const cards = measureNodes(status, width);
+  const problems = hasUnexplainedProblem(state)
+    ? renderFindingsPanel(state, width - 2, Math.min(Math.floor(height * 0.3), height - cards.least - count - 7), glyphs)
+    : [];
+  const isTall = height >= 2 * count + 20;
+  const timelineRows = state.debug !== null ? 0 : isTall ? (height < 2 * count + 34 ? 6 : 8) : 2;
+  const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
+  const hasLogs = doesClusterReportLogEntries(status);
+  const [top = 0, troubles = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
+    { least: Math.min(cards.least, height), most: isTall ? cards.most : cards.least },
+    fixed(problems.length && problems.length + 1),
+    hasLogs ? { least: Math.min(count + 2, 5), most: count + (isTall || count < 5 ? 3 : 2) } : fixed(count + 3),
+    { least: problems.length > 0 ? 3 : 4, most: isTall ? 4 : 5 },
+    { least: timelineRows, most: timelineRows === 2 ? 3 : timelineRows },
   ]);
-  return [
-    ...fitRows(renderNodeTable(state, width, nodes, glyphs), nodes),
-    ...logStrip(state, width, strip, glyphs),
-    ...renderTrafficStrip(state, width, traffic, glyphs),
-    ...(width < SPLIT_FROM || state.lesson !== null
-      ? renderRecentEvents(state, width, bottom, glyphs)
-      : keysBesideEvents(state, width, bottom, glyphs)),
+  const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
+  const middle = hasLogs
+    ? [panelTitle('LOG', width - 2, glyphs, drawLogLegend()), ...drawLogs(state, width - 2, logs - 2, glyphs)]
+    : renderDatabases(state, width - 2, glyphs);
+  const upper = [
+    ...fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), slack: loadSlack(state) }, width, top), top),
+    ...framePanel(problems, width, troubles, glyphs),
+    ...framePanel(middle, width, logs, glyphs),
+    ...drawTimePanel(state, width, time, glyphs),
   ];
+  return lists === 0 ? upper : [...upper, ...drawLists(state, width, height - upper.length, glyphs)];
 }
 
-function keysBesideEvents(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  const keys = Math.floor(width * 0.4);
-  return sideBySide(
-    [
-      { rows: fitRows(renderRecentKeys(state, keys, height, glyphs), height), width: keys },
-      { rows: renderRecentEvents(state, width - keys - 3, height, glyphs), width: width - keys - 3 },
-    ],
-    glyphs,
-  );
+function drawLists(state: State, width: number, height: number, glyphs: Glyphs): Rows {
+  const keys = width < SPLIT_FROM || state.lesson !== null ? 0 : Math.floor(width * 0.4);
+  const events = framePanel(renderRecentEvents(state, width - keys - 2, height - 1, glyphs), width - keys, height, glyphs);
+  return keys === 0
+    ? events
+    : beside([framePanel(renderRecentKeys(state, keys - 2, height - 1, glyphs), keys, height, glyphs), events]);
 }
 
-/** The keys take up to half of the rows, whatever the store holds, so that the events stay in place. */
-function keysAndEvents(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  const keys = height < 4 ? height : Math.ceil(height / 2);
-  return fitRows(
-    [...fitRows(renderRecentKeys(state, width, keys, glyphs), keys), ...renderRecentEvents(state, width, height - keys, glyphs)],
-    height,
-  );
+/** A timeline of up to three rows has no frame. */
+function drawTimePanel(state: State, width: number, height: number, glyphs: Glyphs): Rows {
+  const { metrics, traffic, moment, keymap } = state;
+  const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
+  const timeline = {
+    phases: metrics.phases,
+    writes: new Map(metrics.samples.map(({ second, writesPerSecond }) => [second, writesPerSecond])),
+    failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'x' : '?'] as const),
+    end: Math.max(state.wall, moment === null ? 0 : (metrics.open?.second ?? 0) * 1_000 + 999),
+    cursor: moment?.wall ?? null,
+  };
+  if (height <= 3) return drawTimeline(timeline, width, height, glyphs);
+  const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
+  const { acknowledged, refused, unknown } = traffic.totals;
+  const remark =
+    traffic.isRunning && moment === null
+      ? [
+          dim(`traffic: ${formatWithCommas(acknowledged)} acknowledged`),
+          ...(refused === 0 ? [] : textRow(`  x ${formatWithCommas(refused)} refused`, 'bad')),
+          ...(unknown === 0 ? [] : textRow(`  ? ${formatWithCommas(unknown)} unknown`, 'warn')),
+        ]
+      : [span(keys.join(' '), 'key'), dim(' step back and forth')];
+  const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
+  return framePanel([title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)], width, height, glyphs);
 }
 
-/** Terminal width in columns from which the overview has a side column with the links and the leader. */
-const SIDE_COLUMN_FROM = 110;
-
-/** Draws the overview for clusters that report database files, such as etcd: databases and problems replace the logs. */
-function withDatabases(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const count = state.status.nodes.length;
-  const right = width < SIDE_COLUMN_FROM ? 0 : Math.min(50, Math.max(38, count * 7 + 11));
-  const left = right === 0 ? width : width - right - 3;
-  const databases = renderDatabases(state, left, glyphs);
-  const traffic = !hasTraffic(state) ? 0 : right === 0 ? 2 : 4;
-  const [top = 0, middle = 0, problems = 0, events = 0] = shareHeight(height - traffic, [
-    { least: Math.min(count + 2, height), most: count + 2 },
-    { least: databases.length, most: databases.length },
-    { least: 4, most: Math.max(6, Math.floor(height * 0.4)) },
-    { least: 2, most: height },
-  ]);
-  const troubles = renderFindingsPanel(state, left, problems, glyphs);
-  const column = [
-    ...fitRows(renderNodeTable(state, left, top, glyphs, right > 0), top),
-    ...databases.slice(0, middle),
-    ...troubles,
-    ...renderTrafficStrip(state, left, traffic, glyphs),
-    ...(right === 0 && width >= SPLIT_FROM ? keysBesideEvents : keysAndEvents)(
-      state,
-      left,
-      events + problems - troubles.length,
-      glyphs,
-    ),
-  ];
-  if (right === 0) return column;
-  const beside = [...renderLinksPanel(state, right, glyphs), [], ...sideColumn(state, right, height - count - 3, glyphs)];
-  return sideBySide(
-    [
-      { rows: fitRows(column, height), width: left },
-      { rows: fitRows(beside, height), width: right },
-    ],
-    glyphs,
-  );
-}
-
-/** Draws the newest entries of every node's log for the overview. */
-function logStrip(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  if (height < 3) return fitRows([], height);
-  const rows = renderLogMatrix(state, { width, index: null, marks: false }, glyphs);
-  const hidden = rows.length + 1 - height;
-  if (hidden <= 0) return fitRows([stripTitle(state, width, glyphs), ...rows], height);
-  const remark = `${formatCountWithNoun(hidden, 'more node')}: press ${keyFor(state.keymap, 'view-log')}`;
-  return [panelTitle('LOG', width, glyphs, textRow(remark, 'warn')), ...rows.slice(0, height - 1)];
-}
-
-const stripTitle = memoize([], (_, width: number, glyphs: Glyphs): Row => {
-  const explained = renderLogLegend(glyphs, false);
-  return panelTitle('LOG', width, glyphs, rowWidth(explained) + 16 <= width ? explained : []);
+const renderRecentEvents = memoize(['events'], ({ events }, width: number, height: number, glyphs: Glyphs): Rows => {
+  const shown = foldEvents(events.items).slice(1 - height);
+  const rows = shown.map((event) => renderEventRow(event, shown, width - 1, glyphs, false));
+  return [panelTitle('EVENTS', width, glyphs), ...(rows.length === 0 ? [[dim(NO_EVENTS)]] : rows)];
 });
-
-function medium(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const count = state.status.nodes.length;
-  const right = Math.min(50, Math.max(38, count * 7 + 11));
-  const left = width - right - 3;
-  const [top = 0, traffic = 0, strip = 0, bottom = 0] = shareHeight(height, [
-    { least: count + 2, most: count + 2 },
-    hasTraffic(state) ? { least: 2, most: height < 2 * count + 16 ? 2 : 4 } : { least: 0, most: 0 },
-    { least: Math.min(count + 2, 7), most: count + 2 },
-    { least: 4, most: height },
-  ]);
-  const upper = sideBySide(
-    [
-      { rows: renderNodeTable(state, left, top, glyphs, true), width: left },
-      { rows: renderLinksPanel(state, right, glyphs), width: right },
-    ],
-    glyphs,
-  );
-  const lower = sideBySide(
-    [
-      { rows: keysAndEvents(state, left, bottom, glyphs), width: left },
-      { rows: sideColumn(state, right, bottom, glyphs), width: right },
-    ],
-    glyphs,
-  );
-  return [
-    ...fitRows(upper, top),
-    ...logStrip(state, width, strip, glyphs),
-    ...fitRows(renderTrafficStrip(state, width, traffic, glyphs), traffic),
-    ...lower,
-  ];
-}
-
-const VITALS_ROWS = 6;
-const FAULTS_ROWS = 5;
-
-/** Draws the overview's side column with the injected faults and key figures of the leader. */
-function sideColumn(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  const vitals = Math.max(0, Math.min(height - 3, Math.max(VITALS_ROWS, Math.ceil(height / 2))));
-  return [
-    ...fitRows(vitalsPanel(state, width, glyphs), vitals),
-    ...renderFaultsPanel(state, width, height - vitals, glyphs),
-  ].slice(0, height);
-}
-
-function vitalsPanel(state: State, width: number, glyphs: Glyphs): readonly Row[] {
-  const leader = findLeaderNode(state.status);
-  const title = panelTitle(leader === null ? 'LEADER' : `LEADER ${leader.id}`, width, glyphs);
-  if (leader?.status == null) return [title, textRow(leader === null ? ' There is no leader.' : ' It cannot be asked.', 'warn')];
-  const { status } = leader;
-  const waiting = status.lastIndex - status.commitIndex;
-  return [
-    title,
-    ...wrapLabelled(width, [
-      ['commits/s', state.moment === null ? formatWithCommas(state.rate.perSecond) : '-'],
-      ['keys', lacksMetrics(leader) ? '-' : formatWithCommas(status.keys)],
-      ['revision', formatWithCommas(status.revision)],
-    ]),
-    labelled([
-      [' not yet committed', formatWithCommas(waiting), waiting > 0 ? 'warn' : 'plain'],
-      ['reads waiting', formatWithCommas(status.queues.reads)],
-    ]),
-    labelled([
-      [' fsync p50', status.sync.count === 0 ? '-' : formatDurationMs(status.sync.p50Ms)],
-      ['p99', status.sync.count === 0 ? '-' : formatDurationMs(status.sync.p99Ms)],
-      ['syncs', formatWithCommas(status.sync.count)],
-    ]),
-    ...(doesClusterReportLogEntries(state.status)
-      ? wrapLabelled(width, [
-          ['sessions', formatWithCommas(status.sessions)],
-          ['snapshot', status.snapshotIndex === 0 ? 'none' : String(status.snapshotIndex)],
-        ])
-      : []),
-  ];
-}
-
-function large(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const count = state.status.nodes.length;
-  const right = Math.min(64, Math.max(52, Math.floor(width * 0.3)));
-  const left = width - right - 3;
-  const bars = hasTraffic(state) ? 7 : 0;
-  const [top = 0, strip = 0, traffic = 0, bottom = 0] = shareHeight(height, [
-    { least: count + 3, most: count + 3 },
-    { least: count * 2 + 2, most: count * 2 + 2 },
-    { least: bars, most: bars },
-    { least: 6, most: height },
-  ]);
-  const matrix = renderLogMatrix(state, { width: left, index: null, marks: true }, glyphs);
-  const leftColumn = [
-    ...fitRows(renderNodeTable(state, left, top, glyphs, true), top),
-    ...fitRows([panelTitle('LOG', left, glyphs, renderLogLegend(glyphs, true)), ...matrix], strip),
-    ...renderTrafficStrip(state, left, traffic, glyphs),
-    ...keysBesideEvents(state, left, bottom, glyphs),
-  ];
-  const node = state.status.nodes.find(({ id }) => id === state.nodeCursor) ?? null;
-  const rightColumn = [
-    ...renderLinksPanel(state, right, glyphs),
-    [],
-    ...fitRows(vitalsPanel(state, right, glyphs), VITALS_ROWS),
-    ...fitRows(renderFaultsPanel(state, right, FAULTS_ROWS, glyphs), FAULTS_ROWS + 1),
-    ...(node === null ? [] : renderNodeDetails(state, node, right, glyphs)),
-    [],
-  ];
-  const plots = renderPlotColumn(state, { width: right, height: height - rightColumn.length }, glyphs);
-  return sideBySide(
-    [
-      { rows: fitRows(leftColumn, height), width: left },
-      { rows: fitRows([...rightColumn, ...plots], height), width: right },
-    ],
-    glyphs,
-  );
-}
-
-function renderLinksPanel(state: State, width: number, glyphs: Glyphs): readonly Row[] {
-  return [
-    panelTitle('LINKS', width, glyphs, [
-      dim('RTT  press '),
-      span(keyFor(state.keymap, 'view-links'), 'key'),
-      dim(readOnlyReason(state) === null ? ' to edit' : ' for details'),
-    ]),
-    ...linkMatrix(state, width, glyphs),
-  ];
-}
-
-type PanelState = Pick<State, 'events' | 'keymap'>;
-
-/** Panel for the overview with the newest events, the last one at the bottom, without a cursor. */
-const renderRecentEvents = memoize(['events', 'keymap'], drawPanel);
-
-function drawPanel(state: PanelState, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  if (height < 2) return [];
-  const events = foldEvents(state.events.items).slice(-(height - 1));
-  const title = panelTitle(`EVENTS ${formatWithCommas(foldEvents(state.events.items).length)}`, width, glyphs, [
-    dim('press '),
-    span(keyFor(state.keymap, 'view-events'), 'key'),
-    dim(' for all'),
-  ]);
-  if (events.length === 0) return [title, [dim(NO_EVENTS)]];
-  return [title, ...events.map((event) => renderEventRow(event, events, width, glyphs, false))];
-}

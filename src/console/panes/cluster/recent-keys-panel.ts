@@ -12,8 +12,8 @@ import { keyFor } from '../../input/keymap.ts';
 import { readOnlyReason, type State } from '../../state/state.ts';
 import { findKeySource, recentKeys } from './recent-keys.ts';
 
-/** From this height on the table has a header. */
-const HEADER_FROM = 7;
+/** The keys of the console's own traffic share one row, so that the user's keys stay in sight. */
+const TRAFFIC_KEY = /^traffic\/[0-9a-f]+\/k\d$/;
 
 export function renderRecentKeys(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   if (height < 2) return [];
@@ -40,13 +40,13 @@ export function renderRecentKeys(state: State, width: number, height: number, gl
       ...(suggestions.length === 0 ? [textRow(' The store is empty.', 'dim')] : suggestions),
     ].slice(0, height);
   }
-  const hasHeader = height >= HEADER_FROM;
-  const shown = rows.slice(0, height - (hasHeader ? 2 : 1));
-  const [header = [], ...lines] = table(shown, columnsOf(width), width, glyphs);
-  const remark = isSample ? 'some of them' : hasHeader ? 'recently changed' : 'newest, by rev';
+  const traffic = rows.filter(({ key }) => TRAFFIC_KEY.test(key));
+  const shown = rows.filter((row) => !traffic.includes(row, 1)).slice(0, height - 1);
+  const [, ...lines] = table(shown, columnsOf(width, traffic), width - 1, glyphs);
   return [
-    problem !== null || count === undefined ? title('may be outdated', 'warn') : title(remark),
-    ...(hasHeader ? [header] : []),
+    problem !== null || count === undefined
+      ? title('may be outdated', 'warn')
+      : title(isSample ? 'some of them' : 'newest first'),
     ...lines.map((row, i) => clickable(row, { type: 'key', key: shown[i]?.key ?? '' })),
   ];
 }
@@ -60,12 +60,20 @@ function suggestKeys(state: State): readonly Row[] {
   const canWrite = readOnlyReason({ ...state, writable: true }) === null;
   return canWrite ? [suggest('write', 'allow changes'), traffic, ...fault] : [];
 }
-const columnsOf = (width: number): Columns<KeyValue> => [
-  rightColumn('REV', 90, ({ modRevision }) => ` ${modRevision}`, { style: 'number', minWidth: 5 }),
-  column('KEY', 100, ({ key }) => sanitizeUntrustedText(key, width), {
-    style: 'bold',
-    shrinkTo: Math.floor(width * 0.4),
-    growTo: Math.floor(width * 0.5),
-  }),
-  column('VALUE', 95, ({ value }) => summarizeValue(value, width), { style: 'string', shrinkTo: 5 }),
-];
+
+function columnsOf(width: number, traffic: readonly KeyValue[]): Columns<KeyValue> {
+  const most = Math.floor(width * 0.6);
+  const nameOf = (kv: KeyValue): Row =>
+    kv === traffic[0] && traffic.length > 1
+      ? textRow(` traffic/ (${traffic.length} keys)`, 'dim')
+      : textRow(` ${sanitizeUntrustedText(kv.key, width)}`);
+  return [
+    column('', 100, nameOf, { shrinkTo: most, growTo: most }),
+    column('', 95, ({ value }) => summarizeValue(value, width), {
+      style: 'bold',
+      shrinkTo: Math.floor(width / 4),
+      minWidth: width,
+    }),
+    rightColumn('', 90, ({ modRevision }) => `rev ${modRevision}`, { style: 'dim' }),
+  ];
+}

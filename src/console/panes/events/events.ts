@@ -46,8 +46,8 @@ const toggleFollowing = (state: State): State =>
 export const eventsView: View = {
   id: 'events',
   title: 'Events',
-  shortTitle: 'Ev',
   key: '5',
+  isMain: true,
   keys: [
     ...TRAFFIC_KEYS,
     OPEN,

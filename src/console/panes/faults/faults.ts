@@ -62,7 +62,6 @@ export const faultsView: View = {
     select: (index) => selection.set(state, { index }),
   }),
   copy: (state) => ({ name: 'command', text: visibleFaults(state)[cursorOf(state)]?.command }),
-  hasAlert: ({ status }) => status.faults.length > 0,
   render: renderFaultsView,
 };
 

@@ -115,6 +115,7 @@ export const keysView: View = {
   id: 'keys',
   title: 'Keys',
   key: '4',
+  isMain: true,
   keys: [
     ...RATE_KEYS,
     OPEN,

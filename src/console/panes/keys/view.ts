@@ -6,7 +6,7 @@ import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { summarizeValue, valueRows } from '../../drawing/json-rows.ts';
-import { type Area, bodyRows, type Size, sizeClass } from '../../drawing/layout.ts';
+import { type Area, innerArea, type Size, sizeClass } from '../../drawing/layout.ts';
 import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, sideBySide, span, textRow } from '../../drawing/rows.ts';
 import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
@@ -26,7 +26,7 @@ interface Layout {
 }
 
 export function layoutOf(size: Size): Layout {
-  const body = bodyRows(size);
+  const body = innerArea(size).height;
   const kind = sizeClass(size);
   if (kind === 'M' || kind === 'L') return { list: body, value: body, beside: Math.floor(size.columns * 0.42) };
   const value = body >= 16 ? Math.min(8, Math.floor(body * 0.35)) : 0;

@@ -53,6 +53,7 @@ export const linksView: View = {
   id: 'links',
   title: 'Links',
   key: '3',
+  isMain: true,
   keys: [
     ...TRAFFIC_KEYS,
     {

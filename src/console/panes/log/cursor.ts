@@ -1,9 +1,8 @@
 /** The cursor on the log's entries, and the entries around it. */
 
-import type { ObservedNode } from '../../../ops/cluster/driver.ts';
-import { findLeaderNode, logMatrixCellAt, newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
+import { findLeaderNode, listLogBorders, logMatrixCellAt, newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
 import { bodyRows } from '../../drawing/layout.ts';
-import { type LogRange, logsOf } from '../../state/logs.ts';
+import { type LogRange, logsOf, rangesOf } from '../../state/logs.ts';
 import { slot } from '../../state/slot.ts';
 import { notify, type State } from '../../state/state.ts';
 
@@ -33,12 +32,8 @@ function nextTermChange(state: State, from: number, step: 1 | -1): number | null
   const judge = findLeaderNode(status) ?? status.nodes[0] ?? null;
   if (judge?.status == null) return null;
   const termOf = (index: number): number => logMatrixCellAt(judge, index, logsOf(state)).term;
-  for (let index = from + step; index > 1 && index <= judge.status.lastIndex; index += step) {
-    const at = termOf(index);
-    if (at === 0) return null;
-    if (at !== termOf(index - 1)) return index;
-  }
-  return null;
+  const starts = listLogBorders(logsOf(state)).filter((index) => termOf(index - 1) > 0 && termOf(index) > termOf(index - 1));
+  return (step === 1 ? starts.find((index) => index > from) : starts.findLast((index) => index < from)) ?? null;
 }
 
 export function moveToTerm(state: State, step: 1 | -1): State {
@@ -48,16 +43,7 @@ export function moveToTerm(state: State, step: 1 | -1): State {
   return notify(state, `No ${step === 1 ? 'later' : 'earlier'} change of term in the loaded entries.`);
 }
 
-/** The entries around the cursor: their text from one node, and their terms from nodes whose status starts later. */
 export function windowRanges(state: State): readonly LogRange[] {
-  const { status, nodeCursor } = state;
-  const { first, count: most } = windowOf(state);
-  const count = Math.min(most, newestVisibleLogIndex(status) - first + 1);
-  const isUnknown = (node: ObservedNode): boolean =>
-    logMatrixCellAt(node, first, { status, loaded: new Map() }).state === 'unknown';
-  return status.nodes
-    .filter(
-      (node) => count > 0 && node.state === 'up' && (node.id === status.leader || node.id === nodeCursor || isUnknown(node)),
-    )
-    .map(({ id }) => ({ node: id, first, count }));
+  const { first, count } = windowOf(state);
+  return rangesOf(state, first, Math.min(first + count - 1, newestVisibleLogIndex(state.status)));
 }

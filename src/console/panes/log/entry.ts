@@ -5,41 +5,55 @@ import { describeMembers } from '../../../base/text/member-text.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { ObservedNode } from '../../../ops/cluster/driver.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
-import { findLeaderNode, findLogRow, findNodesWithLogEntry, logMatrixCellAt } from '../../../ops/explain/log-cells.ts';
-import { explainPendingCommit } from '../../../ops/explain/why-entry.ts';
+import {
+  type EntryId,
+  findLeaderNode,
+  findNodesWithLogEntry,
+  type LogMatrixCell,
+  logMatrixCellAt,
+} from '../../../ops/explain/log-cells.ts';
+import { DOOMED, describeOtherEntries, explainPendingCommit } from '../../../ops/explain/why-entry.ts';
 import type { LogRow } from '../../../store/replica/status.ts';
 import { logsOf } from '../../state/logs.ts';
 import type { State } from '../../state/state.ts';
 
+/** The node whose entry at an index is described: the one under the cursor if it has one, else the leader, else any. */
+function findHolder(state: State, index: number): ObservedNode | null {
+  const { status, nodeCursor } = state;
+  const nodes = [status.nodes.find(({ id }) => id === nodeCursor) ?? [], findLeaderNode(status) ?? [], status.nodes].flat();
+  const holds = (node: ObservedNode): boolean => logMatrixCellAt(node, index, logsOf(state)).term > 0;
+  return nodes.find(holds) ?? findLeaderNode(status) ?? nodes[0] ?? null;
+}
+
+export function selectedEntry(state: State, index: number): EntryId {
+  const holder = findHolder(state, index);
+  return { index, term: holder === null ? 0 : logMatrixCellAt(holder, index, logsOf(state)).term };
+}
+
 export function describeStatus(state: State, index: number): readonly string[] {
   const { status } = state;
-  const leader = findLeaderNode(status);
-  const at = (node: ObservedNode) => logMatrixCellAt(node, index, logsOf(state));
-  const judge = leader ?? status.nodes.find((node) => node.id === state.nodeCursor) ?? null;
+  const at = (node: ObservedNode): LogMatrixCell => logMatrixCellAt(node, index, logsOf(state));
+  const judge = findHolder(state, index);
   if (judge === null) return [];
   const own = at(judge);
-  const diverging = status.nodes.filter((node) => at(node).state === 'doomed').map((node) => `${node.id} (T${at(node).term})`);
-  const doomed =
-    diverging.length === 0
-      ? []
-      : [
-          `${joinWithConjunction(diverging)} ${diverging.length === 1 ? 'has' : 'have'} another entry here, which will be deleted.`,
-        ];
-  if (own.state === 'absent') return [`Entry ${index} is not in the log of ${judge.id}.`, ...doomed];
-  if (own.state === 'compacted') return [`Entry ${index} is in the snapshot of ${judge.id}.`, ...doomed];
-  const { disks, writing } = findNodesWithLogEntry(status, index, (node) => at(node).term === own.term && own.term > 0);
+  const others = describeOtherEntries(status, at, own.term);
+  if (own.state === 'absent') return [`Entry ${index} is not in the log of ${judge.id}.`, ...others];
+  if (own.state === 'compacted') return [`Entry ${index} is in the snapshot of ${judge.id}.`, ...others];
+  if (own.term === 0) return [index <= (judge.status?.commitIndex ?? 0) ? 'Committed.' : 'This entry is not loaded.'];
+  const { disks, writing } = findNodesWithLogEntry(status, index, (node) => at(node).term === own.term);
   const needed = majority(listVoters(status).length);
   const where = disks.length === status.nodes.length ? 'on all nodes' : `on ${joinWithConjunction(disks)}`;
   const unwritten =
     writing.length === 0 ? '' : `; ${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} writing it`;
-  if (own.state === 'committed')
-    return [disks.length === 0 ? `Committed${unwritten}.` : `Committed: ${where}${unwritten}.`, ...doomed];
+  if (own.state === 'doomed') return [`Not committed: ${where}. ${DOOMED}`, ...others];
+  if (status.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term))
+    return [disks.length === 0 ? `Committed${unwritten}.` : `Committed: ${where}${unwritten}.`, ...others];
   const voterCopies = listVoters(status).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
   const count = enough ? `${needed} are enough` : `${voterCopies} of ${needed} needed`;
   const copies = disks.length === 0 ? `not yet on any disk (${needed} needed)` : `${where}, ${count}`;
-  const waits = explainPendingCommit(status, leader, index, own.term, enough);
-  return [`Not committed yet: ${copies}${unwritten}. ${waits}`, ...doomed];
+  const waits = explainPendingCommit(status, { index, term: own.term }, at, enough);
+  return [`Not committed yet: ${copies}${unwritten}. ${waits}`, ...others];
 }
 
 /** Describes the content of a log entry: a command, a new leader's no-op, or a member change. */
@@ -48,17 +62,4 @@ export function describeContent(row: LogRow | null): string {
   if (row.kind === 'noop') return 'no-op: the first entry of a new leader';
   if (row.kind !== 'config') return row.text;
   return row.members === undefined ? 'a member change' : `members: ${describeMembers(row.members)}`;
-}
-
-/** Finds a log entry that the console has loaded by its index, preferably in the leader's log, else in that of any node. */
-export function findEntry(state: State, index: number): LogRow | null {
-  const { status, loaded } = logsOf(state);
-  const leader = findLeaderNode(status);
-  const first = leader === null ? null : findLogRow(loaded.get(leader.id), index);
-  if (first !== null) return first;
-  for (const rows of loaded.values()) {
-    const found = findLogRow(rows, index);
-    if (found !== null) return found;
-  }
-  return null;
 }

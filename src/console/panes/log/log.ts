@@ -1,6 +1,6 @@
 /** The Log view: the entries of every node. */
 
-import { newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
+import { findLoadedEntry, newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
 import {
   askWhy,
   bind,
@@ -22,11 +22,11 @@ import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { NODE_FILTER, nodeList } from '../../state/filter.ts';
-import { loadLogs } from '../../state/logs.ts';
+import { loadLogs, logsOf } from '../../state/logs.ts';
 import type { List, View } from '../../state/pane.ts';
 import { isRewound, type State } from '../../state/state.ts';
 import { cursorIndex, logCursor, moveToEntry, moveToTerm, windowRanges } from './cursor.ts';
-import { findEntry } from './entry.ts';
+import { selectedEntry } from './entry.ts';
 import { renderLogView } from './view.ts';
 
 const entryList = (state: State): List => ({
@@ -41,6 +41,7 @@ export const logView: View = {
   id: 'log',
   title: 'Log',
   key: '2',
+  isMain: true,
   keys: [
     ...TRAFFIC_KEYS,
     FAULT_MENU,
@@ -64,7 +65,7 @@ export const logView: View = {
   filters: [NODE_FILTER],
   list: nodeList,
   open: openNode,
-  copy: (state) => ({ name: 'entry', text: findEntry(state, cursorIndex(state))?.text }),
+  copy: (state) => ({ name: 'entry', text: findLoadedEntry(logsOf(state), selectedEntry(state, cursorIndex(state)))?.text }),
   click: (state, target) => (target.type === 'row' ? moveToEntry(state, target.index) : null),
   render: renderLogView,
   load: (state) => loadLogs(state, windowRanges(state)),

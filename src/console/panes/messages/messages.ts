@@ -94,8 +94,9 @@ const STEPS =
 export const messagesView: View = {
   id: 'messages',
   title: 'Messages',
-  shortTitle: 'Msgs',
   key: 'm',
+  isMain: true,
+  hasFrames: true,
   note: 'raftkv-tui debug steps through them',
   keys: [
     virtual('nominate', 'e', 'Let the chosen node try to win an election.', onNode('nominate')),

@@ -13,7 +13,6 @@ import { plotsOf, renderPlot } from '../../widgets/plots.ts';
 export const metricsView: View = {
   id: 'metrics',
   title: 'Metrics',
-  shortTitle: 'Metr',
   key: '6',
   keys: [...TRAFFIC_KEYS, QUIET_FAULT_MENU, WHY_PROBLEM, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   isLive: true,
@@ -28,7 +27,12 @@ export function renderMetricsView(state: State, { width, height }: Area, glyphs:
   const tall = Math.floor(height / rows);
   return Array.from({ length: rows }, (_, y) => {
     const plots = plotsOf(state).slice(y * columns, (y + 1) * columns);
-    const panels = plots.map((plot) => ({ rows: fitRows(renderPlot(state, plot, each, tall, glyphs), tall), width: each }));
+    // The last column and the last row take what the division leaves.
+    const high = y === rows - 1 ? height - y * tall : tall;
+    const panels = plots.map((plot, x) => {
+      const wide = x === columns - 1 ? width - x * (each + 3) : each;
+      return { rows: fitRows(renderPlot(state, plot, wide, high, glyphs), high), width: wide };
+    });
     return sideBySide(panels, glyphs);
   }).flat();
 }

@@ -107,7 +107,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
 
 function welcome(glyphs: Glyphs): readonly Row[] {
   return [
-    [span(' put greeting "hello"', 'string'), dim(`   get greeting   range --prefix user:   kill leader   status`)],
+    [span(' put greeting "hello"', 'key'), dim(`   get greeting   range --prefix user:   kill leader   status`)],
     [
       dim(' Tab completes, '),
       span('help', 'key'),

@@ -29,7 +29,7 @@ describe.each([
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });
     driver.emit({ node: asNodeId('n2'), severity: 'error', text: 'alarm NOSPACE: the cluster refuses writes' });
     const overview = await bench.output.until(
-      has('n1 leads', '32,427', 'NOSPACE', 'compact; defragment all; disarm', 'read-only', 'EVENTS 1'),
+      has('LEADER', '32,427', 'WRITES STOPPED', 'compact; defragment all; disarm', 'read-only', 'alarm NOSPACE: t'),
     );
     expectGolden(overview, golden(`databases-${columns}x${rows}`));
     const replication = await bench.type('2', has('REPLICATION from n1', 'IN FLIGHT'));
@@ -46,8 +46,8 @@ it('tells members with long names apart, and records no value that is written', 
   Object.defineProperty(driver.kv, 'isEtcd', { value: true });
   const bench = new ConsoleBench(driver, 80, 24, { writable: true });
   for (const { id } of driver.status().nodes) driver.emit({ node: id, text: 'answers again' });
-  const overview = await bench.output.until(has('EVENTS 3'));
-  for (const at of [1, 2, 3]) expect(overview).toMatch(new RegExp(`…\\S+-${at} +\\S (leader|follower|no answer)`));
+  const overview = await bench.output.until(has('answers again'));
+  for (const at of [1, 2, 3]) expect(overview).toMatch(new RegExp(`…\\S+-${at} [─━]`));
   await bench.type(':put db/password hunter2\r', has('OK'));
   const events = await bench.type('5', has('> put db/password ...', '…kfurt-1', '…kfurt-3'));
   expect(events).not.toMatch(/> .*hunter2/);

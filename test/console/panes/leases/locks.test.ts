@@ -8,7 +8,7 @@ async function consoleWithLeases() {
   const { kv } = fakeCluster();
   const driver = Object.assign(new FakeDriver(fakeClusterStatus(3)), { kv: kv as unknown as FakeDriver['kv'] });
   const bench = new ConsoleBench(driver, 100, 30);
-  await bench.output.until(has('NODES 3/3'));
+  await bench.output.until(has('3/3 up'));
   return { kv, bench };
 }
 
@@ -40,7 +40,7 @@ describe('leases in the console', () => {
   it('says so where a cluster has none', async () => {
     const driver = new FakeDriver(fakeClusterStatus(3));
     const bench = new ConsoleBench(driver, 100, 30);
-    await bench.output.until(has('NODES 3/3'));
+    await bench.output.until(has('3/3 up'));
     await bench.type('4', has('KEYS'));
     await bench.type('L', has('This cluster has no leases.'));
     await bench.type('\x1b', has('KEYS 0'));

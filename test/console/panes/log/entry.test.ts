@@ -37,7 +37,7 @@ describe('a cell of the log matrix', () => {
     expect(stateAt('n3', 1286)).toBe('absent');
   });
 
-  it('is doomed where the leader has another term', () => {
+  it('is doomed where another term is committed', () => {
     expect(stateAt('n4', 1266)).toBe('committed');
     expect(stateAt('n4', 1267)).toBe('doomed');
     expect(findLogDivergence(node('n4'), scene)).toEqual({ from: 1267, count: 2, terms: [6] });
@@ -50,9 +50,9 @@ describe('a cell of the log matrix', () => {
       renderFrame({ ...consoleState({ columns, rows }, status), view: 'log' }, UTF8_GLYPHS)
         .rows.map(plainText)
         .join('\n');
-    expect(log(120, 40)).toContain('2 of T1 and T3 to be deleted');
-    expect(log(80, 24)).toContain('2 to be deleted');
-    expect(log(120, 40)).toMatch(/^ +2 +2 .* n1 n2!n3 /m);
+    expect(log(120, 40)).toContain('conflicts with committed entries');
+    expect(log(80, 24)).toMatch(/n3 .*\[✗ ?T1 ?\] \[✗ ?T3 ?\]/);
+    expect(log(120, 40)).toMatch(/ 2 +1 +· +· +n3 .*\n.* 2 +2 +n1 n2 · /);
   });
 
   it('is not doomed when it is merely newer than the status of the leader', () => {
@@ -96,7 +96,7 @@ describe('an entry in words', () => {
   it('says where a committed entry is, and who holds another one in its place', () => {
     expect(describeStatus(consoleState(), 1267)).toEqual([
       'Committed: on n1, n2, n3 and n5.',
-      'n4 (T6) has another entry here, which will be deleted.',
+      'n4 has another entry here, of term 6. It conflicts with committed entries and will be deleted.',
     ]);
   });
 
@@ -117,7 +117,7 @@ describe('an entry in words', () => {
     ]);
     expect(describeStatus(state, 9)).toEqual(['Committed: on n1, n2, n4 and n5; n3 is writing it.']);
     const text = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
-    expect(text).toMatch(/n3 +○ follower +1 +9 +10 +4 +n1/);
+    expect(text).toMatch(/n3 .*\[ *T1 *\] 4 behind/);
   });
 
   it('knows that an entry of an earlier term waits for one of the present term', () => {

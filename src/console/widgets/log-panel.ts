@@ -1,0 +1,51 @@
+/** Draws the logs of the nodes beside their names. */
+import { padEndToWidth } from '../../base/text/cell-width.ts';
+import { clickable, plainText, type Row, span } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+import { visibleNodes } from '../state/filter.ts';
+import { logsOf } from '../state/logs.ts';
+import { loadSlack } from '../state/rate.ts';
+import type { State } from '../state/state.ts';
+import { blanks } from './box.ts';
+import { drawLogBlocks } from './log-blocks.ts';
+import { nodeState } from './node-state.ts';
+import { cursorAndMark, nodeLabel } from './nodes.ts';
+
+/** With too few rows the ruler is left out, and then nodes with equal rows share one. `cursor` is the index under the cursor. */
+export function drawLogs(
+  state: State,
+  width: number,
+  height: number,
+  glyphs: Glyphs,
+  cursor: number | null = null,
+  isFollowing = true,
+): readonly Row[] {
+  const nodes = visibleNodes(state);
+  const isShared = nodes.length > height - Number(cursor !== null);
+  const names = nodes.map(({ id }) => nodeLabel(state, id, glyphs, 12));
+  const nameCells = Math.max(0, ...names.map(({ length }) => length)) + (isShared ? 4 : 1);
+  const indent = nameCells + (cursor === null ? 1 : 4);
+  const slack = loadSlack(state);
+  // Under load the newest entry has no block of its own.
+  const marked = slack > 0 && isFollowing ? null : cursor;
+  const scene = { logs: logsOf(state), glyphs, width: width - indent, cursor: marked, slack };
+  const { ruler, rows } = drawLogBlocks(scene, nodes);
+  const keyOf = (row: Row): string => `${plainText(row)} ${row.map(({ style }) => style)}`;
+  const groups = Map.groupBy(nodes.entries(), ([i]) => (isShared ? keyOf(rows[i] ?? []) : i));
+  const lines = [...groups.values()].flatMap((group) => {
+    const [i, node] = group.find(([, { id }]) => id === state.nodeCursor) ?? group[0] ?? [];
+    if (i === undefined || node === undefined) return [];
+    const { glyph, style } = nodeState(node, state.status);
+    const marks = cursorAndMark(node.id === state.nodeCursor, state.marked.includes(node.id), glyphs);
+    const name = padEndToWidth(` ${names[i]}${group.length > 1 ? ` +${group.length - 1}` : ''}`, nameCells + 1);
+    const label = [
+      ...(cursor === null ? [] : [...marks, span(glyphs[glyph], style)]),
+      span(name, node.state === 'up' ? 'bold' : 'dim'),
+    ];
+    return [{ id: node.id, row: clickable([...label, ...(rows[i] ?? [])], { type: 'node', node: node.id }) }];
+  });
+  const hasRuler = cursor !== null || lines.length < height;
+  const room = height - Number(hasRuler);
+  const top = Math.max(0, Math.min(lines.findIndex(({ id }) => id === state.nodeCursor) - 1, lines.length - room));
+  return [...(hasRuler ? [[blanks(indent), ...ruler]] : []), ...lines.slice(top, top + room).map(({ row }) => row)];
+}
