@@ -56,7 +56,9 @@ describe('the spoken console', () => {
     expect(said).toEqual([expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/)]);
     wall += 4_000;
     vi.advanceTimersByTime(1_000);
-    expect(said.slice(1)).toEqual([expect.stringMatching(/^kill n1: result not as predicted: no node was elected.*\.$/)]);
+    expect(said.slice(1)).toEqual([
+      expect.stringMatching(/^kill n1: not as predicted: no leader within the predicted time.*\.$/),
+    ]);
     vi.advanceTimersByTime(60_000);
     expect(said).toHaveLength(2);
     spoken.stop();

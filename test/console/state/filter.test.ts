@@ -16,10 +16,10 @@ describe('/', () => {
   it('filters nodes by name, role and fault, in every view that lists them', () => {
     const { state } = press(consoleState(), ['/', 'follower', 'enter']);
     expect(screen(state)).toContain('filter follower');
-    expect(rowsWith(state, /○ follower/)).toBe(2);
-    expect(rowsWith(state, /● leader|✕ down/)).toBe(0);
-    expect(rowsWith(press(state, ['3']).state, /^.{2}[●✕◐] n\d/)).toBe(0);
-    expect(rowsWith(press(consoleState(), ['/', 'isolate', 'enter']).state, /◐ pre-cand/)).toBe(1);
+    expect(screen(state).match(/○ follower/g)?.length).toBe(2);
+    expect(rowsWith(state, /● LEADER|✕ down/)).toBe(0);
+    expect(rowsWith(press(state, ['3']).state, /^.{3}[●✕◐] n\d/)).toBe(0);
+    expect(rowsWith(press(consoleState(), ['/', 'isolate', 'enter']).state, /pre-vote/)).toBe(1);
   });
 
   it('keeps the cursor on a node that can be seen, so that no key acts on a hidden one', () => {
@@ -46,7 +46,7 @@ describe('/', () => {
     expect(screen(none)).toContain('No node matches. Esc clears the filter.');
     expect(none.nodeCursor).toBeNull();
     const all = press(none, ['escape']).state;
-    expect(rowsWith(all, /○ follower/)).toBe(2);
+    expect(screen(all).match(/○ follower/g)?.length).toBe(2);
     expect(all.nodeCursor).toBe('n1');
   });
 

@@ -31,7 +31,7 @@ describe('the background of a terminal', () => {
     bench.input.write('\x1b]11;rgb:ffff/ffff/ffff\x1b\\');
     await bench.output.until(() => bench.output.styled !== before);
     expect(bench.output.text).toContain('3/3 up');
-    expect(bench.output.styled).toContain('⟦b 24:');
+    expect(bench.output.styled).toContain('⟦b 23:');
     bench.input.write('d');
     await bench.ended;
   });

@@ -164,7 +164,7 @@ describe('with other keys for everything', () => {
 
   it('no view tells of the old ones', () => {
     const told = VIEWS.flatMap(({ id }) => screen({ ...state, view: id })).join('\n');
-    expect(told).toContain(`${letterOf.get('heal-all')} heals all`);
+    expect(told).toContain(`${letterOf.get('heal-all')} heal all`);
     expect(told).toContain(`${letterOf.get('view-events')} Events`);
     expect(told).not.toMatch(/\b[A-Za-z0-9] (?:heals all|undoes|for all|to edit|to inject|to add|to follow)\b/);
     const idle = { ...state, writable: false };

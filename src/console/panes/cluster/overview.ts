@@ -2,12 +2,12 @@
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
-import { panelTitle } from '../../drawing/panel.ts';
+import { filterRemark, panelTitle } from '../../drawing/panel.ts';
 import { dim, fitRow, fitRows, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { foldEvents } from '../../state/event-runs.ts';
-import { visibleNodes } from '../../state/filter.ts';
+import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
 import { memoize } from '../../state/memoize.ts';
 import { loadSlack } from '../../state/rate.ts';
@@ -60,8 +60,12 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
     { least: timelineRows, most: timelineRows === 2 ? 3 : timelineRows },
   ]);
   const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
+  const filter = filterRemark(filterOf(state, 'nodes'));
   const middle = hasLogs
-    ? [panelTitle('LOG', width - 2, glyphs, drawLogLegend()), ...drawLogs(state, width - 2, logs - 2, glyphs)]
+    ? [
+        panelTitle('LOG', width - 2, glyphs, filter.length > 0 ? filter : drawLogLegend()),
+        ...drawLogs(state, width - 2, logs - 2, glyphs),
+      ]
     : renderDatabases(state, width - 2, glyphs);
   const upper = [
     ...fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), slack: loadSlack(state) }, width, top), top),

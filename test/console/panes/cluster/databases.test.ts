@@ -47,7 +47,7 @@ it('tells members with long names apart, and records no value that is written', 
   const bench = new ConsoleBench(driver, 80, 24, { writable: true });
   for (const { id } of driver.status().nodes) driver.emit({ node: id, text: 'answers again' });
   const overview = await bench.output.until(has('answers again'));
-  for (const at of [1, 2, 3]) expect(overview).toMatch(new RegExp(`…\\S+-${at} [─━]`));
+  for (const at of [1, 2, 3]) expect(overview).toMatch(new RegExp(`…\\S+-${at} [╮┓]`));
   await bench.type(':put db/password hunter2\r', has('OK'));
   const events = await bench.type('5', has('> put db/password ...', '…kfurt-1', '…kfurt-3'));
   expect(events).not.toMatch(/> .*hunter2/);
