@@ -91,7 +91,8 @@ export function explainPendingCommit(
 ): string {
   const leader = findLeaderNode(status);
   if (leader?.status == null) return 'There is no leader, so nothing can be committed now.';
-  if (term < leader.status.term && at(leader).term !== term) return `The leader ${leader.id} does not have it. It may still be committed, or be replaced.`;
+  if (term < leader.status.term && at(leader).term !== term)
+    return `The leader ${leader.id} does not have it. It may still be committed, or be replaced.`;
   if (term < leader.status.term)
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
   if (enough) return `It is committed as soon as ${leader.id} has the replies.`;
