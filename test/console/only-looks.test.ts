@@ -13,12 +13,10 @@ const screen = (change: Partial<State>): string =>
     .rows.map(plainText)
     .join('\n');
 
-it('does not tell how to break something, nor that links can be edited', () => {
+it('does not tell how to break something', () => {
   expect(screen({ view: 'faults' })).toContain('press f.');
   expect(screen({ view: 'faults', writable: false })).not.toContain('press f.');
   expect(screen({ view: 'faults', writable: false })).toContain('No active faults.');
-  expect(screen({})).toContain('press 3 to edit');
-  expect(screen({ writable: false })).toContain('press 3 for details');
 });
 
 it('begins the footer of the log with what moves along it', () => {

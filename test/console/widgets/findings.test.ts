@@ -10,9 +10,9 @@ it('keeps an alarm in sight, and puts the remedy of the chosen finding on the pr
   const bench = new ConsoleBench(driver, 80, 24);
   await bench.output.until(has('PROBLEMS 2', 'Writes are refused: the disk of n1 is full'));
   await bench.type('!', has('Reads and deletes continue.', 'use this fix'));
-  await bench.type('\r', has('Do this outside the console: free space', 'DISK FULL'));
+  await bench.type('\r', has('Do this outside the console: free space', 'WRITES STOPPED: the disk of the leader n1 is full'));
   await bench.type('j', has('▸ ! n4 is down'));
-  await bench.type('\r', has('> restart n4', 'DISK FULL'));
+  await bench.type('\r', has('> restart n4', 'WRITES STOPPED: the disk of the leader n1 is full'));
   await bench.type('\x03', has('q quit'));
   bench.input.write('q');
   await bench.ended;

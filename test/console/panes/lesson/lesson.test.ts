@@ -173,9 +173,12 @@ describe('the keys of a lesson', () => {
       time: asWallClockTime(0),
       request: null,
     } as const;
-    const state = logEntries.set(shown, { loaded: new Map([[asNodeId('n1'), [row]]]) });
+    const state = logEntries.set(shown, {
+      loaded: new Map([[asNodeId('n1'), [row]]]),
+      lastTerms: new Map([[asNodeId('n1'), 8]]),
+    });
     expect(state.view).toBe('log');
-    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5']) expect(text(state)).toMatch(new RegExp(`^..\\S ${node} `, 'm'));
+    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5']) expect(text(state)).toMatch(new RegExp(`^│..\\S ${node} `, 'm'));
     expect(text(state)).toContain('ENTRY 1285');
   });
 
