@@ -35,6 +35,7 @@ export class Disk {
   commit: LogIndex = asLogIndex(0);
   /** Acknowledged, and then lost with a part of the disk or all of it. */
   readonly #lost = new Set<string>();
+  hasLostData = false;
 
   /** What storage makes of damage at `from`: the log ends before it, in a new term without a vote (0005-repair.md). */
   damage(from: LogIndex): void {
@@ -46,6 +47,7 @@ export class Disk {
 
   /** Another disk takes its place, with nothing on it. */
   replace(): void {
+    this.hasLostData = true;
     for (const entry of this.entries.splice(0)) this.#lost.add(keyOf(entry));
     this.commit = asLogIndex(0);
     this.hardState = { term: asTerm(0), votedFor: null, repairFrom: null };
@@ -80,6 +82,10 @@ export class CoreNode {
   core: RaftCore | null = null;
   /** Handed out, not yet durable; lost in a crash. */
   unsynced: RaftReady[] = [];
+  /** A full disk stores terms and votes, but no entries. */
+  isFull = false;
+  /** The members with which the node starts, if they are not the first ones. */
+  configuration: MembershipConfiguration | null = null;
   appliedIndex: LogIndex = asLogIndex(0);
   lives = 0;
 
@@ -99,6 +105,8 @@ export interface ClusterOptions {
   readonly leaseMs?: number;
   /** Members tell each other what they are, so that a node with an empty disk waits for the others. */
   readonly hellos?: boolean;
+  /** Messages are delivered as they are, which is quicker than a copy through JSON. */
+  readonly sharesMessages?: boolean;
   /** Where it is another than ELECTION_MS, for a process. */
   readonly electionMsOf?: (id: NodeId, life: number) => number;
 }
@@ -126,6 +134,7 @@ export class CoreCluster {
   readonly #random: RandomSource;
   readonly #limits: Partial<RaftCoreLimits>;
   readonly #hellos: boolean;
+  readonly #sharesMessages: boolean;
   readonly #leaseMs: number | null;
   readonly #electionMsOf: (id: NodeId, life: number) => number;
   readonly #reads = new Map<string, ReadAsked>();
@@ -153,6 +162,7 @@ export class CoreCluster {
     this.#electionMsOf = rest.electionMsOf ?? (() => ELECTION_MS);
     this.quickDisks = quickDisks;
     this.#hellos = hellos;
+    this.#sharesMessages = rest.sharesMessages === true;
     for (const id of ids) this.nodes.set(asNodeId(id), new CoreNode(asNodeId(id)));
   }
 
@@ -200,7 +210,7 @@ export class CoreCluster {
     node.core = new RaftCore({
       id,
       // A node that is added later is configured as a learner.
-      configuration: isKnown ? configuration : { ...configuration, learners: [id] },
+      configuration: node.configuration ?? (isKnown ? configuration : { ...configuration, learners: [id] }),
       hardState,
       entries: [...entries],
       commitHint: commit,
@@ -297,7 +307,7 @@ export class CoreCluster {
 
   hand(message: RaftMessage): void {
     // As text and back: no core ever shares an object with another.
-    const copy: RaftMessage = JSON.parse(JSON.stringify(message));
+    const copy: RaftMessage = this.#sharesMessages ? message : JSON.parse(JSON.stringify(message));
     if (this.node(message.to).core !== null) this.step(message.to, { type: 'message', message: copy });
   }
 
@@ -306,9 +316,22 @@ export class CoreCluster {
     const node = this.node(id);
     const ready = node.unsynced.shift();
     if (ready === undefined || node.core === null) return;
+    if (node.isFull && ready.seq !== null && ready.persist?.entries.length) {
+      this.#refuseBatches(node, [ready, ...node.unsynced.splice(0)]);
+      return;
+    }
     if (ready.persist !== null) node.disk.write(ready.persist);
     for (const message of ready.messagesAfterPersist) this.#send(message);
     if (ready.seq !== null) this.step(id, { type: 'persisted', seq: ready.seq });
+  }
+
+  /** As on a replica, no message that waited for one of these batches is sent. */
+  #refuseBatches(node: CoreNode, batches: readonly RaftReady[]): void {
+    for (const { persist, seq } of batches) {
+      if (persist?.hardState) node.disk.hardState = persist.hardState;
+      if (seq !== null) node.core?.step(this.now, { type: persist?.entries.length ? 'no-room' : 'persisted', seq });
+    }
+    this.collect(node.id);
   }
 
   /** Carries out all Readys of `id`. */

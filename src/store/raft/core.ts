@@ -8,9 +8,10 @@ import { asMillis, type LogIndex, type Millis, type NodeId, type Term, type Wall
 import { createRaftStatus } from './core-status.ts';
 import { dispatchRaftMessage } from './deliver.ts';
 import { mayStandForElection } from './eligibility.ts';
+import type { Contacts } from './empty-disk.ts';
 import type { VoterList } from './member-list.ts';
 import { isOutgrown, type PeerView } from './members/admission.ts';
-import { listMemberAddresses, type MembershipChange, type MembershipChangeStartResult } from './members/change.ts';
+import { listAddresses, type MembershipChange, type MembershipChangeStartResult } from './members/change.ts';
 import type { KnownFeatures, MemberWithoutFeature } from './members/features.ts';
 import type {
   LinearizableReadMode,
@@ -66,8 +67,8 @@ export class RaftCore {
   }
 
   get peerView(): PeerView {
-    const { emptyDisk, id, isAlone, memberList, membership } = this.#state;
-    return { self: id, members: membership.members, list: memberList, decidesAlone: isAlone && !emptyDisk.hasQuestions };
+    const { emptyDisk, hellos, id, isAlone, memberList } = this.#state;
+    return { self: id, members: hellos.peers, list: memberList, decidesAlone: isAlone && !emptyDisk.hasQuestions };
   }
 
   /** Whether a peer's list proves that this node has begun a second history of its cluster. */
@@ -78,7 +79,7 @@ export class RaftCore {
   /** The URL that the log has for a member. It has none before the first change of the members. */
   recordedUrl(id: NodeId): string | undefined {
     const { current, since } = this.#state.membership;
-    return since === 0 ? undefined : current.addresses?.[id];
+    return this.contacts.addresses[id] ?? (since === 0 ? undefined : current.addresses?.[id]);
   }
 
   get knownFeatures(): KnownFeatures {
@@ -219,23 +220,29 @@ export class RaftCore {
     return this.#role instanceof RaftLeaderRoleHandler ? this.#role.memberWithout(feature) : null;
   }
 
-  /** The URL of each member in the newest configuration of this node's log. */
+  /** The URL of each member in the newest configuration of this node's log, and of each of its `contacts`. */
   get addresses(): ReadonlyMap<NodeId, string> {
-    return listMemberAddresses(this.configuration, this.#state.configuredAddresses);
+    const { configuredAddresses, hellos } = this.#state;
+    const known = { ...configuredAddresses, ...this.configuration.addresses, ...this.contacts.addresses };
+    return listAddresses(hellos.peers, known);
   }
 
-  /**
-   * The newest member configuration in this node's log. A change of the members replaces the object, so it can be detected by
-   * identity.
-   */
-  get isConfigurationCommitted(): boolean {
-    return this.#state.membership.since <= this.#state.commitIndex;
+  /** The nodes that this one has heard of while its log is incomplete. A change replaces the object. */
+  get contacts(): Contacts {
+    return this.#state.emptyDisk.contacts;
+  }
+
+  /** Whether `addresses` has exactly the members of a committed configuration. */
+  get areMembersCommitted(): boolean {
+    const { commitIndex, emptyDisk, membership } = this.#state;
+    return membership.since <= commitIndex && !emptyDisk.hasQuestions;
   }
 
   get term(): Term {
     return this.#state.term;
   }
 
+  /** The newest configuration in this node's log. A change of the members replaces the object. */
   get configuration(): MembershipConfiguration {
     return this.#state.membership.current;
   }
@@ -279,10 +286,10 @@ export class RaftCore {
    * list of members is not certain yet.
    */
   snapshotHead(index: LogIndex): SnapshotMetadata | null {
-    const { commitIndex, hasKnownLeader, id, log, membership } = this.#state;
+    const { commitIndex, hasKnownLeader, id, log, membership, repairing } = this.#state;
     const entry = index > commitIndex ? null : log.entry(index);
     // No snapshot is taken while the list of members is uncertain: the snapshot would keep a wrong list after its correction.
-    if (entry === null || !membership.isProven(index, hasKnownLeader ? id : null)) return null;
+    if (entry === null || !membership.isProven(index, hasKnownLeader && !repairing ? id : null)) return null;
     return { last: { index, term: entry.term }, time: entry.time, ...membership.at(index) };
   }
 
@@ -330,7 +337,8 @@ export class RaftCore {
     }
     if (message.term < state.term) {
       state.verdict = 'older-term';
-      if (message.type === 'append-request' || message.type === 'install-snapshot') this.#tellNewerTerm(message.from);
+      // An old leader must learn of the newer term. Otherwise this node, which keeps that term, would never be led again.
+      if (message.type === 'append-request' || message.type === 'install-snapshot') state.sendTerm(message.from);
       // A refused pre-vote names the voter's own term, which may be older than this node's. It still counts as an answer.
       if (message.type !== 'vote-reply' || !message.preVote) return;
     }
@@ -339,17 +347,6 @@ export class RaftCore {
     if (isFromLeader && this.#role instanceof RaftCandidateRoleHandler) this.#follow(state.term, `${message.from} leads`);
     state.verdict = 'other-role';
     dispatchRaftMessage(message, this.#role);
-  }
-
-  /**
-   * Tells an old leader about the newer term. Otherwise this node, which keeps the newer term, would never be led again. The old
-   * leader may lead the newer term when it gets this message, so the message confirms no read round: both terms use the same
-   * round numbers.
-   */
-  #tellNewerTerm(to: NodeId): void {
-    const { id: from, log, outbox, term } = this.#state;
-    const { index, term: lastTerm } = log.last;
-    outbox.send({ type: 'append-reply', from, to, term, matched: null, hint: { index, term: lastTerm }, readRound: 0 });
   }
 
   /** Processes the combined effects of all inputs to the Raft core since the last Ready. */

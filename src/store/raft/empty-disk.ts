@@ -1,24 +1,24 @@
 /**
- * How a node with an empty disk gets its vote. Votes given with the former disk may still count, so the node first asks every
- * other member for its state. docs/decisions/0005-repair.md has the rules and their proof.
+ * How a node with an empty or damaged disk gets its vote back. Votes and acknowledgements of the former disk may still count, so
+ * the node asks the other members first. docs/decisions/0005-repair.md has the rules and their proof.
  */
 import { asLogIndex, asTerm, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
+import { coveredBy, listLeaving, meetsEveryMajority, newestConfiguration, sortByLog } from './answers.ts';
 import type { RaftDiskDurabilityTracker } from './durability.ts';
 import type { ElectionTimer } from './election-timer.ts';
 import type { MemberHelloExchange } from './hello.ts';
-import { BEFORE_FIRST_LOG_ENTRY, isLogAtLeastAsUpToDate, type RaftLog } from './log/log.ts';
-import type { MembershipHistory, ReportedConfiguration } from './log/membership.ts';
+import type { RaftLog } from './log/log.ts';
+import type { MembershipHistory } from './log/membership.ts';
 import type { MemberHello } from './messages.ts';
-import { containsVoterMajority, isVoter, listMemberIds, minMajorityOverlap, tallyVotes } from './quorum.ts';
+import { containsVoterMajority, isVoter, listMemberIds } from './quorum.ts';
 import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
 
-const NONE: ReadonlySet<NodeId> = new Set();
-
-/** State of a member with an empty disk that determines whether it may vote. */
+/** The part of a member's state on which these rules depend. */
 export interface EmptyDiskMemberState {
   readonly id: NodeId;
   readonly now: Millis;
-  readonly isVoter: boolean;
+  readonly term: Term;
+  readonly commitIndex: LogIndex;
   readonly repairing: boolean;
   readonly repairFrom: Term | null;
   readonly durability: RaftDiskDurabilityTracker;
@@ -27,41 +27,40 @@ export interface EmptyDiskMemberState {
   readonly origin: LogEntryId;
   readonly membership: MembershipHistory;
   readonly timer: ElectionTimer;
-  assumeMembers(reported: ReportedConfiguration): void;
+  adoptTerm(newer: Term): void;
+  sendTerm(to: NodeId): void;
   beginRepair(highest: Term): void;
   tellRole(role: 'follower', reason: string): void;
 }
+
+/** Nodes that the answers name, with their URLs. The node's own configuration may be too old to have them. */
+export interface Contacts {
+  readonly ids: readonly NodeId[];
+  readonly addresses: Readonly<Record<string, string>>;
+}
+
+export const NO_CONTACTS: Contacts = { ids: [], addresses: {} };
 
 export class EmptyDiskVoteRecovery {
   readonly #state: EmptyDiskMemberState;
   /** Whether the node knows why its disk is empty: it is new, or has lost its data. Always true for a disk with data. */
   #isConfirmed: boolean;
-  /**
-   * Whether the node has decided to repair its log, but this decision is not on disk yet. After a restart it could decide
-   * differently.
-   */
+  /** Whether the decision to repair is not on disk yet. After a restart the node could decide differently. */
   #isUnwritten = false;
-  /** Processes of the other members in the last hello round, if no member had a log entry in it; null if one had. */
+  /** The first hello round of the repair. Members answer it, and later ones, only once their term is on disk. */
+  #repairRound = 0;
+  /** The processes that answered the last hello round, if none of them had a log entry; null if one had. */
   #withoutEntries: string | null = null;
-  /** Whether no member of the cluster had a log entry at some time since this process started. */
+  /** Whether no member had a log entry at some moment since this process started. */
   #hasSeenNoEntries = false;
-  #toldReason: string | null = null;
-  /** Last entry of the most up-to-date log among the other voters; null while it is not known. */
-  #newestLog: LogEntryId | null = null;
-  #comparedRound = 0;
-  /** Processes of the voters that answered in the hello round in which their logs were last compared. */
-  #comparedProcesses = '';
-  /** The member configuration in the most up-to-date log of the members that have sent one. */
-  #told: ReportedConfiguration | null = null;
+  #contacts = NO_CONTACTS;
+  #lastReason: string | null = null;
 
-  /**
-   * Begins the decision whether this node may vote. `isConfirmed`: it need not ask the other members, for example because its
-   * disk has data.
-   */
+  /** `isConfirmed`: the node need not ask the other members, for example because its disk has data. */
   constructor(state: EmptyDiskMemberState, isConfirmed: boolean) {
     this.#state = state;
     this.#isConfirmed = isConfirmed;
-    this.#tellReason();
+    this.#reportReason();
   }
 
   /** Whether the node must not take part in Raft yet: it answers only hellos, adopts no term and writes nothing. */
@@ -74,95 +73,132 @@ export class EmptyDiskVoteRecovery {
     return !this.#isConfirmed || this.#state.repairing;
   }
 
+  /** A change replaces the object. */
+  get contacts(): Contacts {
+    return this.hasQuestions ? this.#contacts : NO_CONTACTS;
+  }
+
   /**
-   * Index up to which the committed log must be on disk to contain every entry acknowledged with the former disk. It is the last
-   * index of a leader, received after this process started, or 0 if no member had an entry. Null while unknown.
+   * The index up to which the committed log must be on disk to hold every entry that the former disk acknowledged: the last index
+   * that a leader has reported, or 0 if no member had an entry. Null while it is unknown.
    */
   get wholeFrom(): LogIndex | null {
-    const { repairFrom } = this.#state;
-    if (repairFrom === null) return null;
     if (this.#hasSeenNoEntries) return asLogIndex(0);
-    const leaders = this.#answers.filter(({ leads, term: told }) => leads && told >= repairFrom - 1);
+    const leaders = this.#leaders;
     return leaders.length === 0 ? null : asLogIndex(Math.min(...leaders.map(({ lastIndex }) => lastIndex)));
   }
 
   /**
-   * Whether a node may vote and lead although it has lost log entries: so few disks have lost entries that any two majorities
-   * share a disk that has not. This holds for one such disk in a cluster with an even number of voters that has never changed its
-   * members.
-   */
-  get isSpare(): boolean {
-    const { membership } = this.#state;
-    // After a change of the members, a candidate may still have the older configuration, whose majorities share fewer voters.
-    if (membership.since > 0 || this.#told !== null) return false;
-    const { voters } = membership.current;
-    const whole = this.#answers.filter(({ disk, from }) => disk === 'whole' && voters.includes(from));
-    return voters.length - whole.length < minMajorityOverlap(membership.current);
-  }
-
-  /**
-   * Whether a node that has lost log entries may vote for a candidate whose log ends in `last`, or campaign with such a log. The
-   * log must be as up to date as all complete logs of other voters were at a moment after this process had started. It then
-   * contains all entries that the former disk helped to commit.
+   * Whether a log that ends in `last` has every entry that the former disk may have helped to commit. It has if it is as up to
+   * date as a leader's log, or as the logs of witnesses that meet every majority. A witness has a whole disk, and has left the
+   * terms in which the former disk acknowledged entries.
    */
   isCovered(last: LogEntryId): boolean {
-    return this.#newestLog !== null && isLogAtLeastAsUpToDate(last, this.#newestLog);
+    if (coveredBy(last, this.#leaders).length > 0) return true;
+    const { hellos, repairFrom } = this.#state;
+    const witnesses = coveredBy(last, hellos.answers).filter(
+      ({ answers, disk, term }) => disk === 'whole' && term >= (repairFrom ?? 0) && (answers?.round ?? 0) >= this.#repairRound,
+    );
+    return meetsEveryMajority(this.#configurationOf(witnesses), witnesses);
+  }
+
+  /** Moves this node and the others to the term of the repair, so that their next answers make them witnesses. */
+  seekWitnesses(): void {
+    const state = this.#state;
+    const { hellos, repairFrom } = state;
+    if (repairFrom === null) return;
+    if (state.term < repairFrom) state.adoptTerm(repairFrom);
+    for (const { from, term } of hellos.answers) if (term < repairFrom) state.sendTerm(from);
+    hellos.askAgain();
   }
 
   /** Explains in a sentence why the node does not take part in the cluster yet; null if it does. */
   get reason(): string | null {
     if (this.#isConfirmed) return null;
-    const { hellos, id, isVoter, membership } = this.#state;
-    if (!isVoter && membership.since === 0) return `${id} waits until it is added to the cluster`;
-    if (!isVoter && !membership.members.includes(id)) return `${id} is no member of the cluster`;
-    if (!isVoter) return `${id} waits for a leader`;
-    const silent = this.#others.filter((other) => hellos.of(other) === null);
+    const { hellos, id } = this.#state;
+    const configuration = this.#configurationOf(hellos.answers);
+    if (!isVoter(configuration, id)) {
+      if (newestConfiguration(hellos.answers) === null) return `${id} waits until it is added to the cluster`;
+      return configuration.learners.includes(id) ? `${id} waits for a leader` : `${id} is not a member of the cluster`;
+    }
+    const silent = this.#silent(configuration);
     if (silent.length > 0) return `${id} has an empty disk and waits for ${silent.join(', ')} to answer`;
-    if (!this.#mayBeLost || this.#withoutEntries !== null) return `${id} has an empty disk and asks the others once more`;
-    const empty = this.#emptyDisks;
+    if (this.#withoutEntries !== null || meetsEveryMajority(configuration, this.#whole))
+      return `${id} has an empty disk and asks the others once more`;
+    const members = listMemberIds(configuration);
+    const empty = members.filter((member) => member === id || hellos.of(member)?.disk === 'empty');
+    if (!containsVoterMajority(configuration, new Set(empty))) {
+      const repairing = members.filter((member) => hellos.of(member)?.disk === 'repairing');
+      return `${id} has an empty disk and waits until a leader has repaired the log of ${repairing.join(', ')}`;
+    }
     return (
-      `${empty.length} of ${membership.members.length} disks are empty (${empty.join(', ')}): they may have held the only copies of ` +
+      `${empty.length} of ${members.length} disks are empty (${empty.join(', ')}): they may have held the only copies of ` +
       'acknowledged writes. Stop all nodes, then continue from the remaining data with raftkv-tui recover, or restore a backup'
     );
   }
 
-  /** Processes a hello from another member, which may decide whether this node with an empty disk may vote. */
+  /** Processes a hello from another member, which may decide whether this node may take part. */
   decide(hello: MemberHello): void {
     if (!this.hasQuestions) return;
-    const { hellos, timer, now } = this.#state;
-    this.#noteMembers(hello);
-    if (!this.#isConfirmed && !this.#state.isVoter) {
+    const { hellos, id, now, origin, timer } = this.#state;
+    const configuration = this.#configurationOf(hellos.answers);
+    this.#noteContacts();
+    if (!this.#isConfirmed && !isVoter(configuration, id)) {
       // A learner that never had a vote gave no promise with a former disk, so it need not ask the other members.
       if (hello.isFirstStart && hellos.of(hello.from) === hello) this.#isConfirmed = true;
-      else this.#tellReason();
+      else this.#reportReason();
       return;
     }
-    if (hellos.isRoundComplete) {
-      this.#compareLogs();
-      this.#lookForEntries();
-    }
+    this.#lookForEntries();
     if (this.#isConfirmed) return;
-    const answers = this.#answers;
-    if (answers.length > 0 && answers.length === this.#others.length) {
-      const highest = asTerm(Math.max(...answers.map((hello) => hello.term)));
-      if (this.#hasSeenNoEntries && highest <= this.#state.origin.term) this.#isConfirmed = true;
-      else if (this.#hasSeenNoEntries || (this.#withoutEntries === null && !this.#mayBeLost)) this.#repair(highest);
+    if (hellos.answers.length > 0 && this.#silent(configuration).length === 0) {
+      const highest = Math.max(...hellos.answers.map(({ term }) => term));
+      if (this.#hasSeenNoEntries && highest <= origin.term) this.#isConfirmed = true;
+      else if (this.#hasSeenNoEntries || (this.#withoutEntries === null && meetsEveryMajority(configuration, this.#whole)))
+        this.#repair(highest);
     }
     if (this.#isConfirmed) timer.restart(now);
-    else this.#tellReason();
-  }
-
-  /** An index alone does not order configurations: an abandoned one of an older term may have the higher one. */
-  #noteMembers({ lastTerm, members }: MemberHello): void {
-    if (members === null) return;
-    const told = this.#told;
-    if (told !== null && (lastTerm - told.lastTerm || members.since - told.since) <= 0) return;
-    this.#told = { ...members, lastTerm };
-    this.#state.assumeMembers(this.#told);
+    else this.#reportReason();
   }
 
   onPersisted(): void {
     if (this.#state.durability.hardState.term > this.#state.origin.term) this.#isUnwritten = false;
+  }
+
+  /** The nodes that may count a promise of the former disk, and have not answered. */
+  #silent(configuration: MembershipConfiguration): readonly NodeId[] {
+    const { hellos, id } = this.#state;
+    const asked = [...listMemberIds(configuration), ...listLeaving(configuration, hellos.answers)];
+    return asked.filter((member) => member !== id && hellos.of(member) === null);
+  }
+
+  /** If the most up-to-date log has no configuration, the members are those that the node was started with. */
+  #configurationOf(answers: readonly MemberHello[]): MembershipConfiguration {
+    const { commitIndex, membership } = this.#state;
+    return newestConfiguration(answers) ?? membership.at(commitIndex).configuration;
+  }
+
+  get #whole(): readonly MemberHello[] {
+    return this.#state.hellos.answers.filter(({ disk }) => disk === 'whole');
+  }
+
+  /** The answers of leaders that were elected no earlier than any leader of the former disk. */
+  get #leaders(): readonly MemberHello[] {
+    const { hellos, repairFrom } = this.#state;
+    return repairFrom === null ? [] : hellos.answers.filter(({ leads, term }) => leads && term >= repairFrom - 1);
+  }
+
+  #noteContacts(): void {
+    const { hellos } = this.#state;
+    const { answers } = hellos;
+    const newest = newestConfiguration(answers);
+    // The newest configuration has no address of a leaving member, but an older one has.
+    const addresses = Object.assign({}, ...sortByLog(answers).map(({ members }) => members?.configuration.addresses));
+    const contacts =
+      newest === null ? NO_CONTACTS : { ids: [...listMemberIds(newest), ...listLeaving(newest, answers)], addresses };
+    if (JSON.stringify(contacts) === JSON.stringify(this.#contacts)) return;
+    this.#contacts = contacts;
+    hellos.askSoon();
   }
 
   /**
@@ -171,80 +207,34 @@ export class EmptyDiskVoteRecovery {
    */
   #lookForEntries(): void {
     const { hellos, log, origin } = this.#state;
-    const answers = this.#answers;
-    const hadNone = this.#withoutEntries;
+    const { answers } = hellos;
     // If the cluster has changed its members, there was a log entry for it.
-    const hasNone = this.#told === null && [log, ...answers].every(({ lastIndex }) => lastIndex <= origin.index);
-    this.#withoutEntries = hasNone ? answers.map(({ from, incarnation }) => `${from}/${incarnation}`).join() : null;
-    if (!hasNone) return;
-    if (hadNone === this.#withoutEntries) this.#hasSeenNoEntries = true;
-    else hellos.askAgain();
-  }
-
-  /**
-   * Finds the most up-to-date log of the other voters. An entry may be on its way from one member to another while they answer.
-   * If the same processes have answered in two successive hello rounds, each entry that the former disk acknowledged is in one of
-   * the logs reported in the second one.
-   */
-  #compareLogs(): void {
-    const { hellos, id } = this.#state;
-    if (hellos.round === this.#comparedRound) return;
-    const configuration = this.#newestConfiguration;
-    const voters = this.#answers.filter(({ from }) => isVoter(configuration, from));
-    const whole = voters.filter(({ disk }) => disk === 'whole');
-    const lost = new Set([id, ...voters.filter((hello) => !whole.includes(hello)).map(({ from }) => from)]);
-    const processes = voters.map(({ from, incarnation }) => `${from}/${incarnation}`).join();
-    if (processes === this.#comparedProcesses && !containsVoterMajority(configuration, lost)) {
-      // The most up-to-date log is determined anew in each round: entries that were on no disk may be lost since.
-      this.#newestLog = BEFORE_FIRST_LOG_ENTRY;
-      for (const { lastIndex: index, lastTerm: term } of whole) {
-        if (this.isCovered({ index, term })) this.#newestLog = { index, term };
-      }
+    if (log.lastIndex > origin.index || answers.some(({ lastIndex, members }) => lastIndex > origin.index || members !== null)) {
+      this.#withoutEntries = null;
+      return;
     }
-    this.#comparedRound = hellos.round;
-    this.#comparedProcesses = processes;
+    if (!hellos.isRoundComplete) return;
+    const processes = answers
+      .map(({ from, incarnation }) => `${from}/${incarnation}`)
+      .toSorted()
+      .join();
+    if (processes === this.#withoutEntries) this.#hasSeenNoEntries = true;
+    else hellos.askAgain();
+    this.#withoutEntries = processes;
   }
 
-  /** Whether so many disks are empty that they may have had the only copies of a committed entry. */
-  get #mayBeLost(): boolean {
-    return tallyVotes(this.#state.membership.current, new Set(this.#emptyDisks), NONE) === 'won';
-  }
-
-  /** All nodes that may have seen entries or votes of this node's former disk. */
-  get members(): readonly NodeId[] {
-    return listMemberIds(this.#newestConfiguration);
-  }
-
-  get #newestConfiguration(): MembershipConfiguration {
-    const { log, membership } = this.#state;
-    const told = this.#told;
-    const isNewer = told !== null && (told.lastTerm - log.last.term || told.since - membership.since) > 0;
-    return isNewer ? told.configuration : membership.current;
-  }
-
-  get #others(): readonly NodeId[] {
-    return this.members.filter((member) => member !== this.#state.id);
-  }
-
-  get #answers(): readonly MemberHello[] {
-    return this.#others.map((id) => this.#state.hellos.of(id)).filter((hello) => hello !== null);
-  }
-
-  get #emptyDisks(): readonly NodeId[] {
-    const { hellos, id, membership } = this.#state;
-    return membership.members.filter((member) => member === id || hellos.of(member)?.disk === 'empty');
-  }
-
-  #repair(highest: Term): void {
+  #repair(highest: number): void {
     this.#isConfirmed = true;
     this.#isUnwritten = true;
-    this.#state.beginRepair(highest);
+    this.#repairRound = this.#state.hellos.round + 1;
+    this.#state.beginRepair(asTerm(highest));
+    if (this.wholeFrom === null) this.seekWitnesses();
   }
 
-  #tellReason(): void {
+  #reportReason(): void {
     const { reason } = this;
-    if (reason === null || reason === this.#toldReason) return;
-    this.#toldReason = reason;
+    if (reason === null || reason === this.#lastReason) return;
+    this.#lastReason = reason;
     this.#state.tellRole('follower', reason);
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import { asMillis, asTerm, type Millis, type NodeId, type Term } from '../../base/brand.ts';
+import type { RaftDiskDurabilityTracker } from './durability.ts';
 import type { RaftLog } from './log/log.ts';
 import type { MembershipHistory } from './log/membership.ts';
 import { type KnownFeatures, SUPPORTED_RAFT_FEATURES } from './members/features.ts';
@@ -28,7 +29,8 @@ export interface RaftHelloSenderState {
   readonly leaderHint: NodeId | null;
   readonly log: RaftLog;
   readonly membership: MembershipHistory;
-  readonly emptyDisk: { readonly hasQuestions: boolean; readonly members: readonly NodeId[] };
+  readonly emptyDisk: { readonly hasQuestions: boolean; readonly contacts: { readonly ids: readonly NodeId[] } };
+  readonly durability: RaftDiskDurabilityTracker;
   readonly outbox: RaftOutputBuffer;
 }
 
@@ -73,6 +75,18 @@ export class MemberHelloExchange {
   /** The latest hello with which `member` answered this process; null if it has not answered or runs release 0.1.0. */
   of(member: NodeId): MemberHello | null {
     return this.#answered.get(member) ?? null;
+  }
+
+  /** The latest answer of each node that has answered this process. */
+  get answers(): readonly MemberHello[] {
+    return [...this.#answered.values()];
+  }
+
+  /** The members, and the nodes that this one has heard of while its log is incomplete. */
+  get peers(): readonly NodeId[] {
+    const { emptyDisk, membership } = this.#state;
+    const { ids } = emptyDisk.contacts;
+    return ids.length === 0 ? membership.members : [...new Set([...membership.members, ...ids])];
   }
 
   /** Features that `member` supports beyond release 0.1.0; null if it has not reported any. */
@@ -139,6 +153,11 @@ export class MemberHelloExchange {
     const { members } = this.#state.membership;
     if (members === this.#members) return;
     this.#members = members;
+    this.askSoon();
+  }
+
+  /** Asks the nodes that have not answered at the next tick. */
+  askSoon(): void {
     if (this.#incarnation === null || this.isRoundComplete) return;
     this.#waitMs = this.#state.heartbeatMs;
     this.#nextAt = this.#state.now;
@@ -146,10 +165,10 @@ export class MemberHelloExchange {
 
   /**
    * Tells a learner with an empty disk that it never had a vote. A majority has confirmed this node as leader since the learner
-   * asked.
+   * asked. That says nothing to a later process of the learner, which may have had a vote since.
    */
-  confirmFirstStart(learner: NodeId): void {
-    this.#send(learner, false, true);
+  confirmFirstStart(learner: NodeId, incarnation: number): void {
+    if (this.#questions.get(learner)?.incarnation === incarnation) this.#send(learner, false, true);
   }
 
   /** Forgets that `peer` sends no hello, since its next process may run another release. */
@@ -189,9 +208,7 @@ export class MemberHelloExchange {
   }
 
   get #others(): readonly NodeId[] {
-    const { emptyDisk, id, membership } = this.#state;
-    const members = emptyDisk.hasQuestions ? emptyDisk.members : membership.members;
-    return members.filter((member) => member !== id);
+    return this.peers.filter((member) => member !== this.#state.id);
   }
 
   get #unanswered(): readonly NodeId[] {
@@ -206,13 +223,13 @@ export class MemberHelloExchange {
 
   #send(to: NodeId, asks = this.#lacks(to), isFirstStart = false): void {
     if (this.#incarnation === null) return;
-    const { disk, electionMs, id: from, leaderHint, log, membership, outbox, term } = this.#state;
+    const { disk, durability, electionMs, id: from, leaderHint, log, membership, outbox, term } = this.#state;
     const question = this.#questions.get(to) ?? null;
     // The only voter reports no change that a crash could undo: it would later take that change for proof of a lost disk.
     const isTentative = this.#state.isAlone && membership.since > this.#state.commitIndex;
     // The receiver's log misses entries, perhaps also the one that names the members. The hello therefore includes them.
     const tellsMembers = question !== null && question.disk !== 'whole' && membership.since > 0 && !isTentative;
-    outbox.send({
+    const hello: MemberHello = {
       type: 'hello',
       from,
       to,
@@ -230,6 +247,9 @@ export class MemberHelloExchange {
       version: this.#version,
       members: tellsMembers ? { since: membership.since, configuration: membership.current } : null,
       isFirstStart,
-    });
+    };
+    // A node that repairs its log takes the term for a promise: this member acknowledges no more entries of earlier terms.
+    if (question?.disk === 'repairing' && durability.hardState.term < term) outbox.promise(hello);
+    else outbox.send(hello);
   }
 }

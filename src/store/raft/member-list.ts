@@ -34,6 +34,11 @@ export class PeerVoterLists {
     else this.#told.set(peer, list);
   }
 
+  /** The newest among `own` and the lists of these peers. */
+  newest(own: VoterList, peers: readonly NodeId[]): VoterList {
+    return peers.map((peer) => this.#told.get(peer) ?? own).reduce((best, list) => (list.since > best.since ? list : best), own);
+  }
+
   /**
    * Whether nodes with another list of voters than `own` could elect a leader of their own. Only the lists of members count, and
    * those of nodes that count this one as a member.

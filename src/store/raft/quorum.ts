@@ -42,11 +42,6 @@ export function containsVoterMajority({ outgoing, voters }: MembershipConfigurat
   return [voters, outgoing].some((half) => half.length > 0 && 2 * half.filter((id) => nodes.has(id)).length > half.length);
 }
 
-/** Minimum number of voters that any two majorities have in common. */
-export function minMajorityOverlap({ outgoing, voters }: MembershipConfiguration): number {
-  return outgoing.length === 0 && voters.length % 2 === 0 ? 2 : 1;
-}
-
 /** Whether `id` has a vote in elections and commits, also in a joint configuration. */
 export function isVoter(configuration: MembershipConfiguration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.outgoing.includes(id);

@@ -9,7 +9,7 @@ import { EmptyDiskVoteRecovery } from './empty-disk.ts';
 import { MemberHelloExchange } from './hello.ts';
 import { LeaderContact } from './leader-contact.ts';
 import { BEFORE_FIRST_LOG_ENTRY, RaftLog } from './log/log.ts';
-import { MembershipHistory, type ReportedConfiguration } from './log/membership.ts';
+import { MembershipHistory } from './log/membership.ts';
 import { hasRecoveredCommittedEntries } from './log-repair.ts';
 import { PeerVoterLists, type VoterList } from './member-list.ts';
 import type { RaftDiskDataState, RaftRole } from './messages.ts';
@@ -154,7 +154,7 @@ export class RaftState {
    * gone; 0 if none does.
    */
   get boundMs(): number {
-    return this.isAlone ? 0 : this.#binding.leftMs(this.now);
+    return this.isAlone && this.membership.since <= this.#commitIndex ? 0 : this.#binding.leftMs(this.now);
   }
 
   /**
@@ -222,7 +222,7 @@ export class RaftState {
 
   /** Whether the node must refuse a candidate whose log ends in `last`: that log may miss the lost entries. */
   lacksVoteFor(last: LogEntryId): boolean {
-    return this.repairing && !this.emptyDisk.isSpare && !this.emptyDisk.isCovered(last);
+    return this.repairing && !this.emptyDisk.isCovered(last);
   }
 
   get repairFrom(): Term | null {
@@ -235,8 +235,17 @@ export class RaftState {
     return longestMs === 0 ? known : { ...known, boundMs: longestMs };
   }
 
+  /**
+   * The newest committed list of voters that this node knows. While its log is incomplete, it takes the list from the members that
+   * answer: two such nodes may have been started with lists of different ages, and would refuse each other.
+   */
   get memberList(): VoterList {
-    return this.membership.committedList(this.#commitIndex);
+    const own = this.membership.committedList(this.#commitIndex);
+    if (this.emptyDisk.contacts.ids.length === 0) return own;
+    return this.toldLists.newest(
+      own,
+      this.hellos.answers.map(({ from }) => from),
+    );
   }
 
   /**
@@ -268,12 +277,20 @@ export class RaftState {
   }
 
   /**
-   * Adopts the member configuration that another member has sent to this node with an empty disk: its own configuration file may
-   * be out of date.
+   * Tells a node in an older term about this one. That node may lead the newer term when it gets the message, so the message
+   * confirms no read round: both terms use the same round numbers.
    */
-  assumeMembers(reported: ReportedConfiguration): void {
-    if (!this.hasEntries) this.membership.assume(reported);
-    this.hellos.followMembers();
+  sendTerm(to: NodeId): void {
+    const { index, term } = this.log.last;
+    this.outbox.send({
+      type: 'append-reply',
+      from: this.id,
+      to,
+      term: this.#term,
+      matched: null,
+      hint: { index, term },
+      readRound: 0,
+    });
   }
 
   /** Adopts a newer term, in which this node has not voted yet and the leader is unknown. */

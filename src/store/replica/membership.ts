@@ -40,9 +40,8 @@ export interface ReplicaMembershipDependencies {
 export class ReplicaMembershipChanger {
   readonly #core: RaftCore;
   readonly #ports: ReplicaMembershipDependencies;
-  /** The newest cluster configuration that was reported to `onMembers`. */
-  #toldConfiguration: MembershipConfiguration | null = null;
-  #toldCommitted = false;
+  /** What the last call of `onMembers` was based on. */
+  #reported: (Pick<RaftCore, 'configuration' | 'contacts'> & { readonly isCommitted: boolean }) | null = null;
   #addresses: ReadonlyMap<NodeId, string>;
   #queued: QueuedMembershipChangeRequest[] = [];
   #proposed: ProposedChange[] = [];
@@ -77,10 +76,10 @@ export class ReplicaMembershipChanger {
    * Reports a new cluster configuration to `onMembers`. This comes before messages are sent, since some may be for new members.
    */
   tell(): void {
-    const { configuration, isConfigurationCommitted: isCommitted } = this.#core;
-    if (configuration === this.#toldConfiguration && isCommitted === this.#toldCommitted) return;
-    this.#toldCommitted = isCommitted;
-    this.#toldConfiguration = configuration;
+    const { areMembersCommitted: isCommitted, configuration, contacts } = this.#core;
+    const last = this.#reported;
+    if (configuration === last?.configuration && contacts === last.contacts && isCommitted === last.isCommitted) return;
+    this.#reported = { configuration, contacts, isCommitted };
     this.#addresses = this.#core.addresses;
     this.#ports.onMembers(this.#addresses, isCommitted);
   }

@@ -184,13 +184,15 @@ describe('progress', () => {
     // Below what it had acknowledged before the round, and below what came since.
     expect([each.refused(at(5), 1), each.refused(at(2), 0)]).toEqual([true, true]);
     each.sent(0, 0, at(0), 2);
-    expect([each.refused(at(5), 1), each.matchIndex, each.state]).toEqual([true, 7, 'replicate']);
+    // The round that decides is on its way, and still decides when later ones have begun.
+    expect([each.refused(at(5), 1), each.matchIndex, each.state]).toEqual([false, 7, 'replicate']);
+    each.sent(0, 0, at(0), 3);
     expect([each.refused(at(5), 2), each.matchIndex, each.nextIndex, each.state]).toEqual([false, 0, 6, 'probe']);
     // Answers from before the loss that come late: another round tells.
     each.accepted(at(7), at(7));
     expect([each.refused(at(0), 2), each.matchIndex]).toEqual([true, 7]);
-    each.sent(0, 0, at(0), 3);
-    expect([each.refused(at(0), 3), each.matchIndex, each.nextIndex]).toEqual([false, 0, 1]);
+    each.sent(0, 0, at(0), 4);
+    expect([each.refused(at(0), 4), each.matchIndex, each.nextIndex]).toEqual([false, 0, 1]);
   });
 
   it('knows who has not heard of a newer commit index', () => {

@@ -1,13 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../src/base/brand.ts';
-import {
-  containsVoterMajority,
-  listMemberIds,
-  minMajorityOverlap,
-  quorumMatchIndex,
-  tallyVotes,
-} from '../../../src/store/raft/quorum.ts';
+import { containsVoterMajority, listMemberIds, quorumMatchIndex, tallyVotes } from '../../../src/store/raft/quorum.ts';
 import type { MembershipConfiguration } from '../../../src/store/raft/stored-state.ts';
 
 const names = (text: string): NodeId[] => text.split(' ').filter(Boolean).map(asNodeId);
@@ -95,10 +89,5 @@ describe('lost disks', () => {
     const joint = configuration('a b c d', 'a b c');
     const verdicts = ['a', 'a d', 'a b', 'b c d'].map((lost) => containsVoterMajority(joint, new Set(names(lost))));
     expect(verdicts).toEqual([false, false, true, true]);
-  });
-
-  it('leave two majorities a common voter only in a settled cluster of even size', () => {
-    const all = [configuration('a b c'), configuration('a b c d'), configuration('a b c d', 'a b c')];
-    expect(all.map(minMajorityOverlap)).toEqual([1, 2, 1]);
   });
 });

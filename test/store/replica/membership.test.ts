@@ -8,7 +8,7 @@ const [JOINT, FINAL] = [membersOf('a', 'ab'), membersOf('a')];
 
 /** A change with the deadline 100, after the turn in which the core has answered it with `result`. */
 function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN' | null = null) {
-  const core = { changeMembers: () => result, configuration: JOINT, isConfigurationCommitted: false, addresses: new Map() };
+  const core = { changeMembers: () => result, configuration: JOINT, areMembersCommitted: false, addresses: new Map() };
   const told: unknown[] = [];
   const changer: ReplicaMembershipChanger = new ReplicaMembershipChanger(core as never, {
     refusal: () => refusal,
@@ -79,7 +79,7 @@ it('reports each configuration to the node once, and again when it is committed'
   const { changer, core, told } = asked();
   changer.tell();
   changer.tell();
-  core.isConfigurationCommitted = true;
+  core.areMembersCommitted = true;
   changer.tell();
   expect(told).toEqual([false, true]);
 });

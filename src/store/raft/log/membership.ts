@@ -3,7 +3,7 @@
  * log.
  */
 import { assert } from '../../../base/assert.ts';
-import { asLogIndex, asNodeId, type LogIndex, type NodeId, type Term } from '../../../base/brand.ts';
+import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { VoterList } from '../member-list.ts';
 import { isVoter, listMemberIds } from '../quorum.ts';
@@ -20,13 +20,6 @@ interface InForce {
   readonly configuration: MembershipConfiguration;
 }
 
-/** A configuration that another member has in its log, whose last entry is of `lastTerm`. It may never be committed. */
-export interface ReportedConfiguration {
-  readonly since: LogIndex;
-  readonly configuration: MembershipConfiguration;
-  readonly lastTerm: Term;
-}
-
 export class MembershipHistory {
   /**
    * Member configurations in the order of their log indexes. The first one is that of the cluster's creation or of a snapshot,
@@ -34,9 +27,6 @@ export class MembershipHistory {
    */
   #history: InForce[];
   #members: readonly NodeId[];
-  readonly #started: InForce;
-  /** Set while the first configuration is a reported one. */
-  #assumed: ReportedConfiguration | null = null;
 
   /**
    * Begins with the configuration `initial`, which applies at index `from` and comes from the log entry at `since`.
@@ -48,8 +38,7 @@ export class MembershipHistory {
     from: LogIndex = asLogIndex(0),
     since = asLogIndex(0),
   ) {
-    this.#started = { from, since, configuration: initial };
-    this.#history = [this.#started];
+    this.#history = [{ from, since, configuration: initial }];
     this.#members = listMemberIds(initial);
     const changes = entries instanceof PackedLogEntrySequence ? entries.configurations() : entries;
     for (const entry of changes) if (entry.index > from) this.append(entry);
@@ -67,14 +56,13 @@ export class MembershipHistory {
   }
 
   /**
-   * Whether the member configuration at `index` is certain, because the log or a snapshot contains it. The configuration with
-   * which the node was started is only certain if a leader works with it and this node, `led`, had a vote in it from the
-   * beginning. Nodes that were added later may have another one.
+   * Whether the member configuration at `index` is certain, because the log or a snapshot contains it. The one with which the
+   * node was started may name later members. It is only certain if the members have never changed, a leader works with it, and
+   * this node, `led`, has a vote in it.
    */
   isProven(index: LogIndex, led: NodeId | null): boolean {
-    const [first, second] = this.#history;
-    const isAssumed = first?.from === 0 && (second === undefined || second.from > index);
-    return !isAssumed || (led !== null && first.since === 0 && isVoter(first.configuration, led));
+    const { configuration, from } = this.#inForceAt(index);
+    return from > 0 || (this.#history.length === 1 && led !== null && isVoter(configuration, led));
   }
 
   /** The list of voters in the newest committed configuration, which this member sends to the others. */
@@ -90,28 +78,13 @@ export class MembershipHistory {
   /** Replaces all known configurations by that of a snapshot, after which the log restarts (openraft#1808). */
   restore({ configuration, configuredAt = asLogIndex(0), last }: SnapshotMetadata): void {
     this.#history = [{ from: last.index, since: configuredAt, configuration }];
-    this.#assumed = null;
-    this.#follow(configuration);
-  }
-
-  /**
-   * Adopts the configuration that other members have sent, in place of the one with which this node with an empty log was
-   * started. It applies until the log has a configuration, or shows that the reported one is not in it.
-   */
-  assume(reported: ReportedConfiguration): void {
-    const { configuration, since } = reported;
-    if (since <= this.#started.since) return;
-    this.#assumed = reported;
-    this.#history = [{ from: asLogIndex(0), since, configuration }];
     this.#follow(configuration);
   }
 
   /** Drops member configurations older than the one that applies at `upTo`. */
   compact(upTo: LogIndex): void {
     const kept = this.#history.findLastIndex(({ from }) => from <= upTo);
-    if (kept <= 0) return;
-    this.#history = this.#history.slice(kept);
-    this.#assumed = null;
+    if (kept > 0) this.#history = this.#history.slice(kept);
   }
 
   get current(): MembershipConfiguration {
@@ -139,10 +112,7 @@ export class MembershipHistory {
   }
 
   append(entry: LogEntry): void {
-    if (entry.kind !== 'config') {
-      if (this.#history.length === 1) this.#checkAssumed(entry);
-      return;
-    }
+    if (entry.kind !== 'config') return;
     const configuration = parseMembershipConfiguration(entry.data);
     // Every member reads the same text of the log entry, so all of them ignore the same invalid configurations.
     if (configuration === null) return;
@@ -153,14 +123,6 @@ export class MembershipHistory {
   /** Drops the member configurations from index `from` on, since the log has lost these entries. */
   truncate(from: LogIndex): void {
     while (this.#history.length > 1 && this.#newest().from >= from) this.#history.pop();
-    this.#follow(this.current);
-  }
-
-  /** The log has no configuration up to `entry`. The reported one cannot follow its own index or an entry of a later term. */
-  #checkAssumed({ index, term }: LogEntry): void {
-    if (this.#assumed === null || (index < this.#assumed.since && term <= this.#assumed.lastTerm)) return;
-    this.#assumed = null;
-    this.#history = [this.#started];
     this.#follow(this.current);
   }
 

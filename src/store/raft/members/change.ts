@@ -122,11 +122,7 @@ function unknown(current: MembershipConfiguration, id: NodeId): MembershipRefusa
 
 const refuse = (reason: MembershipRefusalReason, detail: string): MembershipRefusal => ({ reason, detail });
 
-/** Returns the URL of each member. Addresses in the log take precedence over those in the node's configuration file. */
-export function listMemberAddresses(
-  current: MembershipConfiguration,
-  configured: MembershipConfiguration['addresses'],
-): ReadonlyMap<NodeId, string> {
-  const known: MembershipConfiguration['addresses'] = { ...configured, ...current.addresses };
-  return new Map(listMemberIds(current).flatMap((id) => (known[id] === undefined ? [] : [[id, known[id]]])));
+/** Returns the URL of each of these nodes whose URL is known. */
+export function listAddresses(ids: readonly NodeId[], known: Readonly<Record<string, string>>): ReadonlyMap<NodeId, string> {
+  return new Map(ids.flatMap((id) => (known[id] === undefined ? [] : [[id, known[id]]])));
 }

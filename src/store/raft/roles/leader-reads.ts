@@ -133,7 +133,7 @@ export class LeaderReadConfirmer {
       else if ('read' in reader) {
         outbox.send({ type: 'read-index-reply', from: id, to: reader.from, term, read: reader.read, index });
       } else if (index !== null && membership.current.learners.includes(reader.learner)) {
-        hellos.confirmFirstStart(reader.learner);
+        hellos.confirmFirstStart(reader.learner, reader.incarnation);
       }
     }
     if (index === null) outbox.fail(tickets);

@@ -111,14 +111,14 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     this.#lease.promised(promise, this.#state.id, this.#state.membership.current);
   }
 
-  override onHello({ disk, from }: MemberHello): void {
+  override onHello({ disk, from, incarnation }: MemberHello): void {
     if (disk !== 'empty') return;
     this.#lease.forget(from);
     if (!this.#state.membership.current.learners.includes(from)) return;
     // The learner's disk is empty, so entries acknowledged with its former disk must not make it a voter. It has to acknowledge
     // them again.
     this.#followers.get(from)?.becomeProbe();
-    this.#reads.add({ learner: from });
+    this.#reads.add({ learner: from, incarnation });
   }
 
   changeMembers(change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
@@ -131,10 +131,11 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
 
   /**
    * Whether the leader may answer reads by itself, because it holds a lease. The lease was confirmed after an entry of this term
-   * was committed, so the leader knows all acknowledged entries.
+   * was committed, so the leader knows all acknowledged entries. A leader that is being removed holds none: a voter that is left
+   * alone campaigns at once, and a node with an empty disk may not tell this leader that it has forgotten its promise.
    */
   get holdsLease(): boolean {
-    return this.#lease.holds(this.#state.now);
+    return this.#state.isVoter && this.#lease.holds(this.#state.now);
   }
 
   grantByLease(ticket: ReadIndexTicket): void {
@@ -215,7 +216,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     if (reply.matched === null) {
       this.#state.verdict = 'backs-up';
       const agree = log.lastUpTo(reply.hint.index, reply.hint.term).index;
-      this.#reads.isInDoubt = progress.refused(agree, reply.readRound);
+      if (progress.refused(agree, reply.readRound)) this.#reads.isInDoubt = true;
       return;
     }
     if (reply.matched > log.lastIndex) return;

@@ -7,7 +7,7 @@ import { serializeMembershipConfiguration } from '../log/membership.ts';
 import {
   computeConfigurationAfterJoint,
   computeNextMembership,
-  listMemberAddresses,
+  listAddresses,
   type MembershipChange,
   type MembershipChangeStartResult,
   type MembershipRefusal,
@@ -117,8 +117,9 @@ export class MembershipChanger {
 
   /** Whether a member has all committed entries. False for one that reported lost entries, until it has caught up. */
   #hasAllData(id: NodeId): boolean {
-    const matchIndex = this.#ports.progressOf(id)?.matchIndex ?? asLogIndex(0);
-    return !this.#state.hellos.lacksEntries(id) || matchIndex >= this.#state.commitIndex;
+    const progress = this.#ports.progressOf(id);
+    if (progress === undefined || progress.isInDoubt) return false;
+    return !this.#state.hellos.lacksEntries(id) || progress.matchIndex >= this.#state.commitIndex;
   }
 
   /**
@@ -160,7 +161,8 @@ export class MembershipChanger {
 
   /** Adds the members' addresses to the configuration. Before the first change, only the nodes' configuration files have them. */
   #withAddresses(current: MembershipConfiguration): MembershipConfiguration {
-    return { ...current, addresses: Object.fromEntries(listMemberAddresses(current, this.#state.configuredAddresses)) };
+    const known = { ...this.#state.configuredAddresses, ...current.addresses };
+    return { ...current, addresses: Object.fromEntries(listAddresses(listMemberIds(current), known)) };
   }
 
   /**

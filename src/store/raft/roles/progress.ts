@@ -50,8 +50,8 @@ export class PeerReplicationTracker {
   /** The newest read round that this peer has confirmed. `#readRoundSent` is the newest one that was sent to it. */
   readRound = 0;
   #readRoundSent = 0;
-  /** The peer's match index when the newest read round was first sent to it. */
-  #matchAtRound = asLogIndex(0);
+  /** The match index when the peer first rejected an entry that it had acknowledged, and the newest read round sent by then. */
+  #doubt: { readonly matchIndex: LogIndex; readonly readRound: number } | null = null;
   #commitSent = asLogIndex(0);
   #sending: Sending | null = null;
 
@@ -75,6 +75,11 @@ export class PeerReplicationTracker {
    */
   get acknowledgedBytes(): number {
     return this.#acknowledgedBytes;
+  }
+
+  /** Whether the peer has rejected an entry that it had acknowledged, so that its match index may be too high. */
+  get isInDoubt(): boolean {
+    return this.#doubt !== null;
   }
 
   get state(): PeerReplicationMode {
@@ -113,7 +118,6 @@ export class PeerReplicationTracker {
 
   sent(count: number, bytes: number, commit: LogIndex, readRound: number): void {
     this.#commitSent = commit;
-    if (readRound > this.#readRoundSent) this.#matchAtRound = this.#matchIndex;
     this.#readRoundSent = readRound;
     if (count === 0) return;
     if (this.#state === 'probe') {
@@ -133,6 +137,7 @@ export class PeerReplicationTracker {
   accepted(matched: LogIndex, held: LogIndex): boolean {
     const rose = matched > this.#matchIndex;
     if (rose) this.#matchIndex = matched;
+    if (matched >= this.#matchIndex) this.#doubt = null;
     const known = Math.max(held, this.#matchIndex);
     if (this.#state !== 'replicate') {
       this.#state = 'replicate';
@@ -154,9 +159,11 @@ export class PeerReplicationTracker {
    */
   refused(agree: LogIndex, readRound: number): boolean {
     if (agree < this.#matchIndex) {
-      if (agree >= this.#matchAtRound || readRound < this.#readRoundSent) return true;
+      if (this.#doubt === null || agree >= this.#doubt.matchIndex)
+        this.#doubt = { matchIndex: this.#matchIndex, readRound: this.#readRoundSent };
+      if (readRound <= this.#doubt.readRound) return this.#readRoundSent <= this.#doubt.readRound;
       this.#matchIndex = asLogIndex(0);
-      this.#matchAtRound = asLogIndex(0);
+      this.#doubt = null;
       if (this.#state !== 'snapshot') this.becomeProbe(logIndexAfter(agree));
       return false;
     }

@@ -9,7 +9,7 @@ import type { ReadIndexTicket } from '../messages.ts';
 export type ReadIndexRequester =
   | ReadIndexTicket
   | { readonly from: NodeId; readonly read: number }
-  | { readonly learner: NodeId };
+  | { readonly learner: NodeId; readonly incarnation: number };
 
 interface Round {
   readonly round: number;

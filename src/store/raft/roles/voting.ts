@@ -4,12 +4,15 @@ import type { VoteRefusalReason, VoteRequest } from '../messages.ts';
 import type { RaftState } from '../state.ts';
 
 /**
- * Grants or refuses a vote and sends the answer. Sends none while members with another list of voters may elect another leader. A
- * pre-vote changes nothing here; for a vote, this node may first adopt the candidate's term.
+ * Grants or refuses a vote and sends the answer. Sends none to a former member, or while members with another list of voters may
+ * elect another leader. A pre-vote changes nothing here; for a vote, this node may first adopt the candidate's term.
  */
 export function answerVoteRequest(state: RaftState, request: VoteRequest): void {
   state.verdict = 'rival-members';
   if (state.hasRival) return;
+  // A node with an empty disk relies on this: it does not ask a former member whose removal the voters know.
+  state.verdict = 'not-a-member';
+  if (state.membership.current.removed?.includes(request.from) === true) return;
   const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;
   // While its leader is alive, a follower does not even adopt the candidate's term: otherwise one bad link could depose leader
   // after leader.
@@ -41,6 +44,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
   // Only a granted vote must be durable before the answer is sent; a refusal does not wait for the disk.
   if (granted && !preVote) outbox.promise(reply);
   else outbox.send(reply);
+  if (refusal === 'repairing') state.emptyDisk.seekWitnesses();
 }
 
 /**

@@ -88,12 +88,10 @@ describe('the history of configurations', () => {
     expect([0, 4, 5].map((commit) => history().wasVoterSince(asLogIndex(commit), A))).toEqual([true, true, false]);
   });
 
-  it('trusts the initial one only in a founding voter that has a leader', () => {
-    expect([A, B, null].map((led) => history().isProven(asLogIndex(2), led))).toEqual([true, false, false]);
-    expect(history().isProven(asLogIndex(3), null)).toBe(true);
-    const told = history();
-    told.assume({ configuration: configuration('a', 'c'), since: asLogIndex(7), lastTerm: asTerm(1) });
-    expect([told.members, told.isProven(asLogIndex(2), A)]).toEqual([['a', 'c'], false]);
+  it('trusts the initial one only in a voter that has a leader, and only if the members have never changed', () => {
+    const unchanged = new MembershipHistory(configuration('a'), []);
+    expect([A, B, null].map((led) => unchanged.isProven(asLogIndex(2), led))).toEqual([true, false, false]);
+    expect([history().isProven(asLogIndex(2), A), history().isProven(asLogIndex(3), null)]).toEqual([false, true]);
   });
 
   it('begins at a snapshot, whatever the log has before it or loses after it', () => {
