@@ -18,9 +18,13 @@ export type Catcher =
       readonly nodes?: number;
       /** Clients use transactions and leases. */
       readonly transactions?: boolean;
+      /** The nodes are in distant regions. */
+      readonly distant?: boolean;
       /** The scenario that tells its story: it is what catches the bug when the remembered seed does not, or none is known. */
       readonly scenario?: string;
     }
+  /** Random walks on the core (test/walks). `breaks` and `seed` are as for the simulator. */
+  | { readonly by: 'walks'; readonly breaks: RegExp; readonly seed: number | null }
   /** The simulator, by the limit of what 99 of 100 seeds take to recover: so many seeds from 1 on, fewer when enough are slow. */
   | { readonly by: 'recovery'; readonly seeds: number }
   /** A scenario's file under test/store/raft/scenarios, without its ending: what comes out is not what is written there. */

@@ -4,6 +4,7 @@ import { EDGE_BUGS } from './bugs/edges.ts';
 import { ELECTION_BUGS } from './bugs/elections.ts';
 import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
 import { LEASE_BUGS } from './bugs/leases.ts';
+import { LOST_DISK_BUGS } from './bugs/lost-disks.ts';
 import { MEMBERSHIP_BUGS } from './bugs/membership.ts';
 import { REPAIR_BUGS } from './bugs/repair.ts';
 import { REPLICATION_BUGS } from './bugs/replication.ts';
@@ -23,6 +24,7 @@ export const BUGS: readonly Bug[] = [
   ...STORAGE_BUGS,
   ...REPAIR_BUGS,
   ...MEMBERSHIP_BUGS,
+  ...LOST_DISK_BUGS,
   ...EDGE_BUGS,
   ...SNAPSHOT_BUGS,
   ...WIRE_BUGS,

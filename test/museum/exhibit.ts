@@ -25,7 +25,22 @@ async function hunt(bug: Bug, most: number, searches: boolean): Promise<Verdict>
     const how = scenarioDiffers(caught.name);
     return { caught: how !== null, seeds: null, seed: null, how: how ?? 'it comes out as written' };
   }
+  if (caught.by === 'walks') return huntByWalks(caught, searches);
   return caught.by === 'recovery' ? huntBySlowness(caught.seeds) : huntBySeeds(caught, most, searches);
+}
+
+/** A walk takes a two-hundredth of the time of a seed, and catches less. */
+const MAX_WALKS = 300_000;
+
+async function huntByWalks({ breaks, seed: remembered }: Extract<Catcher, { by: 'walks' }>, searches: boolean): Promise<Verdict> {
+  const { walk } = await import('../walks/walk.ts');
+  for (let tried = remembered === null || searches ? 1 : 0; tried <= MAX_WALKS; tried += 1) {
+    const seed = tried === 0 ? (remembered ?? 0) : tried;
+    const [how = ''] = walk(seed)?.split('\n') ?? [];
+    if (breaks.test(how)) return { caught: true, seeds: Math.max(tried, 1), seed, how };
+    if (tried % 1_000 === 0) say({ type: 'progress', seeds: tried });
+  }
+  return { caught: false, seeds: MAX_WALKS, seed: null, how: `${MAX_WALKS} walks pass` };
 }
 
 /** More than one of a hundred seeds must be too slow. */
@@ -46,7 +61,7 @@ async function huntBySeeds(caught: BySimulation, most: number, searches: boolean
   const { simulateSeed } = await import('./seeds.ts');
   const others = new Map<string, number>();
   const fails = (seed: number): string | null => {
-    const failure = simulateSeed(seed, caught.nodes, caught.transactions);
+    const failure = simulateSeed(seed, caught);
     if (failure === null || caught.breaks.test(failure.invariant)) return failure?.message ?? null;
     others.set(failure.invariant, (others.get(failure.invariant) ?? 0) + 1);
     return null;
@@ -75,6 +90,7 @@ async function control(): Promise<Verdict> {
   const failed = [...(await failuresOf(null, tests))];
   const { scenarioDiffers } = await import('./scenarios.ts');
   const { simulateSeed } = await import('./seeds.ts');
+  const { walk } = await import('../walks/walk.ts');
   let seeds = 0;
   const most = Math.max(0, ...BUGS.map(({ caught }) => (caught.by === 'recovery' ? caught.seeds : 0)));
   const slowness = most > 0 ? await huntBySlowness(most) : null;
@@ -83,11 +99,12 @@ async function control(): Promise<Verdict> {
   for (const { caught } of BUGS) {
     const scenario = caught.by === 'scenario' ? caught.name : caught.by === 'simulation' ? caught.scenario : undefined;
     if (scenario !== undefined) failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
+    if (caught.by === 'walks' && caught.seed !== null) failed.push(...[walk(caught.seed)].flatMap((how) => how ?? []));
     if (caught.by !== 'simulation' || caught.seed === null) continue;
-    const run = `${caught.seed} with ${caught.nodes ?? 'any'} nodes${caught.transactions ? ' and transactions' : ''}`;
+    const run = `${caught.seed} with ${caught.nodes ?? 'any'} nodes${caught.transactions ? ', transactions' : ''}${caught.distant ? ', distances' : ''}`;
     if (ran.has(run)) continue;
     ran.add(run);
-    const failure = simulateSeed(caught.seed, caught.nodes, caught.transactions);
+    const failure = simulateSeed(caught.seed, caught);
     if (failure !== null) failed.push(`seed ${caught.seed}: ${failure.message}`);
     seeds += 1;
     say({ type: 'progress', seeds });

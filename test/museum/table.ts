@@ -2,7 +2,7 @@
 import type { Bug, Catcher } from './bug.ts';
 import type { Verdict } from './verdict.ts';
 
-const WIDTHS = [29, 46, 8] as const;
+const WIDTHS = [31, 46, 11] as const;
 
 const line = (cells: readonly string[]): string =>
   cells
@@ -42,26 +42,28 @@ export function summary(verdicts: ReadonlyMap<Bug, Verdict>, control: Verdict | 
     .filter(([bug, verdict]) => verdict.caught && isMoved(bug.caught, verdict))
     .map(([{ name }, { seed }]) => `${name}: ${seed}`);
   const moved = fell.length === 0 ? [] : [`caught by another seed than remembered: ${fell.join(', ')}`];
-  const by = ['seeds', 'scenarios', 'tests'].map((what) => `${counts.get(what) ?? 0} by ${what}`).join(', ');
+  const by = ['seeds', 'walks', 'scenarios', 'tests'].map((what) => `${counts.get(what) ?? 0} by ${what}`).join(', ');
   return [...words, ...moved, `${caught} caught (${by}), ${verdicts.size - caught} not caught`].join('\n');
 }
 
 /** Seeds, scenarios or tests: who caught it this time. */
 function catcherWords(catcher: Catcher, { seed }: Verdict): string {
   if (catcher.by === 'test') return 'tests';
+  if (catcher.by === 'walks') return 'walks';
   if (catcher.by === 'recovery') return 'seeds';
   return seed === null ? 'scenarios' : 'seeds';
 }
 
 /** How many a search from seed 1 needs: the remembered seed is the first that catches. */
 function seedsWords(catcher: Catcher, { caught, seed }: Verdict): string {
+  if (catcher.by === 'walks') return `walk ${seed ?? '-'}`;
   if (catcher.by !== 'simulation') return catcher.by;
   if (seed !== null) return String(seed);
   return caught ? 'scenario' : '-';
 }
 
 function isMoved(catcher: Catcher, { seed }: Verdict): boolean {
-  return catcher.by === 'simulation' && seed !== catcher.seed;
+  return 'seed' in catcher && seed !== catcher.seed;
 }
 
 /** The promise without its details. */

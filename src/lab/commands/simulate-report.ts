@@ -120,7 +120,7 @@ export function sumSimulationResults(
     historiesGivenUp: givenUp.length,
     givenUpSeeds: givenUp.slice(0, GIVEN_UP_NAMED).map(({ options }) => options.seed),
     slowest,
-    recoveryP99Ms: computeSimRecoveryP99Ms(results.map(({ figures }) => figures)),
+    recoveryP99Ms: computeSimRecoveryP99Ms(results),
     recoveryLimitMs: results.length < MIN_SEEDS_FOR_RECOVERY_P99 ? null : SIM_RECOVERY_P99_LIMIT_MS,
   };
 }
@@ -167,7 +167,7 @@ function recoveryWords({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals): st
     recoveryLimitMs === null
       ? `a limit applies from ${formatWithCommas(MIN_SEEDS_FOR_RECOVERY_P99)} seeds on`
       : `at most ${recoveryLimitMs} ms`;
-  return `99 % of the seeds served every client within ${recoveryP99Ms} ms after all faults were healed (${limit})`;
+  return `99 % of the seeds served every client within ${recoveryP99Ms} ms after all faults were healed, scaled for distances (${limit})`;
 }
 
 const jobsWords = ({ jobs }: SimulationTotals): string => (jobs === 1 ? '' : `, ${jobs} seeds at a time`);

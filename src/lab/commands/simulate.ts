@@ -93,6 +93,7 @@ function wantedOf(flags: ProgramFlags['simulate']): Wanted {
       ...(nodes === null ? {} : { nodes }),
       ...(seconds === null ? {} : { seconds }),
       ...(flags.changeMembers ? { changeMembers: true } : {}),
+      ...(flags.distant ? { distant: true } : {}),
       ...(flags.transactions ? { transactions: true } : {}),
       ...(flags.etcdApi ? { etcdApi: true } : {}),
     },
@@ -138,11 +139,12 @@ async function reportFailure(
   return BROKEN;
 }
 
-function replayOf(seed: number, { nodes, seconds, changeMembers, transactions, etcdApi }: SimOptionOverrides): string {
+function replayOf(seed: number, { nodes, seconds, changeMembers, distant, transactions, etcdApi }: SimOptionOverrides): string {
   const more = [
     nodes === undefined ? '' : ` --nodes ${nodes}`,
     seconds === undefined ? '' : ` --seconds ${seconds}`,
     changeMembers === true ? ' --change-members' : '',
+    distant === true ? ' --distant' : '',
     transactions === true ? ' --transactions' : '',
     etcdApi === true ? ' --etcd-api' : '',
   ];

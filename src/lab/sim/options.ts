@@ -20,6 +20,7 @@ import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-di
 import { DEFAULT_SIM_REPLICA_LIMITS, randomizeSimSmallLimits, type SimReplicaResourceLimits } from './faults/small-limits.ts';
 import { describeUnhealedSimFault, SIM_UNHEALED_FAULT_KINDS, type UnhealedSimNodeFault } from './faults/unhealed-fault.ts';
 import type { MillisecondRange } from './machine/disk.ts';
+import { type Distances, describeDistances, drawDistances } from './machine/distances.ts';
 import { createSimNodeIds } from './machine/node-settings.ts';
 
 export interface SimOptions {
@@ -57,6 +58,8 @@ export interface SimOptions {
   readonly meekness: number;
   /** Latency of the simulated network in one direction without faults, in milliseconds. */
   readonly latencyMs: MillisecondRange;
+  /** Delays between regions, which are added to `latencyMs` and never heal; null: all nodes are near each other. */
+  readonly distances: Distances | null;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
   /** Number of log entries after which a simulated node takes a snapshot. */
@@ -115,6 +118,8 @@ export interface SimOptionOverrides {
   readonly transactions?: boolean;
   /** True: they do in every seed, mostly with the commands of etcd's API. */
   readonly etcdApi?: boolean;
+  /** Whether the nodes are in distant regions: in every seed (true), in none (false), or in some (absent). */
+  readonly distant?: boolean;
 }
 
 const SECONDS = 12;
@@ -138,7 +143,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
   const seconds = overrides.seconds ?? SECONDS;
   const leases = drawLeases(seed);
   const nodes = overrides.nodes ?? drawFewNodes(seed) ?? pick([3, 3, 4, 5, 5, 6, 7]);
-  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes' | 'drawsEdges'> = {
+  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances'> = {
     seed,
     nodes,
     seconds,
@@ -183,7 +188,25 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return vary({ ...usual, ...drawAims(usual), drawsEdges: false });
+  return spreadOut(vary({ ...usual, ...drawAims(usual), drawsEdges: false, distances: null }), overrides);
+}
+
+/**
+ * Puts the nodes of some seeds in distant regions. Drops the options with which no cluster could keep up at a distance: a few entries or bytes for each round trip, election
+ * timeouts shorter than a round trip, and values of a megabyte on a narrow link.
+ */
+function spreadOut(near: SimOptions, { distant }: SimOptionOverrides): SimOptions {
+  const distances = drawDistances(near.seed, distant);
+  if (distances === null) return near;
+  const { differences, limits, drawsEdges } = near;
+  const { busyWrites, committedPerReady, heldBytes, heldEntries, looseEntries } = { ...LIMITS, ...limits };
+  const snapshotPieceBytes = drawsEdges ? LIMITS.snapshotPieceBytes : 4_096;
+  return {
+    ...near,
+    distances: drawsEdges ? { ...distances, bytesPerMs: null } : distances,
+    differences: differences.timeouts === 'each process' ? { ...differences, timeouts: 'none' } : differences,
+    limits: { busyWrites, committedPerReady, heldBytes, heldEntries, looseEntries, snapshotPieceBytes },
+  };
 }
 
 /** Gives some seeds an older release, and either values at the real limits or small limits and shared sessions. */
@@ -403,6 +426,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ['keys', `${options.keys}, values up to ${options.valueUnits} characters`],
     ['values at the limits', options.drawsEdges ? 'yes' : 'no'],
     ['latency', span(options.latencyMs, 'ms')],
+    ['distances', describeDistances(options.distances)],
     ['sync', span(options.syncMs, 'ms')],
     ['segment', `${options.segmentBytes} bytes`],
     ['limits', `${limits.join(', ') || 'as usual'}, ${options.applySlice} entries applied at a time`],

@@ -2,7 +2,8 @@
  * Limits how long simulated clusters may take to serve every client again after all faults are healed. A single slow
  * seed is acceptable, since votes can split repeatedly; many are not.
  */
-import type { SimStatistics } from './run.ts';
+import { slowdownOf } from './machine/distances.ts';
+import type { SimResult } from './run.ts';
 
 /**
  * Milliseconds within which 99 of 100 simulated seeds must recover: up to a second until followers notice that the leader is
@@ -17,11 +18,14 @@ export const MIN_SEEDS_FOR_RECOVERY_P99 = 1_000;
 
 const SHARE = 0.99;
 
-type Recovered = Pick<SimStatistics, 'progressMs'>;
+/** The recovery time of a seed, divided by the factor that its distances allow; null if it did not recover. */
+export function scaledRecoveryMs({ figures, options }: Pick<SimResult, 'figures' | 'options'>): number | null {
+  return figures.progressMs === null ? null : figures.progressMs / slowdownOf(options.distances);
+}
 
 /** 99th percentile of the recovery times in milliseconds, over the simulated seeds that recovered; null if none did. */
-export function computeSimRecoveryP99Ms(seeds: readonly Recovered[]): number | null {
-  const times = seeds.flatMap(({ progressMs }) => progressMs ?? []).sort((a, b) => a - b);
+export function computeSimRecoveryP99Ms(seeds: readonly Pick<SimResult, 'figures' | 'options'>[]): number | null {
+  const times = seeds.flatMap((seed) => scaledRecoveryMs(seed) ?? []).sort((a, b) => a - b);
   const slowest = times[Math.ceil(times.length * SHARE) - 1];
   return slowest === undefined ? null : Math.round(slowest);
 }

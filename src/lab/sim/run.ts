@@ -22,6 +22,7 @@ import { SimFaultInjector } from './faults/injector.ts';
 import { generateSimFaultSchedule } from './faults/nemesis.ts';
 import type { WindowCounts } from './faults/windows.ts';
 import { SimCluster } from './machine/cluster.ts';
+import { slowdownOf } from './machine/distances.ts';
 import type { SimNode } from './machine/node.ts';
 import type { SimOptions } from './options.ts';
 import { SimTrace, type SimTraceLine } from './trace.ts';
@@ -110,6 +111,7 @@ class Simulation {
   readonly #injector: SimFaultInjector;
   readonly #workload: SimClientWorkload;
   readonly #schedule: readonly ScheduledSimFault[];
+  readonly #slowdown: number;
   #progressMs: number | null = null;
   #convergenceMs: number | null = null;
   #historyChecked: boolean | null = null;
@@ -120,6 +122,7 @@ class Simulation {
     const random = createSeededRandom(options.seed);
     const note = (who: string, what: string | RaftMessage): void => this.#trace.note(who, what);
     this.#setting = setting;
+    this.#slowdown = slowdownOf(options.distances);
     this.#schedule = setting.schedule ?? generateSimFaultSchedule(options, random.fork('nemesis'));
     const { nodes, latencyMs, syncMs, segmentBytes, leases, limits, memberLimits, applySlice } = options;
     const onDown = (node: SimNode, byItself: boolean): void => {
@@ -143,6 +146,7 @@ class Simulation {
     const cluster = new SimCluster({
       ...parts,
       quotaBytes: options.quotaBytes,
+      distances: options.distances,
       note,
       onDown,
       onRole: (id, role) => this.#injector.began(id, role),
@@ -193,8 +197,8 @@ class Simulation {
     this.#cluster.correctNodes();
     this.#workload.calm();
     this.#bearAilment();
-    const healedAt = this.#cluster.queue.now;
     if (this.#setting.options.lostDisks === 'majority' && this.#checkHalt()) return;
+    const healedAt = this.#cluster.queue.now;
     this.#workload.expectProgress();
     this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
     this.#progressMs = this.#cluster.queue.now - healedAt;
@@ -221,7 +225,7 @@ class Simulation {
     const since = queue.now;
     // If the simulated log accepts few entries at a time, leases end one after the other.
     const queueMs = this.#setting.options.limits.uncommittedEntries === undefined ? 0 : leases.size * ENTRY_MS;
-    const limitMs = Math.max(...leases.values()) + LIMITS.electionMs + queueMs;
+    const limitMs = Math.max(...leases.values()) + LIMITS.electionMs * this.#slowdown + queueMs;
     // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time counts from the last one.
     const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
     this.#cluster.until(() => leases.size === 0 || isOver(), PATIENCE_MS);
@@ -236,12 +240,12 @@ class Simulation {
    * Whether so many simulated disks are lost that acknowledged data may be gone. If so, checks that the cluster commits nothing.
    */
   #checkHalt(): boolean {
-    this.#cluster.until(() => false, SETTLING_MS);
+    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     if (!this.#cluster.mayHaveForgotten()) return false;
     this.#halted = true;
     this.#trace.note('sim', 'halted: the only copies may be lost');
     const { commitIndex } = this.#cluster.referee;
-    this.#cluster.until(() => false, SETTLING_MS);
+    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     const isQuiet = this.#cluster.mayHaveForgotten() && this.#cluster.referee.commitIndex === commitIndex;
     assert(isQuiet, 'a cluster that may have forgotten commits nothing', () => this.#cluster.standings());
     this.#workload.stop();
@@ -257,7 +261,7 @@ class Simulation {
     const { ailment } = this.#setting.options;
     if (ailment === null) return;
     // A requested removal may leave so few voters that none can fail.
-    this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS);
+    this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS * this.#slowdown);
     const cure = injectUnhealedSimFault(this.#cluster, ailment);
     if (cure === null) return;
     const { queue } = this.#cluster;
@@ -265,11 +269,11 @@ class Simulation {
     const sinceMs = queue.now;
     this.#workload.expectProgress();
     this.#until('a cluster with one ailing part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
-    this.#cluster.until(() => false, SETTLING_MS);
+    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
     this.#until('a cluster with one ailing part is led', () => this.#cluster.isLed());
     const { elections } = this.#cluster;
-    this.#cluster.until(() => false, SETTLING_MS);
+    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     assert(this.#cluster.elections === elections, 'a leader that a majority hears is not deposed', () => ({
       ailment,
       elections: this.#cluster.elections - elections,
@@ -287,8 +291,8 @@ class Simulation {
   }
 
   #until(what: string, done: () => boolean): void {
-    const came = this.#cluster.until(done, PATIENCE_MS);
-    assert(came, what, () => ({ limitMs: PATIENCE_MS, nodes: this.#cluster.standings() }));
+    const limitMs = PATIENCE_MS * this.#slowdown;
+    assert(this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.standings() }));
   }
 
   #checkEnd(): void {

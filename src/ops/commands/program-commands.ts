@@ -408,6 +408,7 @@ export const PROGRAM_COMMANDS = [
       nodes: flag.integer('number of nodes, 1 to 9 (default: chosen by the seed)', 1, LIMITS.maxNodes),
       seconds: flag.integer('virtual time with faults (default 12)', 1, 3_600),
       changeMembers: flag.switch('add, remove and move nodes in every seed (default: in a third of them)'),
+      distant: flag.switch('put the nodes in distant regions in every seed (default: in 15 % of them)'),
       transactions: flag.switch('use transactions and leases in every seed (default: in a third of them)'),
       etcdApi: flag.switch("write most of them as the commands of etcd's API, in every seed"),
       givenUp: flag.integer('histories that may stay undecided before the run fails', 0, 1e6).default(0),

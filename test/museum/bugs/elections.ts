@@ -207,7 +207,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/core.ts',
-        find: "if (message.type === 'append-request' || message.type === 'install-snapshot') this.#tellNewerTerm(message.from);",
+        find: "if (message.type === 'append-request' || message.type === 'install-snapshot') state.sendTerm(message.from);",
         replace: '',
       },
     ],

@@ -126,9 +126,9 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'store/raft/empty-disk.ts',
-        find: 'return this.#newestLog !== null && isLogAtLeastAsUpToDate(last, this.#newestLog);',
-        replace: 'return this.#newestLog !== null && last.index >= 0;',
+        file: 'store/raft/answers.ts',
+        find: 'isLogAtLeastAsUpToDate(last, lastEntryOf(answer))',
+        replace: 'answer.lastIndex + last.index >= 0',
       },
     ],
     caught: { by: 'simulation', breaks: /holds everything committed/, seed: 15 },

@@ -131,8 +131,9 @@ export const REPAIR_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/empty-disk.ts',
-        find: 'if (answers.length > 0 && answers.length === this.#others.length) {',
-        replace: 'if (answers.length === this.#others.length || answers.some(({ term: told }) => told > 0)) {',
+        find: 'if (hellos.answers.length > 0 && this.#silent(configuration).length === 0) {',
+        replace:
+          'if (hellos.answers.some(({ term }) => term > 0)) return this.#repair(hello.term);\n    if (hellos.answers.length > 0 && this.#silent(configuration).length === 0) {',
       },
     ],
     caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
@@ -164,10 +165,16 @@ export const REPAIR_BUGS: readonly Bug[] = [
     caught: { by: 'simulation', breaks: LOST, seed: 15 },
   },
   {
-    name: 'empty-disk-spare-of-three',
-    title: 'One node that repairs votes in a cluster with an odd number of voters',
+    name: 'one-witness-of-three',
+    title: 'A node that repairs trusts witnesses that do not meet every majority',
     source: 'our own rule',
-    edits: [{ file: 'store/raft/quorum.ts', find: 'voters.length % 2 === 0 ? 2 : 1', replace: 'voters.length > 0 ? 2 : 1' }],
+    edits: [
+      {
+        file: 'store/raft/empty-disk.ts',
+        find: 'meetsEveryMajority(this.#configurationOf(witnesses), witnesses)',
+        replace: 'witnesses.length > 0',
+      },
+    ],
     caught: { by: 'test', file: 'store/raft/empty-disk-storms.test.ts', name: 'Nodes that come back with an empty disk' },
   },
   {
@@ -177,8 +184,8 @@ export const REPAIR_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/empty-disk.ts',
-        find: 'if (hadNone === this.#withoutEntries)',
-        replace: 'if (hadNone === null || hasNone)',
+        find: 'if (processes === this.#withoutEntries)',
+        replace: 'if (processes !== null)',
       },
     ],
     caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },

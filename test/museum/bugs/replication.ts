@@ -277,7 +277,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/progress.ts',
-        find: 'if (agree >= this.#matchAtRound || readRound < this.#readRoundSent) return true;',
+        find: 'if (readRound <= this.#doubt.readRound) return this.#readRoundSent <= this.#doubt.readRound;',
         replace: '',
       },
     ],
@@ -290,19 +290,15 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/core.ts',
-        find: 'this.#tellNewerTerm(message.from);',
-        replace: 'this.#tellNewerTerm(message.from, message);',
+        find: 'state.sendTerm(message.from);',
+        replace: 'state.sendTerm(message.from, message.readRound);',
       },
       {
-        file: 'store/raft/core.ts',
-        find: '#tellNewerTerm(to: NodeId): void {',
-        replace: '#tellNewerTerm(to: NodeId, message: RaftMessage): void {',
+        file: 'store/raft/state.ts',
+        find: 'sendTerm(to: NodeId): void {',
+        replace: 'sendTerm(to: NodeId, readRound = 0): void {',
       },
-      {
-        file: 'store/raft/core.ts',
-        find: 'hint: { index, term: lastTerm }, readRound: 0 });',
-        replace: "hint: { index, term: lastTerm }, readRound: message.type === 'append-request' ? message.readRound : 0 });",
-      },
+      { file: 'store/raft/state.ts', find: 'readRound: 0,', replace: 'readRound,' },
     ],
     caught: {
       by: 'test',
@@ -317,7 +313,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/progress.ts',
-        find: 'if (agree >= this.#matchAtRound || readRound < this.#readRoundSent) return true;',
+        find: 'if (readRound <= this.#doubt.readRound) return this.#readRoundSent <= this.#doubt.readRound;',
         replace: 'return false;',
       },
     ],

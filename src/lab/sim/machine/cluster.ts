@@ -13,6 +13,7 @@ import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource } from '../fau
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
 import type { MillisecondRange } from './disk.ts';
+import type { Distances } from './distances.ts';
 import { VirtualTimeQueue } from './event-queue.ts';
 import { SimFlights } from './flights.ts';
 import { SimNetwork } from './network.ts';
@@ -24,6 +25,7 @@ export interface SimClusterOptions {
   /** Number of simulated nodes at the start, named n1, n2 and so on. */
   readonly nodes: number;
   readonly latencyMs: MillisecondRange;
+  readonly distances?: Distances | null;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
   /**
@@ -303,11 +305,12 @@ export class SimCluster {
   }
 
   #createNetwork(): SimNetwork {
-    const { random, latencyMs, onRecord } = this.#parts;
+    const { distances = null, random, latencyMs, onRecord } = this.#parts;
     const network = new SimNetwork({
       queue: this.queue,
       random: random.fork('network'),
       latencyMs,
+      distances,
       lifeOf: (id) => this.nodes.get(id)?.life ?? 0,
       connect: (from, to) => this.#connect(from, to),
     });

@@ -12,6 +12,7 @@ import type { RaftTransport } from '../../../store/replica/ports.ts';
 import { decodeRaftMessage, encodeRaftMessage } from '../../../store/wire/raft-codec.ts';
 import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../../store/wire/raft-frames.ts';
 import type { MillisecondRange } from './disk.ts';
+import { type Distances, transitOf } from './distances.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 import type { SimFlights } from './flights.ts';
 
@@ -19,6 +20,7 @@ export interface SimNetworkDependencies {
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
   readonly latencyMs: MillisecondRange;
+  readonly distances: Distances | null;
   /** Returns the number of a simulated node's current process. Messages to an earlier process of the node are lost. */
   readonly lifeOf: (id: NodeId) => number;
   /** Called when a message is sent. Returns what takes it on arrival. */
@@ -31,6 +33,7 @@ export interface SimNetworkDependencies {
  */
 const TEXT_EVERY = 8;
 const LARGE_UNITS = 64 * 1_024;
+const NEARBY = { sendMs: 0, delayMs: 0 };
 
 export class SimNetwork {
   readonly #parts: SimNetworkDependencies;
@@ -69,8 +72,8 @@ export class SimNetwork {
       const arrive = (): void => {
         if (isOpen()) deliver(receive());
       };
-      if (this.flights === null) this.#parts.queue.after(this.#travelMs(from, to), arrive);
-      else this.flights.carry(message, { isOpen, decode: receive, deliver }, this.#travelMs(from, to));
+      if (this.flights === null) this.#parts.queue.after(this.#travelMs(message), arrive);
+      else this.flights.carry(message, { isOpen, decode: receive, deliver }, this.#travelMs(message));
       if (this.echo !== null && this.#parts.random.next() < this.echo.probability)
         this.#parts.queue.after(this.#drawn(this.echo.delayMs), arrive);
     },
@@ -97,10 +100,12 @@ export class SimNetwork {
     return this.#drawn(this.#parts.latencyMs);
   }
 
-  #travelMs(from: NodeId, to: NodeId): number {
-    const { now } = this.#parts.queue;
-    const link = `${from}>${to}`;
-    const arrives = Math.max(now + this.latency(), this.#busyUntil.get(link) ?? 0);
+  #travelMs(message: RaftMessage): number {
+    const { distances, queue } = this.#parts;
+    const { now } = queue;
+    const link = `${message.from}>${message.to}`;
+    const { delayMs, sendMs } = distances === null ? NEARBY : transitOf(distances, message);
+    const arrives = Math.max(now + this.latency() + delayMs, this.#busyUntil.get(link) ?? 0) + sendMs;
     this.#busyUntil.set(link, arrives);
     return arrives - now;
   }

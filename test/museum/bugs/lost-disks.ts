@@ -1,0 +1,95 @@
+/** Mistakes where a lost disk meets a change of the members, or a long round trip (docs/decisions/0005-repair.md). */
+import type { Bug, Catcher } from '../bug.ts';
+
+const byTest = (name: string): Catcher => ({ by: 'test', file: 'store/raft/members/lost-disks.test.ts', name });
+
+export const LOST_DISK_BUGS: readonly Bug[] = [
+  {
+    name: 'leaving-member-not-asked',
+    title: 'A node with an empty disk does not ask a member that is being removed',
+    source: 'our own rule',
+    edits: [
+      { file: 'store/raft/answers.ts', find: 'return removed.filter((id) =>', replace: 'return removed.filter((id) => !id &&' },
+    ],
+    caught: { by: 'walks', breaks: /^one vote per term|^one leader/, seed: null },
+  },
+  {
+    name: 'removed-member-gets-votes',
+    title: 'A voter supports a node whose removal is in its log',
+    source: 'our own rule',
+    edits: [
+      {
+        file: 'store/raft/roles/voting.ts',
+        find: 'if (state.membership.current.removed?.includes(request.from) === true) return;',
+        replace: '',
+      },
+    ],
+    caught: { by: 'walks', breaks: /^one vote per term|^one leader/, seed: null },
+  },
+  {
+    name: 'removed-leader-keeps-its-lease',
+    title: 'A leader that removes itself reads by its lease, while the last voter elects itself',
+    source: 'our own rule',
+    edits: [
+      { file: 'store/raft/roles/leader.ts', find: 'this.#state.isVoter && this.#lease.holds', replace: 'this.#lease.holds' },
+      {
+        file: 'store/raft/state.ts',
+        find: 'this.isAlone && this.membership.since <= this.#commitIndex ?',
+        replace: 'this.isAlone ?',
+      },
+    ],
+    caught: { by: 'walks', breaks: /^no read is stale/, seed: null },
+  },
+  {
+    name: 'abandoned-change-remembered',
+    title: 'A node with an empty disk keeps waiting for the members of a change that is in no log',
+    source: 'our own rule',
+    edits: [
+      {
+        file: 'store/raft/empty-disk.ts',
+        find: 'return newestConfiguration(answers) ?? membership',
+        replace: 'this.#heard = newestConfiguration(answers) ?? this.#heard;\n    return this.#heard ?? membership',
+      },
+      { file: 'store/raft/empty-disk.ts', find: '  #isUnwritten = false;', replace: '  #isUnwritten = false;\n  #heard = null;' },
+    ],
+    caught: { by: 'walks', breaks: /makes progress/, seed: null },
+  },
+  {
+    name: 'distant-disk-never-filled',
+    title: 'A leader believes in a lost disk only if the rejection answers its newest read round',
+    source: 'our own rule',
+    edits: [
+      {
+        file: 'store/raft/roles/progress.ts',
+        find: 'if (readRound <= this.#doubt.readRound) return this.#readRoundSent <= this.#doubt.readRound;',
+        replace: 'if (readRound <= this.#doubt.readRound || readRound < this.#readRoundSent) return true;',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: null, distant: true },
+  },
+  {
+    name: 'empty-disks-refuse-each-other',
+    title: 'Two nodes with empty disks keep the member lists with which they were started, and refuse each other',
+    source: 'found by the simulator',
+    edits: [
+      { file: 'store/raft/state.ts', find: 'if (this.emptyDisk.contacts.ids.length === 0) return own;', replace: 'return own;' },
+    ],
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: 45, distant: true },
+  },
+  {
+    name: 'witness-of-an-old-term',
+    title: 'A voter counts as a witness while it can still acknowledge entries of a leader that was not asked',
+    source: 'our own rule',
+    edits: [{ file: 'store/raft/empty-disk.ts', find: 'term >= (repairFrom ?? 0) &&', replace: '' }],
+    caught: byTest('a node with an empty disk, while a member is removed > elects no log'),
+  },
+  {
+    name: 'first-start-of-any-process',
+    title: 'A leader confirms a first start to a later process of the learner than the one that asked',
+    source: 'our own rule',
+    edits: [
+      { file: 'store/raft/hello.ts', find: 'if (this.#questions.get(learner)?.incarnation === incarnation) ', replace: '' },
+    ],
+    caught: byTest('a leader > confirms a first start'),
+  },
+];
