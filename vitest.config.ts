@@ -36,7 +36,10 @@ export default defineConfig({
           expect: { poll: { timeout: 20_000 } },
           // Files share a worker's modules: each worker imports and compiles the source once.
           isolate: false,
-          include: ['test/{base,store,client,check,ops,lab,console,cli,docs,museum,model,walks}/**/*.test.{ts,tsx}', 'test/*.test.ts'],
+          include: [
+            'test/{base,store,client,check,ops,lab,console,cli,docs,museum,model,walks}/**/*.test.{ts,tsx}',
+            'test/*.test.ts',
+          ],
         },
       },
       {

@@ -2,7 +2,8 @@
  * The rules of docs/decisions/0005-repair.md together with one change of the voters by joint consensus, for Spin.
  *
  * Sets of nodes are bit masks. OLD and NEW are the voters before and after the change, and are equal for fixed members.
- * Node 0 leads term 1 at first. One disk at a time is wiped or damaged, LOSSES times in all.
+ * Node 0 leads term 1 at first. With FROM_JOINT it has already committed the joint configuration on all nodes. One disk at a
+ * time, of the nodes in MORTAL, is wiped or damaged, LOSSES times in all.
  *
  * A message is one step of its receiver, at any time while the sender is still the candidate or leader that sent it. The sender
  * counts the answer in a later step, so a promise of a lost disk can count long after the loss. Any node may campaign, which
@@ -150,10 +151,10 @@ end:
       for (i : 0 .. NODES - 1) { assert(role[i] != LEADER || term[i] < term[a] || STARTS_WITH(log[i], PREFIX(log[a], commit[a]))) }
       if :: commit[a] > LENGTH(committed) -> committed = PREFIX(log[a], commit[a]); committedIn = term[a] :: else fi }
 
-  /* A disk is lost, or its log is damaged. The only voter of a configuration must keep its disk. */
-  :: d_step { a == b && disk == WHOLE && losses < LOSSES && OLD != BIT(a) && NEW != BIT(a) ->
+  /* A disk is lost, or its log is damaged. */
+  :: d_step { a == b && disk == WHOLE && losses < LOSSES && (MORTAL & BIT(a)) ->
       losses++; follow(a, 0); term[a] = 0; hasVoted[a] = false; log[a] = 0; disk = SILENT; lost = a }
-  :: d_step { a == b && disk == WHOLE && losses < LOSSES && OLD != BIT(a) && NEW != BIT(a) && term[a] < TERMS && log[a] != 0 ->
+  :: d_step { a == b && disk == WHOLE && losses < LOSSES && (MORTAL & BIT(a)) && term[a] < TERMS && log[a] != 0 ->
       losses++; set = term[a] + 1; follow(a, set); log[a] = 0; disk = REPAIRING; lost = a; repairFrom = term[a] }
 
   /* The empty node a asks b. It continues when all have answered that may count a promise of its former disk. */
@@ -195,6 +196,10 @@ init {
   byte n;
   atomic {
     role[0] = LEADER;
+#ifdef FROM_JOINT
+    for (n : 0 .. NODES - 1) { log[n] = 4 + JOINT; match[n] = 1 }
+    committed = log[0]; committedIn = 1; commit[0] = 1;
+#endif
     for (n : 0 .. NODES * NODES - 1) { run pair(n / NODES, n % NODES) }
   }
 }

@@ -1,30 +1,40 @@
 /** Mistakes where a lost disk meets a change of the members, or a long round trip (docs/decisions/0005-repair.md). */
-import type { Bug, Catcher } from '../bug.ts';
+import type { Bug, Catcher, Edit } from '../bug.ts';
 
 const byTest = (name: string): Catcher => ({ by: 'test', file: 'store/raft/members/lost-disks.test.ts', name });
 
+const LEAVING_NOT_ASKED: Edit = {
+  file: 'store/raft/answers.ts',
+  find: 'return removed.filter((id) =>',
+  replace: 'return removed.filter((id) => !id &&',
+};
+const REMOVED_GETS_VOTES: Edit = {
+  file: 'store/raft/roles/voting.ts',
+  find: 'if (state.membership.current.removed?.includes(request.from) === true) return;',
+  replace: '',
+};
+
 export const LOST_DISK_BUGS: readonly Bug[] = [
   {
-    name: 'leaving-member-not-asked',
-    title: 'A node with an empty disk does not ask a member that is being removed',
+    name: 'leaving-member-forgotten',
+    title: 'A node with an empty disk takes no account of a member that is being removed, and votes twice in a term',
     source: 'our own rule',
-    edits: [
-      { file: 'store/raft/answers.ts', find: 'return removed.filter((id) =>', replace: 'return removed.filter((id) => !id &&' },
-    ],
+    edits: [LEAVING_NOT_ASKED, REMOVED_GETS_VOTES],
     caught: { by: 'walks', breaks: /^one vote per term|^one leader/, seed: null },
+  },
+  {
+    name: 'leaving-member-not-asked',
+    title: 'A node with an empty disk does not ask a member of whose removal some voter does not know',
+    source: 'our own rule',
+    edits: [LEAVING_NOT_ASKED],
+    caught: byTest('a node with an empty disk, while a member is removed > waits for the leaving member'),
   },
   {
     name: 'removed-member-gets-votes',
     title: 'A voter supports a node whose removal is in its log',
     source: 'our own rule',
-    edits: [
-      {
-        file: 'store/raft/roles/voting.ts',
-        find: 'if (state.membership.current.removed?.includes(request.from) === true) return;',
-        replace: '',
-      },
-    ],
-    caught: { by: 'walks', breaks: /^one vote per term|^one leader/, seed: null },
+    edits: [REMOVED_GETS_VOTES],
+    caught: byTest('a node with an empty disk, while a member is removed > can rely on the voters'),
   },
   {
     name: 'removed-leader-keeps-its-lease',

@@ -281,7 +281,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never falls/, seed: 8 },
+    caught: { by: 'simulation', breaks: /^matchIndex never falls/, seed: 5 },
   },
   {
     name: 'round-of-an-old-reign-answered',

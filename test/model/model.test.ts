@@ -1,0 +1,49 @@
+/** Spin visits every state of empty-disk.pml for small clusters, with all rules and without each of them. */
+import { execFile, spawnSync } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, it } from 'vitest';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+
+const MODEL = join(import.meta.dirname, 'empty-disk.pml');
+const HAS_TOOLS = spawnSync('spin', ['-V']).status === 0 && spawnSync('cc', ['--version']).status === 0;
+
+/** Sets of nodes are bit masks. Node 0, the lowest bit, is the first leader. */
+const THREE = { NODES: 3, OLD: 0b111, MORTAL: 0b111, TERMS: 2, ENTRIES: 3, LOSSES: 1 };
+/** The smallest cluster in which a leaving member can win without some voter. The followers are alike, so only one is mortal. */
+const LEADER_OF_FOUR_LEAVES = { ...THREE, NODES: 4, OLD: 0b1111, NEW: 0b1110, MORTAL: 0b1000, FROM_JOINT: 1 };
+const CLUSTERS = {
+  'the leader of four leaves': LEADER_OF_FOUR_LEAVES,
+  'the leader of three leaves': { ...THREE, NEW: 0b110 },
+  'a follower of three leaves': { ...THREE, NEW: 0b011 },
+  'a third voter joins': { ...THREE, OLD: 0b011, NEW: 0b111 },
+  'three voters stay': { ...THREE, NEW: 0b111, ENTRIES: 2, LOSSES: 2 },
+  'two voters stay': { NODES: 2, OLD: 0b11, NEW: 0b11, MORTAL: 0b11, TERMS: 3, ENTRIES: 3, LOSSES: 2 },
+};
+
+async function verify(settings: Readonly<Record<string, number>>): Promise<string> {
+  const cwd = await mkdtemp(join(tmpdir(), 'raftkv-model-'));
+  const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
+  try {
+    await run('spin', '-a', ...Object.entries(settings).map(([name, value]) => `-D${name}=${value}`), MODEL);
+    await run('cc', '-O1', '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');
+    return (await run(join(cwd, 'pan'), '-E', '-w22')).stdout;
+  } finally {
+    await rm(cwd, { recursive: true });
+  }
+}
+
+describe.runIf(RUNS_FULL_SEARCHES && HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () => {
+  it.each(Object.entries(CLUSTERS))('has no violation when %s', async (_, settings) => {
+    const report = await verify(settings);
+    expect(report).toContain('errors: 0');
+    expect(report).not.toMatch(/Search not completed|depth too small|out of memory/);
+    expect(Number(/(\d+) states, stored/.exec(report)?.[1])).toBeGreaterThan(10_000);
+  });
+
+  it.each(['LEAVING', 'REFUSAL', 'WITNESS_TERM', 'COVER'])('has a violation with WITHOUT_%s', async (rule) => {
+    expect(await verify({ ...LEADER_OF_FOUR_LEAVES, [`WITHOUT_${rule}`]: 1 })).toContain('assertion violated');
+  });
+});
