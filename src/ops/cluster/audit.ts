@@ -14,18 +14,18 @@ import {
   TOKEN_ROLES,
 } from './files/operator-folder.ts';
 
+/** On a busy machine, the first connection with the admin token may not open in time. */
+const ATTEMPTS = 4;
+
 export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus, timeoutMs: number): Promise<ClusterAudit> {
   const answering = cluster.nodes.filter(({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined);
   const credentials = new Map<NodeId, readonly CredentialFingerprint[]>();
   const errors = new Map<NodeId, RpcError['kind']>();
   await Promise.all(
     answering.map(async ({ id }) => {
-      try {
-        credentials.set(id, (await admin.admin(id, 'node.credentials', {}, { deadlineMs: timeoutMs, retry: false })).credentials);
-      } catch (error) {
-        if (!(error instanceof RpcError)) throw error;
-        errors.set(id, error.kind);
-      }
+      const answer = await askForCredentials(admin, id, timeoutMs);
+      if (answer instanceof RpcError) errors.set(id, answer.kind);
+      else credentials.set(id, answer);
     }),
   );
   const dir = cluster.operatorDir;
@@ -33,6 +33,22 @@ export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus,
   const statuses = answering.flatMap(({ status }) => status ?? []);
   const { adopted, settings } = await readFolderSettings(dir, await readClusterConnectionConfig(dir), statuses);
   return { credentials, errors, folder: { adopted, settings, credentials: await readFolderCredentials(dir) } };
+}
+
+/** The client's own retries would also repeat a refused token until the deadline. */
+async function askForCredentials(
+  admin: ClusterClient,
+  id: NodeId,
+  deadlineMs: number,
+): Promise<readonly CredentialFingerprint[] | RpcError> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return (await admin.admin(id, 'node.credentials', {}, { deadlineMs, retry: false })).credentials;
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      if (error.kind !== 'NO_QUORUM' || attempt === ATTEMPTS) return error;
+    }
+  }
 }
 
 /** Leaves out a file that is missing or damaged. The nodes are then compared only with each other. */

@@ -153,10 +153,11 @@ function describeDifference(cluster: ClusterStatus, { credential, having, isInFo
 
 /** Says which running nodes `doctor` could not compare with the others, and why. */
 export function listUncompared(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly string[] {
-  const reasons = { FORBIDDEN: 'that needs the admin token', METHOD_NOT_FOUND: 'releases before 0.4.0 do not report them' };
-  return Object.entries(reasons).flatMap(([kind, reason]) => {
-    const ids = cluster.nodes.map(({ id }) => id).filter((id) => audit?.errors.get(id) === kind);
-    const what = kind === 'FORBIDDEN' ? 'Tokens and authorities' : 'Settings, tokens and authorities';
-    return ids.length === 0 ? [] : [`${what} of ${list(ids)} were not compared: ${reason}.`];
+  const failed = cluster.nodes.filter(({ id }) => audit?.errors.has(id)).map(({ id }) => id);
+  return [...Map.groupBy(failed, (id) => audit?.errors.get(id))].map(([kind, ids]) => {
+    if (kind === 'METHOD_NOT_FOUND')
+      return `Settings, tokens and authorities of ${list(ids)} were not compared: releases before 0.4.0 do not report them.`;
+    const reason = kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED' ? 'that needs the admin token' : 'no answer came in time';
+    return `Tokens and authorities of ${list(ids)} were not compared: ${reason}.`;
   });
 }

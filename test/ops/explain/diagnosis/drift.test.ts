@@ -44,9 +44,13 @@ describe('tokens', () => {
     expect(examine(remote, [], auditOf(fakeIds(3), [own, billing]))).toEqual([]);
   });
 
-  it('that a node does not report are said to be uncompared', () => {
-    const audit = { credentials: new Map(), errors: new Map([[asNodeId('n2'), 'METHOD_NOT_FOUND' as const]]) };
-    expect(listUncompared(remote, audit)).toEqual([expect.stringMatching(/of n2 were not compared: releases before/)]);
+  it.each([
+    ['METHOD_NOT_FOUND', 'releases before'],
+    ['FORBIDDEN', 'that needs the admin token'],
+    ['NO_QUORUM', 'no answer'],
+  ] as const)('that a node does not report are said to be uncompared: %s', (kind, reason) => {
+    const audit = { credentials: new Map(), errors: new Map([[asNodeId('n2'), kind]]) };
+    expect(listUncompared(remote, audit)).toEqual([expect.stringContaining(`of n2 were not compared: ${reason}`)]);
   });
 });
 
