@@ -8,9 +8,9 @@ import { animationSvg, captionElement, type SvgFrame } from '../support/screen-s
 
 const PICTURE = resolve(import.meta.dirname, '../../docs/console.svg');
 const TITLE =
-  'The console on five real nodes: traffic flows, the leader is killed, another node is elected, and the restarted node catches up.';
+  'The console on five real nodes: traffic flows, the leader is killed, another node is elected, the restarted node catches up, and a partition cuts two nodes off.';
 const COLUMNS = 100;
-const ROWS = 30;
+const ROWS = 34;
 const FRAME_MS = 400;
 
 class Recording {
@@ -38,14 +38,21 @@ async function record(screen: PtyScreen): Promise<string> {
   await screen.until((text) => text.includes('All nodes follow n'));
   await screen.press(':put user:42 ann\r', (text) => /user:42 {2,}ann/.test(text));
   const leader = Number(/● n(\d) leads/.exec(screen.text)?.[1]);
-  await screen.press('j'.repeat(leader - 1), (text) => text.includes(`▸ n${leader}`));
+  await screen.press('l'.repeat(leader - 1), (text) => text.includes(`▸n${leader}`));
   const recording = new Recording(screen);
   await recording.scene('Press t: traffic starts, and all five nodes commit it.', 't', /[1-9]\d* acknowledged/, 3_500);
   await recording.scene('Press f: the faults, each with its predicted effect.', 'f', /SIGKILL|kill/i, 2_000);
   const elected = new RegExp(`4/5 up .*● n(?!${leader})\\d leads`);
   await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 4_000);
-  const still = recording.frames.length - 1;
   await recording.scene('Press u: the node restarts as a follower, and catches up.', 'u', /5\/5 up/, 4_000);
+  await recording.scene(
+    'Cut two nodes off: the majority keeps serving.',
+    ':partition n1,n2,n3 / n4,n5\r',
+    /minority: cannot elect/,
+    4_500,
+  );
+  const still = recording.frames.length - 1;
+  await recording.scene('Press H: the partition heals, and the logs agree again.', 'H', /All nodes follow/, 3_000);
   return animationSvg({ cols: COLUMNS, rows: ROWS + 2 }, TITLE, recording.frames, recording.elapsedMs + FRAME_MS, still);
 }
 

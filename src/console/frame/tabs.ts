@@ -8,11 +8,12 @@ import type { State } from '../state/state.ts';
 
 export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
   const views = tabsOf(state).toSorted((a, b) => Number(b.isMain ?? 0) - Number(a.isMain ?? 0));
+  const active = tabOf(state);
   const draw = (hasTitles: boolean): Row =>
     views.flatMap((view) => {
       const key = keyLabel(state.keymap.find(({ action }) => action === `view-${view.id}`)?.keys[0] ?? view.key);
       const closed = [span(` ${key}`, 'key'), dim(hasTitles && view.isMain ? ` ${view.title} ` : '')];
-      return clickable(view === tabOf(state) ? [span(` ${key} ${view.title} `, 'active')] : closed, {
+      return clickable(view === active ? [span(` ${key} ${view.title} `, 'active')] : closed, {
         type: 'view',
         view: view.id,
       });

@@ -26,12 +26,16 @@ export function healthOf(context: Pick<DiagnosisContext, 'status'>, findings: re
 /** The causes of an outage and its remedy. The header has the outage itself. */
 export function describeWayOut(state: State): HealthSummary | null {
   const [outage] = findingsOf(state);
-  if (outage === undefined || !isOutage(outage)) return null;
+  if (outage === undefined || outage.remedy.length === 0 || !(isOutage(outage) || outage.kind === 'alarm')) return null;
   const next = `Next: ${formatRemedy(
     outage.remedy.filter(({ when }) => when === undefined),
     remedyTarget(state),
   )}`;
-  const causes = outage.causes?.length ? outage.causes : problemsOf(state).slice(1, 2);
+  const causes = outage.causes?.length
+    ? outage.causes
+    : outage.kind === 'no-leader'
+      ? problemsOf(state).filter(({ kind }) => kind === 'node-down')
+      : [];
   const lines = [causes.map(describeFinding), causes.map(({ text }) => text), causes.slice(0, 1).map(({ text }) => text)];
   const [first = next, ...rest] = lines.map((parts) => [...parts, next].join(' '));
   return { severity: 'error', texts: [first, ...rest, next] };

@@ -6,8 +6,15 @@ import { computeConnectivity, countReachableVotes } from '../../ops/explain/conn
 import { findOutage } from '../../ops/explain/diagnosis/availability.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
+const REASONS = new WeakMap<ClusterStatus, string | null>();
+
 /** A clause that says why the cluster takes no writes. Null if it does, and if that is unknown. */
 export function whyWritesStop(cluster: ClusterStatus): string | null {
+  if (!REASONS.has(cluster)) REASONS.set(cluster, findReason(cluster));
+  return REASONS.get(cluster) ?? null;
+}
+
+function findReason(cluster: ClusterStatus): string | null {
   const { nodes } = cluster;
   const outage = findOutage(cluster, []);
   // A node that has not answered, or cannot be asked, may be the leader.
@@ -20,14 +27,21 @@ export function whyWritesStop(cluster: ClusterStatus): string | null {
   const leader = findLeaderNode(cluster);
   if (leader?.status == null) return null;
   // The nodes notice a cut only after some seconds.
-  const links = computeConnectivity(cluster);
-  if (links.cuts.size > 0 && links.running.has(leader.id) && links.voters.includes(leader.id) && !isUnsure)
-    if (countReachableVotes(leader.id, links) < majority(links.voters.length))
-      return `${leader.id} leads, but is cut off from the majority`;
+  if (cluster.faults.length > 0 && !isUnsure && isCutOff(cluster, leader.id))
+    return `${leader.id} leads, but is cut off from the majority`;
   if (leader.status.fullDisk !== undefined) return `the disk of the leader ${leader.id} is full`;
   if (leader.status.shortage?.refusesWrites) return 'the store is full, and accepts only deletes';
-  const hasAlarm = nodes.some(({ alarms }) => alarms?.length) || cluster.databases?.formerAlarms?.length;
-  return hasAlarm ? 'etcd has raised an alarm' : null;
+  const [alarm] = [
+    ...nodes.flatMap(({ alarms = [] }) => alarms),
+    ...(cluster.databases?.formerAlarms ?? []).map((each) => each.alarm),
+  ];
+  return alarm === undefined ? null : `a database is ${alarm === 'no-space' ? 'full' : 'corrupt'}`;
+}
+
+function isCutOff(cluster: ClusterStatus, id: NodeId): boolean {
+  const links = computeConnectivity(cluster);
+  const votes = countReachableVotes(id, links);
+  return links.cuts.size > 0 && votes > 0 && votes < majority(links.voters.length);
 }
 
 /** A time without a change of the leader, of the faults, or of whether writes work. It lasts until the next one begins. */

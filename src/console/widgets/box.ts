@@ -26,7 +26,7 @@ const SHAPES = {
     from: '<',
     lasting: '-',
     down: 'v',
-    gap: '_',
+    gap: '!',
     foot: '+',
   },
 } as const;

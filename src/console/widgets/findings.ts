@@ -29,7 +29,6 @@ export function hasUnexplainedProblem(state: State): boolean {
 export function renderFindingsPanel(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const problems = problemsOf(state);
   if (height < 2) return [];
-  if (problems.length === 0) return [panelTitle('PROBLEMS', width, glyphs), textRow(' None.', 'good')];
   const rows: Row[] = [];
   let shown = 0;
   for (const finding of problems) {
@@ -40,7 +39,7 @@ export function renderFindingsPanel(state: State, width: number, height: number,
       ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).slice(0, PANEL_LINES),
       ...(remedy === '' ? [] : wrapped(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs).slice(0, PANEL_LINES)),
     ];
-    if (rows.length >= height - 1) break;
+    if (rows.length > 0 && rows.length + next.length >= height) break;
     rows.push(...next);
     shown += 1;
   }

@@ -40,8 +40,10 @@ export function drawLogBlocks(
     return 3 + Math.max(String(index).length - 1, ...labels.map(measureTextWidth));
   };
   const columns = planLogColumns(logs, { width, cursor, slack, wanted });
+  const starts = new Set<number>();
   const rows = nodes.map((node) => {
     const blocks = blocksOf(node, columns, logs);
+    for (const { first } of blocks) starts.add(first);
     const row = blocks.flatMap((block) => {
       const spans = [drawBlock(scene, node, block), blanks(1)];
       return cursor === null ? spans : clickable(spans, { type: 'row', index: block.last });
@@ -49,7 +51,7 @@ export function drawLogBlocks(
     const remark = remarksOf(scene, node, blocks);
     return [...row, span(firstFitting(remark, width - rowWidth(row)), node.status === null ? 'dim' : 'warn')];
   });
-  return { ruler: drawRuler(scene, columns), rows };
+  return { ruler: drawRuler(scene, columns, starts), rows };
 }
 
 export const drawLogLegend = (): Row => [solid(' committed ', 'dim'), dim(' [not committed]')];
@@ -109,7 +111,7 @@ function stretchLabels(
   const counted = [`term ${term} ${glyphs.dot} ${entries}`, `T${term} ${glyphs.dot} ${formatWithCommas(count)}`];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
   if (state === 'committed') return [...(slack > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
-  return [...counted, `T${term}`, String(term)];
+  return [...(type === 'tip' ? [`${count} more`] : counted), `T${term}`, String(term)];
 }
 
 function remarksOf({ logs: { status }, slack = 0 }: LogScene, node: ObservedNode, blocks: readonly Block[]): readonly string[] {
@@ -122,7 +124,7 @@ function remarksOf({ logs: { status }, slack = 0 }: LogScene, node: ObservedNode
   return [[conflict, ...behind].join('; '), conflict, 'conflicts'];
 }
 
-function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly LogColumn[]): Row {
+function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly LogColumn[], starts: ReadonlySet<number>): Row {
   if (columns.length === 0) return [dim('The logs are empty.')];
   let x = 0;
   const labels = columns.flatMap(({ first, last, type, width: cells }, i): (Label & { readonly rank: number })[] => {
@@ -136,9 +138,10 @@ function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly
       rank: 1,
     };
     const end = dim(String(last));
-    return last === first || columns[i + 1]?.type === 'stretch' || head.text.cells + end.cells + 2 > cells
-      ? [head]
-      : [head, { x: x - 1 - end.cells, text: end, rank: 2 }];
+    const heads = starts.has(first) ? [head] : [];
+    return last === first || columns[i + 1]?.type === 'stretch'
+      ? heads
+      : [...heads, { x: x - 1 - end.cells, text: end, rank: 2 }];
   });
   return placeLabels(
     labels.sort((a, b) => a.rank - b.rank),

@@ -61,7 +61,7 @@ export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan)
   for (let cap = WIDTHS.longestEntry; tip === null && cap >= WIDTHS.entry && end * WIDTHS.entry <= width; cap -= 1)
     if (sumOf(withEntries(end, cap)) <= width) return withEntries(end, cap);
   // All single entries have one width, so that they keep their places as the log grows.
-  const longest = Math.max(...[0, 1, 2, 3].map((back) => plan.wanted(Math.max(1, (cursor ?? end) - back))));
+  const longest = Math.max(...(tip === null ? [0, 1, 2, 3] : []).map((back) => plan.wanted(Math.max(1, (cursor ?? end) - back))));
   const cap = Math.min(width < 100 ? 16 : 24, Math.max(12, 4 * Math.ceil(longest / 4)));
   const fixed = (count: number): readonly LogColumn[] =>
     withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));

@@ -124,7 +124,10 @@ function nameOf({ status, glyphs }: NodesScene, id: string, width: number): stri
 function titleOf(scene: NodesScene, { id, state }: ObservedNode, width: number): Row {
   const { glyphs, cursor, marked = [] } = scene;
   const marks = `${id === cursor ? glyphs.cursor : ''}${marked.includes(id) ? glyphs.mark : ''}`;
-  return textRow(marks + nameOf(scene, id, width - marks.length), marks !== '' ? 'key' : state === 'up' ? 'bold' : 'dim');
+  return textRow(
+    marks + nameOf(scene, id, width - marks.length),
+    id === cursor ? 'active' : marks !== '' ? 'key' : state === 'up' ? 'bold' : 'dim',
+  );
 }
 
 function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {

@@ -13,11 +13,20 @@ export interface NodeGroup {
 
 /** Whether messages from one node to another are lost, by an injected fault or as the nodes observe it. */
 export function isCut(status: ClusterStatus, from: NodeId, to: NodeId): boolean {
-  return [observeConnectivity(status), computeConnectivity(status)].some(({ cuts }) => cuts.has(`${from}>${to}`));
+  const link = `${from}>${to}`;
+  return observeConnectivity(status).cuts.has(link) || (status.faults.length > 0 && computeConnectivity(status).cuts.has(link));
 }
+
+const GROUPS = new WeakMap<ClusterStatus, readonly NodeGroup[]>();
 
 /** No message passes between two groups. A bridge, a ring or a one-way cut leaves one group. */
 export function groupNodes(status: ClusterStatus): readonly NodeGroup[] {
+  const groups = GROUPS.get(status) ?? findGroups(status);
+  GROUPS.set(status, groups);
+  return groups;
+}
+
+function findGroups(status: ClusterStatus): readonly NodeGroup[] {
   const { running, voters } = observeConnectivity(status);
   const touches = (group: readonly NodeId[], id: NodeId): boolean =>
     group.some((other) => !isCut(status, id, other) || !isCut(status, other, id));

@@ -43,12 +43,13 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
       phases.findLastIndex(({ at }) => at < start),
     ),
   );
+  let touching: readonly Phase[] = [];
   const columns = Array.from({ length: count }, (_, x): Column => {
     const from = start + x * COLUMN_MS;
-    return {
-      from,
-      phases: recent.filter(({ at }, i) => at < from + COLUMN_MS && (recent[i + 1]?.at ?? Number.POSITIVE_INFINITY) > from),
-    };
+    // Columns share their list until a phase begins, which saves most of the work.
+    if (touching.length !== 1 || recent.some(({ at }) => at >= from && at < from + COLUMN_MS))
+      touching = recent.filter(({ at }, i) => at < from + COLUMN_MS && (recent[i + 1]?.at ?? Number.POSITIVE_INFINITY) > from);
+    return { from, phases: touching };
   });
   const x = cursor === null ? null : Math.floor((cursor - start) / COLUMN_MS);
   const rows: readonly (readonly [string, Row])[] = [
@@ -126,6 +127,7 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
 
 /** Each fault begins with a mark, and a line continues while any is active. Its command stands where there is room. */
 function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
+  if (columns.every(({ phases }) => phases.every(({ faults }) => faults.length === 0))) return [];
   const active = columns.map(({ phases }) => phases.flatMap(({ faults }) => faults));
   const starts = active.map((faults, x) => faults.findLast(({ id }) => !active[x - 1]?.some((fault) => fault.id === id)));
   let line = active.map(({ length }, x) => (starts[x] ? glyphs.commit : length > 0 ? shapesOf(glyphs).lasting : ' ')).join('');

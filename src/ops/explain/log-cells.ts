@@ -148,7 +148,10 @@ function reportedSpans({ status }: ObservedNode, rows: readonly LogRow[]): reado
   if (status === null) return [];
   const { first, terms } = status.tail;
   const older = rows.filter(({ index, term }) => index < first && term <= (terms[0] ?? term));
-  return joinSpans([...older.map(spanOf), ...terms.map((term, i) => spanOf({ index: first + i, term }))]);
+  const ends = [...new Set(terms)].flatMap((term) =>
+    [terms.indexOf(term), terms.lastIndexOf(term)].map((i) => ({ index: first + i, term })),
+  );
+  return joinSpans([...older, ...ends].map(spanOf));
 }
 
 const spanOf = ({ index, term }: EntryId): TermSpan => ({ term, first: term === 1 ? 1 : index, last: index });

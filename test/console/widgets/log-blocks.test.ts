@@ -36,7 +36,7 @@ it('never puts the command of one entry on another with the same index', () => {
 
 it('draws a long log as one block for each term, and names a conflict with committed entries', () => {
   const rows = draw(partitionedUnderLoad(), MAJORITY_TERMS, { slack: 25 }).rows.map(show);
-  expect(rows[0]).toBe('<term 1> <term 2> [T2 · 2]');
+  expect(rows[0]).toBe('<term 1> <term 2> [2 more]');
   expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ term 1 · 148 entries\] conflicts with committed entries/);
 });
 

@@ -34,7 +34,7 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
   if (sizeClass(state.size) !== 'L') return drawCluster(state, width, height, glyphs);
   const main = fitRows(drawCluster(state, width - SIDE_CELLS, height, glyphs), height);
   const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
-  const top = 16 + state.status.nodes.length;
+  const top = 13 + state.status.nodes.length;
   const details = node === undefined ? [] : renderNodeDetails(state, node, SIDE_CELLS - 2, glyphs);
   const plots = renderPlotColumn(state, { width: SIDE_CELLS - 2, height: height - top - 1 }, glyphs);
   const side = [...framePanel(details, SIDE_CELLS, top, glyphs), ...framePanel(plots, SIDE_CELLS, height - top, glyphs)];
@@ -49,7 +49,7 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
     ? renderFindingsPanel(state, width - 2, Math.min(Math.floor(height * 0.3), height - cards.least - count - 7), glyphs)
     : [];
   const isTall = height >= 2 * count + 20;
-  const timelineRows = state.debug !== null ? 0 : isTall ? (height < 2 * count + 34 ? 6 : 8) : 2;
+  const timelineRows = state.debug !== null ? 0 : isTall ? (height < 2 * count + 34 ? 6 : 7) : 2;
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
   const hasLogs = doesClusterReportLogEntries(status);
   const [top = 0, troubles = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
@@ -71,7 +71,7 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
     ...fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), slack: loadSlack(state) }, width, top), top),
     ...framePanel(problems, width, troubles, glyphs),
     ...framePanel(middle, width, logs, glyphs),
-    ...drawTimePanel(state, width, time, glyphs),
+    ...drawTimePanel(state, Math.floor(state.wall / 1_000), width, time, glyphs),
   ];
   return lists === 0 ? upper : [...upper, ...drawLists(state, width, height - upper.length, glyphs)];
 }
@@ -85,30 +85,34 @@ function drawLists(state: State, width: number, height: number, glyphs: Glyphs):
 }
 
 /** A timeline of up to three rows has no frame. */
-function drawTimePanel(state: State, width: number, height: number, glyphs: Glyphs): Rows {
-  const { metrics, traffic, moment, keymap } = state;
-  const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
-  const timeline = {
-    phases: metrics.phases,
-    writes: new Map(metrics.samples.map(({ second, writesPerSecond }) => [second, writesPerSecond])),
-    failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'x' : '?'] as const),
-    end: Math.max(state.wall, moment === null ? 0 : (metrics.open?.second ?? 0) * 1_000 + 999),
-    cursor: moment?.wall ?? null,
-  };
-  if (height <= 3) return drawTimeline(timeline, width, height, glyphs);
-  const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
-  const { acknowledged, refused, unknown } = traffic.totals;
-  const remark =
-    traffic.isRunning && moment === null
-      ? [
-          dim(`traffic: ${formatWithCommas(acknowledged)} acknowledged`),
-          ...(refused === 0 ? [] : textRow(`  x ${formatWithCommas(refused)} refused`, 'bad')),
-          ...(unknown === 0 ? [] : textRow(`  ? ${formatWithCommas(unknown)} unknown`, 'warn')),
-        ]
-      : [span(keys.join(' '), 'key'), dim(' step back and forth')];
-  const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
-  return framePanel([title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)], width, height, glyphs);
-}
+const drawTimePanel = memoize(
+  ['metrics', 'traffic', 'moment', 'keymap'],
+  (state, second: number, width: number, height: number, glyphs: Glyphs): Rows => {
+    const { metrics, traffic, moment, keymap } = state;
+    const samples = moment === null ? metrics.samples.slice(-width >> 1) : metrics.samples;
+    const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
+    const timeline = {
+      phases: metrics.phases,
+      writes: new Map(samples.map((sample) => [sample.second, sample.writesPerSecond])),
+      failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'x' : '?'] as const),
+      end: Math.max(second, moment === null ? 0 : (metrics.open?.second ?? 0)) * 1_000 + 999,
+      cursor: moment?.wall ?? null,
+    };
+    if (height <= 3) return drawTimeline(timeline, width, height, glyphs);
+    const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
+    const { acknowledged, refused, unknown } = traffic.totals;
+    const remark =
+      traffic.isRunning && moment === null
+        ? [
+            dim(`traffic: ${formatWithCommas(acknowledged)} acknowledged`),
+            ...(refused === 0 ? [] : textRow(`  x ${formatWithCommas(refused)} refused`, 'bad')),
+            ...(unknown === 0 ? [] : textRow(`  ? ${formatWithCommas(unknown)} unknown`, 'warn')),
+          ]
+        : [span(keys.join(' '), 'key'), dim(' step back and forth')];
+    const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
+    return framePanel([title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)], width, height, glyphs);
+  },
+);
 
 const renderRecentEvents = memoize(['events'], ({ events }, width: number, height: number, glyphs: Glyphs): Rows => {
   const shown = foldEvents(events.items).slice(1 - height);
