@@ -7,6 +7,7 @@ import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { isOutdated } from '../../ops/explain/connectivity.ts';
 import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
+import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
 import {
   clampLogPositionsToLeader,
   countLaggingEntries,
@@ -17,6 +18,7 @@ import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span
 import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { electionTimer } from '../state/liveness.ts';
+import { whyWritesStop } from '../state/outage.ts';
 import { beside, blanks, drawBox, firstFitting, shapesOf } from './box.ts';
 import { groupNodes, isCut, type NodeGroup } from './node-groups.ts';
 import { countVotes, formatTally, nodeState } from './node-state.ts';
@@ -105,8 +107,13 @@ function fitCards(status: ClusterStatus, count: number, groups: number, width: n
 
 const say = ({ texts, style }: Phrase, width: number): Row => textRow(firstFitting(texts, width), style);
 
-function captionOf({ leader }: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phrase {
-  const leads = nodes.some(({ id }) => id === leader);
+function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phrase {
+  const leads = nodes.some(({ id }) => id === status.leader);
+  // With bad links within it, a majority may be unable to do either.
+  const isWhole = nodes.every((from) =>
+    nodes.every((to) => findNewestLinkFault(status, from.id, to.id) === null && !isCut(status, from.id, to.id)),
+  );
+  if (hasQuorum && (!isWhole || (leads && whyWritesStop(status) !== null))) return { texts: ['majority'], style: 'warn' };
   if (hasQuorum && leads) return { texts: ['majority: serves reads and writes', 'majority: serves', 'majority'], style: 'good' };
   if (hasQuorum) return { texts: ['majority: elects a leader', 'majority'], style: 'warn' };
   return { texts: [`minority: cannot ${leads ? 'commit' : 'elect a leader'}`, 'minority: cut off', 'minority'], style: 'warn' };

@@ -237,7 +237,7 @@ export function findNodesWithLogEntry(
   const isOnDisk = (node: ObservedNode): boolean => knownDurableIndex(node, status) >= index;
   return {
     disks: holders.filter(isOnDisk).map(({ id }) => id),
-    writing: holders.filter((node) => !isOnDisk(node)).map(({ id }) => id),
+    writing: holders.filter((node) => node.state === 'up' && !isOnDisk(node)).map(({ id }) => id),
   };
 }
 

@@ -46,6 +46,10 @@ describe('the cards', () => {
     expect(lines[4]).toMatch(/commit +3500.*commit +2400/);
   });
 
+  it('do not promise writes to a majority with bad links', () => {
+    expect(text(withFaults('isolate n5', 'link n1 n2 --drop 1 --only append'))).toMatch(/majority +╳/);
+  });
+
   it('select their node on a click', () => {
     expect(findClickTarget(draw(fakeClusterStatus(5))[3] ?? [], 110)).toEqual({ type: 'node', node: 'n5' });
   });

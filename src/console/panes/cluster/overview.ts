@@ -48,15 +48,16 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
   const problems = hasUnexplainedProblem(state)
     ? renderFindingsPanel(state, width - 2, Math.min(Math.floor(height * 0.3), height - cards.least - count - 7), glyphs)
     : [];
-  const isTall = height >= 2 * count + 20;
-  const timelineRows = state.debug !== null ? 0 : isTall ? (height < 2 * count + 34 ? 6 : 7) : 2;
+  const spare = height - cards.most - problems.length - count - 3;
+  const isTall = spare >= 12;
+  const timelineRows = state.debug !== null ? 0 : isTall ? (spare < 30 ? 6 : 7) : 2;
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
   const hasLogs = doesClusterReportLogEntries(status);
   const [top = 0, troubles = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
     { least: Math.min(cards.least, height), most: isTall ? cards.most : cards.least },
     fixed(problems.length && problems.length + 1),
-    hasLogs ? { least: Math.min(count + 2, 5), most: count + (isTall || count < 5 ? 3 : 2) } : fixed(count + 3),
-    { least: problems.length > 0 ? 3 : 4, most: isTall ? 4 : 5 },
+    hasLogs ? { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) } : fixed(count + 3),
+    { least: problems.length > 0 || count > 5 ? 3 : 4, most: isTall ? 4 : 5 },
     { least: timelineRows, most: timelineRows === 2 ? 3 : timelineRows },
   ]);
   const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
