@@ -1,22 +1,23 @@
 /**
  * Compares the cost of a put in two builds: the processor time of three nodes, and puts per second. Both clusters run at once and
  * take short turns, so that other load on the machine hits both alike. Each set starts new processes. Compare a build with itself
- * to see the noise. Run with: npm run bench:builds -- OTHER_CLONE [--clients 64] [--puts 4000] [--turns 10] [--sets 6]
+ * to see the noise. Run with: npm run bench:builds -- OTHER_CLONE [--clients 64] [--puts 3000] [--turns 10] [--sets 20]
  */
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { asNodeId } from '../src/base/brand.ts';
 import { RaftKvClient } from '../src/cli/client-library.ts';
+import { stopCluster } from '../src/ops/cluster/launch/lifecycle.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
-import { median, printMarkdown, tableHead, tableRow } from './samples.ts';
+import { printMarkdown, tableHead, tableRow } from './samples.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, {
   clients: { type: 'string', default: '64' },
-  puts: { type: 'string', default: '4000' },
+  puts: { type: 'string', default: '3000' },
   turns: { type: 'string', default: '10' },
-  sets: { type: 'string', default: '6' },
+  sets: { type: 'string', default: '20' },
 });
 const [clients, puts, turns, sets] = [Number(values.clients), Number(values.puts), Number(values.turns), Number(values.sets)];
 const HERE = resolve(import.meta.dirname, '..');
@@ -28,7 +29,9 @@ interface Cost {
   elapsedMs: number;
 }
 
-async function startCluster(build: string, cleanup: Cleanup): Promise<() => Promise<Cost>> {
+const cleanup = new Cleanup();
+
+async function startCluster(build: string): Promise<{ turn(): Promise<Cost>; stop(): Promise<unknown> }> {
   const home = cleanup.home('raftkv-builds-');
   await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), 'start', '3', '--detach', '--home', home]);
   const client = await RaftKvClient.local({ home });
@@ -37,7 +40,11 @@ async function startCluster(build: string, cleanup: Cleanup): Promise<() => Prom
     const statuses = await Promise.all(['n1', 'n2', 'n3'].map((id) => client.status(asNodeId(id))));
     return statuses.reduce((sum, { processor }) => sum + (processor?.userMs ?? 0) + (processor?.systemMs ?? 0), 0);
   };
-  return async () => {
+  const stop = (): Promise<unknown> => {
+    client.close();
+    return stopCluster({ home, name: 'default' });
+  };
+  const turn = async (): Promise<Cost> => {
     const [before, startedAt] = [await processorMs(), performance.now()];
     let left = puts;
     const write = async (): Promise<void> => {
@@ -46,37 +53,47 @@ async function startCluster(build: string, cleanup: Cleanup): Promise<() => Prom
     await Promise.all(Array.from({ length: clients }, write));
     return { elapsedMs: performance.now() - startedAt, processorMs: (await processorMs()) - before };
   };
+  return { turn, stop };
 }
 
 /** Returns the total cost in the other build and in this one. */
-async function measureSet(): Promise<readonly [Cost, Cost]> {
-  const cleanup = new Cleanup();
-  const side = async (build: string) => ({ turn: await startCluster(build, cleanup), cost: { processorMs: 0, elapsedMs: 0 } });
-  try {
-    const sides = [await side(positionals[0] ?? HERE), await side(HERE)] as const;
-    for (let at = -WARM_UP_TURNS; at < turns; at += 1) {
-      for (const { cost, turn } of at % 2 === 0 ? sides : sides.toReversed()) {
-        const { elapsedMs, processorMs } = await turn();
-        if (at < 0) continue;
-        cost.elapsedMs += elapsedMs;
-        cost.processorMs += processorMs;
-      }
+async function measureSet(ownStartsFirst: boolean): Promise<readonly [Cost, Cost]> {
+  const side = async (build: string) => ({ ...(await startCluster(build)), cost: { processorMs: 0, elapsedMs: 0 } });
+  const builds = [positionals[0] ?? HERE, HERE] as const;
+  const sides = [await side(builds[ownStartsFirst ? 1 : 0]), await side(builds[ownStartsFirst ? 0 : 1])] as const;
+  for (let at = -WARM_UP_TURNS; at < turns; at += 1) {
+    for (const { cost, turn } of at % 2 === 0 ? sides : sides.toReversed()) {
+      const { elapsedMs, processorMs } = await turn();
+      if (at < 0) continue;
+      cost.elapsedMs += elapsedMs;
+      cost.processorMs += processorMs;
     }
-    return [sides[0].cost, sides[1].cost];
-  } finally {
-    await cleanup.run();
   }
+  await Promise.all(sides.map(({ stop }) => stop()));
+  return ownStartsFirst ? [sides[1].cost, sides[0].cost] : [sides[0].cost, sides[1].cost];
 }
 
 const percent = (ratio: number): string => `${ratio < 1 ? '' : '+'}${(100 * (ratio - 1)).toFixed(1)} %`;
 const ratios: { readonly processor: number; readonly rate: number }[] = [];
 printMarkdown(tableHead(['set', 'µs a put, other', 'µs a put, this', 'processor time', 'puts per second']));
-for (let set = 1; set <= sets; set += 1) {
-  const [other, own] = await measureSet();
-  const [processor, rate] = [own.processorMs / other.processorMs, other.elapsedMs / own.elapsedMs];
-  ratios.push({ processor, rate });
-  const micros = [other, own].map(({ processorMs }) => ((1_000 * processorMs) / (puts * turns)).toFixed(1));
-  printMarkdown(tableRow([`${set}`, ...micros, percent(processor), percent(rate)]));
+try {
+  for (let set = 1; set <= sets; set += 1) {
+    const [other, own] = await measureSet(set % 2 === 0);
+    const [processor, rate] = [own.processorMs / other.processorMs, other.elapsedMs / own.elapsedMs];
+    ratios.push({ processor, rate });
+    const micros = [other, own].map(({ processorMs }) => ((1_000 * processorMs) / (puts * turns)).toFixed(1));
+    printMarkdown(tableRow([`${set}`, ...micros, percent(processor), percent(rate)]));
+  }
+} finally {
+  await cleanup.run();
 }
-const medians = (['processor', 'rate'] as const).map((name) => percent(median(ratios.map((each) => each[name]))));
-printMarkdown(tableRow(['median', '', '', ...medians]));
+const means = (['processor', 'rate'] as const).map((name) => formatMean(ratios.map((each) => each[name])));
+printMarkdown(tableRow(['mean ± standard error', '', '', ...means]));
+
+/** The geometric mean, in which twice and half as fast cancel out. */
+function formatMean(factors: readonly number[]): string {
+  const samples = factors.map(Math.log);
+  const mean = samples.reduce((sum, each) => sum + each, 0) / samples.length;
+  const variance = samples.reduce((sum, each) => sum + (each - mean) ** 2, 0) / Math.max(1, samples.length - 1);
+  return `${percent(Math.exp(mean))} ± ${(100 * Math.sqrt(variance / samples.length)).toFixed(1)}`;
+}
