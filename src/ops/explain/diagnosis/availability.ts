@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../../cluster/driver.ts';
 import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
 import { isLocal, recoverFromLostDisks, startNodes } from './remedies.ts';
-import { findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
+import { findNamedLeader, isReporting, listAwaited, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
 
 /** Kinds of findings that can stop a cluster. */
 const CAUSES: readonly FindingKind[] = [
@@ -26,21 +26,20 @@ const CAUSES: readonly FindingKind[] = [
 type Symptom = Pick<Finding, 'kind' | 'text'> &
   Partial<Pick<Finding, 'nodes' | 'evidence' | 'remedy'>> & {
     readonly lastResort?: readonly RemedyStep[];
-    /** A kind of finding that cannot be the cause. */
-    readonly ignores?: FindingKind;
+    /** Steps that no other finding has. */
+    readonly firstSteps?: readonly RemedyStep[];
+    /** Kinds of findings that cannot be the cause. */
+    readonly ignores?: readonly FindingKind[];
   };
 
 /** Returns why writes fail, with the remedies of its likely causes among `others`, which are ranked; null if nothing says so. */
 export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): Finding | null {
   const symptom = findSymptom(cluster);
   if (symptom === null) return null;
-  const { ignores, lastResort = [], ...found } = symptom;
-  const causes = others.filter(({ kind, remedy }) => CAUSES.includes(kind) && kind !== ignores && remedy.length > 0);
+  const { firstSteps = [], ignores = [], lastResort = [], ...found } = symptom;
+  const causes = others.filter(({ kind, remedy }) => CAUSES.includes(kind) && !ignores.includes(kind) && remedy.length > 0);
   const faults = [...new Set(causes.flatMap((cause) => cause.faults ?? []))];
-  const repairs = mergeSteps(
-    cluster,
-    causes.flatMap(({ remedy }) => remedy),
-  );
+  const repairs = mergeSteps(cluster, [...firstSteps, ...causes.flatMap(({ remedy }) => remedy)]);
   const remedy = repairs.length === 0 ? [runCommand('why', 'leader')] : [...repairs, ...(faults.length > 0 ? [] : lastResort)];
   return {
     severity: 'error',
@@ -94,7 +93,8 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
     const text = `Writes are stopped: ${reach} of ${voters.length} nodes connected, ${quorum} needed.`;
     const mayBeBack = nodes.filter(({ id, state }) => voters.includes(id) && state !== 'down').length + unknown.length;
     const recover = mayBeBack < quorum ? recoverFromLostDisks(cluster) : [];
-    return { kind: 'quorum', text, lastResort: recover.map((step) => ({ ...step, when: 'if their disks are lost for good' })) };
+    const lastResort = recover.map((step) => ({ ...step, when: 'if their disks are lost for good' }));
+    return { kind: 'quorum', text, lastResort, ignores: ['slow-disk', 'disk-full'] };
   }
   const named = findNamedLeader(cluster);
   if (named === null) return findWhyLeaderless(cluster, quorum, unknown);
@@ -113,6 +113,16 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
   return { kind: 'no-commit', nodes: [named], text: `Writes are stalled: ${named} leads, but commits nothing.`, evidence };
 }
 
+/** A node with an empty disk may wait for a former member, of which no other finding knows. */
+function endWait(cluster: ClusterStatus, unknown: readonly string[]): Pick<Symptom, 'firstSteps' | 'lastResort'> {
+  const reporting = cluster.nodes.filter(isReporting);
+  const former = [...new Set(reporting.flatMap(listAwaited))].filter((id) => !cluster.nodes.some((node) => node.id === id));
+  const firstSteps = former.map((id) => byHand(`start the former member ${id} from its old folder, until a leader is elected`));
+  const canRecover = unknown.length === 0 && reporting.some(({ status }) => status.lastIndex > 0);
+  const recover = canRecover ? recoverFromLostDisks(cluster) : [];
+  return { firstSteps, lastResort: recover.map((step) => ({ ...step, when: 'if that machine is gone for good' })) };
+}
+
 function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: readonly string[]): Symptom {
   const kind = 'no-leader';
   const reporting = cluster.nodes.filter(isReporting);
@@ -121,7 +131,8 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   const whole = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
   // Nodes with empty disks also wait in a new cluster, and for a member that has not answered.
   const hasHalted = reporting.length === cluster.nodes.length && reporting.some(({ status }) => status.lastIndex > 0);
-  if (waitsFor !== undefined && (whole >= quorum || !hasHalted)) return { kind, text: `No leader: ${waitsFor}.` };
+  if (waitsFor !== undefined && (whole >= quorum || !hasHalted))
+    return { kind, text: `No leader: ${waitsFor}.`, ...endWait(cluster, unknown) };
   if (whole < quorum) {
     const text = `Writes are stopped: ${list(damaged)} lost entries, and ${formatCountWithNoun(whole, 'undamaged log')} cannot elect a leader.`;
     const evidence = waitsFor === undefined ? [] : [`${waitsFor}.`];
@@ -136,5 +147,5 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
     standing.length === 0
       ? 'No leader: an election starts at the next election timeout.'
       : `No leader. Election in progress: ${list(standing)}.`;
-  return { kind, text, ignores: 'node-down' };
+  return { kind, text, ignores: ['node-down'] };
 }

@@ -4,10 +4,10 @@ import { isFork } from '../../../store/replica/divergence.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
 import { describeFillProgress } from '../fill-progress.ts';
-import { byHand, type Finding, runCommand } from '../finding.ts';
+import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
-import { onMachines } from './remedies.ts';
-import { isDiskStalled, isReporting, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
+import { onMachines, startNodes } from './remedies.ts';
+import { isDiskStalled, isReporting, listAwaited, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
 const SLOW_SYNC_MS = 10;
@@ -132,9 +132,9 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
   const nodes = all.filter((node) => !isDetached(node));
   const finding = { kind: 'repairing', severity: 'warn', evidence: [], remedy: [] } as const;
   // Without a leader, the outage tells what a node with an empty disk waits for.
-  const waiting = nodes.flatMap(({ id, status: { waitsFor } }) =>
-    waitsFor === undefined || leader === null ? [] : [{ ...finding, nodes: [id], text: `${waitsFor}.` }],
-  );
+  const waiting = nodes
+    .filter(({ status }) => status.waitsFor !== undefined && leader !== null)
+    .map((node) => ({ ...finding, nodes: [node.id], text: `${node.status.waitsFor}.`, remedy: reachAwaited(cluster, node) }));
   const repairing = nodes.filter(({ status }) => status.repairing && status.waitsFor === undefined);
   if (repairing.length === 0) return waiting;
   const ids = repairing.map(({ id }) => id);
@@ -142,6 +142,14 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
   const text = `${list(ids)} ${logs} until ${leader ?? 'a leader'} has restored the lost entries.`;
   const progress = ids.flatMap((id) => describeProgress(cluster, id));
   return [...waiting, { ...finding, nodes: ids, text: [text, ...progress].join(' ') }];
+}
+
+function reachAwaited(cluster: ClusterStatus, node: ReportingNode): readonly RemedyStep[] {
+  const down = cluster.nodes.filter(({ id, state }) => state === 'down' && listAwaited(node).includes(id)).map(({ id }) => id);
+  return down.flatMap((id) => [
+    startNodes(cluster, [id]),
+    { ...runCommand('member', 'remove', id), when: `if ${id} is gone for good` },
+  ]);
 }
 
 function describeProgress(cluster: ClusterStatus, id: string): readonly string[] {

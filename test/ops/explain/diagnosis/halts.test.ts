@@ -83,6 +83,28 @@ describe('the cause of a failed connection', () => {
   });
 });
 
+it('does not blame a slow disk for nodes that are down', () => {
+  const down = { state: 'down' } as const;
+  const slow = withNode(remote, 'n2', {}, { sync: { p50Ms: 300, p99Ms: 420, maxMs: 900, count: 90 }, leader: null });
+  const [outage] = examine({ ...withNode(withNode(slow, 'n1', down, null), 'n3', down, null), leader: null });
+  expect(outage).toMatchObject({ kind: 'quorum', fix: expect.not.stringContaining('quicker') });
+});
+
+describe('a node with an empty disk that waits', () => {
+  const waitingFor = (id: string): ClusterStatus =>
+    withNode(remote, 'n2', {}, { repairing: true, waitsFor: `n2 has an empty disk and waits for ${id} to answer` });
+
+  it('for a member needs that member started or removed', () => {
+    const found = examine(withNode(waitingFor('n3'), 'n3', { state: 'down' }, null)).find(({ kind }) => kind === 'repairing');
+    expect(found?.fix).toMatch(/start n3.*if n3 is gone for good: member remove n3$/);
+  });
+
+  it('for a former member, without a leader, needs that node started or a recovery', () => {
+    const [outage] = examine({ ...waitingFor('n7'), leader: null });
+    expect(outage?.fix).toMatch(/^start the former member n7.*if that machine is gone for good: .*recover/);
+  });
+});
+
 it('shows how far a refill is', () => {
   const snapshot = { receivedBytes: 2 ** 20, totalBytes: 2 ** 22 };
   const peers = [fakePeer('n2', 3), fakePeer('n3', 0, { state: 'snapshot', snapshot })];
