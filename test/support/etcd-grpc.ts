@@ -31,11 +31,22 @@ export class EtcdGrpc {
     for (const [name, value] of Object.entries(metadata)) this.#metadata.set(name, value);
   }
 
-  call<M extends MethodName>(method: M, request: Init<RequestOf<M>>): Promise<ResponseOf<M>> {
+  call<M extends MethodName>(
+    method: M,
+    request: Init<RequestOf<M>>,
+    deadlineMs = Number.POSITIVE_INFINITY,
+  ): Promise<ResponseOf<M>> {
+    const options = { deadline: Date.now() + deadlineMs };
     const { path, requestSerialize, responseDeserialize } = grpcMethod(method);
     return new Promise((resolve, reject) => {
-      this.client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, this.#metadata, (error, response) =>
-        response === undefined ? reject(error) : resolve(response),
+      this.client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        request,
+        this.#metadata,
+        options,
+        (error, response) => (response === undefined ? reject(error) : resolve(response)),
       );
     });
   }

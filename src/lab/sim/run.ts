@@ -212,6 +212,18 @@ class Simulation {
     this.#until('a healed cluster completes its change of members', () => this.#cluster.isSettled && this.#cluster.areEqual());
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
     this.#waitForLeases();
+    this.#refillAtDistance();
+  }
+
+  /** Replaces one more disk in the calm cluster. Under faults, a change of leader would hide a leader that never fills it. */
+  #refillAtDistance(): void {
+    const cluster = this.#cluster;
+    const { distances, lostDisks } = this.#setting.options;
+    const node = cluster.voters.find((voter) => voter !== cluster.leader());
+    if (distances === null || lostDisks === 'none' || node === undefined || cluster.voters.length < 3) return;
+    cluster.replaceDisk(node);
+    this.#injector.restartLater(node, SUPERVISOR_MS);
+    this.#until('a healed cluster fills a new disk', () => cluster.areEqual());
   }
 
   /**

@@ -14,13 +14,24 @@ const REMOVED_GETS_VOTES: Edit = {
   replace: '',
 };
 
+const WITNESS_OF_ANY_TERM: Edit = {
+  file: 'store/raft/empty-disk.ts',
+  find: 'term >= (repairFrom ?? 0) && (answers?.round ?? 0) >= this.#repairRound',
+  replace: 'term >= 0',
+};
+const TERM_NOT_RAISED: Edit = {
+  file: 'store/raft/empty-disk.ts',
+  find: 'if (repairFrom === null) return;',
+  replace: 'if (repairFrom !== 0) return;',
+};
+
 export const LOST_DISK_BUGS: readonly Bug[] = [
   {
     name: 'leaving-member-forgotten',
     title: 'A node with an empty disk takes no account of a member that is being removed, and votes twice in a term',
     source: 'our own rule',
-    edits: [LEAVING_NOT_ASKED, REMOVED_GETS_VOTES],
-    caught: { by: 'walks', breaks: /^one vote per term|^one leader/, seed: null },
+    edits: [LEAVING_NOT_ASKED, REMOVED_GETS_VOTES, WITNESS_OF_ANY_TERM, TERM_NOT_RAISED],
+    caught: { by: 'walks', breaks: /^one vote per term|^one leader/, seed: 13255 },
   },
   {
     name: 'leaving-member-not-asked',
@@ -48,7 +59,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: 'this.isAlone ?',
       },
     ],
-    caught: { by: 'walks', breaks: /^no read is stale/, seed: null },
+    caught: { by: 'walks', breaks: /^no read is stale/, seed: 10357 },
   },
   {
     name: 'abandoned-change-remembered',
@@ -62,7 +73,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
       },
       { file: 'store/raft/empty-disk.ts', find: '  #isUnwritten = false;', replace: '  #isUnwritten = false;\n  #heard = null;' },
     ],
-    caught: { by: 'walks', breaks: /makes progress/, seed: null },
+    caught: { by: 'walks', breaks: /makes progress/, seed: 3048 },
   },
   {
     name: 'distant-disk-never-filled',
@@ -75,7 +86,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: 'if (readRound <= this.#doubt.readRound || readRound < this.#readRoundSent) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: null, distant: true },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: 2, distant: true },
   },
   {
     name: 'empty-disks-refuse-each-other',
@@ -84,13 +95,17 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
     edits: [
       { file: 'store/raft/state.ts', find: 'if (this.emptyDisk.contacts.ids.length === 0) return own;', replace: 'return own;' },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: 45, distant: true },
+    caught: {
+      by: 'test',
+      file: 'store/raft/answers.test.ts',
+      name: 'a node with an empty disk > reports the newest committed list',
+    },
   },
   {
     name: 'witness-of-an-old-term',
     title: 'A voter counts as a witness while it can still acknowledge entries of a leader that was not asked',
     source: 'our own rule',
-    edits: [{ file: 'store/raft/empty-disk.ts', find: 'term >= (repairFrom ?? 0) &&', replace: '' }],
+    edits: [WITNESS_OF_ANY_TERM],
     caught: byTest('a node with an empty disk, while a member is removed > elects no log'),
   },
   {

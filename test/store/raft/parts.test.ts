@@ -195,6 +195,17 @@ describe('progress', () => {
     expect([each.refused(at(0), 4), each.matchIndex, each.nextIndex]).toEqual([false, 0, 1]);
   });
 
+  it('is in doubt until the peer acknowledges its match index again', () => {
+    const each = replicating();
+    each.sent(3, 0, at(0), 1);
+    each.accepted(at(7), at(7));
+    each.refused(at(2), 0);
+    each.accepted(at(6), at(6));
+    expect(each.isInDoubt).toBe(true);
+    each.accepted(at(7), at(7));
+    expect(each.isInDoubt).toBe(false);
+  });
+
   it('knows who has not heard of a newer commit index', () => {
     const each = replicating();
     expect(each.lacksCommit(at(3))).toBe(true);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import type { AppendRequest } from '../../../src/store/raft/messages.ts';
 import { type Proposal, toProposal } from '../../../src/store/replica/proposal.ts';
 import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../../src/store/wire/raft-frames.ts';
@@ -58,4 +59,16 @@ describe('a proposal', () => {
     world.cut.clear();
     expect(outcomeOf(put('', 2 ** 48))).toMatchObject({ ok: true });
   });
+});
+
+it('tells the writes that grow the store from those that a full store still takes', () => {
+  const [write, remove] = [
+    { type: 'put', key: 'k', value: 'v', lease: null },
+    { type: 'delete', key: 'k', start: 'k', end: null },
+  ] as const;
+  const grows = (command: object): boolean => toProposal({ ...command, request: null } as KvCommand).growsStore;
+  const transaction = (...failure: object[]) => ({ type: 'transaction', compares: [], success: [], failure });
+  const growing = [{ type: 'put', key: 'k', value: 'v' }, { type: 'grant-lease', ttlMs: 1_000 }, transaction(remove, write)];
+  expect(growing.map(grows)).toEqual([true, true, true]);
+  expect([remove, { type: 'revoke-lease', lease: 1 }, transaction(remove)].map(grows)).toEqual([false, false, false]);
 });

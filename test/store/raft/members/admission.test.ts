@@ -14,6 +14,19 @@ it('admits an unknown node only if it knows a newer configuration and can be ans
   expect(judgePeer({ ...own, decidesAlone: true }, claim)).not.toBeNull();
 });
 
+it('refuses a member whose list contradicts its own, but not one that sends none', () => {
+  const own = { self: n1, members: [n1, n2], list: list(0), decidesAlone: false };
+  const claim = { peer: n2, hasAddress: false };
+  expect(judgePeer(own, { ...claim, list: list(0, [n2, n3]) })).toMatch(/^n2 counts n2, n3 as voters, n1 counts n1, n2/);
+  for (const other of [list(0), list(4, [n2, n3]), null]) expect(judgePeer(own, { ...claim, list: other })).toBeNull();
+});
+
+it('refuses a voter of a newer configuration while it decides alone', () => {
+  const own = { self: n1, members: [n1, n2], list: list(0, [n1]), decidesAlone: true };
+  expect(judgePeer(own, { peer: n2, list: list(4), hasAddress: true })).toMatch(/^n1 runs from an outdated folder/);
+  expect(judgePeer({ ...own, decidesAlone: false }, { peer: n2, list: list(4), hasAddress: true })).toBeNull();
+});
+
 it('takes the only voter for outgrown unless its own log explains the peer', () => {
   const alone = (since: number, removed = [n3]) => ({
     since: asLogIndex(since),

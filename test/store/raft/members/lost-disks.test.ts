@@ -231,3 +231,21 @@ describe('a leader', () => {
     expect(world.cluster.status(N3).waitsFor).toBeUndefined();
   });
 });
+
+describe('the voter that a removal leaves alone', () => {
+  it('withholds its vote for the leader until it knows that the removal is committed', () => {
+    const world = led([N1, N2], { leaseMs: ELECTION_MS / 2 });
+    const { cluster } = world;
+    world.losesHandovers = true;
+    cluster.changeMembers(N1, { type: 'remove', id: N1 }, true);
+    stepUntil(world, () => cluster.core(N2).configuration.removed !== undefined);
+    expect(cluster.core(N2).areMembersCommitted).toBe(false);
+    cluster.step(N2, { type: 'campaign' });
+    expect(cluster.status(N2).role).toBe('follower');
+    world.flow();
+    expect(cluster.core(N2).areMembersCommitted).toBe(true);
+    cluster.step(N2, { type: 'campaign' });
+    world.flow();
+    expect(world.leaders).toEqual([N2]);
+  });
+});

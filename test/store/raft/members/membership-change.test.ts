@@ -148,6 +148,17 @@ describe('a change of the members', () => {
     expect(members.configurationOf(N2)).toEqual({ voters: [N1, N2, N3, N4], outgoing: [], learners: [] });
   });
 
+  it.each([
+    ['hands over when its own address is about to change', N1, false, false],
+    ['stays when it has moved already', N1, true, true],
+    ['stays when a follower moves', N2, false, true],
+  ])('has a leader that %s', (_, id, hasMoved, stays) => {
+    const members = new Members(N1, N2, N3);
+    expect(members.change({ type: 'update', id, url: 'ws://moved', hasMoved })).toMatchObject({ ok: true });
+    members.run(300);
+    expect([members.cluster.leader() === null, members.cluster.leader() === N1]).toEqual([false, stays]);
+  });
+
   it('is one at a time', () => {
     const members = new Members(N1, N2, N3);
     members.cluster.createNode(N4);

@@ -1,0 +1,64 @@
+/** What the comparison with a healthy etcd cannot show: which calls wait for a majority, or for this node to catch up. */
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
+import { createLinkFault } from '../../../../src/store/fault/presets.ts';
+import { bytes, EtcdNodes } from './nodes.ts';
+
+const KEY = { key: bytes('k') };
+const FAULTS = { faults: { enabled: true, planFile: null } };
+const range = (serializable: boolean) => ({ request_range: { ...KEY, serializable } });
+
+/** Sets a fault on the messages from the leader, n0, to one follower. */
+function disturb(nodes: EtcdNodes, to: string, effect: Parameters<typeof createLinkFault>[2]): Promise<unknown> {
+  const links = [createLinkFault(asNodeId('n0'), asNodeId(to), effect)];
+  return nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });
+}
+
+describe('a leader that no majority confirms', () => {
+  it('answers serializable reads, and nothing else that reads', async () => {
+    await using nodes = await new EtcdNodes().start(2, {}, FAULTS);
+    const etcd = nodes.client(0);
+    await etcd.call('Put', KEY);
+    await disturb(nodes, 'n1', { drop: 1 });
+    expect((await etcd.call('Range', { ...KEY, serializable: true })).count).toBe(1);
+    expect(await etcd.call('Txn', { success: [range(true)] })).toMatchObject({ succeeded: true });
+    const deadlineMs = 300;
+    const calls = {
+      range: etcd.call('Range', KEY, deadlineMs),
+      mixedTransaction: etcd.call('Txn', { success: [range(true), range(false)] }, deadlineMs),
+      comparison: etcd.call('Txn', { compare: [{ ...KEY, target: 'VERSION', result: 'EQUAL', version: 1 }] }, deadlineMs),
+      members: etcd.call('MemberList', { linearizable: true }, deadlineMs),
+      leases: etcd.call('LeaseLeases', {}, deadlineMs),
+      unknownLease: etcd.call('LeaseTimeToLive', { ID: 7 }, deadlineMs),
+    };
+    const outcomes = await Promise.allSettled(Object.values(calls));
+    expect(Object.keys(calls).filter((_, at) => outcomes[at]?.status === 'fulfilled')).toEqual([]);
+  });
+});
+
+describe('a follower that gets its entries late', () => {
+  it('waits for them before it answers a read, and before it acknowledges its own write', async () => {
+    await using nodes = await new EtcdNodes().start(3, {}, FAULTS);
+    const [leader, follower] = [nodes.client(0), nodes.client(2)];
+    await follower.call('Put', KEY);
+    await disturb(nodes, 'n2', { delayMs: [200, 200], only: 'append' });
+    await leader.call('Put', { ...KEY, value: bytes('1') });
+    expect((await follower.call('Range', KEY)).kvs).toMatchObject([{ value: bytes('1') }]);
+    await follower.call('Put', { ...KEY, value: bytes('2') });
+    expect((await follower.call('Range', { ...KEY, serializable: true })).kvs).toMatchObject([{ value: bytes('2') }]);
+  });
+});
+
+describe('a lease that does not exist', () => {
+  it('cannot be revoked, and has no time to live', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const etcd = nodes.client();
+    const { ID } = await etcd.call('LeaseGrant', { TTL: 60 });
+    await etcd.call('Put', { ...KEY, lease: ID });
+    expect(await etcd.call('LeaseTimeToLive', { ID, keys: true })).toMatchObject({ grantedTTL: 60, keys: [KEY.key] });
+    const revocations = await Promise.allSettled([1, 2].map(() => etcd.call('LeaseRevoke', { ID })));
+    expect(revocations.map(({ status }) => status).toSorted()).toEqual(['fulfilled', 'rejected']);
+    expect(await etcd.call('LeaseTimeToLive', { ID })).toMatchObject({ TTL: -1 });
+  });
+});
