@@ -1,4 +1,3 @@
-/** The exercises as a student plays them: with the keys that the screen offers, on a real terminal. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { freshHome } from '../process/in-home.ts';
 import { has } from '../support/console-bench.ts';
@@ -52,7 +51,7 @@ describe.each([
       screen,
       'write x=2, kill n5, down, restart n1, elect n1, down, down, replicate to n3, up, replicate to n2',
     );
-    await screen.until(has('A majority has an entry', 'go back.'));
+    await screen.until(has('This is case (e)', 'back.'));
     keys += await play(screen, 'back, up, kill n1, up, restart n5, elect n5, up, replicate to n4, up, replicate to n3');
     await screen.until(has('SOLVED', 'x=1 was on a majority and is lost'));
     expect(keys).toBeLessThanOrEqual(40);

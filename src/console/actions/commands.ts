@@ -147,7 +147,7 @@ export function recordChange(
 export function askToQuit(state: State): State {
   const { torture } = state;
   const yes = { type: 'quit', detach: false } as const;
-  const unsaved = `your run is not saved; ${keyFor(state.keymap, 'save-recording')} saves it`;
+  const unsaved = `your run is not saved; to keep it, answer n and press ${keyFor(state.keymap, 'save-recording')}`;
   if (state.debug?.isUnsaved) return show(state, 'confirm', { question: 'quit', detail: unsaved, expected: null, yes });
   if (torture === null ? !state.ownsNodes : torture.end !== null) return emit(state, yes);
   const detail = torture === null ? whatStops(state) : 'all faults end, the nodes stop, and the report is printed';

@@ -12,6 +12,7 @@ import { whyWritesStop } from '../state/outage.ts';
 import { overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
 import type { Severity, State } from '../state/state.ts';
+import { solid } from '../widgets/box.ts';
 import { renderTortureLine } from '../widgets/torture.ts';
 
 export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain', warn: 'warn', error: 'bad' };
@@ -39,6 +40,13 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
   if (moment !== null) return textRow(` ${momentText(state, moment, wall)}`, 'warn');
   if (torture !== null && shown !== 'torture')
     return [span(' '), ...renderTortureLine(torture, width, glyphs, keyFor(state.keymap, 'quit'))];
+  // In an exercise the faults are the task, so the row explains the logs instead.
+  if (state.debug?.goal != null)
+    return [
+      span(' '),
+      solid(' committed ', 'dim'),
+      dim(`  [not yet, as far as the node knows]  [${glyphs.broken} will be replaced]`),
+    ];
   return healthRow(state, health, width, glyphs);
 }
 

@@ -2,9 +2,9 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { readScenarioScript, resolveScenarioPath } from '../../lab/commands/scenario-files.ts';
+import { EXERCISES, readScenarioScript, resolveScenarioPath } from '../../lab/commands/scenario-files.ts';
 import { DebugDriver } from '../../lab/debug/debug-driver.ts';
-import { loadScenario } from '../../lab/debug/load-scenario.ts';
+import { exerciseOf, loadScenario, resumeExercise } from '../../lab/debug/load-scenario.ts';
 import { DebugSession } from '../../lab/debug/session.ts';
 import { Timeline } from '../../lab/debug/timeline.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
@@ -38,5 +38,7 @@ function openerOf(what: string): () => Promise<Timeline> {
     return () => Timeline.open(`cluster ${count} without sessions`);
   }
   const { script } = readScenarioScript(resolveScenarioPath(what), null);
-  return () => loadScenario(script);
+  const exercise = EXERCISES.find((name) => name === exerciseOf(script));
+  if (exercise === undefined) return () => loadScenario(script);
+  return () => resumeExercise(readScenarioScript(resolveScenarioPath(exercise), null).script, script);
 }

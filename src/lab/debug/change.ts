@@ -1,8 +1,9 @@
+import { majority } from '../../base/majority.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import type { MessageLog } from '../../ops/cluster/trace/message-log.ts';
 
-/** Says which roles, terms and commit indexes differ between two moments; null if none does. */
+/** Says which roles, terms and commit indexes differ between two moments, and which entries were replaced; null if nothing. */
 export function describeChange(before: ClusterStatus, after: ClusterStatus, log: MessageLog): string | null {
   const sentences = after.nodes.flatMap((node) => {
     const earlier = before.nodes.find(({ id }) => id === node.id);
@@ -18,10 +19,17 @@ function describeNode({ status: was }: ObservedNode, { id, status }: ObservedNod
   if (role !== was.role) {
     const row = log.trace.rows.findLast((each) => each.type === 'role' && each.node === id);
     const reason = row?.type === 'role' ? ` (${formatElectionReason(row.reason)})` : '';
-    if (role === 'pre-candidate') return `${id} timed out. It asks in a pre-vote whether it could win term ${term + 1}.`;
+    if (role === 'pre-candidate')
+      return `${id} timed out. It first asks whether it could win term ${term + 1}. This pre-vote is not in the paper; it keeps a node that cannot win from raising the term.`;
+    if (role === 'candidate')
+      return `${id} is a candidate in term ${term}. It stores its own vote, then asks for ${majority(status.configuration.voters.length) - 1} more.`;
     return `${id} became ${role === 'leader' ? 'the' : 'a'} ${role} in term ${term}${reason}.`;
   }
   if (term !== was.term) return `${id} has seen the newer term ${term} and adopts it.`;
+  const { first, terms } = was.tail;
+  const replaced = terms.findIndex((old, i) => (status.tail.terms[first + i - status.tail.first] ?? old) !== old);
+  if (replaced >= 0)
+    return `${id} deletes its entries from index ${first + replaced} on, because they conflict with the leader's log.`;
   if (commitIndex === was.commitIndex) return null;
   return role === 'leader'
     ? `${id} commits up to index ${commitIndex}: a majority has stored this entry of its own term.`

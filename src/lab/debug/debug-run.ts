@@ -47,6 +47,7 @@ export class DebugRun {
   private constructor(shape: ConstructorParameters<typeof SimulatedScenarioEnvironment>[0]) {
     this.world = new SimulatedScenarioEnvironment(shape);
     this.world.onRecord = (record) => {
+      if (record.type === 'role' && record.role === 'down') this.#words.forget(record.node);
       const row = this.log.add(record);
       this.hasNews ||= row.type !== 'message' || !row.isRoutine;
     };
@@ -137,7 +138,10 @@ export class DebugRun {
       return;
     }
     const [at, time] = [this.events.length, this.world.now];
-    const text = line.replace(/^begin \S+: /, '');
+    const text = line
+      .replace(/^begin \S+: /, '')
+      .replace(/^nominate (.*)/, '$1 tries to win an election')
+      .replace(/^propose /, 'write ');
     const takeBack = statement.type === 'flight' ? null : this.log.note(time, `> ${text}`);
     const played = await this.player.play(statement).catch((error: unknown) => {
       takeBack?.();

@@ -25,7 +25,7 @@ interface Goal {
 }
 
 export class Exercise {
-  readonly #file: string;
+  readonly file: string;
   readonly #goals: Goal[] = [];
   /** The step at which each goal was reached. */
   #reachedAt: number[] = [];
@@ -34,7 +34,7 @@ export class Exercise {
 
   /** `lines` begin with the first goal. */
   constructor(file: string, lines: readonly ScenarioLine[]) {
-    this.#file = file;
+    this.file = file;
     for (const { line, statement } of lines) {
       const goal = this.#goals.at(-1);
       if (statement.type === 'expect') goal?.checks.push({ ...statement, line });
@@ -48,10 +48,10 @@ export class Exercise {
   async start(run: DebugRun): Promise<void> {
     for (const { line, checks } of this.#goals) {
       if (checks.every(({ otherwise }) => otherwise !== undefined))
-        throw new UsageError(`${this.#file}:${line}: this goal has no expect`, { next: 'add one, such as: expect n2 is leader' });
+        throw new UsageError(`${this.file}:${line}: this goal has no expect`, { next: 'add one, such as: expect n2 is leader' });
       for (const check of checks)
         await run.holds(check.condition).catch((error: unknown) => {
-          throw new UsageError(`${this.#file}:${check.line}: ${errorMessageOf(error)}`);
+          throw new UsageError(`${this.file}:${check.line}: ${errorMessageOf(error)}`);
         });
     }
     await this.update(run);

@@ -5,6 +5,7 @@ import { SCENARIO_PATIENCE_MS } from '../scenario/player.ts';
 import type { ScenarioLine, ScenarioScript } from '../scenario/script.ts';
 import { specOfCommand } from '../scenario/statement.ts';
 import { Exercise } from './exercise.ts';
+import { formatMoves } from './moves.ts';
 import { Timeline } from './timeline.ts';
 
 /** Longer than any request may take. */
@@ -19,12 +20,7 @@ export async function loadScenario({ blocks, file, title }: ScenarioScript): Pro
   const cluster = sentences.find(({ statement }) => statement.type === 'cluster')?.text ?? '';
   const firstGoal = sentences.findIndex(({ statement }) => statement.type === 'say' && statement.role === 'goal');
   let timeline = await Timeline.open(cluster);
-  for (const sentence of firstGoal < 0 ? sentences : sentences.slice(0, firstGoal)) {
-    await load(timeline, sentence).catch((error: unknown) => {
-      if (timeline.run.violation === null) throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
-    });
-    if (timeline.run.violation !== null) break;
-  }
+  await loadAll(timeline, file, firstGoal < 0 ? sentences : sentences.slice(0, firstGoal));
   if (firstGoal < 0) await timeline.back(() => false);
   else {
     timeline = await Timeline.open(cluster, timeline.moves);
@@ -33,6 +29,28 @@ export async function loadScenario({ blocks, file, title }: ScenarioScript): Pro
   }
   timeline.title = title;
   return timeline;
+}
+
+/** The name of the exercise in which a run was saved. */
+export const exerciseOf = ({ title }: ScenarioScript): string | undefined => / in the exercise (\S+)\.$/.exec(title)?.[1];
+
+/** Continues an exercise where the run was saved. If the exercise now begins differently, the run opens without its goals. */
+export async function resumeExercise(exercise: ScenarioScript, saved: ScenarioScript): Promise<Timeline> {
+  const timeline = await loadScenario(exercise);
+  const setup = formatMoves(timeline.setup, new Map());
+  const sentences = saved.blocks.flatMap((block) => block.sentences).slice(1);
+  if (setup.some((line, i) => sentences[i]?.text !== line)) return loadScenario(saved);
+  await loadAll(timeline, saved.file, sentences.slice(setup.length));
+  return timeline;
+}
+
+async function loadAll(timeline: Timeline, file: string, sentences: readonly ScenarioLine[]): Promise<void> {
+  for (const sentence of sentences) {
+    await load(timeline, sentence).catch((error: unknown) => {
+      if (timeline.run.violation === null) throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
+    });
+    if (timeline.run.violation !== null) return;
+  }
 }
 
 async function load(timeline: Timeline, { statement, text }: ScenarioLine): Promise<unknown> {

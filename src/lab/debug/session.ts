@@ -32,6 +32,12 @@ const SHOWN_ENTRIES = 40;
 /** These commands renew by the real clock, so they could not be replayed. */
 const REAL_TIME_COMMANDS = /^(?:lock|claim)\b|^lease\s+keep-alive\b/;
 
+const FLIGHT_FATES = {
+  drop: 'is lost',
+  hold: 'waits until you deliver or drop it',
+  duplicate: 'is now in flight twice',
+} as const;
+
 type GoRequest = Extract<DebuggerRequest, { type: 'go' }>;
 
 interface Pending {
@@ -181,12 +187,18 @@ export class DebugSession implements ClusterDebugger {
         const flight = flights.find(({ id }) => id === request.id);
         if (flight === undefined) throw new UsageError('That message is no longer in flight.');
         await this.#act(formatFlightStatement(request.verb, flight, flights));
+        const { kind, from, to } = flight.message;
+        if (request.verb !== 'deliver') this.#summary = `The ${kind} from ${from} to ${to} ${FLIGHT_FATES[request.verb]}.`;
         return '';
       }
       case 'timeout': {
         const before = timeline.run.world.driver.status();
         await this.#act(`timeout ${request.node}`);
-        this.#summary = describeChange(before, timeline.run.world.driver.status(), timeline.run.log);
+        const wasLeader = before.nodes.find(({ id }) => id === request.node)?.status?.role === 'leader';
+        this.#summary =
+          wasLeader && before.nodes.length > 1
+            ? `The clock of ${request.node} skipped a whole timeout, in which it heard no follower. Such a leader steps down; this check is not in the paper.`
+            : describeChange(before, timeline.run.world.driver.status(), timeline.run.log);
         return '';
       }
       case 'nominate':
@@ -225,7 +237,9 @@ export class DebugSession implements ClusterDebugger {
     // Time that passed without a step is also taken back.
     const stop = this.#stops.findLast((each) => each < step || (each === step && waitedMs > 0)) ?? step - 1;
     this.#pause();
-    return this.#goBack({ type: 'go', unit: 'step', count: stop - step });
+    const text = await this.#goBack({ type: 'go', unit: 'step', count: stop - step });
+    // After a wrong turn in an exercise, one key returns to where the goal can be reached.
+    return this.timeline.exercise?.status.problem != null && stop > 0 ? this.#undo() : text;
   }
 
   async #nextChange(): Promise<string> {
@@ -325,7 +339,7 @@ export class DebugSession implements ClusterDebugger {
       throw new UsageError(exists ? `Not saved: ${path} exists. Choose another name.` : `Not saved: ${errorMessageOf(error)}`);
     });
     this.#isUnsaved = false;
-    return `Saved ${path}, hash ${hash}.`;
+    return `Saved ${path}. To open it: raftkv-tui debug FILE`;
   }
 
   #pause(): void {

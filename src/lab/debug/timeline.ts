@@ -1,4 +1,5 @@
 /** The moves of a session, and the position in them. Moves that were taken back stay until the user takes another way. */
+import { basename } from 'node:path';
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { UsageError } from '../../base/usage-error.ts';
 import type { MessageLog } from '../../ops/cluster/trace/message-log.ts';
@@ -109,7 +110,7 @@ export class Timeline {
     const { outputs, step, waitedMs, world } = this.#run;
     const moves = formatMoves(this.#moves.slice(0, step), outputs);
     const lines = [
-      '# Saved by raftkv-tui debug.',
+      `# Saved by raftkv-tui debug${this.exercise === null ? '' : ` in the exercise ${basename(this.exercise.file, '.txt')}`}.`,
       this.#cluster,
       ...formatMoves(this.setup, new Map()),
       ...moves,

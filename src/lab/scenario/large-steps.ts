@@ -2,6 +2,7 @@
  * The steps in which the Raft paper tells its examples: a whole election, and the replication of a log to one node. The nodes
  * exchange their real messages, while all clocks stand still and other messages wait. Each step returns what came of it.
  */
+
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
@@ -45,7 +46,7 @@ export function assertLeads(stage: ScenarioContext, node: NodeId): void {
 export async function nominate(stage: ScenarioContext, virtual: VirtualControls, node: NodeId): Promise<string> {
   assertRuns(stage, node);
   const role = statusOf(stage, node)?.role;
-  if (role === 'leader') throw new UsageError(`${node} already acts as a leader. To hold a new election, kill and restart it.`);
+  if (role === 'leader') throw new UsageError(`${node} is already a leader. Choose another node, or kill this one.`);
   if (role === 'learner') throw new UsageError(`${node} is a learner, so it cannot be elected.`);
   const gate: FlightGate = ({ kind, from, to }) =>
     (kind.endsWith('vote') && from === node) || (kind.endsWith('vote-reply') && to === node);
@@ -90,11 +91,11 @@ function describeElection(
     ([reason, group]) => `${joinWithConjunction(group.map(([id]) => id))} refused: ${REFUSALS[reason](node)}.`,
   );
   if (status?.role === 'leader') {
-    const voters = stage.status.nodes.filter((each) => each.status?.term === status.term && each.status.votedFor === node);
-    const names = joinWithConjunction(voters.map(({ id }) => id));
-    return [`${node} won term ${status.term} with the ${voters.length === 1 ? 'vote' : 'votes'} of ${names}.`, ...reasons].join(
-      ' ',
+    const voters = stage.status.nodes.flatMap(({ id, status: each }) =>
+      id !== node && each?.term === status.term && each.votedFor === node ? id : [],
     );
+    const votes = voters.length === 0 ? [] : [`${joinWithConjunction(voters)} voted for it.`];
+    return [`${node} won term ${status.term}.`, ...votes, ...reasons].join(' ');
   }
   if (status === null || round === null) return `${node} did not start an election: its disk or its data do not allow it.`;
   const { voters } = status.configuration;
@@ -104,6 +105,7 @@ function describeElection(
     `${node} lost the ${round.isPreVote ? 'pre-vote' : 'election'}.`,
     ...reasons,
     ...(silent.length === 0 ? [] : [`${joinWithConjunction(silent)} did not answer.`]),
+    ...([...refusals.values()].includes('leader-is-alive') ? ['Kill the leader, or cut it off and let time run.'] : []),
   ].join(' ');
 }
 
@@ -136,7 +138,7 @@ export async function replicate(stage: ScenarioContext, virtual: VirtualControls
   const copies = 1 + peers.filter(({ matchIndex }) => matchIndex === lastIndex).length;
   const where = `Index ${lastIndex} is on ${copies} of ${configuration.voters.length} nodes`;
   const commit = commitIndex > committed ? ` ${where}, so ${leader} commits up to index ${commitIndex}.` : '';
-  return `${change ?? `${node} already has the log of ${leader}.`}${commitIndex < lastIndex ? ` ${where}: not committed yet.` : commit}`;
+  return `${change ?? `${node} has the log of ${leader}, and knows what is committed.`}${commitIndex < lastIndex ? ` ${where}: not committed yet.` : commit}`;
 }
 
 function describeLogChange(node: NodeId, before: readonly LogRow[], after: readonly LogRow[]): string | null {

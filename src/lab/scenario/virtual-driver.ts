@@ -68,11 +68,12 @@ export class SimulatedClusterDriver implements ClusterDriver {
   /**
    * Controls the simulated cluster `cluster`. `onNews` is called when an event occurs that a running action may be waiting for.
    */
-  constructor(cluster: SimCluster, kv: KvClient, onNews: () => void = () => {}) {
+  constructor(cluster: SimCluster, kv: KvClient, onNews: () => void = () => {}, cutsInFlight = false) {
     this.#onNews = onNews;
     this.kv = kv;
     this.#cluster = cluster;
     this.#host = new VirtualFaultHost(cluster);
+    this.#host.cutsInFlight = cutsInFlight;
     this.#faults = new FaultController(this.#host, 'scenario');
   }
 

@@ -10,6 +10,8 @@ const LOG_FILE = /\.log$/;
 
 export class VirtualFaultHost implements FaultHost {
   readonly isLenient = true;
+  /** Whether a cut also loses the messages that are already on the link. Runs that 0.3.0 saved depend on their arrival. */
+  cutsInFlight = false;
   ledger = EMPTY_ACTIVE_FAULT_LEDGER;
   readonly #cluster: SimCluster;
   /** Offset of each node's wall clock in milliseconds, as set by clock faults. */
@@ -64,6 +66,10 @@ export class VirtualFaultHost implements FaultHost {
     const rules = combineActiveFaultRules(ledger);
     // The ledger's times are not those of the nodes' wall clocks, so only the controller lets rules expire.
     this.#cluster.setLinks(rules.links.map((link) => ({ ...link, until: null })));
+    this.#cluster.network.flights?.loseAll(
+      ({ isHeld, isPostponed = false, message: { from, to } }) =>
+        (isPostponed || (this.cutsInFlight && !isHeld)) && this.#cluster.isCut(from, to),
+    );
     for (const node of this.#cluster.nodes.values()) {
       const mine = ({ node: id }: { readonly node: NodeId | '*' }): boolean => id === node.id;
       const disks = rules.disks.filter(mine);

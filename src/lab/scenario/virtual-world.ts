@@ -110,9 +110,14 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
       retryUnknown: async (options) => this.#retry?.(options) ?? null,
       hasTransactions: true,
     });
-    this.driver = new SimulatedClusterDriver(this.#cluster, kv, () => {
-      this.#news += 1;
-    });
+    this.driver = new SimulatedClusterDriver(
+      this.#cluster,
+      kv,
+      () => {
+        this.#news += 1;
+      },
+      isBare,
+    );
   }
 
   /** Starts a simulated cluster. Resolves when it has a leader and its client has a session. */
@@ -166,7 +171,7 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
   /** A leader has no election timer: for it, a whole timeout passes without an answer of its followers. */
   async timeOut(id: NodeId): Promise<void> {
     const node = this.#cluster.nodes.get(id);
-    if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} does not run, so it has no timer`);
+    if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} does not run, so it has no timer.`);
     const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
     await this.#pass(TURN_MS, true);

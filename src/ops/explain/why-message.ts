@@ -81,7 +81,11 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
     (c) => `${c.to} rejects it: its log has no entry ${previous(c)}; it ends at ${ownLast(c)} (§5.3).`,
   ],
   'log-matches': ['matches', 'plain', (c) => `${c.to} accepts it: its log has entry ${previous(c)}. Nothing is new.`],
-  appended: ['appended', 'good', (c) => `${c.to} appends the new entries: its log has entry ${previous(c)}.`],
+  appended: [
+    'appended',
+    'good',
+    (c) => `${c.to} appends the new entries, because its log has the one before them, ${previous(c)}.`,
+  ],
   replaced: [
     'replaced',
     'good',
@@ -113,7 +117,7 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
 
 const DROPS: Readonly<Record<DropReason, string>> = {
   'link-fault': 'a fault on the link lost it',
-  'no-connection': 'there is no connection to the receiver, or it is full',
+  'no-connection': 'the receiver is down, or the connection to it is closed or congested',
   'sender-down': 'the sender stopped before the message left',
   'by-user': 'you dropped it',
 };

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ConsoleOptions } from '../../../src/console/terminal/options.ts';
+import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/commands/scenario-files.ts';
 import { DebugDriver } from '../../../src/lab/debug/debug-driver.ts';
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { DebugSession } from '../../../src/lab/debug/session.ts';
@@ -65,11 +66,11 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
     },
     replay: async () => {
       const file = join(folder, 'run.txt');
-      await bench.type(`:save-run ${file}\r`, (text) => /hash\s+\w{14}\./.test(text));
+      await bench.type(`:save-run ${file}\r`, has('Saved '));
       const script = parseScenarioScript(file, readFileSync(file, 'utf8'));
       const { failure, outputs } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape));
       expect(failure).toBeNull();
-      expect(outputs.at(-1)).toEqual([/hash\s+(\w{14})\./.exec(bench.output.text)?.[1]]);
+      expect(outputs.at(-1)).toEqual([session.timeline.run.world.hash()]);
     },
   };
 }
@@ -189,6 +190,23 @@ describe('the debugger', () => {
     await move(':nominate n3\r');
     await type('', 'n2 refused');
     await type(':propose\r', 'Only a leader accepts a write');
+  });
+
+  it('explains the logs instead of reporting problems during an exercise', async () => {
+    const { move } = await open(await loadScenario(readScenarioScript(resolveScenarioPath('try-split-vote'), null).script));
+    const text = await move('K');
+    expect(text).toContain('as far as the node knows');
+    expect(text).not.toContain('problem');
+  });
+
+  it('names a partition, and what became of a message', async () => {
+    const { move, type } = await open('3 without sessions');
+    await move('w');
+    await type('\r', 'Esc nodes');
+    expect(await move('x')).toContain('The append from n1 to n2 is lost.');
+    const text = await move(':partition n1 / n2,n3\r');
+    expect(text).toMatch(/─ partition (n1 \/ n2 n3|n2 n3 \/ n1) /);
+    expect(text).not.toContain('in flight');
   });
 
   it('folds the messages that are not in the paper', async () => {

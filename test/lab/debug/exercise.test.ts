@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { EXERCISES, readScenarioScript, resolveScenarioPath } from '../../../src/lab/commands/scenario-files.ts';
-import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
+import { exerciseOf, loadScenario, resumeExercise } from '../../../src/lab/debug/load-scenario.ts';
 import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
@@ -72,6 +72,20 @@ describe('an exercise', () => {
     expect(goal()?.problem).toBeNull();
   });
 
+  it('returns to before the mistake, however many moves followed it', async () => {
+    const { play, goal, session } = await open(scriptOf('try-figure-8'));
+    await play('w1 r3 r2 k1 u');
+    expect([goal()?.problem, session.status().step]).toEqual([null, 1]);
+  });
+
+  it('continues where its run was saved', async () => {
+    const { play, session } = await open(scriptOf('try-figure-8'));
+    await play('w1 r2 k1 e5 w5');
+    const saved = parseScenarioScript('saved.txt', session.timeline.toScenario());
+    const { exercise, run } = await resumeExercise(scriptOf(exerciseOf(saved) ?? ''), saved);
+    expect([exercise?.status.reached, run.step, run.world.hash()]).toEqual([2, 5, session.timeline.run.world.hash()]);
+  });
+
   it.each([
     ['goal Win.\nnominate n2', 'mine.txt:2: this goal has no expect'],
     ['goal Win.\nexpect n7 is leader', 'mine.txt:3: '],
@@ -93,7 +107,7 @@ describe('the large steps', () => {
     expect(await play('e2')).toMatch(/^n2 lost the pre-vote\. n1, n3, n4 and n5 refused: the leader was alive/);
     expect(await play('w1 r2')).toBe('n2 appended x=1. Index 2 is on 2 of 5 nodes: not committed yet.');
     expect(await play('k1 e5')).toBe(
-      'n5 won term 2 with the votes of n3, n4 and n5. n2 refused: the log of n5 is not up to date (§5.4.1).',
+      'n5 won term 2. n3 and n4 voted for it. n2 refused: the log of n5 is not up to date (§5.4.1).',
     );
     expect(await play('r3 r2')).toBe(
       'n2 deleted x=1 and appended 1 entry. Index 2 is on 3 of 5 nodes, so n5 commits up to index 2.',
@@ -104,8 +118,25 @@ describe('the large steps', () => {
   });
 
   it('replicate from a restarted leader, whose commit index is behind', async () => {
-    const { play } = await free(5);
+    const { play, session } = await free(5);
     expect(await play('k1 k1 e1 r2')).toBe('n2 appended 1 entry. Index 2 is on 2 of 5 nodes: not committed yet.');
+    expect(session.timeline.run.events.map(({ text }) => text).join()).not.toContain('steps down');
+  });
+
+  it('stop when a follower deletes entries', async () => {
+    const { play } = await free(3);
+    await play('w1 k1 e2 r3 k1');
+    const told = [await play('n'), await play('n'), await play('n'), await play('n')];
+    expect(told).toContain("n1 deletes its entries from index 2 on, because they conflict with the leader's log.");
+  });
+
+  it('lose the messages on a link that is cut, also those already on their way', async () => {
+    const { session, play } = await free(3);
+    await play('w1 n');
+    expect(session.status().flights).not.toEqual([]);
+    await session.act('isolate n1');
+    expect(session.status().flights).toEqual([]);
+    expect(await play('e2')).toContain('cut it off and let time run');
   });
 
   it('pass a delayed link, and report a cut one', async () => {

@@ -51,7 +51,8 @@ export const storyDock: Dock = {
       return text === null ? [] : box(debug === null ? 'NARRATION' : 'SCENARIO', [[text, 'bold']]);
     }
     const { reached, count, hint: help } = debug.goal;
-    const remark = help === '' ? [] : [span(keyFor(state.keymap, 'hint'), 'key'), dim(' hint')];
+    const [action, offer] = reached === count ? ['quit', 'quit; raftkv-tui learn has more'] : ['hint', 'hint'];
+    const remark = reached < count && help === '' ? [] : [span(keyFor(state.keymap, action), 'key'), dim(` ${offer}`)];
     return box(reached === count ? 'SOLVED' : `GOAL ${reached + 1} OF ${count}`, describeGoal(state, debug.goal, glyphs), remark);
   },
   hints: () => [],

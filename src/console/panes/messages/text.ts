@@ -32,17 +32,18 @@ export function explainLine(state: State, line: TraceLine): string {
     return `Heartbeats, and other messages that changed nothing. ${keyFor(state.keymap, 'heartbeats')} unfolds them.`;
   if (line.type === 'flight') {
     const { arrivesAt, isHeld, isPostponed, message } = line.flight;
-    if (isHeld) return `Held until you deliver or drop it.`;
-    if (isPostponed) return `Reaches ${message.to} as soon as you let time pass, or deliver it.`;
-    return arrivesAt === null
-      ? 'A fault on the link delays it.'
-      : `Reaches ${message.to} at ${formatTraceTime(state, arrivesAt)}.`;
+    const name = `${rpcNameOf(message)} from ${message.from} to ${message.to}`;
+    if (isHeld) return `${name} is held until you deliver or drop it.`;
+    if (isPostponed) return `${name} arrives as soon as you let time pass.`;
+    if (arrivesAt === null) return `${name} is delayed by a fault on the link.`;
+    return `${name} arrives in ${(arrivesAt - (state.debug?.timeMs ?? 0)).toFixed(1)} ms.`;
   }
   const { row } = line;
   if (row.type === 'note') return row.text;
   if (row.type === 'role')
     return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason)}.`;
-  return row.end === null && state.debug !== null ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row);
+  const isWaiting = row.end === null && state.debug !== null;
+  return `${rpcNameOf(row.message)}: ${isWaiting ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row)}`;
 }
 
 /** The page that Enter opens. */

@@ -10,10 +10,12 @@ import { clickable, dim, fitRow, fitRows, highlight, type Row, rowWidth, span, t
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf } from '../../state/filter.ts';
+import { loadSlack } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
 import { beside, drawBox } from '../../widgets/box.ts';
 import { drawLogBlocks, drawLogLegend } from '../../widgets/log-blocks.ts';
 import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
+import { groupNodes } from '../../widgets/node-groups.ts';
 import { countVotes, nodeState } from '../../widgets/node-state.ts';
 import { drawDiagram } from './diagram.ts';
 import { cursorOf, isOnMessages, listTraceLines, type TraceLine, traceView } from './lines.ts';
@@ -44,7 +46,9 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
   const area = { width: width - next, height: room - why.length };
   const omitted = traceView.get(state).trace?.omitted ?? 0;
+  const groups = groupNodes(status).map(({ nodes }) => nodes.map(({ id }) => id).join(' '));
   const note = [
+    ...(groups.length < 2 ? [] : [span(`partition ${groups.join(' / ')} `, 'bad')]),
     ...filterRemark(filterOf(state, 'messages')),
     ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
   ];
@@ -56,8 +60,9 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
 function explain(state: State, line: TraceLine | undefined): string {
   const { debug, keymap } = state;
   if (line === undefined) return filterOf(state, 'messages') === '' ? 'No messages yet.' : 'No message matches the filter.';
+  if (debug?.summary != null && traceView.get(state).cursor === null && filterOf(state, 'messages') === '') return debug.summary;
   if (debug === null || isOnMessages(state)) return explainLine(state, line);
-  if (debug.step > 0 || debug.isRunning) return debug.summary ?? explainLine(state, line);
+  if (debug.step > 0 || debug.isRunning) return explainLine(state, line);
   if (debug.lastStep > 0 && debug.goal === null)
     return `Paused. ${keyFor(keymap, 'freeze')} plays the run, and ${keyFor(keymap, 'next-change')} goes to its next change. An action of yours replaces the rest of it.`;
   const blocks = 'Each block is a log entry: T1 is its term, and a leader begins its term with an empty one.';
@@ -94,13 +99,13 @@ function drawLogs(state: State, { width, height }: Area, hasCards: boolean, glyp
   const heads = cells.map((row) => row.flatMap((cell, x) => [...fitRow([cell], widthOf(x), glyphs.ellipsis), span(' ')]));
   const left = rowWidth(heads[0] ?? []);
   const logs = { status, loaded: debug?.logs ?? new Map() };
-  const { ruler, rows } = drawLogBlocks({ logs, glyphs, width: width - 2 - left, slack: state.rate.perSecond }, nodes);
+  const { ruler, rows } = drawLogBlocks({ logs, glyphs, width: width - 2 - left, slack: loadSlack(state) }, nodes);
   const name = (hasCards ? 'LOGS' : 'NODES').padEnd(left - 8);
   const chosen = nodes.find(({ id }) => id === nodeCursor);
   const note = debug === null || chosen === undefined ? drawLogLegend() : drawActions(state, debug, chosen);
   const box = { width, height: count + 2, title: [span(name, 'title'), dim('index '), ...ruler], note };
   const body = nodes.map(({ id }, i) => clickable([...(heads[i] ?? []), ...(rows[i] ?? [])], { type: 'node', node: id }));
-  return drawBox({ ...box, remark: debug === null ? [] : drawLogLegend() }, body, glyphs);
+  return drawBox({ ...box, remark: debug?.goal !== null ? [] : drawLogLegend() }, body, glyphs);
 }
 
 /** The keys that can act on the chosen node now. */
@@ -112,7 +117,7 @@ function drawActions({ keymap, status: { leader } }: State, { nextWrite }: Debug
     ['replicate', `replicate to ${node.id}`, isUp && leader !== null && leader !== node.id],
     ['propose', `write ${nextWrite}`, leader !== null],
     ['kill-or-restart', `${node.state === 'down' ? 'restart' : 'kill'} ${node.id}`, true],
-    ['time-out', `time out ${node.id}`, isUp],
+    ['time-out', `time out ${node.id}`, follows],
   ] as const;
   return actions
     .filter(([, , isOffered]) => isOffered)

@@ -119,6 +119,14 @@ export class SimFlights {
     this.#schedule(known.route === null ? known : this.#copy(known), route, travelMs);
   }
 
+  /** Loses the messages in flight that `isLost` accepts, as a link fault would. */
+  loseAll(isLost: (flight: Flight) => boolean): void {
+    for (const { id } of this.list().filter(isLost)) {
+      const tracked = this.#open.get(id);
+      if (tracked !== undefined) this.#drop(tracked, 'link-fault');
+    }
+  }
+
   lost(message: RaftMessage, reason: DropReason): void {
     const tracked = this.#find(message);
     if (tracked !== undefined) this.#drop(tracked, reason);
