@@ -73,7 +73,7 @@ export function ask(state: State, { id, line, action, consequence, where }: Ques
  * Returns the target nodes (`n1,n2`) of a command line that does not name them itself, such as `kill leader`; empty if
  * it names them.
  */
-export function implicitTargets(line: string, action: ClusterAction | null): string {
+function implicitTargets(line: string, action: ClusterAction | null): string {
   if (action === null || !('nodes' in action)) return '';
   const words = line.split(/[\s,]+/);
   return action.nodes.every((id) => words.includes(id)) ? '' : action.nodes.join(',');

@@ -7,12 +7,12 @@ import type { LessonRun } from '../../lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
 import { assertVoterCount } from '../../lab/scenario/cast.ts';
-import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings } from '../../ops/terminal/settings-file.ts';
 import type { LessonController } from '../terminal/options.ts';
+import { assertPlayable, environmentOf } from './own-cluster.ts';
 import type { ConsoleScenarioPlayer } from './scenario-player.ts';
 
 type Show = (shown: LessonPage | null) => void;
@@ -113,7 +113,9 @@ export class ConsoleLessonController implements LessonController {
 
   async #begin(lesson: Lesson, progress: InstanceType<ProgressStore>, language: LessonLanguage): Promise<void> {
     const leaving = new AbortController();
-    const world = await this.#worldFor(lesson, leaving.signal);
+    assertPlayable(this.#driver.status(), 'lesson', onOwnCluster(lesson.name));
+    this.#assertSize(lesson);
+    const world = await environmentOf(this.#driver, leaving.signal);
     const { LessonRun } = await import('../../lab/lesson/run.ts');
     const { INITIAL_LESSON_PROGRESS } = await import('../../lab/lesson/progress.ts');
     const kept = progress.of(lesson);
@@ -142,24 +144,6 @@ export class ConsoleLessonController implements LessonController {
   #tell(shown: LessonPage | null): void {
     this.#shown = shown;
     this.#show(shown);
-  }
-
-  async #worldFor(lesson: Lesson, signal: AbortSignal): Promise<ScenarioEnvironment> {
-    const driver = this.#driver;
-    const { dir, nodes: members, faults } = driver.status();
-    const own = onOwnCluster(lesson.name);
-    if (dir === null) throw new UsageError('a lesson injects faults, so it needs a cluster on this machine', { next: own });
-    this.#assertSize(lesson);
-    if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
-    if (members.some(({ state }) => state !== 'up')) throw new UsageError('some nodes are not running', { next: own });
-    const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
-    const { LiveScenarioEnvironment } = await import('../../lab/scenario/live-world.ts');
-    return new LiveScenarioEnvironment({
-      driver,
-      token: await readAccessToken(dir, 'client'),
-      signal,
-      close: () => Promise.resolve(),
-    });
   }
 }
 

@@ -7,6 +7,7 @@ import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import { ScenarioNarrator } from './narrator.ts';
+import { assertPlayable, environmentOf } from './own-cluster.ts';
 
 /** Milliseconds for which the result of a scenario stays in the console. */
 const RESULT_MS = 15_000;
@@ -74,29 +75,19 @@ export class ConsoleScenarioPlayer {
   }
 
   #check(name: string, { shape }: ScenarioScript): void {
-    const { dir, nodes, faults } = this.#driver.status();
     const next = `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;
-    if (dir === null) throw new UsageError('a scenario injects faults, so it needs a cluster on this machine', { next });
+
     assertVoterCount(this.#driver.status(), shape.nodes, 'the scenario', next);
     if (shape.snapshotEntries !== null)
       throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', { next });
-    if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
-    if (nodes.some(({ state }) => state !== 'up'))
-      throw new UsageError('some nodes are not running', { next: 'run restart all' });
+    assertPlayable(this.#driver.status(), 'scenario', next);
   }
 
   async #start(script: ScenarioScript): Promise<void> {
-    const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
-    const { LiveScenarioEnvironment } = await import('../../lab/scenario/live-world.ts');
     const { runScenarioScript } = await import('../../lab/scenario/run.ts');
     const leaving = new AbortController();
     const driver = this.#driver;
-    const world = new LiveScenarioEnvironment({
-      driver,
-      token: await readAccessToken(driver.status().dir ?? '', 'client'),
-      signal: leaving.signal,
-      close: () => Promise.resolve(),
-    });
+    const world = await environmentOf(driver, leaving.signal);
     this.narrator.begin(leaving.signal);
     const run = runScenarioScript(script, () => Promise.resolve(world), {
       audience: this.narrator.audience,

@@ -48,3 +48,8 @@ export function reportOutcomes(state: State): State {
   }
   return next;
 }
+/** The outcome of a fault as far as it is known at the shown moment; null without a forecast. */
+export function outcomeOfFault({ trials, events, wall }: State, id: number | null): TrialOutcome | null {
+  const trial = trials.list.find(({ fault }) => fault.id === id);
+  return trial === undefined ? null : evaluateTrial(trial, events.items, wall);
+}

@@ -15,8 +15,8 @@ import type { EventRow } from '../../state/event-runs.ts';
 import { visibleEvents } from '../../state/events.ts';
 import type { Overlay } from '../../state/pane.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
+import { outcomeOfFault } from '../../state/trial-reports.ts';
 import { renderEventRow } from '../../widgets/event-row.ts';
-import { describeTrial } from '../../widgets/trials.ts';
 
 const findEvent = (state: State, seq: number): EventRow | undefined => visibleEvents(state).find((each) => each.seq === seq);
 
@@ -60,4 +60,12 @@ function eventRows(state: State, seq: number, { width, height }: Area, glyphs: G
     panelTitle('VOTES', width, glyphs, textRow(remark, 'dim')),
     ...event.steps.filter((step) => kept.has(step)).map((step) => renderEventRow(step, [...kept], width, glyphs, false)),
   ];
+}
+/** Describes the forecast of a fault and its observed effects, as lines below its event. */
+function describeTrial(state: State, fault: number | null): readonly string[] {
+  const outcome = outcomeOfFault(state, fault);
+  if (outcome === null) return [];
+  const { predicted, observed, wrong, verdict } = outcome;
+  const end = verdict === 'kept' ? 'As predicted.' : wrong.length === 0 ? '' : `Not as predicted: ${wrong.join(', ')}.`;
+  return [`Predicted: ${predicted}.`, observed === '' ? '' : `Observed: ${observed}.`, end].filter((line) => line !== '');
 }

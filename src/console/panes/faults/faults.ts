@@ -18,7 +18,8 @@ import { filtered, filterOf, wordFilter } from '../../state/filter.ts';
 import type { View } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
-import { findTrial, renderEndedFaults, renderTrial, renderVerdict } from '../../widgets/trials.ts';
+import { outcomeOfFault } from '../../state/trial-reports.ts';
+import { renderEndedFaults, renderTrial, renderVerdict } from './predictions.ts';
 
 const selection = slot({ index: 0 });
 
@@ -112,7 +113,7 @@ const howToBreak = (keymap: Keymap): readonly Row[] => [
 ];
 
 function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<ActiveFault> {
-  const hasTrials = state.status.faults.some((fault) => findTrial(state, fault) !== null);
+  const hasTrials = state.status.faults.some(({ id }) => outcomeOfFault(state, id) !== null);
   return [
     rightColumn('  ID', 90, ({ id }) => String(id), { style: 'bold' }),
     column('COMMAND', 100, ({ command }) => sanitizeUntrustedText(command, width), { style: 'warn', shrinkTo: 14 }),

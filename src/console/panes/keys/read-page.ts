@@ -53,7 +53,7 @@ const PAGE_ROWS = 1_000;
 const PARALLEL_READS = 16;
 
 /** Stops after `MAX_MATCHES` matches, or after `maxKeys` names. */
-export async function searchKeys(
+async function searchKeys(
   kv: KvClient,
   { prefix, search, maxKeys }: { readonly prefix: string; readonly search: string; readonly maxKeys: number },
   options: ReadOptions,

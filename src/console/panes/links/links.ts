@@ -18,7 +18,6 @@ import { filterOf, NODE_FILTER, nodeList } from '../../state/filter.ts';
 import { type LinkSummary, linksOf } from '../../state/link-state.ts';
 import type { Binding, List, View } from '../../state/pane.ts';
 import { notify, type State } from '../../state/state.ts';
-import { linkMatrix } from '../../widgets/link-matrix.ts';
 import {
   columnOf,
   draftOf,
@@ -33,6 +32,7 @@ import {
   toggleCut,
   writeExactly,
 } from './edit.ts';
+import { linkMatrix } from './matrix.ts';
 
 const linkKey = (...args: Parameters<typeof bind>): Binding => ({ ...bind(...args), needs: 'link-faults' });
 
@@ -108,16 +108,14 @@ export const linksView: View = {
 };
 
 function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const legend: Row = [
-    span(' '),
-    ...(
-      [
-        [glyphs.linkSlow, 'warn', ' slow or lossy   '],
-        [`cut${glyphs.linkCut}`, 'bad', ' drops every message   '],
-        [glyphs.linkDown, 'dim', ' node down   '],
-        [`lost${glyphs.linkLost}`, 'warn', ' no connection'],
-      ] as const
-    ).flatMap(([glyph, style, text]) => [span(glyph, style), dim(text)]),
+  const legend = [
+    span(` ${glyphs.linkSlow}`, 'warn'),
+    dim(' slow or lossy  '),
+    span(`cut${glyphs.linkCut}`, 'bad'),
+    dim(' drops all  '),
+    dim(`${glyphs.linkDown} node down  `),
+    span(`lost${glyphs.linkLost}`, 'warn'),
+    dim(' no connection'),
   ];
   const rows = [
     panelTitle('LINKS', width, glyphs, [

@@ -1,19 +1,18 @@
 /** The matrix of links, from each node (row) to each other node (column). */
 
-import type { NodeId } from '../../base/brand.ts';
-import { padEndToWidth, padStartToWidth } from '../../base/text/cell-width.ts';
-import { formatDurationMs } from '../../base/text/duration.ts';
-import { clickable, dim, highlight, type Row, type Span, type Style, span } from '../drawing/rows.ts';
-import type { Glyphs } from '../drawing/theme.ts';
-import { visibleNodes } from '../state/filter.ts';
-import { type LinkSummary, linksOf } from '../state/link-state.ts';
-import type { State } from '../state/state.ts';
-import { cursorAndMark, nodeLabel, roleGlyph, roleStyle } from './nodes.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import { padEndToWidth, padStartToWidth } from '../../../base/text/cell-width.ts';
+import { formatDurationMs } from '../../../base/text/duration.ts';
+import { clickable, dim, highlight, type Row, type Span, type Style, span } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { visibleNodes } from '../../state/filter.ts';
+import { type LinkSummary, linksOf } from '../../state/link-state.ts';
+import type { State } from '../../state/state.ts';
+import { cursorAndMark, nodeLabel, roleGlyph, roleStyle } from '../../widgets/nodes.ts';
 
 const CELL = 7;
 
-export function linkMatrix(state: State, width: number, glyphs: Glyphs, column?: NodeId | null): readonly Row[] {
-  const cursor = column !== undefined;
+export function linkMatrix(state: State, width: number, glyphs: Glyphs, column: NodeId | null): readonly Row[] {
   const { nodes } = state.status;
   const links = linksOf(state);
   const room = Math.max(4, Math.floor((width - 6 - nodes.length) / (nodes.length + 1)));
@@ -24,21 +23,21 @@ export function linkMatrix(state: State, width: number, glyphs: Glyphs, column?:
     dim(padEndToWidth('  FROM', ids + 6)),
     ...nodes.map(({ id }) => {
       const text = cellWidth > ids + 3 ? `to ${label(id)}` : label(id);
-      return span(padStartToWidth(text, cellWidth), cursor && id === column ? 'key' : 'dim');
+      return span(padStartToWidth(text, cellWidth), id === column ? 'key' : 'dim');
     }),
   ];
   const rows = visibleNodes(state).map((from) => {
     const line: Row = [
-      ...cursorAndMark(cursor && from.id === state.nodeCursor, false, glyphs),
+      ...cursorAndMark(from.id === state.nodeCursor, false, glyphs),
       span(`${roleGlyph(from, glyphs)} `, roleStyle(from)),
       span(padEndToWidth(label(from.id), ids + 2), from.state === 'up' ? 'bold' : 'dim'),
       ...nodes.flatMap((to) => {
-        const here = cursor && from.id === state.nodeCursor && to.id === column;
+        const here = from.id === state.nodeCursor && to.id === column;
         const cell = linkCell(links.get(`${from.id}>${to.id}`), cellWidth, glyphs, here);
-        return cursor ? clickable(cell, { type: 'node', node: from.id, to: to.id }) : cell;
+        return clickable(cell, { type: 'node', node: from.id, to: to.id });
       }),
     ];
-    const shown = cursor && from.id === state.nodeCursor ? highlight(line, width, glyphs.ellipsis) : line;
+    const shown = from.id === state.nodeCursor ? highlight(line, width, glyphs.ellipsis) : line;
     return clickable(shown, { type: 'node', node: from.id });
   });
   return [header, ...rows];

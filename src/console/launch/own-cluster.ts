@@ -1,0 +1,19 @@
+/** What a lesson and a scenario both need to run on the console's cluster. */
+
+import { UsageError } from '../../base/usage-error.ts';
+import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
+import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
+
+/** Throws a UsageError unless the cluster is on this machine and whole. `next` says how to get a cluster that is. */
+export function assertPlayable({ dir, nodes, faults }: ClusterStatus, what: 'lesson' | 'scenario', next: string): void {
+  if (dir === null) throw new UsageError(`a ${what} injects faults, so it needs a cluster on this machine`, { next });
+  if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
+  if (nodes.some(({ state }) => state !== 'up')) throw new UsageError('some nodes are not running', { next: 'run restart all' });
+}
+
+export async function environmentOf(driver: ClusterDriver, signal: AbortSignal): Promise<ScenarioEnvironment> {
+  const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
+  const { LiveScenarioEnvironment } = await import('../../lab/scenario/live-world.ts');
+  const token = await readAccessToken(driver.status().dir ?? '', 'client');
+  return new LiveScenarioEnvironment({ driver, token, signal, close: () => Promise.resolve() });
+}
