@@ -69,7 +69,8 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
     const bench = new ConsoleBench(driver, columns, rows, { noColor });
     const shows = (text: string, name: string): void => {
       // How long a put took is measured, and differs.
-      const steady = (shown: string): string => (name === 'shell' ? shown.replace(/\d+(?:\.\d+)? ms(?=⟧?$)/m, '2.0 ms') : shown);
+      const steady = (shown: string): string =>
+        name === 'shell' ? shown.replace(/(?<=T1 {2})[\d.]+ ms(⟧?) +/, (all, end) => `2.0 ms${end}`.padEnd(all.length)) : shown;
       expectGolden(steady(text), golden(`${name}-${columns}x${rows}`));
       expectGolden(steady(bench.output.styled), golden(`${observe}/${name}-${columns}x${rows}`));
     };
@@ -79,7 +80,9 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
     shows(await bench.type('jf', has('FAULT ON n2')), 'fault-menu');
     shows(await bench.type('k', has('y/N')), 'confirm');
     await bench.type('n', has('Cancelled'), 250);
-    shows(await bench.type('2', has('ENTRY 1286', 'value 1286')), 'log');
+    // The commands of older entries are loaded after the first frame.
+    const isLoaded = (text: string): boolean => !/^│ +\d{4} +\d+ +n1[ n\d!·]*│/m.test(text);
+    shows(await bench.type('2', (text) => has('ENTRY 1286', 'value 1286')(text) && isLoaded(text)), 'log');
     shows(await bench.type('hw', has('why 1285', 'does not have it')), 'why');
     await bench.type('\x1b', (text) => !text.includes('does not have it'));
     shows(await bench.type('3', has('FROM')), 'links');
