@@ -334,12 +334,12 @@ export class ReplicaRequestService implements NodeKvService, NodeAdminService {
     }
     const shortage = kind === 'STORAGE_FULL' ? this.#parts.growth.shortage(this.#parts.replica.machine.dataBytes) : null;
     if (shortage?.refusesWrites === true)
-      return new RpcError(kind, { detail: `${shortage.detail}. Reads and deletes go on.`, reason: 'over-limit' });
-    if (disk !== '' && kind === 'STORAGE_FULL') return new RpcError(kind, { detail: `${disk} Reads and deletes go on.` });
+      return new RpcError(kind, { detail: `${shortage.detail}. Reads and deletes continue.`, reason: 'over-limit' });
+    if (disk !== '' && kind === 'STORAGE_FULL') return new RpcError(kind, { detail: `${disk} Reads and deletes continue.` });
     const full = kind === 'STORAGE_FULL' ? this.#parts.replica.fullDisk.neededFullPeers : [];
     if (full.length > 0) {
       const disks = full.length === 1 ? `The disk of ${full[0]} is full` : `The disks of ${full.join(', ')} are full`;
-      return new RpcError(kind, { detail: `${disks}, and the nodes with room are not a majority. Reads and deletes go on.` });
+      return new RpcError(kind, { detail: `${disks}, and the nodes with room are not a majority. Reads and deletes continue.` });
     }
     if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
     return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: 50 }) : new RpcError(kind);

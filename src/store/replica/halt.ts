@@ -38,8 +38,8 @@ export function describeHalt(id: string, { cause, file, peer, address, index }: 
       );
     case 'second-copy':
       return (
-        `${id} does not serve: ${peer} is connected to another copy of ${id}${elsewhere}. Stop one of the two and delete its folder. ` +
-        `At the address of ${id}, this one refills itself once the other has stopped.`
+        `${id} does not serve: ${peer} refused this copy because another ${id} was running${elsewhere}. Stop this copy and delete ` +
+        `its folder. If this is the one to keep, stop the other instead: at the address of ${id}, this copy then refills itself.`
       );
     case 'log-conflict':
       return (
