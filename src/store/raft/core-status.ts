@@ -9,7 +9,7 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
   const role = state.roleName(handler.role);
   const { votes, peers, transferTo } = handler;
   const { isSilent, reason: waitsFor } = state.emptyDisk;
-  const { learners, outgoing, voters } = state.membership.current;
+  const { learners, outgoing, voters } = state.shownConfiguration;
   const hasTimer = role !== 'leader' && role !== 'learner' && !isSilent;
   return {
     id: state.id,

@@ -3,6 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type Millis, type NodeId, nextTerm, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { newestConfiguration } from './answers.ts';
 import { RaftDiskDurabilityTracker } from './durability.ts';
 import { ElectionTimer } from './election-timer.ts';
 import { EmptyDiskVoteRecovery } from './empty-disk.ts';
@@ -15,6 +16,7 @@ import { PeerVoterLists, type VoterList } from './member-list.ts';
 import type { RaftDiskDataState, RaftRole } from './messages.ts';
 import type { RaftCoreLimits, RaftCoreOptions } from './options.ts';
 import { RaftOutputBuffer } from './outbox.ts';
+import { isVoter } from './quorum.ts';
 import { ReplacedProposalTracker } from './replaced-proposals.ts';
 import { LeaderLeaseVoteRestriction } from './roles/lease.ts';
 import type { HardState, LogEntry, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
@@ -330,7 +332,13 @@ export class RaftState {
 
   /** Returns the role to display: a follower without a vote is a learner. */
   roleName(role: Exclude<RaftRole, 'learner'>): RaftRole {
-    return role === 'follower' && !this.isVoter ? 'learner' : role;
+    return role === 'follower' && !isVoter(this.shownConfiguration, this.id) ? 'learner' : role;
+  }
+
+  /** The members to display. Until an incomplete log has a configuration, the answers are newer than the node's own files. */
+  get shownConfiguration(): MembershipConfiguration {
+    const { current, since } = this.membership;
+    return since === 0 && this.disk !== 'whole' ? (newestConfiguration(this.hellos.answers) ?? current) : current;
   }
 
   tellRole(role: Exclude<RaftRole, 'learner'>, reason: string): void {

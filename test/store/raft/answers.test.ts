@@ -85,6 +85,15 @@ describe('a node with an empty disk', () => {
     }
   });
 
+  it('shows the members that it has heard of, but does not use them', () => {
+    const { answer, cluster, status } = emptyNode();
+    answer('n2', { members: { since: 3, configuration: voters('n1', 'n2', 'n4') } });
+    expect([status().configuration, cluster.core(N1).configuration]).toEqual([
+      voters('n1', 'n2', 'n4'),
+      voters('n1', 'n2', 'n3'),
+    ]);
+  });
+
   it('does not wait for a removed node because a learner has not heard of the removal', () => {
     const { answer, status } = emptyNode();
     const members = { since: 3, configuration: { ...voters('n1', 'n2'), learners: ['n3'], removed: ['n9'] } };
