@@ -107,7 +107,7 @@ it("refuses a member's address, another cluster's folder and an old peer token b
   expect(await prod(`member add n3=${second}`)).toMatchObject(refusal('Copy peer.token'));
   expect(await members()).toHaveLength(1);
   fs.copyFileSync(at('n1/peer.token'), at('prod/peer.token'));
-  expect(await prod('sync')).toMatchObject(OK);
+  expect(await prod('sync')).toMatchObject({ ...OK, out: expect.stringContaining('peer.token has changed') });
   expect(text('prod/n1/peer.token')).toBe(text('n1/peer.token'));
 });
 

@@ -44,7 +44,7 @@ const RUNNING = [
 
 function statusMotion(before: MemberStatus, after: MemberStatus): Motion {
   if (STANDING.some((field) => before[field] !== after[field])) return 'turns';
-  if (before.divergence?.stopped !== after.divergence?.stopped) return 'turns';
+  if (before.divergence?.stopped !== after.divergence?.stopped || before.halted?.cause !== after.halted?.cause) return 'turns';
   if (problemSignature(before) !== problemSignature(after)) return 'turns';
   return RUNNING.some((field) => before[field] !== after[field]) ? 'runs' : 'still';
 }

@@ -20,6 +20,7 @@ export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'l
   if (silence !== undefined) return state('no answer', 'paused', 'warn');
   if (node.state === 'paused') return state('paused', 'paused', 'warn');
   if (status === null) return state('starting', 'unknown', 'dim');
+  if (status.halted !== undefined) return state('halted', 'down', 'bad');
   if (status.divergence?.stopped) return state('diverged', 'down', 'bad');
   if (status.repairing) return state('repairing', 'follower', 'warn');
   if (status.role === 'leader')

@@ -316,6 +316,8 @@ export function isMembershipChangeAction(action: ClusterAction): action is Membe
  */
 export interface ClusterActionResult {
   readonly text: string;
+  /** Further lines for the user. */
+  readonly notes?: readonly string[];
   readonly fault: number | null;
 }
 

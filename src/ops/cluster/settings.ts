@@ -82,12 +82,13 @@ export function describeResolution(
   const differences = SETTING_NAMES.flatMap((name) => {
     const others = [...running].filter(([, own]) => !isSame(name, own, settings));
     return [...Map.groupBy(others, ([, own]) => describeSetting(own, name))].map(([value, nodes]) => {
-      const run = `${list(nodes.map(([id]) => id))} ${nodes.length === 1 ? 'runs' : 'run'}`;
+      const run = `${list(nodes.map(([id]) => id).sort())} ${nodes.length === 1 ? 'runs' : 'run'}`;
       return `access.json has ${describeSetting(settings, name)}, but ${run} with ${value}.`;
     });
   });
   const taken = list(adopted.map((name) => describeSetting(settings, name)));
-  return [...(adopted.length === 0 ? [] : [`access.json now has ${taken}, as all nodes do.`]), ...differences];
+  const next = differences.length === 0 ? [] : ['doctor says what to change on those machines.'];
+  return [...(adopted.length === 0 ? [] : [`access.json now has ${taken}, as all nodes do.`]), ...differences, ...next];
 }
 
 const isSame = (name: SettingName, one: ClusterSettings, other: ClusterSettings): boolean =>

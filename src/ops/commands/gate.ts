@@ -102,6 +102,7 @@ export async function runAction(
 ): Promise<CommandResult> {
   assertForced(driver, action);
   const done = await driver.act(action);
+  const { notes = [] } = done;
   const changed = action.type === 'link' && action.instead === true;
   const atPrompt = changed
     ? `To restore the link: undo. To end the fault: heal ${done.fault}`
@@ -109,7 +110,11 @@ export async function runAction(
   const heal = ['raftkv-tui', 'fault', 'heal', String(done.fault), ...(argvFlags ?? [])].map(quoteForPosixShell);
   const end = argvFlags === undefined ? atPrompt : `To end it: ${heal.join(' ')}`;
   const id = done.fault === null || action.type === 'undo' ? '' : `: fault ${done.fault}. ${end}`;
-  return { lines: [`${pastTense(done.text)}${id}`], json: { done: done.text, fault: done.fault }, exit: 0 };
+  return {
+    lines: [`${pastTense(done.text)}${id}`, ...notes],
+    json: { done: done.text, fault: done.fault, ...(notes.length > 0 && { notes }) },
+    exit: 0,
+  };
 }
 
 /** Converts a fault's command to the past tense for the result line: `isolate n4` becomes `isolated n4`. */

@@ -33,9 +33,9 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
       ? 'the change of members needs a majority of both the old and the new voters'
       : `the quorum is ${quorum} of ${now.voters.length}`;
   if (!hasQuorum(after)) {
-    const left = remaining.length === 0 ? 'no voter' : `only ${list(remaining)}`;
+    const left = remaining.length === 0 ? 'no other voter' : `only ${list(remaining)}`;
     const isCut = now.quorums.length === 1 && remaining.length >= quorum;
-    const why = isCut ? `${list(remaining)} do not all reach each other` : `${left} would remain`;
+    const why = isCut ? `${list(remaining)} do not all reach each other` : `${left} could take writes`;
     return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: ${why}, and ${needed}.` };
   }
   const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and then ${formatTolerated(countTolerated(after))}`;

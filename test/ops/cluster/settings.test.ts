@@ -34,6 +34,9 @@ describe('the settings of access.json after an update', () => {
   it('name the nodes that differ', () => {
     const running = nodes({ etcdApi: { port: 2_379 } }, {});
     const resolved = resolveSettings({ home: {}, record: steady({}), folders: [], running });
-    expect(describeResolution(resolved, running)).toEqual(['access.json has no etcdApi, but n1 runs with etcdApi.']);
+    expect(describeResolution(resolved, running)).toEqual([
+      'access.json has no etcdApi, but n1 runs with etcdApi.',
+      expect.stringContaining('doctor'),
+    ]);
   });
 });

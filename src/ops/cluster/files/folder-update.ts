@@ -45,7 +45,7 @@ type Write = () => Promise<void>;
 export interface FolderUpdate {
   /** The new content of access.json. */
   readonly access: ClusterConnectionConfig;
-  /** What the operator should know about the settings, in sentences. */
+  /** What the operator should know about the settings and tokens, in sentences. */
   readonly notes: readonly string[];
   readonly write: Write;
 }
@@ -76,13 +76,14 @@ export async function planFolderUpdate(
   // A new node cannot be started before all other folders know of it.
   const members = access.members.toSorted((a, b) => Number(a.id === options.target) - Number(b.id === options.target));
   const writes = await Promise.all(members.map((member) => planNode(source, member)));
+  const tokenNotes = options.copiesTokens === true ? await describeChangedTokens(dir, members) : [];
   const write = async (): Promise<void> => {
     await writeIfChanged(paths.authority(dir), source.ca);
     for (const writeNode of writes) await writeNode?.();
     await writeIfChanged(paths.access(dir), encodeClusterConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
-  return { access, notes: settings.notes, write };
+  return { access, notes: [...settings.notes, ...tokenNotes], write };
 }
 
 async function planNode(source: Source, member: Member): Promise<Write | null> {
@@ -114,6 +115,17 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
     for (const [name, text] of files) await writeIfChanged(join(folder, name), text);
     await fsyncDir(dir);
   };
+}
+
+async function describeChangedTokens(dir: string, members: readonly Member[]): Promise<readonly string[]> {
+  const notes: string[] = [];
+  for (const role of TOKEN_ROLES) {
+    const source = await readTokens(dir, role);
+    const copies = await Promise.all(members.map(({ id }) => read(paths.token(paths.node(dir, id), role)).catch(() => null)));
+    if (copies.some((copy) => copy !== null && copy !== source))
+      notes.push(`${role}.token has changed: copy it to each machine, and send SIGHUP to the node.`);
+  }
+  return notes;
 }
 
 /** A node refuses a file with a bad line, and keeps the tokens that it has, revoked ones too. */

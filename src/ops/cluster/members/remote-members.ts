@@ -31,10 +31,15 @@ export async function changeRemoteClusterMembers(
   action: MembershipChangeAction,
 ): Promise<ClusterActionResult> {
   const dir = ('out' in action ? action.out : null) ?? control.operatorDir;
-  return { text: await carryOut({ ...control, operatorDir: dir }, action), fault: null };
+  const [text = '', ...notes] = [await carryOut({ ...control, operatorDir: dir }, action)].flat();
+  return { text, notes, fault: null };
 }
 
-async function carryOut(control: RemoteMemberChangeDependencies, action: MembershipChangeAction): Promise<string> {
+/** Resolves with what was done, followed by any notes. */
+async function carryOut(
+  control: RemoteMemberChangeDependencies,
+  action: MembershipChangeAction,
+): Promise<string | readonly string[]> {
   switch (action.type) {
     case 'add-member':
       return add(control, action);
@@ -48,7 +53,7 @@ async function carryOut(control: RemoteMemberChangeDependencies, action: Members
   }
 }
 
-async function add(control: RemoteMemberChangeDependencies, action: Change<'add-member'>): Promise<string> {
+async function add(control: RemoteMemberChangeDependencies, action: Change<'add-member'>): Promise<string | readonly string[]> {
   const { address, force, node: id, staysLearner } = action;
   if (id === null || address === null) throw new ClusterError('Name the node and where it will run: member add n4=host4:7000');
   const url = urlOf(control, address);
@@ -66,7 +71,10 @@ async function add(control: RemoteMemberChangeDependencies, action: Change<'add-
     return `${id} may join. Start it with a node.json that has "joins": true and the members ${names}. ${then}`;
   }
   const folder = resolve(control.operatorDir, id);
-  return `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${[then, ...notes].join(' ')}`;
+  return [
+    `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${then}`,
+    ...notes,
+  ];
 }
 
 async function remove(control: RemoteMemberChangeDependencies, { node: id, force }: Change<'remove-member'>): Promise<string> {
@@ -90,13 +98,13 @@ async function move(control: RemoteMemberChangeDependencies, action: Change<'upd
     const members = present.map((member) => (member.id === id ? { id, url } : member));
     return { members, send: () => request(control, 'cluster.updateMember', { id, url, force }) };
   });
-  const next =
+  const update =
     control.operatorDir === null
       ? 'set listen and its entry under members in its node.json'
-      : `copy ${resolve(control.operatorDir, id)} over its folder on ${address.host}`;
-  if (moved.length > 1) return `the others look for ${id} at ${url}: ${next}, and start it again`;
-  if (former === url) return `${id} stays at ${url}`;
-  const steps = `${id} moves to ${url}: stop it, ${next}, and start it again.`;
+      : `copy the files of ${resolve(control.operatorDir, id)} into it, except for data`;
+  if (former === url && moved.length === 1) return `${id} stays at ${url}`;
+  const steps = `${id} moves to ${url}. Unless it runs there already: stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
+  if (moved.length > 1) return steps;
   if (control.operatorDir === null) return steps;
   const back = `raftkv-tui sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))} --cluster ${control.operatorDir}`;
   return `${steps} Until then, commands do not reach it. To keep the old address: ${back}`;

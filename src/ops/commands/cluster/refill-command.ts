@@ -107,7 +107,7 @@ function elsewhere(node: NodeId, report: readonly string[], json: object, needsF
   ];
   const lines = [
     ...report,
-    `This cluster is known by its urls only, so do this by hand, while all other nodes run:`,
+    `This program cannot restart nodes on other machines, so do this by hand, while all other nodes run:`,
     ...steps.map((step, i) => `  ${i + 1}. ${step}`),
   ];
   return { lines, json: { ...json, refilled: false, steps }, exit: 1 };

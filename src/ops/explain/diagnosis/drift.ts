@@ -121,7 +121,8 @@ function describeDifference(cluster: ClusterStatus, { credential, having, isInFo
   const source = `${cluster.operatorDir}/${file}`;
   const reload = (ids: readonly string[], from: string): RemedyStep =>
     onMachines(cluster, ids, `replace ${file} of ${list(ids)} with ${from}, then send SIGHUP to ${list(ids)}`);
-  const sync = credential.kind === 'authority' ? [] : [runCommand('sync')];
+  const sync =
+    credential.kind === 'authority' ? [] : [{ ...runCommand('sync'), when: 'unless you have run it since you edited that file' }];
   const finding = { kind: 'credentials', evidence: [] } as const;
   if (isInFolder === true) {
     const text = `${doNot} ${action} ${what}, which is in ${source}.`;

@@ -49,8 +49,20 @@ function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingNode[]):
   const evidence = nodes.map(
     (node) => `${node.status.halted?.file} was ${verbOf(node)}. ${node.id} has revision ${node.status.revision} in memory.`,
   );
-  const next = hasWholeMajority(cluster) ? refillNodes(cluster, ids) : restoreFrom(cluster, `${best.id}.backup`);
-  return [{ ...HALTED, nodes: ids, text, evidence, remedy: [backUp(best.id), ...next] }];
+  const finding = { ...HALTED, nodes: ids, text };
+  const isSafe = hasWholeMajority(cluster);
+  if (isSafe && cluster.leader !== null)
+    return [
+      { ...finding, evidence: [...evidence, 'The other nodes have all acknowledged writes.'], remedy: refillNodes(cluster, ids) },
+    ];
+  const next = isSafe ? refillNodes(cluster, ids) : restoreFrom(cluster, `${best.id}.backup`);
+  return [
+    {
+      ...finding,
+      evidence: [...evidence, `No running node has a newer revision than ${best.id}.`],
+      remedy: [backUp(best.id), ...next],
+    },
+  ];
 }
 
 function restoreFrom(cluster: ClusterStatus, file: string): readonly RemedyStep[] {
@@ -104,14 +116,22 @@ function findCopy(cluster: ClusterStatus, { id }: ObservedNode): readonly Findin
   const [first] = reports;
   if (first === undefined) return [];
   const { copy, ip, member } = first;
-  const stop = `stop the copy of ${id} at ${copy}, disable its service, and delete its folder`;
+  const isApart = copy !== member;
+  const which = isApart
+    ? `the copy of ${id} at ${copy}`
+    : `the copy of ${id}, which is the process whose log says "does not serve"`;
+  const stop = `stop ${which}; disable its service, and delete its folder`;
+  const text = isApart
+    ? `${id} has two copies: the member at ${member}, and a refused one at ${copy}.`
+    : `${id} has two copies: both connect from ${ip} and name the address ${member}.`;
+  const peers = reports.map(({ peer }) => peer);
   return [
     {
       kind: 'copy',
       severity: 'error',
       nodes: [id],
-      text: `${id} has two copies: the member at ${member}, and a refused one at ${copy}.`,
-      evidence: reports.map((each) => `${each.peer} refuses the copy at ${each.copy}.`),
+      text,
+      evidence: [`${list(peers)} refused the copy within the last 10 s.`],
       remedy: [isLocal(cluster) ? byHand(stop) : { type: 'manual', text: stop, machine: ip }],
     },
   ];

@@ -70,6 +70,8 @@ function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, un
 function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[] {
   const link = reportOn(node, peer.id);
   if (link === undefined) return [];
+  if (link.failure?.startsWith(`${peer.id} does not serve`) === true)
+    return [`${node.id} reaches only a process of ${peer.id} that has halted, such as an old copy.`];
   const facts = [
     ...(isPeerSilent(link) ? [`has not heard ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
     ...(link.connected

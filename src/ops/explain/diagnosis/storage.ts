@@ -1,8 +1,10 @@
 /** Finds problems of the nodes' disks, memory, logs and data. Pure. */
+
+import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isFork } from '../../../store/replica/divergence.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
-import { isDetached } from '../connectivity.ts';
+import { isDetached, isUp, listVoters } from '../connectivity.ts';
 import { describeFillProgress } from '../fill-progress.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
@@ -48,8 +50,11 @@ function findDivergence(cluster: ClusterStatus, { id, status: { divergence } }: 
 
 function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk } }: ReportingNode): Finding | null {
   if (fullDisk === undefined) return null;
+  const voters = listVoters(cluster);
+  const withRoom = cluster.nodes.filter((node) => voters.includes(node.id) && isUp(node) && node.status?.fullDisk === undefined);
+  const isNeeded = cluster.leader !== null && voters.includes(id) && withRoom.length < majority(voters.length);
   const text =
-    id === cluster.leader
+    id === cluster.leader || isNeeded
       ? `Writes are refused: the disk of ${id} is full (${fullDisk.dir}).`
       : `The disk of ${id} is full (${fullDisk.dir}): it takes no new writes.`;
   const isStuck = (findLeaderNode(cluster)?.status?.commitWaitMs ?? 0) >= MAX_WAIT_MS;

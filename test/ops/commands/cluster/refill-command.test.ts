@@ -130,7 +130,7 @@ describe('refill', () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED, true);
     const { exit, lines } = await runShellLine('refill n3 --yes', contextOf(driver));
     expect(lines.slice(-4)).toEqual([
-      'This cluster is known by its urls only, so do this by hand, while all other nodes run:',
+      'This program cannot restart nodes on other machines, so do this by hand, while all other nodes run:',
       expect.stringMatching(/^ {2}1\. stop n3/),
       expect.stringMatching(/^ {2}2\. rename its data folder/),
       expect.stringMatching(/^ {2}3\. start it again/),

@@ -26,7 +26,7 @@ describe('a halted node', () => {
   const cut = withLinksToN3(remote, { connected: false, failure: 'it refuses (HTTP 403)', refusal: 'it has halted' });
 
   it.each<readonly [Halt, RegExp]>([
-    [removed, /^raftkv-tui backup n1.backup --from n1 --cluster .\/prod; on 127.0.0.1: stop n3, move its data folder aside/],
+    [removed, /^on 127.0.0.1: stop n3, move its data folder aside/],
     [{ cause: 'log-conflict', peer: asNodeId('n1') }, /backup n3.backup --from n3 .*; refill n3$/],
     [{ cause: 'older-disk', peer: asNodeId('n1') }, /^$/],
   ])('is one finding, without its links: %j', (halted, fix) => {
@@ -55,6 +55,13 @@ describe('the cause of a failed connection', () => {
     ]);
   });
 
+  it('is a copy that is not named by its address if the member has the same', () => {
+    const both = { url: 'wss://host3:7000/', ip: '10.0.0.3' };
+    const [finding] = examine(withLinksToN3(remote, { refusedCopy: { kind: 'second', copy: both, member: both } }));
+    expect(finding?.fix).toContain('whose log says');
+    expect(finding?.fix).not.toContain('host3');
+  });
+
   it('is a lack of file descriptors if the node has told its peers', () => {
     expect(examine(withLinksToN3(unreachable('it hung up (ECONNRESET)'), { isOutOfFiles: true }))).toMatchObject([
       { kind: 'open-files' },
@@ -81,6 +88,12 @@ describe('the cause of a failed connection', () => {
       expect(JSON.stringify(finding)).not.toMatch(/firewall|TLS/);
     }
   });
+});
+
+it('says that writes are refused once the followers with full disks are needed', () => {
+  const one = withNode(remote, 'n2', {}, { fullDisk: { dir: '/data' } });
+  expect(examine(one)[0]?.text).toMatch(/^The disk of n2 is full/);
+  expect(examine(withNode(one, 'n3', {}, { fullDisk: { dir: '/data' } }))[0]?.text).toMatch(/^Writes are refused/);
 });
 
 it('does not blame a slow disk for nodes that are down', () => {
