@@ -1,5 +1,6 @@
 /** Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does not understand. */
 
+import { UsageError } from '../base/usage-error.ts';
 import { listFlags } from '../ops/commands/flag.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
@@ -18,6 +19,10 @@ const BARE_GLOBALS = globalWords(false);
  * UsageError for a command without an equivalent, or with two meanings.
  */
 export function translateRedisEtcdArgv(argv: readonly string[]): readonly string[] | null {
+  if (argv[0] === 'watch' && argv.indexOf('--') > 1)
+    throw new UsageError('watch runs no program', {
+      next: 'use a pipe: raftkv-tui watch KEY | while read -r change; do COMMAND; done',
+    });
   // A command line that contains `--` is never translated from redis-cli or etcdctl.
   if (argv.includes('--')) return null;
   const globals: string[] = [];

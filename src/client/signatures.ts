@@ -1,4 +1,5 @@
 /** The forms of the client's public methods, for check-calls.ts. The schemas of the protocol check lengths and ranges. */
+import { LIMITS } from '../base/limits.ts';
 import {
   type Advice,
   all,
@@ -40,9 +41,14 @@ const WRITE_ADVICE: readonly Advice[] = [
 const isSignal = (value: unknown): boolean => 'aborted' in Object(value) && 'addEventListener' in Object(value);
 const milliseconds = (what: string): Check => must(what, 'a number of milliseconds', (value) => typeof value === 'number');
 
+/** A time since 1970 has 13 digits, which no meant duration has. */
+const DEADLINE = all(milliseconds('deadlineMs'), (value) =>
+  Number(value) >= 1e12 && Number(value) < 1e13 ? 'deadlineMs is a duration, not a point in time' : null,
+);
+
 function options(fields: Readonly<Record<string, Check>> = {}, advice: readonly Advice[] = []): Check {
   const common = {
-    deadlineMs: optional(milliseconds('deadlineMs')),
+    deadlineMs: optional(DEADLINE),
     signal: optional(must('signal', 'an AbortSignal, such as controller.signal', isSignal)),
   };
   const check = record('The options', { ...common, ...fields }, [TIMEOUT, SIGNAL, ...advice]);
@@ -54,12 +60,19 @@ function options(fields: Readonly<Record<string, Check>> = {}, advice: readonly 
   };
 }
 
+const TTL = all(milliseconds('ttlMs'), (value) =>
+  Number(value) < LIMITS.leaseTtlLeastMs ? `ttlMs is in milliseconds, and at least ${LIMITS.leaseTtlLeastMs}` : null,
+);
 const KEY = text('The key');
 const NODE = optional(text('The node'));
 const LEASE = number('The id of the lease');
 const READ_FROM = optional(oneOf('readFrom', 'leader', 'any'));
 const isValue = (value: unknown): boolean => typeof value === 'string' || ArrayBuffer.isView(value);
-const VALUE = must('The value', 'a string or a Uint8Array', isValue);
+const VALUE: Check = (value) => {
+  const problem = must('The value', 'a string or a Uint8Array', isValue)(value);
+  const isData = isRecord(value) || Array.isArray(value) || ['number', 'boolean'].includes(typeof value);
+  return problem !== null && isData ? `${problem}; JSON.stringify() makes a string of it` : problem;
+};
 const NAME = must('The name', 'a string', (value) => ['string', 'number', 'bigint'].includes(typeof value));
 
 const CALL = options();
@@ -81,9 +94,10 @@ const CLAIM_ADVICE: readonly Advice[] = [
   [/^(steal|shared)$/, 'a lock has one holder, until it is released or expires'],
   CONDITION,
 ];
-const CLAIM_FIELDS = { ttlMs: milliseconds('ttlMs'), mode: oneOf('mode', 'exclusive') };
+const CLAIM_FIELDS = { ttlMs: TTL, mode: oneOf('mode', 'exclusive') };
 const LOCK = options({ ...CLAIM_FIELDS, owner: must('owner', 'a string', isValue) }, CLAIM_ADVICE);
 
+const FILTERS: Advice = [/^(filters?|no(put|delete)|ignore|only)$/, 'skip events by their type'];
 const WATCH = options(
   {
     maxOutageMs: milliseconds('maxOutageMs'),
@@ -93,15 +107,41 @@ const WATCH = options(
   [
     [/^((from|start)?rev(ision)?|previous|prevkv)$/, `${IN_QUERY}, as fromRevision or previous`],
     [RANGES, IN_QUERY],
+    FILTERS,
     [/^(on(event|change|put|delete|data|error)|callback|handler|listener)$/, 'read the events and errors with for await'],
   ],
 );
 
-const query = (what: string, ...advice: readonly Advice[]): Check =>
-  record(what, {}, [
-    [/^(deadlinems|signal|consistency|node|readfrom)$/, 'put it into the options, the next argument'],
+const query = (what: string): Check =>
+  record(what, {}, [[/^(deadlinems|signal|consistency|node|readfrom)$/, 'put it into the options, the next argument']]);
+
+const bound = (what: string): Check => optional(text(what));
+
+/** The keys of a read, a delete or a watch. */
+function keys(what: string, ...advice: readonly Advice[]): Check {
+  const fields = record(what, { prefix: bound('prefix'), start: bound('start'), end: bound('end') }, [
+    [/^(rangeend|to)$/, 'use end'],
+    [/^(fromkey|from)$/, 'use start'],
     ...advice,
   ]);
+  // In etcd, the end "\0" means all further keys, and an empty one the start alone.
+  const isEtcdEnd: Check = (value) =>
+    ['', '\0'].includes(Object(value).end) && Object(value).start
+      ? 'No key is before this end; leave end out to reach the last key'
+      : null;
+  return all(query(what), fields, isEtcdEnd);
+}
+
+/** A bound that is undefined by mistake would widen a delete to the first or last key. */
+const hasBounds: Check = (value) => {
+  const range = Object(value);
+  if ((range.key ?? range.prefix ?? null) !== null) return null;
+  const lost = ['prefix', 'start', 'end'].find((name) => name in range && range[name] === undefined);
+  if ((range.start ?? range.end ?? null) === null) return `The range names no keys; { prefix: '' } is all keys`;
+  return lost === undefined || (range.start != null && range.end != null)
+    ? null
+    : `${lost} is undefined; leave it out for an open range`;
+};
 
 /** `{ key: undefined }` would watch all keys. */
 const hasKeys: Check = (value) => {
@@ -120,7 +160,7 @@ const syncCall = (form: string, ...params: readonly Check[]): Signature => ({ fo
 export const withoutArguments = (form: string): Signature => ({ form, params: [], rest: noCallback });
 
 export const CLIENT_SIGNATURES = {
-  put: call('await put(key, value, { lease?, deadlineMs? }); a key expires with a lease from grantLease(ttlMs)', KEY, VALUE, PUT),
+  put: call('await put(key, value, { lease?: await grantLease(ttlMs), deadlineMs? })', KEY, VALUE, PUT),
   get: call('const { kv } = await get(key, { revision?, consistency?, deadlineMs? })', KEY, GET),
   getBytes: call('await getBytes(key, { revision?, consistency?, deadlineMs? })', KEY, GET),
   delete: call(
@@ -133,7 +173,7 @@ export const CLIENT_SIGNATURES = {
   ),
   deleteRange: call(
     'await deleteRange({ prefix }) or deleteRange({ start, end })',
-    query('The range'),
+    all(keys('The range', [/^limit$/, 'it deletes all keys of the range']), hasBounds),
     options(WRITE_FIELDS, [
       ...WRITE_ADVICE,
       [/^(limit|count|dryrun)$/, 'it deletes all keys of the range'],
@@ -150,7 +190,7 @@ export const CLIENT_SIGNATURES = {
   transaction: call('await transaction({ compare?, success?, failure? }, { deadlineMs? })', query('The transaction'), WRITE),
   range: call(
     'await range({ prefix?, start?, end?, limit?, reverse?, keysOnly?, countOnly? }, { revision?, consistency?, deadlineMs? })',
-    query('The query'),
+    keys('The query', [/^(order|sort(by|order|target)?)$/, 'keys come in their own order, or with reverse: true']),
     read([RANGES, IN_QUERY], [QUERY, IN_QUERY]),
   ),
   entries: syncCall(
@@ -166,20 +206,22 @@ export const CLIENT_SIGNATURES = {
   ),
   watch: syncCall(
     'for await (const event of watch({ key } or { prefix } or { start, end }, { signal? }))',
-    all(query('The query'), hasKeys),
+    all(keys('The query', [/^(start)?rev(ision)?$/, 'use fromRevision'], FILTERS), hasKeys),
     WATCH,
   ),
   compact: call('await compact(revision)', number('The revision'), CALL),
   retryUnknown: call('await retryUnknown({ deadlineMs? })', CALL),
   lease: call(
     'await lease({ ttlMs })',
-    all(options({ ttlMs: unchecked }, [[LIFETIMES, 'use ttlMs']]), (value) => milliseconds('ttlMs')(Object(value).ttlMs)),
+    all(
+      options({ ttlMs: unchecked }, [
+        [LIFETIMES, 'use ttlMs'],
+        [/^(auto)?(keepalive|renew)$/, 'grantLease(ttlMs) grants a lease that is not renewed'],
+      ]),
+      (value) => TTL(Object(value).ttlMs),
+    ),
   ),
-  grantLease: call(
-    'await grantLease(ttlMs)',
-    milliseconds('ttlMs'),
-    options({}, [[/^(id|lease(id)?)$/, 'the store chooses the id']]),
-  ),
+  grantLease: call('await grantLease(ttlMs)', TTL, options({}, [[/^(id|lease(id)?)$/, 'the store chooses the id']])),
   revokeLease: call('await revokeLease(lease.id)', LEASE, options(WRITE_FIELDS)),
   keepLeasesAlive: call(
     'await keepLeasesAlive([lease.id, …])',
@@ -212,7 +254,9 @@ export const CLIENT_SIGNATURES = {
   admin: call("await admin('n1', method, params)", NODE, text('The method'), optional(record('The params', {})), NODE_CALL),
   replaceMembers: syncCall(
     'replaceMembers([{ id, url }, …])',
-    must('The members', 'an array of { id, url }', (value) => Array.isArray(value) && value.every(isMember)),
+    all(must('The members', 'an array', Array.isArray), (value) =>
+      Object(value).every(isMember) ? null : 'Each member needs an id and a url',
+    ),
   ),
   close: { ...withoutArguments('close()'), isSync: true },
 };

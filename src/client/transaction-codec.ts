@@ -54,6 +54,7 @@ export function decodeTransactionResult(
 export function encodeLease(lease: LeaseInput): { readonly lease?: number } {
   if (lease === undefined) return {};
   const id = typeof lease === 'object' ? lease?.id : lease;
+  if (lease === null) throw invalidInput('lease must be a lease or its id; leave it out for a key that does not expire');
   if (id === undefined) throw invalidInput('lease must be a lease or its id; a promise of one needs await');
   return { lease: id };
 }
@@ -61,6 +62,8 @@ export function encodeLease(lease: LeaseInput): { readonly lease?: number } {
 function encodeCondition(condition: KeyCondition & { readonly key: string }): WireComparison[] {
   refuseUnknown('a condition', condition, CONDITION_FIELDS);
   const { key, exists, value } = condition;
+  const lost = CONDITION_FIELDS.find((name) => name in condition && Reflect.get(condition, name) === undefined);
+  if (lost !== undefined) throw invalidInput(`${lost} is undefined in a condition: give it a value, or leave the field out`);
   const comparisons: WireComparison[] = [];
   if (exists !== undefined) {
     if (typeof exists !== 'boolean') throw invalidInput('exists must be true or false');
@@ -72,7 +75,8 @@ function encodeCondition(condition: KeyCondition & { readonly key: string }): Wi
     for (const relation of relationsOf(name, condition[name as keyof typeof NUMBER_TARGETS]))
       comparisons.push({ key, target, ...relation });
   }
-  if (comparisons.length === 0) throw new TypeError(`the condition on '${key}' compares nothing`);
+  if (comparisons.length === 0)
+    throw invalidInput(`the condition on '${key}' compares nothing: add a field such as exists, value or modRevision`);
   return comparisons;
 }
 

@@ -367,6 +367,8 @@ describe('habits of etcdctl and redis-cli', () => {
     ['put app/a 2 --lease=0', 0, 'OK'],
     ['-h 10.0.0.7 get app/a', 2, '--url ws://HOST:PORT'],
     ['ping', 0, 'leads'],
+    ['del app/*', 3, 'del --prefix "app/"'],
+    ['watch app/a -- echo hi', 2, 'use a pipe'],
   ])('answers %s', async (line, exit, text) => {
     const cluster = fakeCluster();
     await cluster.kv.put('app/a', '1');

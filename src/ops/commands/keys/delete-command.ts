@@ -4,6 +4,7 @@ import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
@@ -13,6 +14,7 @@ import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { prefixFromGlobPattern } from './key-pattern.ts';
 import { previewKeyChange, previewRangeDelete } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
@@ -83,7 +85,11 @@ function rangeFromFlags(args: Args): KeyRange | null {
 async function deleteKey(context: CommandContext, args: Args, key: string): Promise<CommandResult> {
   const started = performance.now();
   const { deleted, revision } = await context.driver.kv.delete(key, callOptions(context, args));
+  const prefix = deleted ? null : prefixFromGlobPattern(key);
   return {
+    ...(prefix !== null && {
+      notice: `del takes no pattern; to delete these keys, write: del --prefix ${quoteConsoleShellWord(prefix)}`,
+    }),
     lines: [`(integer) ${deleted ? 1 : 0}`],
     raw: deleted ? '1\n' : '0\n',
     json: { deleted, revision },
