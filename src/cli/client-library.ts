@@ -5,6 +5,8 @@ import { ClusterError } from '../base/cluster-error.ts';
 import { RpcError } from '../base/errors.ts';
 import { checkCalls, findProblem } from '../client/check-calls.ts';
 import { type ClientOptions, ClusterClient } from '../client/client.ts';
+import { refuseIfGone } from '../client/cluster-pin.ts';
+import type { NodeDialer } from '../client/connection.ts';
 import { LeaseLostError } from '../client/kept-leases.ts';
 import type { ReadOptions } from '../client/kv-client.ts';
 import { ClaimTimeoutError } from '../client/lock/locks.ts';
@@ -92,7 +94,11 @@ export class RaftKvClient extends ClusterClient {
     if (nodes.every(({ state }) => state === 'down')) {
       throw new ClusterError(`No node of '${file.name}' runs. Start it with: ${cliCommandForCluster(dir, 'start')}`);
     }
-    return new RaftKvClient({ ...(await loadLocalClusterClientOptions(dir, file, 'client')), ...rest });
+    const found = await loadLocalClusterClientOptions(dir, file, 'client');
+    // A program that retries after NO_QUORUM must not do so forever once the cluster is gone.
+    const dial: NodeDialer = (request) =>
+      found.dial(request).catch((error: unknown) => Promise.reject(error instanceof RpcError ? refuseIfGone(error) : error));
+    return new RaftKvClient({ ...found, dial, ...rest });
   }
 
   /**

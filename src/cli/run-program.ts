@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import { errorMessageOf } from '../base/cluster-error.ts';
+import { errorMessageOf, systemErrorCodeOf } from '../base/cluster-error.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { pause } from '../base/wait.ts';
@@ -53,7 +53,9 @@ async function start(file: string, args: readonly string[], env: NodeJS.ProcessE
     await once(tree.root, 'spawn');
     return tree;
   } catch (error) {
-    throw new UsageError(`cannot run ${file}`, { next: errorMessageOf(error) });
+    const shell = file.includes(' ') ? "; for a line of shell code, write -- sh -c 'LINE'" : '';
+    const next = systemErrorCodeOf(error) === 'ENOENT' ? `there is no such program${shell}` : errorMessageOf(error);
+    throw new UsageError(`cannot run ${file}`, { next });
   }
 }
 

@@ -69,5 +69,8 @@ it('ends a watch whose cluster is replaced by restore', async () => {
   await cluster.stop();
   await runCommand(['restore', backup, '1', '--yes'], env);
   expect(await ended).toMatchObject({ kind: 'FORBIDDEN', data: { reason: 'other-cluster' } });
-  await expect(kv.get('k', { deadlineMs: 500 })).rejects.toThrow('open a new client');
+  await expect(kv.put('k', 'new')).rejects.toMatchObject({
+    kind: 'FORBIDDEN',
+    message: expect.stringContaining('open a new client'),
+  });
 });

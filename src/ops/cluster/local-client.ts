@@ -26,7 +26,7 @@ export async function loadLocalClusterClientOptions(
   dir: string,
   file: ClusterConfig,
   role: 'client' | 'admin',
-): Promise<ClientOptions> {
+): Promise<ClientOptions & { readonly dial: NodeDialer }> {
   return { endpoints: file.nodes, clusterId: file.clusterId, token: await readAccessToken(dir, role), dial: dialOwn(dir, file) };
 }
 

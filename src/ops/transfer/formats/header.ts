@@ -75,7 +75,13 @@ export const isPlainHeader = ([key = '', value = '']: Cells = []): boolean =>
   /^(?:key|name)$/i.test(key.trim()) && /^value$/i.test(value.trim());
 
 /** Whether the first row is taken for a header when no option says so. */
-export const mayHaveHeader = ({ format, rows }: TableSample): boolean => format === 'csv' || isPlainHeader(rows[0]?.cells);
+export function mayHaveHeader({ format, rows }: TableSample): boolean {
+  const first = rows[0]?.cells ?? [];
+  // A row of two cells, such as `value`, `key`, may be a record of an export.
+  return format === 'csv' || isPlainHeader(first) || (first.length > 2 && namesColumns(first));
+}
+
+const namesColumns = (row: Cells): boolean => isHeader(parseHeader(row, { key: null, value: null }));
 
 /** Null if the row is not a header; a message if the wanted columns are missing or ambiguous. */
 export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | null {
@@ -90,7 +96,7 @@ export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | 
   if (key === undefined || value === undefined) {
     if (!hasNames(wanted)) return null;
     const missing = key === undefined ? (wanted.key ?? 'key') : (wanted.value ?? 'value');
-    return `the header has no column "${missing}"; it has ${list(row)}`;
+    return `the header has no column "${missing}"; it has ${list(row)}: name one with --${key === undefined ? 'key' : 'value'}-column`;
   }
   const doubled = secondKey !== undefined ? key : secondValue !== undefined ? value : null;
   if (doubled !== null) return `two columns are named "${row[doubled]}"`;
@@ -121,7 +127,8 @@ export function findDoubt(sample: TableSample, options: TableOptions): Doubt | n
   const top = sample.rows.slice(0, TOP_ROWS);
   if (top[0] === undefined || options.headerRows !== null) return null;
   if (hasTitle(top)) return doubtAtTop(top, options) ?? ask(top, 0, 'a title', 0);
-  if (!mayHaveHeader(sample) && !hasNames(options.columns)) return mayBeExport(sample) ? null : doubtAtTop(top, options);
+  if (!mayHaveHeader(sample) && !hasNames(options.columns))
+    return mayBeExport(sample) && !namesColumns(top[0].cells) ? null : doubtAtTop(top, options);
   const header = parseHeader(top[0].cells, options.columns);
   return isHeader(header) ? doubtBelow(header, sample, options) : doubtAtTop(top, options);
 }

@@ -74,7 +74,8 @@ export class Table {
     if (row.length <= Math.max(key, value)) return problem(`the row has ${cells(row)}; a key and a value are needed`, row[key]);
     if (row.slice(names.length).some((cell) => cell !== '')) {
       const expected = header === null ? 'a key and a value without a header' : `a header of ${names.length}`;
-      return problem(`the row has ${cells(row)}, for ${expected}; put text with separators in quotes`, row[key]);
+      const advice = this.#format === 'tsv' ? 'write \\t for a tab in a value' : 'put text with separators in quotes';
+      return problem(`the row has ${cells(row)}, for ${expected}; ${advice}`, row[key]);
     }
     this.#mayBeExport &&= compareKeys(this.#lastKey, row[key] ?? '') < 0;
     this.#lastKey = row[key] ?? '';
