@@ -72,7 +72,9 @@ export const { clearInterval, clearTimeout, queueMicrotask, setImmediate, setInt
   unknown
 >;
 export const { nextTick } = main.process;
-export const { performance } = process.getBuiltinModule('node:perf_hooks');
+const realPerformance = process.getBuiltinModule('node:perf_hooks').performance;
+/** The method of the class, since sinon puts a fake one on the object. */
+export const performance: { now(): number } = { now: Object.getPrototypeOf(realPerformance).now.bind(realPerformance) };
 // biome-ignore lint/suspicious/noShadowRestrictedNames: it takes the place of the global
 export const Date: DateConstructor = isFake(main.Date) ? runInNewContext('Date') : main.Date;
 

@@ -1,6 +1,6 @@
 /** The packed package works with the tools of its users. test/toolchain is their project, copied out of the checkout. */
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, realpath, rm } from 'node:fs/promises';
+import { cp, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -47,6 +47,15 @@ it('passes publint', async () => {
 
 it('has the right types for every kind of module resolution', async () => {
   expect(await run(process.execPath, ['node_modules/.bin/attw', tarball])).toContain('No problems found');
+});
+
+it('tells a test that was bundled to leave the package external', async () => {
+  await writeFile(
+    join(project, 'start.mjs'),
+    "(await import('raftkv-tui/testing')).startCluster().catch(({ message }) => console.log(message));",
+  );
+  await run('node_modules/.bin/esbuild', ['start.mjs', '--bundle', '--platform=node', '--format=esm', '--outfile=bundled.mjs']);
+  expect(await run(process.execPath, ['bundled.mjs'])).toContain('leave raftkv-tui external');
 });
 
 describe.each([

@@ -1,8 +1,10 @@
 /** A temporary folder for clusters. It is removed with their nodes, also when this process is killed. */
+import { accessSync } from 'node:fs';
 import { mkdtemp, realpath, rm } from 'node:fs/promises';
 import { devNull, tmpdir } from 'node:os';
 import { basename, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { ClusterError } from '../../base/cluster-error.ts';
 import { packageFileUrl } from '../../base/package-files.ts';
 import { CLEANUP_GUARD_RELEASE_MESSAGE } from '../../ops/cluster/faults/guard-messages.ts';
 import { listClusters, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
@@ -10,7 +12,6 @@ import { commandLineOf, listProcesses, trySignal } from '../../ops/cluster/proce
 import { spawnDetachedProgram } from '../../ops/cluster/processes/program.ts';
 
 const PREFIX = 'raftkv-test-';
-const GUARD_FILE = fileURLToPath(packageFileUrl('dist/cli/testing/home-guard.js'));
 
 export interface TestHome {
   readonly path: string;
@@ -18,8 +19,9 @@ export interface TestHome {
 }
 
 export async function createTestHome(): Promise<TestHome> {
+  const guardFile = findGuardFile();
   const path = await mkdtemp(join(await realpath(tmpdir()), PREFIX));
-  const { input } = await spawnDetachedProgram(process.execPath, [GUARD_FILE, path], { logFile: devNull, piped: true });
+  const { input } = await spawnDetachedProgram(process.execPath, [guardFile, path], { logFile: devNull, piped: true });
   // An error only means that the guard has ended.
   input?.on('error', () => {});
   return {
@@ -29,6 +31,17 @@ export async function createTestHome(): Promise<TestHome> {
       input?.end(CLEANUP_GUARD_RELEASE_MESSAGE);
     },
   };
+}
+
+function findGuardFile(): string {
+  try {
+    const file = fileURLToPath(packageFileUrl('dist/cli/testing/home-guard.js'));
+    accessSync(file);
+    return file;
+  } catch (cause) {
+    const advice = 'If this code is bundled, leave raftkv-tui external.';
+    throw new ClusterError(`Test clusters need the files of the package raftkv-tui, which were not found. ${advice}`, { cause });
+  }
 }
 
 export async function removeTestHome(path: string): Promise<void> {

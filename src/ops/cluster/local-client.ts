@@ -54,6 +54,6 @@ async function explainLoss(dir: string, { clusterId, name }: ClusterConfig): Pro
   const present = await readUncheckedClusterConfig(dir).catch(() => null);
   const isReplaced = present !== null && present.clusterId !== clusterId;
   if (!isReplaced && existsSync(dir)) return null;
-  const what = isReplaced ? 'was replaced, as by restore or recover: open a new client' : 'was deleted';
-  return new RpcError('NO_QUORUM', { detail: `The cluster '${name}' ${what}.`, reason: CLUSTER_GONE });
+  const detail = `The cluster '${name}' was deleted or replaced, as by rm, restore or recover: open a new client.`;
+  return new RpcError('NO_QUORUM', { detail, reason: CLUSTER_GONE });
 }
