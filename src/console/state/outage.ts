@@ -4,6 +4,7 @@ import { majority } from '../../base/majority.ts';
 import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { computeConnectivity, countReachableVotes } from '../../ops/explain/connectivity.ts';
 import { findOutage } from '../../ops/explain/diagnosis/availability.ts';
+import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
 const REASONS = new WeakMap<ClusterStatus, string | null>();
@@ -17,8 +18,13 @@ export function whyWritesStop(cluster: ClusterStatus): string | null {
 function findReason(cluster: ClusterStatus): string | null {
   const { nodes } = cluster;
   const outage = findOutage(cluster, []);
-  // A node that has not answered, or cannot be asked, may be the leader.
-  const isUnsure = nodes.some(({ state, status, unknown }) => unknown !== undefined || (state === 'up' && status === null));
+  // The leader may be a node that cannot be asked, or one that its followers name and that has not answered yet.
+  const named = nodes.filter(isReporting).map(({ status }) => status.leader);
+  const isUnsure =
+    named.length === 0 ||
+    nodes.some(
+      ({ id, state, status, unknown }) => unknown !== undefined || (state === 'up' && status === null && named.includes(id)),
+    );
   if (outage?.kind === 'quorum' || outage?.kind === 'no-commit' || (outage?.kind === 'no-leader' && !isUnsure))
     return outage.text
       .replace(/^Writes are \w+: |\.$/g, '')
@@ -55,6 +61,8 @@ export interface Phase {
 }
 
 const MAX_PHASES = 1_000;
+/** The list of faults is polled, so the console learns of a fault up to this long after it began. */
+const FAULT_SEEN_MS = 1_500;
 
 export function addPhase(phases: readonly Phase[], cluster: ClusterStatus, at: number): readonly Phase[] {
   const { leader, faults } = cluster;
@@ -67,7 +75,9 @@ export function addPhase(phases: readonly Phase[], cluster: ClusterStatus, at: n
   };
   const keyOf = (each: Phase): string => [each.leader, each.term, each.isStopped, ...each.faults.map(({ id }) => id)].join();
   const last = phases.at(-1);
-  return last !== undefined && keyOf(last) === keyOf(phase) ? phases : [...phases.slice(1 - MAX_PHASES), phase];
+  if (last !== undefined && keyOf(last) === keyOf(phase)) return phases;
+  const since = faults.find(({ since }) => since > Math.max(last?.at ?? at, at - FAULT_SEEN_MS) && since < at)?.since;
+  return [...phases.slice(1 - MAX_PHASES), { ...phase, at: since ?? at }];
 }
 
 /** When the outage at the time `at` began; null if there was none, or if it is older than the first phase. */

@@ -31,10 +31,9 @@ export function renderFindingsPanel(state: State, width: number, height: number,
   if (height < 2) return [];
   const rows: Row[] = [];
   let shown = 0;
-  for (const finding of problems) {
-    // An outage repeats the remedies of its causes, which follow it.
-    const steps = isOutage(finding) && problems.length > 1 ? [] : finding.remedy;
-    const remedy = formatRemedy(steps, remedyTarget(state));
+  // The header has the outage.
+  for (const finding of problems.filter((each) => !isOutage(each))) {
+    const remedy = formatRemedy(finding.remedy, remedyTarget(state));
     const next = [
       ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).slice(0, PANEL_LINES),
       ...(remedy === '' ? [] : wrapped(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs).slice(0, PANEL_LINES)),

@@ -137,9 +137,9 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
     const names = [...(isSingleWidthText(command) ? [command] : []), fault.kind];
     const isFree = (from: number, to: number): boolean => from >= 0 && to <= line.length && /^[ ╌-]*$/.test(line.slice(from, to));
     const [from, name] =
-      names
-        .flatMap((each) => [[x + 1, each] as const, [x - each.length - 2, each] as const])
-        .find(([at, each]) => isFree(at, at + each.length + 2)) ?? [];
+      [...names.map((each) => [x + 1, each] as const), ...names.map((each) => [x - each.length - 2, each] as const)].find(
+        ([at, each]) => isFree(at, at + each.length + 2),
+      ) ?? [];
     if (from !== undefined && name !== undefined) line = `${line.slice(0, from)} ${name} ${line.slice(from + name.length + 2)}`;
   }
   return [span(line, 'warn')];

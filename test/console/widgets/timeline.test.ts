@@ -47,4 +47,14 @@ it('says why writes stop, and nothing while the leader may be a node that has no
   expect(whyWritesStop(killed)).toMatch(/^no leader/);
   expect(whyWritesStop(withNode(killed, 'n2', { state: 'down' }))).toMatch(/^1 of 3 nodes/);
   expect(whyWritesStop({ ...withoutStatus(healthy, 'n1'), leader: null })).toBeNull();
+  const leaderless = ['n2', 'n3'].reduce(
+    (status, id) => withNode(status, id, {}, { leader: null }),
+    withoutStatus(healthy, 'n1'),
+  );
+  expect(whyWritesStop({ ...leaderless, leader: null })).toMatch(/^no leader/);
+});
+
+it('dates a phase back to the fault that began it', () => {
+  const faults = [fakeFault(1, 'isolate n1', { since: 9_600 })];
+  expect(addPhase(addPhase([], healthy, 0), { ...healthy, faults }, 10_000).at(-1)).toMatchObject({ at: 9_600, isStopped: true });
 });

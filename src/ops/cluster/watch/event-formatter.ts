@@ -80,6 +80,7 @@ export class RaftEventFormatter {
       case 'follower': {
         // The event that names the new leader follows, and says it all.
         if (leader === null && !led && reason.endsWith(' leads')) return null;
+        if (leader === null && led) return info('role', `steps down in term ${term}${because(reason)}`, 'warn');
         const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
         const text = reason.startsWith(`${leader} leads`) ? what : `${what}${because(reason)}`;
         return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
