@@ -89,7 +89,7 @@ describe('the console on a cluster of its own', () => {
     await screen.press('8', has('SHELL'));
     await screen.press('put fruit fig\r', has('OK', 'rev 1'));
     // Followers with hung disks answer heartbeats, so the leader still accepts the write however late it comes.
-    await screen.press(`disk ${others} --hang\r`, has('writes stop', 'y/N'));
+    await screen.press(`disk ${others} --hang\r`, has('no quorum', 'y/N'));
     await answer(screen, 'y', screen.until(has('fault 1')));
     // Ctrl-U: the answer may have been given once more, to the prompt.
     await screen.press('\x15put fruit pear --deadline 1500ms\r', has('(unknown)', 'retry sends it again'));

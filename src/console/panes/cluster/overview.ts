@@ -61,10 +61,11 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
     { least: timelineRows, most: timelineRows === 2 ? 3 : timelineRows },
   ]);
   const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
-  const filter = filterRemark(filterOf(state, 'nodes'));
+  const selected = marked.length === 0 ? [] : [span(`${marked.length} selected`, 'key')];
+  const remark = [...filterRemark(filterOf(state, 'nodes')), ...selected];
   const middle = hasLogs
     ? [
-        panelTitle('LOG', width - 2, glyphs, filter.length > 0 ? filter : drawLogLegend()),
+        panelTitle('LOG', width - 2, glyphs, remark.length > 0 ? remark : drawLogLegend()),
         ...drawLogs(state, width - 2, logs - 2, glyphs),
       ]
     : renderDatabases(state, width - 2, glyphs);
