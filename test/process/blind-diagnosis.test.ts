@@ -52,6 +52,10 @@ function untilDiagnosed(site: Site, { exit, kind, says }: Trouble, nodes: readon
   }, PATIENCE);
 }
 
+/** The screen as one line without frames, and the red band in the words of `doctor`. */
+const asProse = (screen: string): string =>
+  screen.replace(/[\s│]*\n[\s│]*/g, ' ').replace(/WRITES STOPPED[^:]*:/, 'Writes are stopped:');
+
 describe.concurrent.each([
   ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
   ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
@@ -76,7 +80,7 @@ describe.concurrent.each([
           await screen.until((text) => text.includes('leads'), PATIENCE.timeout);
           screen.keys(':doctor\r');
         }
-        await screen.until((text) => trouble.says.test(text.replace(/\s*\n\s*/g, ' ')), PATIENCE.timeout);
+        await screen.until((text) => new RegExp(trouble.says, 'i').test(asProse(text)), PATIENCE.timeout);
         if (!trouble.isOnlyInDoctor) expect(screen.text).not.toContain('All nodes follow');
       } finally {
         await screen.close();

@@ -4,7 +4,7 @@ import { freshHome } from '../process/in-home.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
 
-const has = (part: string) => (text: string) => text.replace(/\s+/g, ' ').includes(part);
+const has = (part: string) => (text: string) => text.replace(/[\s│]+/g, ' ').includes(part);
 
 describe.skipIf(!isEtcdInstalled)(`a change of etcd${skippedWithoutEtcd}`, () => {
   const home = freshHome();
