@@ -17,6 +17,9 @@ import { renderTortureLine } from '../widgets/torture.ts';
 
 export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain', warn: 'warn', error: 'bad' };
 
+/** What the band needs beside its reason. */
+const BAND_CELLS = 45;
+
 /** `wall` is the present time, even if a past moment is shown. */
 export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): StatusLine {
   const own = state.overlay && overlayOf(state)?.statusLine?.(state, state.overlay, width, glyphs);
@@ -25,7 +28,8 @@ export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wa
 
 function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): Row {
   const { flash, moment, torture } = state;
-  const isStopped = whyWritesStop(state.status) !== null;
+  // A reason that is too long for the header's band stays here.
+  const isStopped = (whyWritesStop(state.status)?.length ?? width) <= width - BAND_CELLS;
   const health = (isStopped ? describeWayOut(state) : null) ?? healthOf(state, findingsOf(state));
   const alarm =
     health.severity === 'error' && !isStopped
