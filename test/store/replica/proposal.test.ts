@@ -68,7 +68,12 @@ it('tells the writes that grow the store from those that a full store still take
   ] as const;
   const grows = (command: object): boolean => toProposal({ ...command, request: null } as KvCommand).growsStore;
   const transaction = (...failure: object[]) => ({ type: 'transaction', compares: [], success: [], failure });
-  const growing = [{ type: 'put', key: 'k', value: 'v' }, { type: 'grant-lease', ttlMs: 1_000 }, transaction(remove, write)];
-  expect(growing.map(grows)).toEqual([true, true, true]);
+  const growing = [
+    { type: 'cas', key: 'k', expect: null, value: 'v' },
+    { type: 'put', key: 'k', value: 'v' },
+    { type: 'grant-lease', ttlMs: 1_000 },
+    transaction(remove, write),
+  ];
+  expect(growing.map(grows)).toEqual([true, true, true, true]);
   expect([remove, { type: 'revoke-lease', lease: 1 }, transaction(remove)].map(grows)).toEqual([false, false, false]);
 });

@@ -148,9 +148,8 @@ export class PeerTransport implements RaftTransport {
     assert(message.to !== self, 'no message to this node itself', () => message);
     const peer = this.#peers.get(message.to);
     if (peer?.link.send(message) !== true) this.#options.onDrop?.(message);
-    if (peer === undefined && !this.#unreachable.has(message.to)) {
-      // The cluster's configuration has a member whose address this node does not know. The message to it is dropped, and a
-      // warning is logged once.
+    // A node that catches up also greets the members of old configurations, which may have been removed since.
+    if (peer === undefined && message.type !== 'hello' && !this.#unreachable.has(message.to)) {
       this.#unreachable.add(message.to);
       log('warn', `${message.to} is a member, but node.json has no address of it: add it to \`members\``);
     }

@@ -58,7 +58,7 @@ describe('a lease that does not exist', () => {
     await etcd.call('Put', { ...KEY, lease: ID });
     expect(await etcd.call('LeaseTimeToLive', { ID, keys: true })).toMatchObject({ grantedTTL: 60, keys: [KEY.key] });
     const revocations = await Promise.allSettled([1, 2].map(() => etcd.call('LeaseRevoke', { ID })));
-    expect(revocations.map(({ status }) => status).toSorted()).toEqual(['fulfilled', 'rejected']);
+    expect(revocations.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: { code: 5 } }]);
     expect(await etcd.call('LeaseTimeToLive', { ID })).toMatchObject({ TTL: -1 });
   });
 });

@@ -218,6 +218,12 @@ describe('two members', () => {
     ]);
   });
 
+  it('give no warning for a hello to a node without an address, which may be a former member', async () => {
+    const { a } = await pair();
+    a.transport.send({ ...timeoutNow(n1, asNodeId('n3')), type: 'hello' } as never);
+    expect(a.told.seen.filter((what) => what.includes('n3'))).toEqual([]);
+  });
+
   it('never send to themselves', async () => {
     const { a } = await pair();
     expect(() => a.transport.send(timeoutNow(n1, n1))).toThrow('to this node itself');
