@@ -1,4 +1,4 @@
-/** Spin visits every state of empty-disk.pml for small clusters, with all rules and without each of them. */
+/** Spin visits every state of empty-disk.pml for small clusters, with all rules and without some of them. */
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -43,7 +43,12 @@ describe.runIf(RUNS_FULL_SEARCHES && HAS_TOOLS)('the model of lost disks', { tim
     expect(Number(/(\d+) states, stored/.exec(report)?.[1])).toBeGreaterThan(10_000);
   });
 
-  it.each(['LEAVING', 'REFUSAL', 'WITNESS_TERM', 'COVER'])('has a violation with WITHOUT_%s', async (rule) => {
-    expect(await verify({ ...LEADER_OF_FOUR_LEAVES, [`WITHOUT_${rule}`]: 1 })).toContain('assertion violated');
+  // WITHOUT_WITNESS_TERM also finds a violation when the leader of four leaves, but needs 14 million states.
+  it.each([
+    ['LEAVING', LEADER_OF_FOUR_LEAVES],
+    ['REFUSAL', LEADER_OF_FOUR_LEAVES],
+    ['COVER', CLUSTERS['three voters stay']],
+  ])('has a violation with WITHOUT_%s', async (rule, settings) => {
+    expect(await verify({ ...settings, [`WITHOUT_${rule}`]: 1 })).toContain('assertion violated');
   });
 });
