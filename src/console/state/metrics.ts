@@ -42,6 +42,7 @@ export interface MetricsHistory {
     readonly second: number;
     readonly commit: number;
     readonly revision: number;
+    readonly leader: string | null;
     readonly waiting: number;
     readonly looks: number;
     readonly etcdCalls?: CallCounts;
@@ -60,7 +61,7 @@ export function addMetricsSample(metrics: MetricsHistory, cluster: ClusterStatus
   const etcdCalls = countEtcdCalls(cluster);
   const phases = addPhase(metrics.phases, cluster, wall);
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
-  const next = { second, commit, revision, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
+  const next = { second, leader: cluster.leader, commit, revision, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
   if (open === null || second < open.second) return { ...metrics, phases, open: next };
   if (second === open.second)
     return { ...metrics, phases, open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 } };
@@ -90,11 +91,13 @@ function sampleOf(
   // 0 means that no node had reported.
   const commitsPerSecond = open.commit === 0 ? 0 : Math.max(0, commit - open.commit) / seconds;
   const waiting = open.waiting / open.looks;
+  // The entries that waited at the old leader are not those that the new one commits.
+  const hasNewLeader = open.leader !== cluster.leader;
   return {
     second: open.second,
     commitsPerSecond,
     waiting,
-    commitMs: commitsPerSecond > 0 ? (waiting / commitsPerSecond) * 1_000 : null,
+    commitMs: commitsPerSecond > 0 && !hasNewLeader ? (waiting / commitsPerSecond) * 1_000 : null,
     fsyncMs: Math.max(0, ...up.map(({ sync }) => sync.p99Ms)),
     loopMs: doesClusterReportLogEntries(cluster) ? Math.max(0, ...up.map(({ loopDelay }) => loopDelay.p99Ms)) : null,
     memoryBytes: Math.max(0, ...up.map(({ memoryBytes }) => memoryBytes)),

@@ -57,7 +57,12 @@ export function renderNodeDetails(state: State, node: ObservedNode, width: numbe
       [' memory', measured(formatByteSize(roundedTo(status.memoryBytes, 4_194_304)))],
       ['queued', `${status.queues.proposals} writes, ${status.queues.reads} reads`],
     ]),
-    labelled([[' members', joinWithConjunction(status.configuration.voters.map(String))]]),
+    labelled([
+      [
+        ' members',
+        joinWithConjunction([...status.configuration.voters, ...status.configuration.learners.map((id) => `${id} (learner)`)]),
+      ],
+    ]),
     ...etcdApiRows(status, width),
     ...voteRows(status),
     ...peerRows(node, width, glyphs),

@@ -274,12 +274,15 @@ export function findLogDivergence(
   node: ObservedNode,
   status: ClusterStatus,
   loaded: ClusterStatusWithLogEntries['loaded'] = new Map(),
-): { readonly from: number; readonly count: number; readonly terms: readonly number[] } | null {
+): { readonly from: number; readonly count: number; readonly terms: readonly number[]; readonly mayBeMore?: true } | null {
   const { spans, doomedFrom: from } = knowledgeOf({ status, loaded }).of(node);
   if (node.status === null || from > node.status.lastIndex || from <= node.status.commitIndex) return null;
   return {
     from,
     count: node.status.lastIndex - from + 1,
+    // The conflict may begin before the entries whose terms are known.
+    ...(from > node.status.commitIndex + 1 &&
+      (from <= node.status.tail.first || findLeaderNode(status)?.status?.tail.first === from) && { mayBeMore: true }),
     terms: spans.filter(({ last }) => last >= from).map(({ term }) => term),
   };
 }

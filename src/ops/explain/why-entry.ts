@@ -65,7 +65,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
  * never changes, so its state is still known.
  */
 function agedLines({ nodes }: ClusterStatus, index: number): readonly string[] {
-  const holders = nodes.filter(({ status }) => (status?.commitIndex ?? 0) >= index).map(({ id }) => id);
+  const holders = nodes.filter(({ state, status }) => state === 'up' && (status?.commitIndex ?? 0) >= index).map(({ id }) => id);
   return holders.length === 0
     ? [`Entry ${index} exists, but no node reports it now.`]
     : [`Entry ${index} is committed, as ${joinWithConjunction(holders)} ${holders.length === 1 ? 'reports' : 'report'}.`];

@@ -152,5 +152,6 @@ function divergenceLines({ status }: ExplanationContext, node: ObservedNode): re
   const them = gone.count === 1 ? `Entry ${gone.from}` : `Entries ${gone.from} to ${gone.from + gone.count - 1}`;
   return [
     `${them} of its log, of ${gone.terms.length === 1 ? 'term' : 'terms'} ${joinWithConjunction(gone.terms.map(String))}, ${gone.count === 1 ? 'conflicts' : 'conflict'} with committed entries and will be deleted (Raft §5.3).`,
+    ...(gone.mayBeMore ? [`The conflict may begin as early as entry ${(node.status?.commitIndex ?? 0) + 1}.`] : []),
   ];
 }

@@ -4,7 +4,7 @@ import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../src/console/frame/frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
-import { clampLogPositionsToLeader, logMatrixCellAt } from '../../../src/ops/explain/log-cells.ts';
+import { clampLogPositionsToLeader, findLogDivergence, logMatrixCellAt } from '../../../src/ops/explain/log-cells.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { fakeClusterStatus, fakeLog, withNode } from '../../support/fake-picture.ts';
 
@@ -60,4 +60,15 @@ it('calls an entry lost only once a rival is committed, as in figure 8 of the pa
     return status.nodes.map((node) => logMatrixCellAt(node, 2, { status, loaded: new Map() }).state)[1];
   };
   expect([1, 2].map(stateOfRival)).toEqual(['logged', 'doomed']);
+});
+
+it('says that a conflict may begin before the entries that the statuses contain', () => {
+  const run = (term: number, count: number): number[] => Array<number>(count).fill(term);
+  const status = withNode(
+    fakeClusterStatus(3, [...run(1, 10), ...run(2, 100)]),
+    'n2',
+    { state: 'down' },
+    fakeLog(run(1, 83), 10),
+  );
+  expect(status.nodes.map((node) => findLogDivergence(node, status))[1]).toMatchObject({ from: 47, mayBeMore: true });
 });

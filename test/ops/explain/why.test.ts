@@ -220,7 +220,7 @@ describe('why an entry', () => {
       ],
     ],
     ['doubled', '1267', ['n4 has another entry here, of term 6. It conflicts with committed entries and will be deleted.']],
-    ['old', '12', ['Entry 12 is committed, as n1, n2, n3, n4 and n5 report.']],
+    ['old', '12', ['Entry 12 is committed, as n1, n2, n3 and n5 report.']],
     ['missing', '5000', ['There is no entry 5000 yet: the newest in any log is 1286.']],
   ])('that is %s', (_, about, parts) => {
     const text = ask(about, sceneStatus());

@@ -117,7 +117,7 @@ export class RaftEventFormatter {
     this.#candidacies.delete(node);
     if (candidacy === undefined || candidacy.term !== term) return `leads in term ${term}`;
     // The number of voters comes from the latest status, which during a member change may be older or newer than the election.
-    const of = voters === null || voters < candidacy.votes.size ? '' : ` of ${voters}`;
+    const of = voters === null || voters < candidacy.votes.size || voters >= 2 * candidacy.votes.size ? '' : ` of ${voters}`;
     const votes = `${candidacy.votes.size}${of} ${of === '' && candidacy.votes.size === 1 ? 'vote' : 'votes'}`;
     return `won term ${term} with ${votes} in ${Math.max(0, Math.round(time - candidacy.since))} ms`;
   }
