@@ -139,7 +139,11 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
     return { kind, nodes: damaged, text, evidence, remedy: recoverFromLostDisks(cluster) };
   }
   if (unknown.length > 0)
-    return { kind, text: `No leader is known to ${list(reporting.map(({ id }) => id))}; ${list(unknown)} cannot be asked.` };
+    return {
+      kind,
+      text: `No leader is known to ${list(reporting.map(({ id }) => id))}; ${list(unknown)} cannot be asked.`,
+      ignores: ['slow-disk', 'disk-full'],
+    };
   const standing = reporting
     .filter(({ status }) => status.role === 'candidate' || status.role === 'pre-candidate')
     .map(({ id, status }) => `${id} for T${status.term + (status.role === 'pre-candidate' ? 1 : 0)}`);

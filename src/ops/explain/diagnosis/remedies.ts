@@ -75,6 +75,10 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
     .filter(isReporting)
     .sort((a, b) => b.status.lastTerm - a.status.lastTerm || b.status.lastIndex - a.status.lastIndex);
   if (best === undefined) return [];
+  if (best.status.lastIndex === 0)
+    return [
+      byHand('no running node has data: run raftkv-tui recover with the folder of a stopped node that has, or restore a backup'),
+    ];
   const { id } = best;
   return [
     onMachines(
@@ -82,7 +86,11 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
       cluster.nodes.map((node) => node.id),
       'stop the nodes that still run',
     ),
-    onMachines(cluster, [id], `run raftkv-tui recover with the folder of ${id}, then start ${id}`),
+    onMachines(
+      cluster,
+      [id],
+      `run raftkv-tui recover with the folder of ${id}, then start ${id}; writes that ${id} lacks are lost`,
+    ),
     ...(cluster.operatorDir === undefined ? [] : [runCommand('sync', id)]),
   ];
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId, asRevision } from '../../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asRevision } from '../../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import type { Halt } from '../../../../src/store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../../src/store/replica/ports.ts';
@@ -101,6 +101,13 @@ it('does not blame a slow disk for nodes that are down', () => {
   const slow = withNode(remote, 'n2', {}, { sync: { p50Ms: 300, p99Ms: 420, maxMs: 900, count: 90 }, leader: null });
   const [outage] = examine({ ...withNode(withNode(slow, 'n1', down, null), 'n3', down, null), leader: null });
   expect(outage).toMatchObject({ kind: 'quorum', fix: expect.not.stringContaining('quicker') });
+});
+
+it('does not advise recovering from an empty disk', () => {
+  const down = { state: 'down' } as const;
+  const empty = withNode(remote, 'n2', {}, { repairing: true, lastIndex: asLogIndex(0), leader: null });
+  const [outage] = examine({ ...withNode(withNode(empty, 'n1', down, null), 'n3', down, null), leader: null });
+  expect(outage?.fix).toContain('no running node has data');
 });
 
 describe('a node with an empty disk that waits', () => {
