@@ -1,9 +1,12 @@
 /** The keys of the README's tour, and those that mean the same in every view. */
 
 import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
 import { VIEWS } from '../../src/console/panes/all.ts';
+import { show } from '../../src/console/state/pane.ts';
 import type { State } from '../../src/console/state/state.ts';
 import { consoleState, press, screenText } from '../support/console-state.ts';
+import { fakeClusterStatus, withNode } from '../support/fake-picture.ts';
 
 const LISTED = VIEWS.filter(({ onKey }) => onKey === undefined);
 const keysOf = (state: State): readonly string[] => screenText(state).split('\n').at(-1)?.trim().split(/ {2,}/) ?? [];
@@ -40,4 +43,19 @@ it('completes a begun command in the shell with Tab', () => {
 
 it('keeps a command line that Esc closes in the history', () => {
   expect(press(consoleState(), [':', 'put a 1', 'escape']).effects.at(-1)).toEqual({ type: 'remember', line: 'put a 1' });
+});
+it('wraps a long result between words', () => {
+  const lines = [`${'word '.repeat(14)}ends: undo, or heal 5`];
+  expect(screenText(show(consoleState(), 'output', { title: 'kill', lines, prose: false }))).toContain('undo, or heal 5');
+});
+
+it('says that a read-only console cannot heal, also without a fault', () => {
+  const state = { ...consoleState(undefined, fakeClusterStatus(3)), writable: false };
+  expect(press(state, ['H']).state.flash?.text).toContain('Read-only');
+});
+
+it('names the learners on the page of a node', () => {
+  const configuration = { voters: ['n1', 'n2'].map(asNodeId), outgoing: [], learners: [asNodeId('n3')] };
+  const state = consoleState(undefined, withNode(fakeClusterStatus(3), 'n1', {}, { configuration }));
+  expect(screenText(press(state, ['enter']).state)).toContain('members n1, n2 and n3 (learner)');
 });

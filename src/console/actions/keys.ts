@@ -178,7 +178,7 @@ export const RESTART: Binding = {
 function heal(state: State, line: string, action: ClusterAction): State {
   // A command that still runs may be about to inject a fault.
   const isIdle = state.status.faults.length === 0 && state.transcript.every(({ result }) => result !== null);
-  return isIdle ? notify(state, NO_FAULT) : act(state, line, action);
+  return refuseChange(state) ?? (isIdle ? notify(state, NO_FAULT) : act(state, line, action));
 }
 
 export const HEAL_KEYS: readonly Binding[] = [

@@ -56,8 +56,8 @@ export function renderFindingsPage(state: State, cursor: number, { height, width
   const problems = problemsOf(state);
   const chosen = Math.min(cursor, problems.length - 1);
   const blocks = problems.map((finding, i): readonly Row[] => [
-    ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).map((row) =>
-      i === chosen ? highlight([span(glyphs.cursor, 'key'), ...row.slice(1)], width, glyphs.ellipsis) : row,
+    ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).map((row, y) =>
+      i === chosen ? highlight([span(y === 0 ? glyphs.cursor : ' ', 'key'), ...row.slice(1)], width, glyphs.ellipsis) : row,
     ),
     ...formatRemedySteps(finding.remedy, remedyTarget(state)).flatMap((step) =>
       wrapped(`   ${glyphs.arrow} `, step, 'key', width, glyphs),

@@ -11,6 +11,7 @@ import { panelTitle } from '../../drawing/panel.ts';
 import { clickable, dim, fitRow, fitRows, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
+import { keyFor } from '../../input/keymap.ts';
 import type { List, Overlay } from '../../state/pane.ts';
 import { closed, notify, type State, withOverlay } from '../../state/state.ts';
 import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from './items.ts';
@@ -67,7 +68,11 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
   }
   // If the menu stayed open, the user's next key would inject a fault.
   if (name.length === 1)
-    return notify(closed(state), `The menu has no ${name}; it moves with the arrow keys. Nothing was done.`, 'warn');
+    return notify(
+      closed(state),
+      `Closed: the menu has no ${name}. Press ${keyFor(state.keymap, 'fault-menu')} again, and move with the arrow keys.`,
+      'warn',
+    );
   return moveByKey(state, rows, name === 'tab' ? 'down' : name === 'shift-tab' ? 'up' : name) ?? state;
 }
 

@@ -1,6 +1,11 @@
 /** Longer output of a command, in a panel over the lower part of the view. */
 
-import { sanitizeUntrustedText, wrapTextByGrapheme, wrapWithHangingIndent } from '../../../base/text/cell-width.ts';
+import {
+  sanitizeUntrustedText,
+  wrapTextByGrapheme,
+  wrapTextByWord,
+  wrapWithHangingIndent,
+} from '../../../base/text/cell-width.ts';
 import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
@@ -48,7 +53,11 @@ function brokenLines({ lines, prose }: Output, width: number, glyphs: Glyphs): r
   if (prose)
     return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width - 2, glyphs.ellipsis));
   if (lines.length > WHOLE_LINES) return lines;
-  return lines.flatMap((line) =>
-    line === '' ? [''] : wrapTextByGrapheme(sanitizeUntrustedText(line, width * 200), width - 2, 200),
-  );
+  return lines.flatMap((line) => {
+    const text = sanitizeUntrustedText(line, width * 200);
+    const byWord = wrapTextByWord(text, width - 2, glyphs.ellipsis);
+    // A value must appear as it is, so it is wrapped between words only if that loses nothing.
+    if (byWord.length > 0 && byWord.join(' ') === text) return byWord;
+    return text === '' ? [''] : wrapTextByGrapheme(text, width - 2, 200);
+  });
 }

@@ -45,5 +45,6 @@ export const problemsPage: Overlay<Problems> = {
   list,
   onKey: (state, own, key) =>
     keyName(key) === 'enter' ? offerRemedy(state, list(state, own).cursor) : pageKey(state, list(state, own), key),
-  hints: (state) => [['Enter', 'use this fix'], moveHint(state), ['Esc', 'close']],
+  hints: (state) =>
+    problemsOf(state).length === 0 ? [['Esc', 'close']] : [['Enter', 'use this fix'], moveHint(state), ['Esc', 'close']],
 };
