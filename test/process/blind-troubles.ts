@@ -211,7 +211,7 @@ export const DRIFT: readonly Trouble[] = [
     return [one];
   }),
   inDoctor(
-    trouble('another election timeout on one machine', 'settings', /runs with electionMs 900/, 0, async (site, { one }) => {
+    trouble('another election timeout on one machine', 'settings', /Settings differ/, 0, async (site, { one }) => {
       configure(site, one, { electionMs: 900 });
       await site.restart(one);
       return [one];
