@@ -119,6 +119,9 @@ function refusalOf(error: unknown): RpcError | null {
   return kind === null ? null : new RpcError(kind);
 }
 
+/** The error text of a dialer which knows that the node has no process. */
+export const describeStoppedNode = (id: NodeEndpoint['id']): string => `${id} does not run`;
+
 /** Groups the nodes that failed by reason, for error messages: `n1, n4: no answer in time`. */
 export function summarizeNodeFailures(answers: readonly Pick<Answer, 'endpoint' | 'trouble'>[]): readonly string[] {
   const nodes = new Map<string, string[]>();
@@ -126,9 +129,10 @@ export function summarizeNodeFailures(answers: readonly Pick<Answer, 'endpoint' 
     if (trouble === null) continue;
     // A request for a node's role changes nothing, so an unknown outcome only means that the node did not respond.
     const isSilent = trouble instanceof RpcError && trouble.kind === 'UNKNOWN_OUTCOME';
-    const what = isSilent
+    const text = isSilent
       ? 'no answer in time'
       : (typeof trouble === 'string' ? trouble : errorMessageOf(trouble)).replace(/[.]$/, '');
+    const what = text === describeStoppedNode(endpoint.id) ? 'not running' : text;
     nodes.set(what, [...(nodes.get(what) ?? []), endpoint.id ?? endpoint.url]);
   }
   return [...nodes].map(([what, names]) => `${names.join(', ')}: ${what}`);

@@ -10,3 +10,8 @@ it('names nodes in the same trouble together, and does not speak of what a quest
     'ws://127.0.0.1:1/: refused',
   ]);
 });
+
+it('names each stopped node once', () => {
+  const stopped = (id: string) => ({ endpoint: { url: 'ws://127.0.0.1:1/', id }, trouble: new Error(`${id} does not run`) });
+  expect(summarizeNodeFailures(['n3', 'n4', 'n5'].map(stopped))).toEqual(['n3, n4, n5: not running']);
+});

@@ -104,7 +104,9 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
     const shell = await bench.type('ki\t', has('kill ', 'writes stop'));
     shows(shell, 'shell');
     shows(await bench.type('\x15\x1b', (text) => !text.includes('SHELL') && text.includes('FAULTS 3')), 'faults-after-shell');
-    shows(await bench.type('1?', has('HELP')), 'help');
+    const help = await bench.type('1?', has('HELP'));
+    expect(help.slice(help.indexOf('HELP'), help.indexOf('╰'))).not.toContain('…');
+    shows(help, 'help');
     await bench.type('\x1b', (text) => !text.includes('HELP'));
     shows(await bench.type('\x10isol', has('PALETTE', 'isol_', ':isolate')), 'palette');
     await bench.type('\x1b', (text) => !text.includes('PALETTE'));

@@ -153,8 +153,8 @@ describe('a local cluster', () => {
 
   it('keeps its number of nodes, and says what to do for another', async () => {
     await startCluster({ home: home.path, count: 1 });
-    await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/has 1 nodes, not 3.*raftkv-tui start 1/s);
-    await expect(startCluster({ home: home.path, count: 10 })).rejects.toThrow(/1 nodes, not 10/);
+    await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/has 1 node, not 3.*raftkv-tui start 1/s);
+    await expect(startCluster({ home: home.path, count: 10 })).rejects.toThrow(/1 node, not 10/);
     await expect(startCluster({ home: home.path, name: 'other', count: 10 })).rejects.toThrow(/1 to 9/);
   });
 

@@ -11,7 +11,7 @@ export const ELECTION_REASONS: Readonly<Record<string, string>> = {
   'too few answered the pre-vote': 'not enough pre-votes',
   'nobody won the election': 'no candidate won',
   '* hands over': '$1 transfers leadership',
-  '* is in term *': '$1 has newer term $2',
+  '* is in term *': '$1 is already in term $2',
   '* campaigns in term *': '$1 asks for votes in term $2',
   'the log misses entries': 'its log misses entries',
   'the disk is stuck': 'its disk does not respond',
@@ -19,7 +19,10 @@ export const ELECTION_REASONS: Readonly<Record<string, string>> = {
   'no majority heard for * ms': 'no majority connected for $1 ms',
 };
 
-export function formatElectionReason(reason: string): string {
+/** Returns the words for a reason that `node` reported. */
+export function formatElectionReason(reason: string, node: string | null): string {
+  // A leader that has stepped down still counts itself as the last leader.
+  if (reason === `${node} seems to be gone`) return 'it stepped down as leader';
   for (const [reported, shown] of Object.entries(ELECTION_REASONS)) {
     const pattern = new RegExp(`^${reported.replaceAll('*', '(.+)')}$`);
     if (pattern.test(reason)) return reason.replace(pattern, shown);

@@ -1,6 +1,7 @@
 /** Plays a scenario in the console. Each sentence is shown above the keys and among the events, then executed. */
 
 import { toError } from '../../base/cluster-error.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
@@ -24,7 +25,7 @@ export async function runScenarioInConsole(
 ): Promise<ScenarioResult> {
   const { io } = invocation;
   const { open, speed, leaving } = telling;
-  io.err.write(`starting ${script.shape.nodes} nodes\n`);
+  io.err.write(`starting ${formatCountWithNoun(script.shape.nodes, 'node')}\n`);
   const world = await open(script.shape);
   const narrator = new ScenarioNarrator(speed, leaving.signal);
   // Removes `detach` from the console: the user cannot leave the nodes running, because the cluster's folder is deleted after the

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readClusterConfig } from '../../ops/cluster/files/directory.ts';
@@ -133,7 +134,7 @@ async function summarise(invocation: CliCommandInvocation<'start'>, started: Sta
   const flag = formatClusterSelectionFlags(invocation);
   const what = launched.length === 0 ? 'was running' : created ? 'created' : 'resumed';
   const count = file.nodes.length;
-  const nodes = problems.length === 0 ? `${count} nodes` : `${count - problems.length} of ${count} nodes serve`;
+  const nodes = problems.length === 0 ? formatCountWithNoun(count, 'node') : `${count - problems.length} of ${count} nodes serve`;
   const reasonOf = (id: string): string => problems.find(({ node }) => node === id)?.reason ?? '';
   const lines = [
     `${file.name} ${what}: ${nodes}, ${leader} leads term ${term}, ready in ${formatElapsedTime(tookMs)}`,

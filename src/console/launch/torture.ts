@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { RecordedOperation } from '../../check/history.ts';
 import { parseTortureFaultKinds, TORTURE_FAULT_KINDS, type TortureFaultKind } from '../../lab/torture/kinds.ts';
@@ -53,7 +54,7 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
   const line = new StderrStatusLine(io.err, globals.quiet);
   try {
     const folder = wanted.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));
-    line.show(`seed ${wanted.seed}: starting ${wanted.nodes} nodes`);
+    line.show(`seed ${wanted.seed}: starting ${formatCountWithNoun(wanted.nodes, 'node')}`);
     const cluster = await startTortureCluster(folder, wanted.nodes, wanted.clients, wanted.etcdApi);
     let done: CompletedTortureRun | null = null;
     let exit: number;

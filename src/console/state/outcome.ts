@@ -105,7 +105,7 @@ function contradictions(seen: Seen): readonly string[] {
   if (forecast.election === false && first !== undefined) told.push(`${first.node} was elected`);
   if (forecast.election === true) {
     if (first === undefined && lasted > forecast.withinMs + GRACE_MS) told.push('no leader within the predicted time');
-    if (first !== undefined && first.at - fault.since > forecast.withinMs) told.push('elected later than predicted');
+    if (first !== undefined && first.at - fault.since > forecast.withinMs) told.push('the election took longer');
   }
   if (forecast.writes === 'pause' && first !== undefined && !forecast.winners.includes(first.node))
     told.push(`${first.node} was not expected to win`);

@@ -17,7 +17,6 @@ interface Check {
 }
 
 interface Goal {
-  readonly line: number;
   readonly text: string;
   readonly hints: string[];
   readonly conclusions: string[];
@@ -31,6 +30,7 @@ export class Exercise {
   #reachedAt: number[] = [];
   #step = 0;
   #problem: string | null = null;
+  #wasSolved = false;
 
   /** `lines` begin with the first goal. */
   constructor(file: string, lines: readonly ScenarioLine[]) {
@@ -39,16 +39,14 @@ export class Exercise {
       const goal = this.#goals.at(-1);
       if (statement.type === 'expect') goal?.checks.push({ ...statement, line });
       if (statement.type !== 'say') continue;
-      if (statement.role === 'goal') this.#goals.push({ line, text: statement.text, hints: [], conclusions: [], checks: [] });
+      if (statement.role === 'goal') this.#goals.push({ text: statement.text, hints: [], conclusions: [], checks: [] });
       else (statement.role === 'hint' ? goal?.hints : goal?.conclusions)?.push(statement.text);
     }
   }
 
   /** Tries every condition once, so that a mistake in the file shows before the student begins. */
   async start(run: DebugRun): Promise<void> {
-    for (const { line, checks } of this.#goals) {
-      if (checks.every(({ otherwise }) => otherwise !== undefined))
-        throw new UsageError(`${this.file}:${line}: this goal has no expect`, { next: 'add one, such as: expect n2 is leader' });
+    for (const { checks } of this.#goals) {
       for (const check of checks)
         await run.holds(check.condition).catch((error: unknown) => {
           throw new UsageError(`${this.file}:${check.line}: ${errorMessageOf(error)}`);
@@ -68,6 +66,7 @@ export class Exercise {
       hint: goal?.hints.join(' ') ?? '',
       conclusion: isFresh ? (this.#goals[reached - 1]?.conclusions.join(' ') ?? '') : null,
       problem: this.#problem,
+      wasSolved: this.#wasSolved,
     };
   }
 
@@ -84,5 +83,6 @@ export class Exercise {
       if (failed.length > 0) return;
       this.#reachedAt.push(run.step);
     }
+    this.#wasSolved = true;
   }
 }

@@ -51,7 +51,21 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
     else if (expected !== null) throw new ScenarioScriptError(file, line, `${RULE} has no statement above it`);
     at += 1;
   }
+  checkGoals(file, blocks);
   return { file, title: titleOf(lines), shape: shapeOf(file, blocks), blocks };
+}
+
+/** A goal without an `expect` would be reached before the student has done anything. */
+function checkGoals(file: string, blocks: readonly ScenarioBlockWithExpectedOutput[]): void {
+  let open: number | null = null;
+  for (const { line, statement } of blocks.flatMap(({ sentences }) => sentences)) {
+    if (statement.type === 'expect' && statement.otherwise === undefined) open = null;
+    if (statement.type !== 'say' || statement.role !== 'goal') continue;
+    if (open !== null) break;
+    open = line;
+  }
+  if (open !== null)
+    throw new ScenarioScriptError(file, open, 'this goal has no expect', 'add one, such as: expect n2 is leader');
 }
 
 function parseLine(file: string, line: number, text: string): ScenarioLine | null {

@@ -5,6 +5,7 @@ import { type ClientOptions, ClusterClient } from '../../client/client.ts';
 import { CLUSTER_GONE } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { dialNode } from '../../client/dial.ts';
+import { describeStoppedNode } from '../../client/survey.ts';
 import { readAccessToken, readUncheckedClusterConfig } from './files/directory.ts';
 import type { ClusterConfig } from './files/file-schemas.ts';
 import { findNodeProcess } from './processes/processes.ts';
@@ -40,7 +41,7 @@ function dialOwn(dir: string, file: ClusterConfig): NodeDialer {
     const id = ids.get(new URL(request.url).host);
     try {
       if (id !== undefined && (await findNodeProcess(dir, id)).state === 'down') {
-        throw new RpcError('NO_QUORUM', { detail: `${id} does not run` });
+        throw new RpcError('NO_QUORUM', { detail: describeStoppedNode(id) });
       }
       return await dialNode(request);
     } catch (error) {

@@ -49,7 +49,7 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
   const unnamed = isAlone ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
   const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
   const took = stood === null ? '' : `, ${formatTimeBetween(stood.time, won.time)} after it started the election`;
-  const told = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason)}.`];
+  const told = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
   const cause = stood === null ? told : [...endOfReign(context, term, stood), standLine(context, stood)];
   return [
     ...cause,
@@ -71,7 +71,11 @@ function standLine(context: ExplanationContext, stood: ClusterEventOfRaftType<'e
       event.raft.term === stood.raft.term,
   );
   const reason = asked !== undefined && isRaftEventOfType(asked, 'election') ? asked.raft.reason : stood.raft.reason;
-  return `${stood.node} started an election at ${formatClockTime(stood.time)}${reason === '' ? '' : `: ${formatElectionReason(reason)}`}.`;
+  const cause =
+    reason === 'nobody won the election'
+      ? `it knew of no winner in term ${stood.raft.term - 1}`
+      : formatElectionReason(reason, stood.node);
+  return `${stood.node} started an election at ${formatClockTime(stood.time)}${cause === '' ? '' : `: ${cause}`}.`;
 }
 
 /**
@@ -90,7 +94,7 @@ function endOfReign(context: ExplanationContext, term: number, stood: ClusterEve
   );
   if (end === undefined) return [reign];
   const told = end.node === null ? end.text : `${end.node} ${end.text}`;
-  return [`${reign} Then, ${formatTimeBetween(end.time, stood.time)} before the election: ${told}.`];
+  return [`${reign} This happened ${formatTimeBetween(end.time, stood.time)} before the election: ${told}.`];
 }
 
 function endsReign(event: ClusterEvent, leader: NodeId): boolean {

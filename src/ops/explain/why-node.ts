@@ -87,19 +87,23 @@ function whyStanding(context: ExplanationContext, node: ObservedNode, status: Me
   const quorum = majority(listVoters(cluster).length);
   const granted = new Set([...(status.votes?.granted ?? []), node.id]).size;
   const pre = status.role === 'pre-candidate';
+  const down = cluster.nodes
+    .filter(({ id, state, unknown }) => state === 'down' && unknown === undefined && status.configuration.voters.includes(id))
+    .map(({ id }) => id);
   return [
     pre
-      ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(asked?.raft.reason)}.`
-      : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(asked?.raft.reason)}.`,
+      ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(asked?.raft.reason, node.id)}.`
+      : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(asked?.raft.reason, node.id)}.`,
     ...(blocked === null ? [] : [`It gets no messages from ${leader?.id}, the leader of term ${cluster.term}: ${blocked}.`]),
     `It has ${granted} of the ${quorum} ${pre ? 'pre-votes' : 'votes'} that it needs.`,
+    ...(down.length === 0 ? [] : [`${joinWithConjunction(down)} ${down.length === 1 ? 'is' : 'are'} down.`]),
     ...explainVoteRefusals(findVoteRepliesToCandidate(context, node.id)),
     ...(pre ? ['Pre-votes do not raise the term, so they do not disturb the other nodes.'] : []),
   ];
 }
 
-const reasonOf = (reason: string | undefined): string =>
-  reason === undefined || reason === '' ? 'its election timeout expired' : formatElectionReason(reason);
+const reasonOf = (reason: string | undefined, node: string): string =>
+  reason === undefined || reason === '' ? 'its election timeout expired' : formatElectionReason(reason, node);
 
 function ordinal(count: number): string {
   const last = count % 10;

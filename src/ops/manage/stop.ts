@@ -1,5 +1,7 @@
 /** `stop` and `rm`: stop the nodes of a cluster, or delete its data as well. */
+
 import { basename } from 'node:path';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { findClusterFolder, removeCluster, stopCluster } from '../cluster/launch/lifecycle.ts';
 import { confirmLoss } from '../terminal/ask.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../terminal/io.ts';
@@ -18,7 +20,14 @@ export async function runRemoveClusterCommand(invocation: CliCommandInvocation):
   const { io, globals } = invocation;
   const { dir, ids } = await findClusterFolder(clusterSelectionFromOptions(globals));
   const name = basename(dir);
-  if (!(await confirmLoss(invocation, `rm deletes all data of the cluster: ${ids.length} nodes in ${dir}`, name))) return 1;
+  if (
+    !(await confirmLoss(
+      invocation,
+      `rm deletes all data of the cluster: ${formatCountWithNoun(ids.length, 'node')} in ${dir}`,
+      name,
+    ))
+  )
+    return 1;
   const deleted = await removeCluster(clusterSelectionFromOptions(globals));
   await printLinesOrJson(io, globals, [`deleted ${deleted}`], { cluster: name, deleted });
   return 0;

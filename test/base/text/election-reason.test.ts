@@ -5,9 +5,12 @@ import { ELECTION_REASONS, formatElectionReason } from '../../../src/base/text/e
 it.each([
   ['encouraged by n2, n3', 'pre-votes: n2, n3'],
   ['no word from n1 for 700 ms', 'no heartbeat from n1 for 700 ms'],
+  ['n1 seems to be gone', 'connection to leader n1 lost'],
+  ['n4 seems to be gone', 'it stepped down as leader'],
+  ['n5 is in term 2', 'n5 is already in term 2'],
   ['a reason of a later release', 'a reason of a later release'],
-])('shows "%s"', (reported, shown) => {
-  expect(formatElectionReason(reported)).toBe(shown);
+])('shows "%s" of n4', (reported, shown) => {
+  expect(formatElectionReason(reported, 'n4')).toBe(shown);
 });
 
 it('has the reasons as the Raft core reports them', () => {

@@ -199,6 +199,20 @@ describe('the debugger', () => {
     expect(text).not.toContain('problem');
   });
 
+  it('drops the end of a long reason instead of cutting it', async () => {
+    const { move, on } = await open(await loadScenario(readScenarioScript(resolveScenarioPath('try-split-vote'), null).script));
+    await move('K');
+    expect(await on(2, 't')).toMatch(/n2 pre-candidate T1: no heartbeat from n1 *│/);
+  });
+
+  it('cuts no line of figure 8, and shows case (e) as no mistake once the exercise is solved', async () => {
+    const { move, on } = await open(await loadScenario(readScenarioScript(resolveScenarioPath('try-figure-8'), null).script));
+    for (const [key = '', node] of 'w1 r2 K1 e5 w5 K5 K1 e1 r3 K1 K5 e5 r2 r3'.split(' '))
+      expect(await on(Number(node), key)).not.toContain('…');
+    for (let back = 0; back < 5; back += 1) await move('z');
+    expect(await on(2, 'r')).toMatch(/ANOTHER OUTCOME.*\n│ This is case \(e\)/);
+  });
+
   it('names a partition, and what became of a message', async () => {
     const { move, type } = await open('3 without sessions');
     await move('w');

@@ -117,7 +117,7 @@ describe('a fault and what was predicted of it', () => {
 
   it.each([
     ['nobody is elected', [[3_000, at(115, killed, null)]], 'no leader within the predicted time'],
-    ['the election takes longer', [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]], 'elected later than predicted'],
+    ['the election takes longer', [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]], 'the election took longer'],
     ['the one that was lost leads again', [[200, at(115, killed, 'n1'), won(90, 'n1')]], 'n1 was not expected to win'],
   ] as const)('is marked when %s', (_, more: readonly Frame[], wrong) => {
     expect(judged([...BUSY, [80, at(115, killed, null)], ...more], 3_100)).toMatchObject({ verdict: 'broken', wrong: [wrong] });

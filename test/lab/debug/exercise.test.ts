@@ -86,11 +86,9 @@ describe('an exercise', () => {
     expect([exercise?.status.reached, run.step, run.world.hash()]).toEqual([2, 5, session.timeline.run.world.hash()]);
   });
 
-  it.each([
-    ['goal Win.\nnominate n2', 'mine.txt:2: this goal has no expect'],
-    ['goal Win.\nexpect n7 is leader', 'mine.txt:3: '],
-  ])('names the mistake in %j', async (text, message) => {
-    await expect(loadScenario(parseScenarioScript('mine.txt', `cluster 3\n${text}`))).rejects.toThrow(message);
+  it('names a mistake in a condition before the student begins', async () => {
+    const script = parseScenarioScript('mine.txt', 'cluster 3\ngoal Win.\nexpect n7 is leader');
+    await expect(loadScenario(script)).rejects.toThrow('mine.txt:3: ');
   });
 });
 

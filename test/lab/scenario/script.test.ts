@@ -47,6 +47,10 @@ describe('a script', () => {
       'cluster 3\nshow everything',
       'a.txt:2: "show everything" cannot be understood; write show log, or show log of n1,n2, or show roles, or show keys of $old',
     ],
+    [
+      'cluster 3\ngoal Win.\nrequire n2 can win else Too late.\n\ngoal Lead.\nexpect n2 is leader',
+      'a.txt:2: this goal has no expect; add one, such as: expect n2 is leader',
+    ],
     ['cluster 3\n\n----\nOK', 'a.txt:3: ---- has no statement above it'],
   ])('says where and what is wrong: %j', (text, message) => {
     expect(() => parseScenarioScript('a.txt', text)).toThrow(expect.objectContaining({ message }));

@@ -54,6 +54,11 @@ describe('links', () => {
     ]);
   });
 
+  it('quotes how long a link has been silent', () => {
+    const status = withLinks(onMachines(3), (at, peer) => across(['n3'])(at, peer) && SILENT);
+    expect(JSON.stringify(examine(status))).toContain('has not heard from n3 for 9 s');
+  });
+
   it('spares no node if only one reaches a majority', () => {
     const status = withLinks(fakeClusterStatus(3), (at, peer) => at !== 'n1' && peer !== 'n1' && SILENT);
     expect(countSpareNodes(status)).toBe(0);

@@ -81,10 +81,16 @@ describe('why leader', () => {
   it('tells the end of the leader before, who stood and why, and who voted', () => {
     const text = ask('leader', fakeClusterStatus(5, [5, 8], 2), succession);
     expect(text).toContain('n1 leads term 8.');
-    expect(text).toContain('n2 led term 7 before. Then, 96 ms before the election: n2 killed (pid 28477).');
+    expect(text).toContain('n2 led term 7 before. This happened 96 ms before the election: n2 killed (pid 28477).');
     expect(text).toMatch(/n1 started an election at [\d:.]+: n2 is gone\./);
     expect(text).toMatch(/n1 won term 8 at .*, 163 ms after it started the election: n3 and n4 voted for it\./);
     expect(text).toContain('It keeps leading because n2, n3, n4 and n5 follow it: 5 of 5 nodes, 3 are needed.');
+  });
+
+  it('says which term had no winner', () => {
+    const events = [stood(60, 'n1', 8, true, 'nobody won the election'), stood(50, 'n1', 8, false, 'encouraged by n3')];
+    const text = ask('leader', fakeClusterStatus(5, [5, 8], 2), [...events, role(10, 'n1', 'leader', 8, 'n1')]);
+    expect(text).toMatch(/n1 started an election at [\d:.]+: it knew of no winner in term 7\./);
   });
 
   it('says when that is older than what is recorded', () => {
@@ -314,4 +320,12 @@ describe('a node that others refuse', () => {
     const text = ask('leader', { ...status, leader: null });
     expect(text.match(/n3 counts/g)).toHaveLength(1);
   });
+});
+
+it('tells why a former leader asks for pre-votes, and which voters are down', () => {
+  const alone = withNode(fakeClusterStatus(3), 'n1', {}, { role: 'pre-candidate', leader: null });
+  const status = ['n2', 'n3'].reduce((all, id) => withNode(all, id, { state: 'down' }), alone);
+  const text = ask('n1', { ...status, leader: null }, [stood(10, 'n1', 9, true, 'n1 seems to be gone')]);
+  expect(text).toContain(': it stepped down as leader.');
+  expect(text).toContain('n2 and n3 are down.');
 });

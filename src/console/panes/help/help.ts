@@ -26,7 +26,8 @@ const open = (state: State, palette = false): State =>
 const list = (state: State, own: Help): List => ({
   cursor: own.cursor,
   count: listHelp(state, own.filter, own.palette).length,
-  page: state.size.rows - 8,
+  // Many entries take two rows.
+  page: Math.floor((state.size.rows - 8) / 2),
   select: (cursor) => withOverlay(state, { ...own, cursor }),
 });
 
@@ -73,17 +74,28 @@ function helpRow(lead: string, name: string, nameWidth: number, summary: string)
   ];
 }
 
-function chosenRows({ left, right }: HelpEntry, nameWidth: number, width: number, glyphs: Glyphs): readonly Row[] {
+function entryRows(
+  { left, right }: HelpEntry,
+  isChosen: boolean,
+  nameWidth: number,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const parts = wrapTextByWord(right, Math.max(1, width - nameWidth - 5), glyphs.ellipsis);
-  return parts.map((part, place) => {
-    const row = place === 0 ? helpRow(` ${glyphs.cursor} `, left, nameWidth, part) : helpRow('   ', '', nameWidth, part);
-    return highlight(row, width, glyphs.ellipsis);
+  return (parts.length === 0 ? [''] : parts).map((part, place) => {
+    const row = helpRow(isChosen && place === 0 ? ` ${glyphs.cursor} ` : '   ', place === 0 ? left : '', nameWidth, part);
+    return isChosen ? highlight(row, width, glyphs.ellipsis) : row;
   });
 }
 
 function helpView(state: State, overlay: Help, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const entries = listHelp(state, overlay.filter, overlay.palette);
-  const left = Math.min(34, Math.floor(width * 0.45), Math.max(10, ...entries.map((entry) => measureTextWidth(entry.left))));
+  // Each group has its own column, since keys are much shorter than commands. The palette shows no groups.
+  const columnOf = ({ group }: HelpEntry): string => (overlay.palette ? '' : group);
+  const widest = new Map<string, number>();
+  for (const entry of entries)
+    widest.set(columnOf(entry), Math.max(widest.get(columnOf(entry)) ?? 10, measureTextWidth(entry.left)));
+  const nameWidthOf = (entry: HelpEntry): number => Math.min(34, Math.floor(width * 0.45), widest.get(columnOf(entry)) ?? 0);
   const lines: { readonly row: Row; readonly entry: number | null }[] = [];
   let group = '';
   for (const [i, entry] of entries.entries()) {
@@ -92,8 +104,7 @@ function helpView(state: State, overlay: Help, { width, height }: Area, glyphs: 
       lines.push({ row: [span(` ${entry.group}`, 'title')], entry: null });
       group = entry.group;
     }
-    if (i !== overlay.cursor) lines.push({ row: helpRow('   ', entry.left, left, entry.right), entry: i });
-    else for (const row of chosenRows(entry, left, width, glyphs)) lines.push({ row, entry: i });
+    for (const row of entryRows(entry, i === overlay.cursor, nameWidthOf(entry), width, glyphs)) lines.push({ row, entry: i });
   }
   const at = Math.max(
     0,

@@ -34,13 +34,14 @@ export function drawDiagram(
   const draw = (line: TraceLine, lanes: Span[]): Row => {
     if (line.type !== 'row') return line.type === 'fold' ? textRow(describeFold(line.rows), 'dim') : [];
     const { row } = line;
-    if (row.type === 'note') return textRow(row.text, 'key');
+    if (row.type === 'note') return textRow(shorten(row.text, textCells), 'key');
     if (row.type === 'role') {
       const { node, role } = row;
       const glyph = role === 'leader' || role === 'down' ? role : role.endsWith('candidate') ? 'candidate' : 'follower';
       if (ids.includes(node)) lanes[ids.indexOf(node) * pitch] = span(glyphs[glyph], role === 'leader' ? role : 'warn');
       const text = `${node} ${role}${role === 'down' ? '' : ` T${row.term}`}`;
-      return [span(text, role === 'leader' ? role : 'bold'), dim(`: ${formatElectionReason(row.reason)}`)];
+      const reason = shorten(`: ${formatElectionReason(row.reason, node)}`, textCells - text.length);
+      return [span(text, role === 'leader' ? role : 'bold'), dim(reason)];
     }
     const { message, end } = row;
     const [from, to] = [ids.indexOf(message.from) * pitch, ids.indexOf(message.to) * pitch];
@@ -69,4 +70,9 @@ export function drawDiagram(
   const heads = ids.map((id) => span(id.slice(1 - pitch).padEnd(pitch), id === state.nodeCursor ? 'key' : 'bold'));
   const title = [dim((left === TIME_CELLS ? 'time' : '').padEnd(left - 2)), ...heads, span('WHAT HAPPENED', 'title')];
   return drawBox({ ...box, title }, rows, glyphs);
+}
+
+/** Drops a trailing duration or clause from a text that does not fit. */
+function shorten(text: string, cells: number): string {
+  return text.length <= cells ? text : text.replace(/ for \d+ ms$|; [a-z ]+\.$/, '');
 }

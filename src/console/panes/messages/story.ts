@@ -22,7 +22,10 @@ export function toggleHint(state: State): State {
 type Text = readonly [text: string, style: Style];
 
 function describeGoal(state: State, { reached, count, text, conclusion, problem, ...goal }: GoalStatus, glyphs: Glyphs): Text[] {
-  if (problem !== null) return [[`${glyphs.broken} ${problem} Press ${keyFor(state.keymap, 'take-back')} to go back.`, 'bad']];
+  if (problem !== null) {
+    const advice = `${problem} Press ${keyFor(state.keymap, 'take-back')} to go back.`;
+    return [goal.wasSolved ? [advice, 'bold'] : [`${glyphs.broken} ${advice}`, 'bad']];
+  }
   const done: Text[] = conclusion === null ? [] : [[`${glyphs.holds} ${conclusion || 'Goal reached.'}`, 'good']];
   if (reached === count) return done;
   return hint.get(state).at === reached
@@ -50,7 +53,8 @@ export const storyDock: Dock = {
       const text = narration ?? (debug?.title || null);
       return text === null ? [] : box(debug === null ? 'NARRATION' : 'SCENARIO', [[text, 'bold']]);
     }
-    const { reached, count, hint: help } = debug.goal;
+    const { reached, count, hint: help, problem, wasSolved } = debug.goal;
+    if (wasSolved && problem !== null) return box('ANOTHER OUTCOME', describeGoal(state, debug.goal, glyphs));
     const [action, offer] = reached === count ? ['quit', 'quit; raftkv-tui learn has more'] : ['hint', 'hint'];
     const remark = reached < count && help === '' ? [] : [span(keyFor(state.keymap, action), 'key'), dim(` ${offer}`)];
     return box(reached === count ? 'SOLVED' : `GOAL ${reached + 1} OF ${count}`, describeGoal(state, debug.goal, glyphs), remark);

@@ -41,7 +41,7 @@ export function explainLine(state: State, line: TraceLine): string {
   const { row } = line;
   if (row.type === 'note') return row.text;
   if (row.type === 'role')
-    return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason)}.`;
+    return `${row.node} is ${row.role}${row.role === 'down' ? '' : ` in term ${row.term}`}: ${formatElectionReason(row.reason, row.node)}.`;
   const isWaiting = row.end === null && state.debug !== null;
   return `${rpcNameOf(row.message)}: ${isWaiting ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row)}`;
 }

@@ -1,7 +1,9 @@
 /** Starts the nodes of a cluster that are down. The caller holds the cluster's lock. */
+
 import { readdir } from 'node:fs/promises';
 import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClusterCleanupGuardPipe, createConsoleOwnerId, spawnFaultCleanupGuard } from '../faults/guard-process.ts';
 import {
   clearActiveFaultLedger,
@@ -234,7 +236,7 @@ function refuseOtherShape(dir: string, file: ClusterConfig, options: StartCluste
   }
   if (options.count === undefined || options.count === file.nodes.length) return;
   throw new ClusterError(
-    `'${file.name}' has ${file.nodes.length} nodes, not ${options.count}. Resume it with: ${cliCommandForCluster(dir, `start ${file.nodes.length}`)};` +
+    `'${file.name}' has ${formatCountWithNoun(file.nodes.length, 'node')}, not ${options.count}. Resume it with: ${cliCommandForCluster(dir, `start ${file.nodes.length}`)};` +
       ` or begin another with --cluster NAME; or delete it with: ${cliCommandForCluster(dir, 'rm')}`,
   );
 }

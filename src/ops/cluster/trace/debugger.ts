@@ -37,6 +37,8 @@ export interface GoalStatus {
   readonly conclusion: string | null;
   /** Why the goal is out of reach from here. */
   readonly problem: string | null;
+  /** Stays true when the student goes back to try another way. */
+  readonly wasSolved: boolean;
 }
 
 export interface DebuggerStatus {

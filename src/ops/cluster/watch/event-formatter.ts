@@ -80,9 +80,9 @@ export class RaftEventFormatter {
       case 'follower': {
         // The event that names the new leader follows, and says it all.
         if (leader === null && !led && reason.endsWith(' leads')) return null;
-        if (leader === null && led) return info('role', `steps down in term ${term}${because(reason)}`, 'warn');
+        if (leader === null && led) return info('role', `steps down in term ${term}${because(reason, node)}`, 'warn');
         const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
-        const text = reason.startsWith(`${leader} leads`) ? what : `${what}${because(reason)}`;
+        const text = reason.startsWith(`${leader} leads`) ? what : `${what}${because(reason, node)}`;
         return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
       }
       case 'learner':
@@ -91,17 +91,17 @@ export class RaftEventFormatter {
         return leader === null ? null : info('role', `follows ${leader} in term ${term}, as a learner`);
       case 'pre-candidate':
       case 'candidate':
-        return led ? info('role', `steps down in term ${term}${because(reason)}`, 'warn') : null;
+        return led ? info('role', `steps down in term ${term}${because(reason, node)}`, 'warn') : null;
       default:
-        return info('role', `is now ${role satisfies never} in term ${term}${because(reason)}`);
+        return info('role', `is now ${role satisfies never} in term ${term}${because(reason, node)}`);
     }
   }
 
   #election(node: NodeId, time: number, event: RaftEvent & { readonly type: 'election' }): ClusterEventDescription {
     const { term, preVote, reason } = event;
-    if (preVote) return info('election', `asks for pre-votes for term ${term}${because(reason)}`);
+    if (preVote) return info('election', `asks for pre-votes for term ${term}${because(reason, node)}`);
     this.#candidacies.set(node, { term, since: time, votes: new Set([node]) });
-    return info('election', `starts an election for term ${term}${because(reason)}`);
+    return info('election', `starts an election for term ${term}${because(reason, node)}`);
   }
 
   #vote(node: NodeId, event: RaftEvent & { readonly type: 'vote-received' }): ClusterEventDescription {
@@ -146,8 +146,8 @@ function truncation({ from, to, leader }: RaftEvent & { readonly type: 'truncate
     : `deletes entries ${from} to ${to}: they conflict with the log of leader ${leader}`;
 }
 
-function because(reason: string): string {
-  return reason === '' ? '' : ` (${formatElectionReason(reason)})`;
+function because(reason: string, node: NodeId): string {
+  return reason === '' ? '' : ` (${formatElectionReason(reason, node)})`;
 }
 
 function info(

@@ -73,7 +73,7 @@ function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[]
   if (link.failure?.startsWith(`${peer.id} does not serve`) === true)
     return [`${node.id} reaches only a process of ${peer.id} that has halted, such as an old copy.`];
   const facts = [
-    ...(isPeerSilent(link) ? [`has not heard ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
+    ...(isPeerSilent(link) ? [`has not heard from ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
     ...(link.connected
       ? []
       : [`has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${withoutTlsHint(link.failure)}`}`]),
