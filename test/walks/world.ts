@@ -2,7 +2,7 @@
 import { assert } from '../../src/base/assert.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { initialMembershipConfiguration } from '../../src/store/node/config.ts';
-import { MembershipHistory } from '../../src/store/raft/log/membership.ts';
+import { MembershipHistory, parseMembershipConfiguration } from '../../src/store/raft/log/membership.ts';
 import type { RaftMessage } from '../../src/store/raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../src/store/raft/quorum.ts';
 import { type ClusterOptions, CoreCluster, type CoreNode } from '../support/core-cluster.ts';
@@ -117,13 +117,16 @@ export class World {
     }
   }
 
-  /** Whether the whole disks would still meet every majority, in each configuration that some node has. */
+  /** Whether the whole disks would still meet every majority, in each configuration that some node has or is being sent. */
   canLoseDisk(id: NodeId): boolean {
     // A node that starts as the only voter has no one to ask (docs/decisions/0015-identity.md).
     if ((this.cluster.node(id).configuration ?? this.cluster.configuration).voters.join() === id) return false;
     const nodes = [...this.cluster.nodes.values()];
     const isLost = ({ disk }: CoreNode): boolean => disk.hasLostData && (disk.isEmpty || disk.hardState.repairFrom !== null);
     const lost = new Set([id, ...nodes.filter(isLost).map((node) => node.id)]);
+    const sent = this.cluster.wire.flatMap((message) => (message.type === 'append-request' ? message.entries : []));
+    const coming = sent.flatMap(({ data, kind }) => (kind === 'config' ? (parseMembershipConfiguration(data) ?? []) : []));
+    if (coming.some((configuration) => containsVoterMajority(configuration, lost))) return false;
     return nodes.every(({ core, disk }) => {
       const stored = new MembershipHistory(this.cluster.configuration, disk.entries).current;
       return [stored, core?.configuration ?? stored].every((configuration) => !containsVoterMajority(configuration, lost));

@@ -88,7 +88,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^entries are on the disk|^a vote is on the disk|^\/data|the recovered term covers/,
-      seed: 3,
+      seed: 2,
     },
   },
   {
@@ -296,7 +296,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'if (a.since >= 0) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^one leader per term|^a new leader holds everything committed before/, seed: 20 },
+    caught: { by: 'test', file: 'store/raft/members/admission.test.ts', name: 'refuses a member whose list contradicts' },
   },
   {
     name: 'transfer-without-end',

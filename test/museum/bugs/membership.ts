@@ -65,7 +65,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 93 },
+    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 5 },
   },
   {
     name: 'joint-left-half-done',
@@ -118,7 +118,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (current.removed?.includes(id) === null)',
       },
     ],
-    caught: { by: 'simulation', breaks: /name of a former member/, seed: 11 },
+    caught: { by: 'simulation', breaks: /name of a former member/, seed: 6 },
   },
   {
     name: 'repairing-voter-takes-any-log',

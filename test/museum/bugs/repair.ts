@@ -16,7 +16,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return { ...found, repairFrom: null };',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a repair begins in a new term/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^a repair begins in a new term/, seed: 10 },
   },
   {
     name: 'repair-votes',
@@ -96,7 +96,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'const next = asTerm(Math.max(found.term, highest));',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a repair begins in a new term/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^a repair begins in a new term/, seed: 10 },
   },
   {
     name: 'repair-forgotten',
@@ -109,7 +109,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'repairFrom: null,',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a repair begins in a new term|^term and vote are there/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^a repair begins in a new term|^term and vote are there/, seed: 2 },
   },
   {
     name: 'empty-disk-votes',

@@ -221,7 +221,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'void isPromise;\n    outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^entries are on the disk/, seed: 8 },
+    caught: { by: 'simulation', breaks: /^entries are on the disk/, seed: 47 },
   },
   {
     name: 'acks-counted-per-round',
@@ -268,7 +268,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
     edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 8 },
+    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 5 },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',

@@ -35,7 +35,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (state.log.lastIndex >= last.index) {',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 10 },
+    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 60 },
   },
   {
     name: 'snapshot-boot-keeps-tail',
@@ -121,7 +121,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a snapshot|another than the one that was announced|^the same applied/,
-      seed: 11,
+      seed: 3,
     },
   },
   {
@@ -292,6 +292,6 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'const ids = [...this.#sessions.keys()].sort((a, b) => a - b);',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 52 },
+    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 23 },
   },
 ];
