@@ -69,6 +69,7 @@ const NODE_SHAPE = {
   repairing: expect.any(Boolean),
   divergence: null,
   fullDisk: null,
+  halted: null,
   version: expect.stringMatching(/^\d+\.\d+\.\d+/),
   waitsFor: null,
 };
@@ -252,12 +253,12 @@ describe('a cluster on the command line', () => {
     expect(await run(['config', 'set', 'cluster', 'other'])).toMatchObject({ exit: 0 });
     expect((await json('config')).json).toMatchObject({ cluster: 'other', theme: null });
     expect((await run(['status'])).err).toContain("no cluster 'other'");
-    expect(await run(['config', 'keys.undo', 'z,Ctrl-X'])).toEqual({ exit: 0, out: '', err: '' });
-    const taken = await run(['config', 'keys.heal-all', 'z']);
+    expect(await run(['config', 'keys.undo', 'Z,Ctrl-X'])).toEqual({ exit: 0, out: '', err: '' });
+    const taken = await run(['config', 'keys.heal-all', 'Z']);
     expect(taken.exit).toBe(2);
-    expect(taken.err).toContain('z is in use: "undo" has it in Cluster');
-    expect((await json('config', 'keys')).json).toMatchObject({ 'keys.undo': 'z,Ctrl-X', 'keys.heal-all': 'H' });
-    expect((await json('config')).json).toMatchObject({ keys: { undo: 'z,Ctrl-X' } });
+    expect(taken.err).toContain('Z is in use: "undo" has it in Cluster');
+    expect((await json('config', 'keys')).json).toMatchObject({ 'keys.undo': 'Z,Ctrl-X', 'keys.heal-all': 'H' });
+    expect((await json('config')).json).toMatchObject({ keys: { undo: 'Z,Ctrl-X' } });
     expect((await run(['config', 'keys.undoo', 'y'])).err).toContain('undo');
     expect(await run(['config', 'unset', 'keys.undo'])).toMatchObject({ exit: 0 });
     expect(await run(['config', 'unset', 'cluster'])).toMatchObject({ exit: 0 });

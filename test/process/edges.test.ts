@@ -78,7 +78,9 @@ it.each(SEEDS)(
 
     let accepted = 0;
     for (const { method, params } of calls) {
-      const node = random.integer(0, 3);
+      const drawn = random.integer(0, 3);
+      // This call is what a follower sends to the leader, so no node forwards it again.
+      const node = method === 'etcd.call' ? cluster.leader : drawn;
       if (params['session'] === newSession) params['session'] = (await cluster.call('session.open', {})).session;
       try {
         const result: Params | null = await cluster.call(method, params, node);
