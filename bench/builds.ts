@@ -1,7 +1,7 @@
 /**
  * Compares the cost of a put in two builds: the processor time of three nodes, and puts per second. Both clusters run at once and
  * take short turns, so that other load on the machine hits both alike. Each set starts new processes. Compare a build with itself
- * to see the noise. Run with: npm run bench:builds -- OTHER_CLONE [--clients 64] [--puts 3000] [--turns 10] [--sets 20]
+ * to see the noise. Run with: npm run bench -- builds OTHER_CLONE [--clients 64] [--puts 3000] [--turns 10] [--sets 20]
  */
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';

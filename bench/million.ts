@@ -1,7 +1,7 @@
 /**
  * Three real nodes with a million keys. Run with:
  *
- *     npm run bench:million -- [--keys N] [--steps import,snapshot,restart,catchup] [--rate N | --rate most | --share N] [--seconds N] [--json FILE]
+ *     npm run bench -- million [--keys N] [--steps import,snapshot,restart,catchup] [--rate N | --rate most | --share N] [--seconds N] [--json FILE]
  *
  * - import: as fast as `--in-flight` puts allow, with the rate and the times of each tenth; goes on where the last one ended.
  * - snapshot: overwrites at `--rate` until every node has taken one.

@@ -1,7 +1,7 @@
 /**
  * Measures the tables of docs/performance.md and writes each into the page as soon as it is complete. Needs Linux, etcd, a build
  * and an idle machine.
- * Run with: npm run bench:report -- [--only SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000] [--page FILE] [--plan]
+ * Run with: npm run bench -- report [--only SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000] [--page FILE] [--plan]
  * `--plan` lists the sections with their estimated durations, and measures nothing.
  * Exit code 1 if a benchmark fails. Its section stays as it is; a broken bound of the overload is written.
  */
@@ -29,7 +29,6 @@ const { values } = argumentsOf(import.meta.filename, {
 const settings = { rounds: Number(values.rounds), seconds: Number(values.seconds), keys: Number(values.keys) };
 const sections = sectionsFor(settings);
 const names = values.only?.split(',') ?? Object.keys(sections);
-const scripts: Readonly<Record<string, string>> = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).scripts;
 const cleanup = new Cleanup();
 
 function refuse(problem: string): never {
@@ -44,16 +43,15 @@ const minutesOf = (runs: readonly Run[]): string =>
   (runs.reduce((sum, { seconds, times = 1 }) => sum + seconds * times, 0) / 60).toFixed(1);
 
 function describe({ command, times = 1 }: Run): string {
-  return `\`npm run ${command.replace(' ', ' -- ')}\`${times > 1 ? `, ${times} times` : ''}`;
+  return `\`npm run bench -- ${command}\`${times > 1 ? `, ${times} times` : ''}`;
 }
 
 /** Null if the benchmark failed. */
 async function runOnce(command: string): Promise<readonly Result[] | null> {
-  const [script = '', ...args] = command.split(' ');
   let closed: Promise<unknown[]> | null = null;
   // Ctrl-C reaches the benchmark too, and a second signal would end it before it has stopped its clusters.
   cleanup.add(() => closed);
-  const child = fork(join(ROOT, scripts[script]?.split(' ').at(-1) ?? script), args);
+  const child = fork(join(ROOT, 'bench/run.ts'), command.split(' '));
   const results: Result[] = [];
   child.on('message', (result: Result) => results.push(result));
   closed = once(child, 'close');

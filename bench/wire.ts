@@ -1,5 +1,5 @@
 /**
- * How quick is the wire? `npm run bench:wire -- [--calls 20000]`: a server process with the real network edge
+ * How quick is the wire? `npm run bench -- wire [--calls 20000]`: a server process with the real network edge
  * in front of no store at all, the client in this process, gets and puts over one connection for each client and over fewer.
  * Then the cost of the frame check and of the peer codec alone. Processor time tells more than rates: it is counted once the
  * code is warm, over a number of calls and not a time.

@@ -1,6 +1,7 @@
 /**
- * npm's `prepare` script: builds a clone that is not built yet. `npm ci` has built it already, in `preprepare`, but a global
- * installation runs only this script, and installs no dependencies for it. `npx raftkv-tui` runs it too, so it must be quick.
+ * npm's `prepare` script. It builds when the clone itself is installed or packed. npm also runs it for `npx raftkv-tui`, which
+ * must be quick, and whenever it links the clone: then it builds only if there is no build. A global installation installs no
+ * dependencies first, so this script does.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
@@ -8,9 +9,12 @@ import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const { npm_config_cache: cache = '', npm_config_global, npm_config_install_links, npm_config_location } = process.env;
+const { npm_command: command = '', npm_config_local_prefix: project = '' } = process.env;
 
 const isGlobal = npm_config_global === 'true' || npm_config_location === 'global';
 const isTemporaryClone = existsSync(cache) && ROOT.startsWith(realpathSync(cache));
+const isOwnProject = !isGlobal && existsSync(project) && realpathSync(project) === realpathSync(ROOT);
+const needsFreshBuild = ['pack', 'publish'].includes(command) || (isOwnProject && ['ci', 'install'].includes(command));
 
 // npm would link the global folder to its temporary clone, delete the clone and report success.
 if (isGlobal && isTemporaryClone && npm_config_install_links !== 'true') {
@@ -20,7 +24,7 @@ if (isGlobal && isTemporaryClone && npm_config_install_links !== 'true') {
   process.exit(1);
 }
 
-if (!existsSync(`${ROOT}dist/cli/main.js`)) {
+if (needsFreshBuild || !existsSync(`${ROOT}dist/cli/main.js`)) {
   const install = ['ci', '--prefix', ROOT, '--global=false', '--location=project', '--include=dev', '--no-audit', '--no-fund'];
   const args = existsSync(`${ROOT}node_modules/typescript`) ? ['run', 'build'] : install;
   // npm refuses this setting of a global installation inside a project.

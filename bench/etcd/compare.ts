@@ -1,6 +1,6 @@
 /**
  * This store and etcd on the same machine, in the same run, with the same generator, in alternating rounds. Linux.
- * Run with: npm run bench:etcd -- [--nodes 3,5] [--rounds 5] [--seconds 3] [--only put,get] [--clients 1,64,256,256/16]
+ * Run with: npm run bench -- etcd [--nodes 3,5] [--rounds 5] [--seconds 3] [--only put,get] [--clients 1,64,256,256/16]
  *   [--value-size 256] [--etcd-api] [--json FILE]
  * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches.
  * `--clients`: CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.

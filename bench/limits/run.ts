@@ -1,7 +1,7 @@
 /**
  * The costliest legal requests on three nodes: the longest turn of any node's event loop, and the elections.
  * Exits with 1 after an election or a turn of over 100 ms.
- * Run with: npm run bench:limits -- [--busy] [--row TEXT] [GROUP...]
+ * Run with: npm run bench -- limits [--busy] [--row TEXT] [GROUP...]
  *
  *   GROUP    values, reads, deletes, history or snapshot; default: all
  *   --busy   for a machine that has other work: judges the processor time of turns, with an election timeout of 5 s

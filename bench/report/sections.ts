@@ -7,7 +7,7 @@ export interface Settings {
 }
 
 export interface Run {
-  /** An npm script and its arguments. */
+  /** The name of a benchmark, and its arguments. */
   readonly command: string;
   /** For benchmarks without rounds of their own. */
   readonly times?: number;
@@ -20,40 +20,36 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   /** Of one load on one store, with its warm-up. */
   const load = rounds * (seconds + 0.3) + 1;
   const millions = keys / 1e6;
-  const etcd = (only: string): string => `bench:etcd --nodes 3 ${timing} --only ${only}`;
+  const etcd = (only: string): string => `etcd --nodes 3 ${timing} --only ${only}`;
   return {
     throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 34 + 14 * load }],
-    overload: [
-      { command: `bench:overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds },
-    ],
+    overload: [{ command: `overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds }],
     limit: [{ command: etcd('limit'), seconds: 34 + 7 * load }],
     loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 42 + 14 * load }],
     watches: [{ command: etcd('fan-out,idle-watches'), seconds: 34 + 6 * load + 8 * rounds }],
     outages: [
-      { command: `bench:etcd-outages --only launch,kill,pause ${trials}`, seconds: 10 + 15 * rounds },
-      { command: `bench:figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },
-      { command: `bench:figures idle --nodes 5 --seconds ${rounds * seconds}`, seconds: 6 + rounds * seconds },
+      { command: `etcd-outages --only launch,kill,pause ${trials}`, seconds: 10 + 15 * rounds },
+      { command: `figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },
+      { command: `figures idle --nodes 5 --seconds ${rounds * seconds}`, seconds: 6 + rounds * seconds },
     ],
-    counts: [{ command: 'bench:counts --operations 2000', seconds: 8 }],
-    reads: [{ command: `bench:reads ${timing}`, seconds: 16 + 6 * load }],
-    console: [{ command: `bench:console ${trials} --seconds ${rounds * seconds}`, seconds: 35 + rounds * (1 + 3 * seconds) }],
+    counts: [{ command: 'counts --operations 2000', seconds: 8 }],
+    reads: [{ command: `reads ${timing}`, seconds: 16 + 6 * load }],
+    console: [{ command: `console ${trials} --seconds ${rounds * seconds}`, seconds: 35 + rounds * (1 + 3 * seconds) }],
     components: [
-      { command: 'bench:wire --calls 5000', times: rounds, seconds: 10 },
-      { command: 'bench:apply', seconds: 10 },
+      { command: 'wire --calls 5000', times: rounds, seconds: 10 },
+      { command: 'apply', seconds: 10 },
       {
-        command: `bench:start --keys ${keys} --after ${Math.ceil(keys / 5)} --rounds ${rounds}`,
+        command: `start --keys ${keys} --after ${Math.ceil(keys / 5)} --rounds ${rounds}`,
         seconds: millions * (30 + 4 * rounds),
       },
-      { command: `bench:snapshot ${Math.ceil(keys * 0.3)}`, times: rounds, seconds: 1 + 6 * millions },
+      { command: `snapshot ${Math.ceil(keys * 0.3)}`, times: rounds, seconds: 1 + 6 * millions },
     ],
     million: [
       {
-        command: `bench:million --keys ${keys} --steps import,snapshot,catchup --in-flight 256 --snapshot-share 0.7`,
+        command: `million --keys ${keys} --steps import,snapshot,catchup --in-flight 256 --snapshot-share 0.7`,
         seconds: 50 + 300 * millions,
       },
     ],
-    restart: [
-      { command: `bench:etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) },
-    ],
+    restart: [{ command: `etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) }],
   };
 }

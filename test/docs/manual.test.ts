@@ -2,6 +2,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
+import { BENCHMARKS } from '../../bench/benchmarks.ts';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
@@ -60,9 +61,11 @@ it('shows only commands and flags that exist', () => {
   expect(lines.flatMap((line) => mistakes(line.trim()))).toEqual([]);
 });
 
-it('shows only npm scripts that exist', () => {
+it('shows only npm scripts and benchmarks that exist', () => {
   const { scripts } = JSON.parse(read('package.json'));
   expect(PAGES.flatMap((page) => found(read(page), /npm run ([\w:-]+)/g)).filter((name) => !(name in scripts))).toEqual([]);
+  const benchmarks = PAGES.flatMap((page) => found(read(page), /npm run bench -- ([a-z-]+)/g));
+  expect(benchmarks.filter((name) => !BENCHMARKS.has(name))).toEqual([]);
 });
 
 it('links to every page from the README', () => {

@@ -1,6 +1,7 @@
-/** `npm run bench:report` can write each of its sections into docs/performance.md. */
-import { readFileSync } from 'node:fs';
+/** `npm run bench -- report` can write each of its sections into docs/performance.md. */
+import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { BENCHMARKS } from '../../bench/benchmarks.ts';
 import { replaceSection } from '../../bench/report/page.ts';
 import { sectionsFor } from '../../bench/report/sections.ts';
 import { samplesTable } from '../../bench/samples.ts';
@@ -15,10 +16,10 @@ it('has no table that the report does not write', () => {
   expect(page).toContain('## Why it is built this way');
 });
 
-it('runs only npm scripts that exist', () => {
-  const { scripts } = JSON.parse(read('package.json'));
+it('runs only benchmarks that exist', () => {
   const names = Object.values(sections).flatMap((runs) => runs.map(({ command }) => command.split(' ')[0] ?? ''));
-  expect(names.filter((name) => !(name in scripts))).toEqual([]);
+  expect(names.filter((name) => !BENCHMARKS.has(name))).toEqual([]);
+  expect([...BENCHMARKS.values()].filter((file) => !existsSync(new URL(`../../bench/${file}`, import.meta.url)))).toEqual([]);
 });
 
 it('shows the median and the range of the samples of each figure', () => {

@@ -1,0 +1,22 @@
+/** The file of each benchmark in this folder, by the name that `npm run bench -- NAME` takes. */
+export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
+  ['apply', 'apply.ts'],
+  ['builds', 'builds.ts'],
+  ['check', 'check.ts'],
+  ['console', 'console.ts'],
+  ['counts', 'counts.ts'],
+  ['etcd', 'etcd/compare.ts'],
+  ['etcd-outages', 'etcd/outages.ts'],
+  ['figures', 'figures.ts'],
+  ['limits', 'limits/run.ts'],
+  ['messages', 'messages.ts'],
+  ['million', 'million.ts'],
+  ['overload', 'overload/run.ts'],
+  ['reads', 'reads.ts'],
+  ['report', 'report.ts'],
+  ['snapshot', 'snapshot.ts'],
+  ['start', 'start.ts'],
+  ['structures', 'structures/compare.ts'],
+  ['wal', 'wal.ts'],
+  ['wire', 'wire.ts'],
+]);
