@@ -17,11 +17,15 @@ it('saves every acknowledged write, with its lease, after all data folders were 
   const client = await cluster.client();
   const { lease } = JSON.parse((await cli(cluster, 'lease', 'grant', '10m', '--json')).out);
   await client.put('leased', 'v', { lease });
-  const leader = await leaderOf(client, ids(3));
   for (const id of ids(3)) rmSync(clusterFilePaths.data(cluster.dir, id), { recursive: true });
   let acknowledged = 0;
   while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null)) acknowledged += 1;
-  for (const id of ids(3)) expect(await client.status(id)).toMatchObject({ halted: { cause: 'files-removed' } });
+  // The nodes halt one after the other, and the last two may elect another leader meanwhile.
+  const halted = await until(async () => {
+    const statuses = await Promise.all(ids(3).map((id) => client.status(id)));
+    return statuses.every((status) => status.halted?.cause === 'files-removed') ? statuses : null;
+  });
+  const [newest] = halted.toSorted((a, b) => b.revision - a.revision);
 
   const file = join(cluster.home, 'rescue.backup');
   expect(await cli(cluster, 'backup', file, '--from', 'n9')).toMatchObject({
@@ -29,7 +33,7 @@ it('saves every acknowledged write, with its lease, after all data folders were 
     err: expect.stringContaining('n1, n2, n3'),
   });
   for (const args of [
-    ['backup', file, '--from', leader],
+    ['backup', file, '--from', newest?.id ?? ''],
     ['backup', '--verify', file],
     ['restore', file, '1', '--cluster', 'rescued'],
   ])
