@@ -53,6 +53,8 @@ export class EmptyDiskVoteRecovery {
   #withoutEntries: string | null = null;
   /** Whether no member had a log entry at some moment since this process started. */
   #hasSeenNoEntries = false;
+  /** The first answer of the leader of each term. What it proves stays true when that node stops leading. */
+  readonly #leaderAnswers = new Map<Term, MemberHello>();
   #contacts = NO_CONTACTS;
   #lastReason: string | null = null;
 
@@ -142,6 +144,8 @@ export class EmptyDiskVoteRecovery {
     if (!this.hasQuestions) return;
     const { hellos, id, now, origin, timer } = this.#state;
     const configuration = this.#configurationOf(hellos.answers);
+    if (hello.leads && hellos.of(hello.from) === hello && !this.#leaderAnswers.has(hello.term))
+      this.#leaderAnswers.set(hello.term, hello);
     this.#noteContacts();
     if (!this.#isConfirmed && !isVoter(configuration, id)) {
       // A learner that never had a vote gave no promise with a former disk, so it need not ask the other members.
@@ -184,18 +188,20 @@ export class EmptyDiskVoteRecovery {
 
   /** The answers of leaders that were elected no earlier than any leader of the former disk. */
   get #leaders(): readonly MemberHello[] {
-    const { hellos, repairFrom } = this.#state;
-    return repairFrom === null ? [] : hellos.answers.filter(({ leads, term }) => leads && term >= repairFrom - 1);
+    const { repairFrom } = this.#state;
+    return repairFrom === null ? [] : [...this.#leaderAnswers.values()].filter(({ term }) => term >= repairFrom - 1);
   }
 
   #noteContacts(): void {
-    const { hellos } = this.#state;
+    const { hellos, membership, origin } = this.#state;
     const { answers } = hellos;
     const newest = newestConfiguration(answers);
     // The newest configuration has no address of a leaving member, but an older one has.
     const addresses = Object.assign({}, ...sortByLog(answers).map(({ members }) => members?.configuration.addresses));
-    const contacts =
-      newest === null ? NO_CONTACTS : { ids: [...listMemberIds(newest), ...listLeaving(newest, answers)], addresses };
+    // The only voter names no members while a change is uncommitted, and this node's files may not name that voter.
+    const strangers = answers.filter(({ from, lastIndex }) => lastIndex > origin.index && !membership.members.includes(from));
+    const ids = newest === null ? strangers.map(({ from }) => from) : [...listMemberIds(newest), ...listLeaving(newest, answers)];
+    const contacts = ids.length === 0 ? NO_CONTACTS : { ids, addresses };
     if (JSON.stringify(contacts) === JSON.stringify(this.#contacts)) return;
     this.#contacts = contacts;
     hellos.askSoon();

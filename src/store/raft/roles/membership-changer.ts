@@ -2,7 +2,7 @@
  * The leader's part of changing the cluster's members: one change at a time, by joint consensus if the voters change (Raft §6).
  * Any leader completes a change that another one began. docs/decisions/0012-membership.md has the rules and their proof.
  */
-import { asLogIndex, asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
 import { serializeMembershipConfiguration } from '../log/membership.ts';
 import {
   computeConfigurationAfterJoint,
@@ -37,6 +37,7 @@ const NO_REFUSALS: ReadonlySet<NodeId> = new Set();
 /** A round in which the leader asks all members whether they respond, before it removes one of them. */
 interface MemberInquiry {
   readonly round: number;
+  readonly lastIndex: LogIndex;
   /** Time at which members that have not responded count as unreachable. */
   readonly waitUntil: Millis;
 }
@@ -101,25 +102,28 @@ export class MembershipChanger {
    * if enough have responded.
    */
   #inquire(next: MembershipConfiguration): MembershipRefusal | { readonly reason: 'not-yet' } | null {
-    const { electionMs, now } = this.#state;
+    const { electionMs, log, now } = this.#state;
     // An earlier round of questions whose member change was not repeated in time is out of date.
     if (this.#inquiry === null || now > this.#inquiry.waitUntil + electionMs) {
-      this.#inquiry = { round: this.#ports.startRound(), waitUntil: asMillis(now + electionMs) };
+      this.#inquiry = { round: this.#ports.startRound(), lastIndex: log.lastIndex, waitUntil: asMillis(now + electionMs) };
     }
-    const { waitUntil, round } = this.#inquiry;
+    const { lastIndex, round, waitUntil } = this.#inquiry;
     const isPresent = (id: NodeId): boolean =>
-      id === this.#state.id || ((this.#ports.progressOf(id)?.readRound ?? 0) >= round && this.#hasAllData(id));
+      id === this.#state.id || ((this.#ports.progressOf(id)?.readRound ?? 0) >= round && this.#hasAllData(id, lastIndex));
     const refusal = this.#findMissingQuorum(next, isPresent);
     if (refusal !== null && now < waitUntil) return { reason: 'not-yet' };
     this.#inquiry = null;
     return refusal;
   }
 
-  /** Whether a member has all committed entries. False for one that reported lost entries, until it has caught up. */
-  #hasAllData(id: NodeId): boolean {
+  /**
+   * Whether a member has all committed entries. One that reported lost entries has its vote back only when it has stored the
+   * leader's log up to `lastIndex`, and that much is committed.
+   */
+  #hasAllData(id: NodeId, lastIndex: LogIndex): boolean {
     const progress = this.#ports.progressOf(id);
     if (progress === undefined || progress.isInDoubt) return false;
-    return !this.#state.hellos.lacksEntries(id) || progress.matchIndex >= this.#state.commitIndex;
+    return !this.#state.hellos.lacksEntries(id) || Math.min(progress.matchIndex, this.#state.commitIndex) >= lastIndex;
   }
 
   /**

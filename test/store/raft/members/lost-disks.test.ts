@@ -138,6 +138,16 @@ describe('a node that repairs its log', () => {
     expect(world.cluster.status(N3)).toMatchObject({ repairing: false, leader: N2 });
   });
 
+  it('relies on the answer of a leader after that node has stopped leading', () => {
+    const world = led([N1, N2, N3]);
+    wipe(world, N3);
+    stepUntil(world, () => world.cluster.status(N3).waitsFor === undefined);
+    world.stop(N2);
+    world.restart(N1);
+    run(world, 4 * ELECTION_MS);
+    expect(world.cluster.status(N3)).toMatchObject({ repairing: false, leader: N1 });
+  });
+
   it('helps two voters of four if the leader has died with a longer log', () => {
     const world = led([N1, N2, N3, N4]);
     world.held.add('n1>n2').add('n1>n3');
@@ -172,6 +182,7 @@ describe('a node that repairs its log', () => {
     wipe(world, N2);
     stepUntil(world, () => world.cluster.node(N2).disk.hardState.repairFrom !== null);
     world.restart(N1);
+    world.restart(N2);
     wipe(world, N3);
     run(world, 4 * ELECTION_MS);
     expect(world.cluster.status(N3).waitsFor).toBe('n3 has an empty disk and waits until a leader has repaired the log of n2');
@@ -198,6 +209,22 @@ describe('a leader', () => {
     world.wave();
     world.wave();
     expect(world.cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({ ok: false, reason: 'not-yet' });
+  });
+
+  it('does not count a voter whose repair waits for an entry to be committed', () => {
+    const world = led([N1, N2]);
+    const { cluster } = world;
+    world.hung.add(N1);
+    cluster.propose(N1, 'slow');
+    wipe(world, N2);
+    run(world, ELECTION_MS / 2);
+    expect(cluster.status(N2)).toMatchObject({ repairing: true, lastIndex: 2, commitIndex: 1 });
+    cluster.changeMembers(N1, { type: 'remove', id: N1 });
+    world.flow();
+    expect(cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({ ok: false, reason: 'not-yet' });
+    world.hung.clear();
+    world.flow();
+    expect(cluster.changeMembers(N1, { type: 'remove', id: N1 }).ok).toBe(true);
   });
 
   it('answers no read by its lease once it has appended its own removal', () => {
