@@ -4,17 +4,17 @@
  * time. This is fast and handles any range read, but it trusts the revisions, so it complements the search. If outcomes are
  * unknown it may miss a violation; it never reports a correct store.
  */
-import { type HistoryConsistencyViolation, latestRecordedEffectMicros, type RecordedOperation } from './history.ts';
+import { type ConsistencyViolation, latestEffectMicros, type RecordedOperation } from './history.ts';
 import { compareByCodePoints, selectKeysInRecordedRange } from './key-span.ts';
-import { describeRecordedOperation, formatCheckedStoreState } from './operation-description.ts';
+import { describeOperation, formatModelState } from './operation-description.ts';
 import { HighestRevisionByTime, UnclaimedRevisions, UnknownOutcomeWritesByKey } from './revision-gaps.ts';
 import {
-  findLeaseKeysInOperationHistory,
+  findLeaseKeys,
   hasOperationChangedStore,
   type KeysOfLeases,
   keysTouchedByOperation,
-  listPossibleWritesOfOperation,
-  possiblyExecutedTransactionSteps,
+  possibleSteps,
+  possibleWrites,
   valuesSeenByTransaction,
 } from './transactions.ts';
 
@@ -29,7 +29,7 @@ export interface RevisionConsistencyReport {
   /** Number of operations checked by their revisions: those that succeeded with a revision that can be interpreted. */
   readonly checked: number;
   /** Consistency rules that the revisions in the responses violate; each rule appears at most once. */
-  readonly violations: readonly HistoryConsistencyViolation[];
+  readonly violations: readonly ConsistencyViolation[];
 }
 
 export function checkRevisionConsistency(history: readonly RecordedOperation[]): RevisionConsistencyReport {
@@ -52,12 +52,12 @@ function byRevisionThenChange(a: Numbered, b: Numbered): number {
   return a.revision - b.revision || Number(b.isChange) - Number(a.isChange);
 }
 
-function twice(numbered: readonly Numbered[]): HistoryConsistencyViolation | null {
+function twice(numbered: readonly Numbered[]): ConsistencyViolation | null {
   const changes = numbered.filter(({ isChange }) => isChange);
   const at = changes.findIndex(({ revision }, place) => place > 0 && changes[place - 1]?.revision === revision);
   const [first, second] = [changes[at - 1], changes[at]];
   if (first === undefined || second === undefined) return null;
-  const text = `${describeRecordedOperation(second.operation)}: ${describeRecordedOperation(first.operation)} has the same revision, and both changed the store`;
+  const text = `${describeOperation(second.operation)}: ${describeOperation(first.operation)} has the same revision, and both changed the store`;
   return violation('revision-twice', text, [second.operation, first.operation]);
 }
 
@@ -65,32 +65,30 @@ function twice(numbered: readonly Numbered[]): HistoryConsistencyViolation | nul
  * Checks that revisions respect real time. An operation called after another had returned must not have a lower revision; if it
  * is a write, its revision must be higher.
  */
-function order(numbered: readonly Numbered[]): HistoryConsistencyViolation | null {
-  const returned = [...numbered].sort(
-    (a, b) => latestRecordedEffectMicros(a.operation) - latestRecordedEffectMicros(b.operation),
-  );
+function order(numbered: readonly Numbered[]): ConsistencyViolation | null {
+  const returned = [...numbered].sort((a, b) => latestEffectMicros(a.operation) - latestEffectMicros(b.operation));
   const called = numbered.filter(({ operation }) => !operation.stale).sort((a, b) => a.operation.call - b.operation.call);
   let highest: Numbered | null = null;
   let next = 0;
   for (const each of called) {
     for (; ; next += 1) {
       const other = returned[next];
-      if (other === undefined || latestRecordedEffectMicros(other.operation) >= each.operation.call) break;
+      if (other === undefined || latestEffectMicros(other.operation) >= each.operation.call) break;
       if (highest === null || other.revision > highest.revision) highest = other;
     }
     const least: number = highest === null ? 0 : highest.revision + Number(each.isChange);
     if (highest === null || each.revision >= least) continue;
-    const text = `${describeRecordedOperation(each.operation)}: it was called after ${describeRecordedOperation(highest.operation)} had returned`;
+    const text = `${describeOperation(each.operation)}: it was called after ${describeOperation(highest.operation)} had returned`;
     return violation('revision-order', text, [each.operation, highest.operation]);
   }
   return null;
 }
 
 function violation(
-  rule: HistoryConsistencyViolation['rule'],
+  rule: ConsistencyViolation['rule'],
   text: string,
   operations: readonly RecordedOperation[],
-): HistoryConsistencyViolation {
+): ConsistencyViolation {
   const keys = new Set(operations.flatMap((operation) => keysTouchedByOperation(operation, new Map())));
   return { rule, keys: [...keys], text, operations };
 }
@@ -121,10 +119,10 @@ class Replay {
   constructor(history: readonly RecordedOperation[], numbered: readonly Numbered[]) {
     this.#numbered = numbered;
     const certain = new Set(numbered.map(({ operation }) => operation));
-    this.#leases = findLeaseKeysInOperationHistory(history);
+    this.#leases = findLeaseKeys(history);
     this.#free = new UnclaimedRevisions(numbered.flatMap(({ revision, isChange }) => (isChange ? [revision] : [])));
     const floor = new HighestRevisionByTime(
-      numbered.map(({ operation, revision }) => ({ end: latestRecordedEffectMicros(operation), revision })),
+      numbered.map(({ operation, revision }) => ({ end: latestEffectMicros(operation), revision })),
     );
     this.#uncertain = new UnknownOutcomeWritesByKey(
       history.filter((operation) => operation.outcome !== 'failed' && !certain.has(operation)),
@@ -138,7 +136,7 @@ class Replay {
     this.#sorted = [...this.#keys.keys()].sort(compareByCodePoints);
   }
 
-  run(): HistoryConsistencyViolation | null {
+  run(): ConsistencyViolation | null {
     for (const each of this.#numbered) {
       const trouble = this.#trouble(each);
       if (trouble !== null) return trouble;
@@ -149,7 +147,7 @@ class Replay {
   }
 
   #change({ operation, revision }: Numbered): void {
-    for (const { key, lease, value } of listPossibleWritesOfOperation(operation, this.#leases)) {
+    for (const { key, lease, value } of possibleWrites(operation, this.#leases)) {
       Object.assign(this.#know(key), { value, lease, isOpen: false, since: revision, last: operation });
     }
   }
@@ -169,7 +167,7 @@ class Replay {
     return known;
   }
 
-  #trouble({ operation, revision, isChange }: Numbered): HistoryConsistencyViolation | null {
+  #trouble({ operation, revision, isChange }: Numbered): ConsistencyViolation | null {
     // A write's response describes the state before the write, so it is compared with the previous revision.
     const at = isChange ? revision - 1 : revision;
     switch (operation.op) {
@@ -194,12 +192,12 @@ class Replay {
     }
   }
 
-  #expectAll(operation: RecordedOperation & { op: 'txn' }, at: number): HistoryConsistencyViolation | null {
+  #expectAll(operation: RecordedOperation & { op: 'txn' }, at: number): ConsistencyViolation | null {
     for (const [key, value] of valuesSeenByTransaction(operation)) {
       const trouble = this.#expect(operation, key, value, at);
       if (trouble !== null) return trouble;
     }
-    for (const [place, { key }] of possiblyExecutedTransactionSteps(operation).entries()) {
+    for (const [place, { key }] of possibleSteps(operation).entries()) {
       const deleted = operation.result?.results[place]?.deleted;
       const trouble =
         deleted === undefined
@@ -216,7 +214,7 @@ class Replay {
    * Checks that the response's value of a key matches the replayed history at revision `at`, and continues the replay with that
    * value. Returns the violation, if any.
    */
-  #expect(operation: RecordedOperation, key: string, value: string | null, at: number): HistoryConsistencyViolation | null {
+  #expect(operation: RecordedOperation, key: string, value: string | null, at: number): ConsistencyViolation | null {
     const known = this.#know(key);
     const fits = known.isOpen || known.value === value || this.#explain(operation, key, value, known, at);
     if (!fits) return this.#blame(operation, key, known);
@@ -230,7 +228,7 @@ class Replay {
    * Checks that the replayed history allows the key any value except `value` at revision `at`. If only a write of unknown outcome
    * can explain this, a later response determines which one.
    */
-  #expectOther(operation: RecordedOperation, key: string, value: string | null, at: number): HistoryConsistencyViolation | null {
+  #expectOther(operation: RecordedOperation, key: string, value: string | null, at: number): ConsistencyViolation | null {
     const known = this.#know(key);
     const fits =
       known.isOpen ||
@@ -245,7 +243,7 @@ class Replay {
    */
   #explain(operation: RecordedOperation, key: string, value: string | null, known: Known, at: number): boolean {
     for (const write of this.#uncertain.of(key)) {
-      if (write.value !== value || write.used || write.call > latestRecordedEffectMicros(operation)) continue;
+      if (write.value !== value || write.used || write.call > latestEffectMicros(operation)) continue;
       const after = Math.max(known.since, write.floor);
       // All changes of a transaction or a lease revocation share one revision, so that revision may already be claimed.
       const place = write.isShared ? at : this.#free.firstIn(after, at);
@@ -263,7 +261,7 @@ class Replay {
    * Checks the response of a range read against the replayed history: returned keys have their values, and skipped keys do not
    * exist.
    */
-  #expectRows(operation: RecordedOperation & { op: 'range' }, at: number): HistoryConsistencyViolation | null {
+  #expectRows(operation: RecordedOperation & { op: 'range' }, at: number): ConsistencyViolation | null {
     const { range, result } = operation;
     if (result === null || range.countOnly) return null;
     const rows = new Map(result.kvs.map(({ key, value }) => [key, value]));
@@ -289,10 +287,10 @@ class Replay {
     return touched;
   }
 
-  #blame(operation: RecordedOperation, key: string, known: Known): HistoryConsistencyViolation {
-    const state = formatCheckedStoreState([[key, known.value]]);
-    const by = known.last === null ? 'from the beginning' : `since ${describeRecordedOperation(known.last)}`;
-    const text = `${describeRecordedOperation(operation)}: by the revisions ${state} ${by}`;
+  #blame(operation: RecordedOperation, key: string, known: Known): ConsistencyViolation {
+    const state = formatModelState([[key, known.value]]);
+    const by = known.last === null ? 'from the beginning' : `since ${describeOperation(known.last)}`;
+    const text = `${describeOperation(operation)}: by the revisions ${state} ${by}`;
     return violation('revision-replay', text, known.last === null ? [operation] : [operation, known.last]);
   }
 }

@@ -4,11 +4,11 @@
  */
 import { assert } from '../base/assert.ts';
 import { checkRevisionConsistency, type RevisionConsistencyReport } from './by-revision.ts';
-import { type KeyGroupOperationHistory, splitOperationHistoryByKeys } from './groups.ts';
-import type { HistoryConsistencyViolation, RecordedOperation } from './history.ts';
+import { type KeyGroup, splitByKeys } from './groups.ts';
+import type { ConsistencyViolation, RecordedOperation } from './history.ts';
 import { LinearizationSearch, type PartialLinearization } from './linearizable.ts';
-import { describeRecordedOperation, formatCheckedStoreState } from './operation-description.ts';
-import { findObviousConsistencyViolations } from './quick-checks.ts';
+import { describeOperation, formatModelState } from './operation-description.ts';
+import { findObviousViolations } from './quick-checks.ts';
 import { isLinearizableByRevision } from './suggested-order.ts';
 
 export type LinearizabilityVerdict = 'linearizable' | 'not-linearizable' | 'gave-up';
@@ -17,22 +17,22 @@ export type LinearizabilityVerdict = 'linearizable' | 'not-linearizable' | 'gave
  * Maximum number of configurations (search states) that the linearizability searches of one history visit together: some seconds
  * of work. At the limit, the unfinished searches are given up.
  */
-export const MAX_LINEARIZABILITY_SEARCH_STATES = 5_000_000;
+export const MAX_SEARCH_STATES = 5_000_000;
 
 /** Counterexample to linearizability: a group of keys, and the longest valid order found for its operations. */
-export interface LinearizabilityCounterexample {
-  readonly group: KeyGroupOperationHistory;
+export interface Counterexample {
+  readonly group: KeyGroup;
   readonly order: PartialLinearization;
 }
 
 export interface LinearizabilityReport {
   readonly verdict: LinearizabilityVerdict;
-  readonly violations: readonly HistoryConsistencyViolation[];
+  readonly violations: readonly ConsistencyViolation[];
   /**
    * Counterexample to linearizability. Null if the history passes, the search was given up, or the violation has no such order:
    * inconsistent revisions, or a stale read.
    */
-  readonly culprit: LinearizabilityCounterexample | null;
+  readonly culprit: Counterexample | null;
   readonly groups: number;
   /** Key groups whose linearizability search ran out of budget or memory, each as the list of its keys. */
   readonly givenUp: readonly (readonly string[])[];
@@ -43,7 +43,7 @@ export interface LinearizabilityReport {
 }
 
 interface Task {
-  readonly group: KeyGroupOperationHistory;
+  readonly group: KeyGroup;
   /** Linearizability search of this key group; null before its first step, since a search uses much memory. */
   search: LinearizationSearch | null;
 }
@@ -69,9 +69,9 @@ const PICTURE_BUDGET = 200_000;
 /** Checks one recorded history for linearizability, in short steps between which the program can do other work. */
 export class LinearizabilityChecker {
   readonly #history: readonly RecordedOperation[];
-  readonly #groups: readonly KeyGroupOperationHistory[];
-  readonly #givenUp: KeyGroupOperationHistory[] = [];
-  #violations: HistoryConsistencyViolation[] = [];
+  readonly #groups: readonly KeyGroup[];
+  readonly #givenUp: KeyGroup[] = [];
+  #violations: ConsistencyViolation[] = [];
   #revisions: RevisionConsistencyReport | null = null;
   #round: Task[] = [];
   #later: Task[] = [];
@@ -80,13 +80,13 @@ export class LinearizabilityChecker {
   #budget: number;
   #states = 0;
   #settled = 0;
-  #culprit: LinearizabilityCounterexample | null = null;
+  #culprit: Counterexample | null = null;
   #done = false;
 
   constructor(history: readonly RecordedOperation[], options: { readonly budget?: number } = {}) {
     this.#history = history;
-    this.#budget = options.budget ?? MAX_LINEARIZABILITY_SEARCH_STATES;
-    this.#groups = splitOperationHistoryByKeys(history);
+    this.#budget = options.budget ?? MAX_SEARCH_STATES;
+    this.#groups = splitByKeys(history);
   }
 
   /**
@@ -122,7 +122,7 @@ export class LinearizabilityChecker {
 
   #begin(): void {
     this.#revisions = checkRevisionConsistency(this.#history);
-    const quick = findObviousConsistencyViolations(this.#history);
+    const quick = findObviousViolations(this.#history);
     this.#violations = [...quick, ...this.#revisions.violations];
     const [first] = quick;
     if (first !== undefined) {
@@ -138,7 +138,7 @@ export class LinearizabilityChecker {
    * Ends the linearizability check after a quick rule has proven a violation. It searches on only to find the longest valid
    * order, which the drawing shows.
    */
-  #draw(violation: HistoryConsistencyViolation): void {
+  #draw(violation: ConsistencyViolation): void {
     // A stale read, which the caller permitted, may also violate a rule. It belongs to no key group, so there is no order to draw
     // for it.
     const [culprit] = violation.operations;
@@ -202,7 +202,7 @@ export class LinearizabilityChecker {
     this.#done = true;
   }
 
-  #convict(group: KeyGroupOperationHistory, order: PartialLinearization): void {
+  #convict(group: KeyGroup, order: PartialLinearization): void {
     this.#culprit = { group, order };
     this.#violations.unshift(noOrder(group, order));
     this.#done = true;
@@ -223,7 +223,7 @@ export function checkLinearizability(
  * Returns the longest valid order found for a key group that is not linearizable. The normal search avoids dead ends and stops
  * before the contradiction. A second search with `patient: false` reaches it, so its order explains the violation better.
  */
-function longestOrder(group: KeyGroupOperationHistory, found: PartialLinearization): PartialLinearization {
+function longestOrder(group: KeyGroup, found: PartialLinearization): PartialLinearization {
   if (found.blocked === null) return found;
   const search = new LinearizationSearch(group, { patient: false });
   search.run(PICTURE_BUDGET);
@@ -231,15 +231,9 @@ function longestOrder(group: KeyGroupOperationHistory, found: PartialLinearizati
   return other.placed.length >= found.placed.length ? other : found;
 }
 
-function noOrder(
-  { keys, operations }: KeyGroupOperationHistory,
-  { placed, blocked, state }: PartialLinearization,
-): HistoryConsistencyViolation {
+function noOrder({ keys, operations }: KeyGroup, { placed, blocked, state }: PartialLinearization): ConsistencyViolation {
   const culprit = blocked === null ? undefined : operations[blocked];
   const far = `the longest order has ${placed.length} of ${operations.length} operations`;
-  const then =
-    culprit === undefined
-      ? ''
-      : `; then ${formatCheckedStoreState(state)}, and ${describeRecordedOperation(culprit)} must come next`;
+  const then = culprit === undefined ? '' : `; then ${formatModelState(state)}, and ${describeOperation(culprit)} must come next`;
   return { rule: 'no-order', keys, text: `${far}${then}`, operations: culprit === undefined ? [] : [culprit] };
 }

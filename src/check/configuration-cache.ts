@@ -13,7 +13,7 @@ const MAX_WORDS = 67_108_864;
 /** Words in front of the bit set in each record of the linearizability search's cache: offset after the record, hash, state. */
 const HEADER = 3;
 
-export class VisitedLinearizationStates {
+export class VisitedStates {
   /** Hash table of the visited search states: offsets of their records in the pool. 0 is an empty slot. */
   #slots = new Int32Array(FIRST_SLOTS);
   #pool = new Int32Array(FIRST_WORDS);

@@ -3,18 +3,18 @@
  * is (locality, Herlihy and Wing 1990, section 3.2). A range read, a transaction and the end of a lease each join all keys that
  * they touch into one group. For a range read this includes keys that it did not find.
  */
-import { latestRecordedEffectMicros, type RecordedOperation, type RecordedRangeQuery } from './history.ts';
+import { latestEffectMicros, type RecordedOperation, type RecordedRangeQuery } from './history.ts';
 import { compareByCodePoints, selectKeysInRecordedRange } from './key-span.ts';
 import {
-  findLeaseKeysInOperationHistory,
+  findLeaseKeys,
   type KeysOfLeases,
   keysTouchedByOperation,
-  listPossibleWritesOfOperation,
-  possiblyExecutedTransactionSteps,
-  type RecordedSingleKeyOperation,
+  possibleSteps,
+  possibleWrites,
+  type SingleKeyOperation,
 } from './transactions.ts';
 
-export interface KeyGroupOperationHistory {
+export interface KeyGroup {
   /** Keys that are checked together for linearizability, sorted. Empty for range reads that touch no key of the history. */
   readonly keys: readonly string[];
   /** Recorded operations on the group's keys, sorted by call time. */
@@ -27,7 +27,7 @@ export interface KeyGroupOperationHistory {
  * Whether the linearizability check must place the operation in its order. It need not place failed operations, permitted stale
  * reads, and reads without a response.
  */
-export function isSubjectToLinearizability(operation: RecordedOperation): boolean {
+export function mustBeLinearizable(operation: RecordedOperation): boolean {
   if (operation.outcome === 'failed') return false;
   const reads = operation.op === 'get' || operation.op === 'range';
   return !reads || (operation.outcome === 'ok' && !operation.stale);
@@ -37,9 +37,9 @@ export function isSubjectToLinearizability(operation: RecordedOperation): boolea
  * Splits a recorded history into groups of related keys, smallest first. Omits operations that cannot affect the linearizability
  * verdict.
  */
-export function splitOperationHistoryByKeys(history: readonly RecordedOperation[]): readonly KeyGroupOperationHistory[] {
-  const judged = history.filter(isSubjectToLinearizability);
-  const leases = findLeaseKeysInOperationHistory(judged);
+export function splitByKeys(history: readonly RecordedOperation[]): readonly KeyGroup[] {
+  const judged = history.filter(mustBeLinearizable);
+  const leases = findLeaseKeys(judged);
   const sorted = keysOf(judged, leases);
   const forest = new Forest();
   const touched = new Map<string, readonly string[]>();
@@ -123,15 +123,15 @@ function withoutUnseen(
       for (const key of leases.get(operation.lease) ?? []) (seen.get(key) ?? { partly: false }).partly = true;
   }
   return operations.filter((operation) => {
-    if (latestRecordedEffectMicros(operation) !== Number.POSITIVE_INFINITY || operation.op === 'range') return true;
-    return listPossibleWritesOfOperation(operation, leases).some(({ key, value }) => {
+    if (latestEffectMicros(operation) !== Number.POSITIVE_INFINITY || operation.op === 'range') return true;
+    return possibleWrites(operation, leases).some(({ key, value }) => {
       const of = seen.get(key);
       return of === undefined || of.partly || of.values.has(value);
     });
   });
 }
 
-function observe(operation: RecordedSingleKeyOperation, seen: Seen | undefined): void {
+function observe(operation: SingleKeyOperation, seen: Seen | undefined): void {
   if (seen === undefined) return;
   if (operation.op === 'get' && operation.result !== null) seen.values.add(operation.result.value);
   if (operation.op === 'delete' && operation.result !== null) {
@@ -157,7 +157,7 @@ function lookAtTransaction(operation: RecordedOperation & { op: 'txn' }, seen: R
     if (equal && result?.succeeded === true) of.values.add(value);
     else of.partly = true;
   }
-  for (const [place, { key, op }] of possiblyExecutedTransactionSteps(operation).entries()) {
+  for (const [place, { key, op }] of possibleSteps(operation).entries()) {
     const of = seen.get(key);
     const told = result?.results[place];
     if (of === undefined || told === undefined || op === 'put') continue;

@@ -115,7 +115,7 @@ export type RecordedOperation = RecordedOperationArgsAndResult & {
 };
 
 /** Latest time at which a recorded operation can have taken effect, in microseconds; infinite if it has no response. */
-export function latestRecordedEffectMicros(operation: RecordedOperation): number {
+export function latestEffectMicros(operation: RecordedOperation): number {
   return operation.outcome === 'unknown' || operation.return === null ? Number.POSITIVE_INFINITY : operation.return;
 }
 
@@ -123,7 +123,7 @@ export function latestRecordedEffectMicros(operation: RecordedOperation): number
  * The value that a recorded operation leaves in its key if it succeeds; null if it deletes the key; undefined if it cannot write
  * or affects several keys.
  */
-export function valueWrittenByRecordedOperation(operation: RecordedOperation): string | null | undefined {
+export function writtenValue(operation: RecordedOperation): string | null | undefined {
   switch (operation.op) {
     case 'put':
       return operation.value;
@@ -179,7 +179,7 @@ function asked(operation: RecordedOperation): object {
  * Consistency rule that a history violates. `no-order`: no valid order of the operations exists, so the history is not
  * linearizable. Each other rule is sufficient proof of that.
  */
-export type HistoryConsistencyRule =
+export type ConsistencyRule =
   | 'no-order'
   | 'never-written'
   | 'failed-write-seen'
@@ -190,8 +190,8 @@ export type HistoryConsistencyRule =
   | 'revision-twice'
   | 'revision-replay';
 
-export interface HistoryConsistencyViolation {
-  readonly rule: HistoryConsistencyRule;
+export interface ConsistencyViolation {
+  readonly rule: ConsistencyRule;
   readonly keys: readonly string[];
   /** Explains the consistency violation in one sentence. Contains keys and values unescaped: escape it before display. */
   readonly text: string;

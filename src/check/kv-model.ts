@@ -1,22 +1,22 @@
 /** The sequential key-value model that the linearizability search runs against. */
-import type { KeyGroupOperationHistory } from './groups.ts';
-import { IMPOSSIBLE_MODEL_TRANSITION, NumberedModelStates, type SequentialKvModel } from './model.ts';
-import { RecordedValueToIntegerMap, SingleKeyOperationColumns } from './point-operations.ts';
+import type { KeyGroup } from './groups.ts';
+import { NO_TRANSITION, NumberedModelStates, type SequentialKvModel } from './model.ts';
+import { SingleKeyOperationColumns, ValueIds } from './point-operations.ts';
 import {
-  canRecordedRangeObserveValue,
-  createLinearizabilityRangeConstraint,
-  type LinearizabilityRangeConstraint,
-  satisfiesRecordedRangeResult,
-  valuesReadByRecordedRange,
+  canRangeObserve,
+  createRangeConstraint,
+  type RangeConstraint,
+  satisfiesRange,
+  valuesReadByRange,
 } from './range-check.ts';
-import { LinearizabilityTransactionModel } from './transaction-model.ts';
+import { TransactionModel } from './transaction-model.ts';
 
 /**
  * Creates the key-value model for the linearizability search of a key group. The state of a single key is its value; the state of
  * several keys joined by range reads is the number of a tuple of values.
  */
-export function createSequentialKvModel(group: KeyGroupOperationHistory): SequentialKvModel {
-  if (group.operations.some(({ op }) => op === 'txn' || op === 'revoke')) return new LinearizabilityTransactionModel(group);
+export function createSequentialKvModel(group: KeyGroup): SequentialKvModel {
+  if (group.operations.some(({ op }) => op === 'txn' || op === 'revoke')) return new TransactionModel(group);
   return group.ranged || group.keys.length !== 1 ? new TupleModel(group) : new RegisterModel(group);
 }
 
@@ -25,10 +25,10 @@ const listOf = (value: number | null): readonly number[] => (value === null ? []
 class RegisterModel implements SequentialKvModel {
   readonly initial = 0;
   readonly #key: string;
-  readonly #values = new RecordedValueToIntegerMap(1);
+  readonly #values = new ValueIds(1);
   readonly #operations: SingleKeyOperationColumns;
 
-  constructor(group: KeyGroupOperationHistory) {
+  constructor(group: KeyGroup) {
     this.#key = group.keys[0] ?? '';
     this.#operations = new SingleKeyOperationColumns(group, this.#values);
   }
@@ -74,22 +74,21 @@ class RegisterModel implements SequentialKvModel {
 class TupleModel implements SequentialKvModel {
   readonly initial: number;
   readonly #keys: readonly string[];
-  readonly #values: RecordedValueToIntegerMap;
+  readonly #values: ValueIds;
   readonly #operations: SingleKeyOperationColumns;
-  readonly #ranges = new Map<number, LinearizabilityRangeConstraint>();
+  readonly #ranges = new Map<number, RangeConstraint>();
   readonly #states = new NumberedModelStates();
   /** Cached transitions of the linearizability search's model: from a state and a written value to the next state. */
   readonly #steps = new Map<number, number>();
 
-  constructor(group: KeyGroupOperationHistory) {
+  constructor(group: KeyGroup) {
     const { keys, operations } = group;
     this.#keys = keys;
-    this.#values = new RecordedValueToIntegerMap(keys.length);
+    this.#values = new ValueIds(keys.length);
     this.#operations = new SingleKeyOperationColumns(group, this.#values);
     const slotOf = new Map(keys.map((key, slot) => [key, slot]));
     for (const [at, operation] of operations.entries()) {
-      if (operation.op === 'range')
-        this.#ranges.set(at, createLinearizabilityRangeConstraint(operation, keys, slotOf, this.#values));
+      if (operation.op === 'range') this.#ranges.set(at, createRangeConstraint(operation, keys, slotOf, this.#values));
     }
     this.initial = this.#states.numberOf(Int32Array.from(keys.keys()));
   }
@@ -101,12 +100,11 @@ class TupleModel implements SequentialKvModel {
   step(state: number, operation: number): number {
     const tuple = this.#states.get(state);
     const range = this.#ranges.get(operation);
-    if (range !== undefined) return satisfiesRecordedRangeResult(tuple, range) ? state : IMPOSSIBLE_MODEL_TRANSITION;
+    if (range !== undefined) return satisfiesRange(tuple, range) ? state : NO_TRANSITION;
     const slot = this.#operations.slotOf(operation);
     const current = tuple[slot] ?? slot;
     const next = this.#operations.step(current, operation);
-    if (next === current || next === IMPOSSIBLE_MODEL_TRANSITION)
-      return next === IMPOSSIBLE_MODEL_TRANSITION ? IMPOSSIBLE_MODEL_TRANSITION : state;
+    if (next === current || next === NO_TRANSITION) return next === NO_TRANSITION ? NO_TRANSITION : state;
     const step = state * this.#values.count + next;
     const known = this.#steps.get(step);
     if (known !== undefined) return known;
@@ -123,7 +121,7 @@ class TupleModel implements SequentialKvModel {
 
   valuesSeen(operation: number): readonly number[] {
     const range = this.#ranges.get(operation);
-    return range === undefined ? listOf(this.#operations.valueSeen(operation)) : valuesReadByRecordedRange(range);
+    return range === undefined ? listOf(this.#operations.valueSeen(operation)) : valuesReadByRange(range);
   }
 
   valuesWritten(operation: number): readonly number[] {
@@ -144,7 +142,7 @@ class TupleModel implements SequentialKvModel {
     if (value === null) return false;
     const slot = this.#operations.slotOf(writer);
     const range = this.#ranges.get(viewer);
-    if (range !== undefined) return canRecordedRangeObserveValue(range, slot, value);
+    if (range !== undefined) return canRangeObserve(range, slot, value);
     return this.#operations.slotOf(viewer) === slot && this.#operations.mayNotice(viewer, value);
   }
 

@@ -10,13 +10,13 @@
  * - An operation of unknown outcome, which has no return, is placed only right before an operation that could observe
  *   its effect.
  */
-import { VisitedLinearizationStates } from './configuration-cache.ts';
-import type { KeyGroupOperationHistory } from './groups.ts';
-import { latestRecordedEffectMicros, type RecordedOperation } from './history.ts';
+import { VisitedStates } from './configuration-cache.ts';
+import type { KeyGroup } from './groups.ts';
+import { latestEffectMicros, type RecordedOperation } from './history.ts';
 import { createSequentialKvModel } from './kv-model.ts';
-import { IMPOSSIBLE_MODEL_TRANSITION, type SequentialKvModel } from './model.ts';
+import { NO_TRANSITION, type SequentialKvModel } from './model.ts';
 import { LinearizedOperationSet } from './placed-set.ts';
-import { UnlinearizedOperationsByValue } from './unlinearized-operations.ts';
+import { UnlinearizedOperations } from './unlinearized-operations.ts';
 
 /** Status of a linearizability search. `open`: it is not finished. `full`: it reached its memory limit. */
 export type LinearizationSearchStatus = 'open' | 'linearizable' | 'not-linearizable' | 'full';
@@ -43,9 +43,9 @@ export class LinearizationSearch {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #placed: LinearizedOperationSet;
-  readonly #outlook: UnlinearizedOperationsByValue;
+  readonly #outlook: UnlinearizedOperations;
   readonly #patient: boolean;
-  readonly #cache = new VisitedLinearizationStates();
+  readonly #cache = new VisitedStates();
   /**
    * Operations in the order in which the search has placed them. For each branch of the search, `#branchAt` is its start in this
    * list and `#branchState` the state before it.
@@ -66,14 +66,14 @@ export class LinearizationSearch {
    * Prepares the linearizability search of a key group. `patient: false` overwrites values although an operation must still
    * observe them. This is slower, but the search ends at a contradiction that is easier to understand.
    */
-  constructor(group: KeyGroupOperationHistory, options: { readonly patient?: boolean } = {}) {
+  constructor(group: KeyGroup, options: { readonly patient?: boolean } = {}) {
     const { operations } = group;
     const count = operations.length;
     this.#operations = operations;
     this.#model = createSequentialKvModel(group);
-    this.#unending = operations.map((operation) => latestRecordedEffectMicros(operation) === Number.POSITIVE_INFINITY);
+    this.#unending = operations.map((operation) => latestEffectMicros(operation) === Number.POSITIVE_INFINITY);
     this.#placed = new LinearizedOperationSet(this.#unending);
-    this.#outlook = new UnlinearizedOperationsByValue(this.#model, count);
+    this.#outlook = new UnlinearizedOperations(this.#model, count);
     this.#patient = options.patient !== false;
     this.#next = new Int32Array(2 * count + 1);
     this.#previous = new Int32Array(2 * count + 1);
@@ -128,7 +128,7 @@ export class LinearizationSearch {
    */
   #link(): void {
     const operations = this.#operations;
-    const ends = operations.map(latestRecordedEffectMicros);
+    const ends = operations.map(latestEffectMicros);
     const returns = ends.flatMap((end, at) => (end === Number.POSITIVE_INFINITY ? [] : [at]));
     returns.sort((a, b) => (ends[a] ?? 0) - (ends[b] ?? 0));
     let last = HEAD;
@@ -148,8 +148,8 @@ export class LinearizationSearch {
 
   #tryCall(operation: number): void {
     // The search has already placed all reads that match the current state, so a read that is left does not match it.
-    const next = this.#model.isRead(operation) ? IMPOSSIBLE_MODEL_TRANSITION : this.#model.step(this.#state, operation);
-    if (next === IMPOSSIBLE_MODEL_TRANSITION || this.#isInVain(operation, next)) {
+    const next = this.#model.isRead(operation) ? NO_TRANSITION : this.#model.step(this.#state, operation);
+    if (next === NO_TRANSITION || this.#isInVain(operation, next)) {
       this.#node = this.#after(this.#node);
       return;
     }
@@ -216,8 +216,7 @@ export class LinearizationSearch {
     const count = this.#operations.length;
     for (let last = HEAD, node = this.#after(HEAD); node !== HEAD && node <= count; node = this.#after(last)) {
       const operation = node - 1;
-      if (this.#model.isRead(operation) && this.#model.step(this.#state, operation) !== IMPOSSIBLE_MODEL_TRANSITION)
-        this.#place(operation);
+      if (this.#model.isRead(operation) && this.#model.step(this.#state, operation) !== NO_TRANSITION) this.#place(operation);
       else last = node;
     }
   }

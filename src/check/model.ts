@@ -1,11 +1,11 @@
 /** The interface between the linearizability search and its data model: states, operations and values are small integers. */
 import { assert } from '../base/assert.ts';
 
-export const IMPOSSIBLE_MODEL_TRANSITION = -1;
+export const NO_TRANSITION = -1;
 
 export interface SequentialKvModel {
   readonly initial: number;
-  /** The store's state after `operation`, or IMPOSSIBLE_MODEL_TRANSITION if the operation's recorded response contradicts `state`. */
+  /** The store's state after `operation`, or NO_TRANSITION if the operation's recorded response contradicts `state`. */
   step(state: number, operation: number): number;
   /**
    * Whether the operation, with its recorded result, leaves every state unchanged. The search places such reads without a branch.

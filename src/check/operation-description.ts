@@ -11,12 +11,12 @@ const LONGEST_VALUE = 40;
 const MAX_ROWS = 4;
 
 /** Describes a recorded operation with the name of its client process, for example `c1 get "x" → "5"`. */
-export function describeRecordedOperation(operation: RecordedOperation): string {
-  return `${operation.process} ${describeOperationWithoutProcess(operation)}`;
+export function describeOperation(operation: RecordedOperation): string {
+  return `${operation.process} ${describeCall(operation)}`;
 }
 
 /** Describes a recorded operation without the name of its client process, for example `get "x" → "5"`. */
-export function describeOperationWithoutProcess(operation: RecordedOperation): string {
+export function describeCall(operation: RecordedOperation): string {
   const asked = askedWords(operation);
   if (operation.outcome === 'unknown') return `${asked} → ? (unknown)`;
   if (operation.outcome === 'failed') return `${asked} (failed)`;
@@ -24,7 +24,7 @@ export function describeOperationWithoutProcess(operation: RecordedOperation): s
   return `${asked}${answerWords(operation)}${operation.stale ? ' (stale)' : ''}${revision}`;
 }
 
-export function formatCheckedStoreValue(value: string | null): string {
+export function formatModelValue(value: string | null): string {
   if (value === null) return 'absent';
   return value.length > LONGEST_VALUE ? `${JSON.stringify(value.slice(0, LONGEST_VALUE))}…` : JSON.stringify(value);
 }
@@ -33,13 +33,11 @@ export function formatCheckedStoreValue(value: string | null): string {
  * Describes keys and their values for an explanation of the checker, for example `x = "5", y absent`. Includes at most the first
  * `most` keys.
  */
-export function formatCheckedStoreState(state: readonly (readonly [string, string | null])[], most = 8): string {
+export function formatModelState(state: readonly (readonly [string, string | null])[], most = 8): string {
   const words = state
     .slice(0, most)
     .map(([key, value]) =>
-      value === null
-        ? `${formatCheckedStoreValue(key)} absent`
-        : `${formatCheckedStoreValue(key)} = ${formatCheckedStoreValue(value)}`,
+      value === null ? `${formatModelValue(key)} absent` : `${formatModelValue(key)} = ${formatModelValue(value)}`,
     );
   return state.length > most ? `${words.join(', ')} and ${state.length - most} more` : words.join(', ');
 }
@@ -50,17 +48,17 @@ function askedWords(operation: RecordedOperation): string {
       return stepWords(operation);
     case 'get':
     case 'delete':
-      return `${operation.op} ${formatCheckedStoreValue(operation.key)}`;
+      return `${operation.op} ${formatModelValue(operation.key)}`;
     case 'cas':
-      return `cas ${formatCheckedStoreValue(operation.key)} from ${formatCheckedStoreValue(operation.expect)} to ${formatCheckedStoreValue(operation.value)}`;
+      return `cas ${formatModelValue(operation.key)} from ${formatModelValue(operation.expect)} to ${formatModelValue(operation.value)}`;
     case 'range':
       return `range ${rangeWords(operation.range)}`;
     case 'revoke':
-      return `revoke lease ${formatCheckedStoreValue(operation.lease)}`;
+      return `revoke lease ${formatModelValue(operation.lease)}`;
     case 'txn': {
       const { compare, failure, success } = operation;
       const conditions = compare.map(
-        ({ equal, key, value }) => `${formatCheckedStoreValue(key)} ${equal ? 'is' : 'is not'} ${formatCheckedStoreValue(value)}`,
+        ({ equal, key, value }) => `${formatModelValue(key)} ${equal ? 'is' : 'is not'} ${formatModelValue(value)}`,
       );
       const condition = conditions.length === 0 ? '' : `if ${conditions.join(' and ')} then `;
       const otherwise = failure.length === 0 ? '' : ` else ${stepsWords(failure)}`;
@@ -72,14 +70,14 @@ function askedWords(operation: RecordedOperation): string {
 const stepsWords = (steps: readonly RecordedTransactionStep[]): string => `[${steps.map((step) => stepWords(step)).join('; ')}]`;
 
 function stepWords(step: RecordedTransactionStep): string {
-  if (step.op !== 'put') return `${step.op} ${formatCheckedStoreValue(step.key)}`;
-  const lease = step.lease === undefined ? '' : ` with lease ${formatCheckedStoreValue(step.lease)}`;
-  return `put ${formatCheckedStoreValue(step.key)} = ${formatCheckedStoreValue(step.value)}${lease}`;
+  if (step.op !== 'put') return `${step.op} ${formatModelValue(step.key)}`;
+  const lease = step.lease === undefined ? '' : ` with lease ${formatModelValue(step.lease)}`;
+  return `put ${formatModelValue(step.key)} = ${formatModelValue(step.value)}${lease}`;
 }
 
 function resultWords({ deleted, value }: RecordedTransactionStepResult): string {
   if (deleted !== undefined) return deleted ? 'deleted' : 'nothing there';
-  return value === undefined ? 'done' : formatCheckedStoreValue(value);
+  return value === undefined ? 'done' : formatModelValue(value);
 }
 
 function answerWords(operation: RecordedOperation): string {
@@ -87,7 +85,7 @@ function answerWords(operation: RecordedOperation): string {
     case 'put':
       return '';
     case 'get':
-      return ` → ${formatCheckedStoreValue(operation.result?.value ?? null)}`;
+      return ` → ${formatModelValue(operation.result?.value ?? null)}`;
     case 'delete': {
       const deleted = operation.result?.deleted ?? null;
       return deleted === null ? '' : deleted ? ' → deleted' : ' → nothing there';
@@ -95,7 +93,7 @@ function answerWords(operation: RecordedOperation): string {
     case 'cas': {
       const { result } = operation;
       if (result === null) return '';
-      const current = result.current === undefined ? '' : `, now ${formatCheckedStoreValue(result.current)}`;
+      const current = result.current === undefined ? '' : `, now ${formatModelValue(result.current)}`;
       return result.swapped ? ' → swapped' : ` → refused${current}`;
     }
     case 'range':
@@ -114,19 +112,17 @@ function answerWords(operation: RecordedOperation): string {
 
 function rangeWords({ start, end, prefix, limit, reverse }: RecordedRangeQuery): string {
   const bounds =
-    prefix !== null && start === '' && end === null ? `${formatCheckedStoreValue(prefix)}*` : boundsWords(start, end, prefix);
+    prefix !== null && start === '' && end === null ? `${formatModelValue(prefix)}*` : boundsWords(start, end, prefix);
   return `${bounds}${limit === 0 ? '' : ` limit ${limit}`}${reverse ? ' reverse' : ''}`;
 }
 
 function boundsWords(start: string, end: string | null, prefix: string | null): string {
-  const within = `${formatCheckedStoreValue(start)}..${end === null ? '' : formatCheckedStoreValue(end)}`;
-  return prefix === null ? within : `${within} with ${formatCheckedStoreValue(prefix)}*`;
+  const within = `${formatModelValue(start)}..${end === null ? '' : formatModelValue(end)}`;
+  return prefix === null ? within : `${within} with ${formatModelValue(prefix)}*`;
 }
 
 function rowsWords({ kvs, count, more }: RecordedRangeResult): string {
-  const rows = kvs
-    .slice(0, MAX_ROWS)
-    .map(({ key, value }) => `${formatCheckedStoreValue(key)} = ${formatCheckedStoreValue(value)}`);
+  const rows = kvs.slice(0, MAX_ROWS).map(({ key, value }) => `${formatModelValue(key)} = ${formatModelValue(value)}`);
   if (kvs.length > MAX_ROWS) rows.push(`and ${kvs.length - MAX_ROWS} more`);
   return `[${rows.join(', ')}]${count === null ? '' : ` of ${count}`}${more === true ? ', cut off' : ''}`;
 }

@@ -20,15 +20,15 @@ import type {
  * Maximum length of a line in a history file, in UTF-16 units; a longer line is an error. A range response may contain a megabyte
  * of data, and each unit may be a six-character escape.
  */
-export const MAX_OPERATION_HISTORY_LINE_LENGTH = 16_777_216;
+export const MAX_LINE_LENGTH = 16_777_216;
 /**
  * Maximum number of operations in a history file; more are an error. The linearizability search needs some hundred bytes of
  * memory for each.
  */
-export const MAX_PARSED_HISTORY_OPERATIONS = 2_000_000;
+export const MAX_OPERATIONS = 2_000_000;
 
 /** The error for an invalid history file. `line` is the number of the invalid line, from 1. */
-export class OperationHistoryParseError extends Error {
+export class HistoryParseError extends Error {
   override readonly name = 'HistoryError';
   readonly line: number;
 
@@ -38,8 +38,8 @@ export class OperationHistoryParseError extends Error {
   }
 }
 
-/** Parses a history file that arrives in chunks of any size. All methods throw OperationHistoryParseError at the first invalid line. */
-export class OperationHistoryParser {
+/** Parses a history file that arrives in chunks of any size. All methods throw HistoryParseError at the first invalid line. */
+export class HistoryParser {
   readonly operations: RecordedOperation[] = [];
   #rest = '';
   #line = 0;
@@ -47,8 +47,8 @@ export class OperationHistoryParser {
   push(text: string): void {
     const lines = (this.#rest + text).split('\n');
     this.#rest = lines.pop() ?? '';
-    if (this.#rest.length > MAX_OPERATION_HISTORY_LINE_LENGTH)
-      throw new OperationHistoryParseError(this.#line + 1, `longer than ${MAX_OPERATION_HISTORY_LINE_LENGTH} characters`);
+    if (this.#rest.length > MAX_LINE_LENGTH)
+      throw new HistoryParseError(this.#line + 1, `longer than ${MAX_LINE_LENGTH} characters`);
     for (const line of lines) this.#take(line);
   }
 
@@ -66,25 +66,24 @@ export class OperationHistoryParser {
     this.#line += 1;
     const line = this.#line === 1 ? text.replace(/^\ufeff/, '') : text;
     if (line.trim() === '') return;
-    if (line.length > MAX_OPERATION_HISTORY_LINE_LENGTH)
-      throw new OperationHistoryParseError(this.#line, `longer than ${MAX_OPERATION_HISTORY_LINE_LENGTH} characters`);
-    if (this.operations.length >= MAX_PARSED_HISTORY_OPERATIONS) {
-      throw new OperationHistoryParseError(
+    if (line.length > MAX_LINE_LENGTH) throw new HistoryParseError(this.#line, `longer than ${MAX_LINE_LENGTH} characters`);
+    if (this.operations.length >= MAX_OPERATIONS) {
+      throw new HistoryParseError(
         this.#line,
-        `more than ${MAX_PARSED_HISTORY_OPERATIONS} operations; check the history in parts, each from fresh keys`,
+        `more than ${MAX_OPERATIONS} operations; check the history in parts, each from fresh keys`,
       );
     }
     try {
       this.operations.push(operationOf(line));
     } catch (error) {
-      throw new OperationHistoryParseError(this.#line, errorMessageOf(error));
+      throw new HistoryParseError(this.#line, errorMessageOf(error));
     }
   }
 }
 
-/** Parses the whole text of a history file. Throws OperationHistoryParseError. */
+/** Parses the whole text of a history file. Throws HistoryParseError. */
 export function parseOperationHistory(text: string): readonly RecordedOperation[] {
-  const reader = new OperationHistoryParser();
+  const reader = new HistoryParser();
   reader.push(text);
   return reader.end();
 }

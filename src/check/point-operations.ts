@@ -2,10 +2,10 @@
  * The sequential rules by which the checker judges single-key operations. They share no code with the store, so that one bug
  * cannot hide in both.
  */
-import type { KeyGroupOperationHistory } from './groups.ts';
+import type { KeyGroup } from './groups.ts';
 import type { RecordedOperation } from './history.ts';
-import { IMPOSSIBLE_MODEL_TRANSITION } from './model.ts';
-import { isRecordedSingleKeyOperation } from './transactions.ts';
+import { NO_TRANSITION } from './model.ts';
+import { isSingleKeyOperation } from './transactions.ts';
 
 /** Stands for a value that the response of a recorded operation did not report. */
 export const UNREPORTED_VALUE = -2;
@@ -25,7 +25,7 @@ const IMPOSSIBLE = 9;
  * Represents the values of each key as integers, for the linearizability search; different keys never share one. Integer s means
  * that the key in slot s is absent.
  */
-export class RecordedValueToIntegerMap {
+export class ValueIds {
   readonly #numbers: Map<string, number>[];
   readonly #texts: (string | null)[];
 
@@ -62,11 +62,11 @@ export class SingleKeyOperationColumns {
   readonly #values: Int32Array;
   readonly #expected: Int32Array;
 
-  constructor({ keys, operations }: KeyGroupOperationHistory, values: RecordedValueToIntegerMap) {
+  constructor({ keys, operations }: KeyGroup, values: ValueIds) {
     const slotOf = new Map(keys.map((key, slot) => [key, slot]));
     this.#kinds = new Int8Array(operations.length);
     this.#slots = Int32Array.from(operations, (operation) =>
-      isRecordedSingleKeyOperation(operation) ? (slotOf.get(operation.key) ?? 0) : 0,
+      isSingleKeyOperation(operation) ? (slotOf.get(operation.key) ?? 0) : 0,
     );
     this.#values = new Int32Array(operations.length);
     this.#expected = new Int32Array(operations.length);
@@ -118,7 +118,7 @@ export class SingleKeyOperationColumns {
   }
 
   /**
-   * Returns the key's value after the operation, or IMPOSSIBLE_MODEL_TRANSITION if the operation's response contradicts the value
+   * Returns the key's value after the operation, or NO_TRANSITION if the operation's response contradicts the value
    * `current` before it.
    */
   step(current: number, operation: number): number {
@@ -129,25 +129,25 @@ export class SingleKeyOperationColumns {
       case PUT:
         return value;
       case GET:
-        return current === value ? current : IMPOSSIBLE_MODEL_TRANSITION;
+        return current === value ? current : NO_TRANSITION;
       case DELETE:
         return absent;
       case DELETED:
-        return current === absent ? IMPOSSIBLE_MODEL_TRANSITION : absent;
+        return current === absent ? NO_TRANSITION : absent;
       case NOT_DELETED:
-        return current === absent ? absent : IMPOSSIBLE_MODEL_TRANSITION;
+        return current === absent ? absent : NO_TRANSITION;
       case CAS_UNKNOWN:
         return current === expected ? value : current;
       case CAS_SWAPPED:
-        return current === expected ? value : IMPOSSIBLE_MODEL_TRANSITION;
+        return current === expected ? value : NO_TRANSITION;
       case CAS_REFUSED:
-        return current !== expected && (value === UNREPORTED_VALUE || current === value) ? current : IMPOSSIBLE_MODEL_TRANSITION;
+        return current !== expected && (value === UNREPORTED_VALUE || current === value) ? current : NO_TRANSITION;
       default:
-        return IMPOSSIBLE_MODEL_TRANSITION;
+        return NO_TRANSITION;
     }
   }
 
-  #encode(at: number, operation: RecordedOperation, values: RecordedValueToIntegerMap): void {
+  #encode(at: number, operation: RecordedOperation, values: ValueIds): void {
     this.#kinds[at] = kindOf(operation);
     const slot = this.slotOf(at);
     if (operation.op === 'put') this.#values[at] = values.numberOf(slot, operation.value);

@@ -3,14 +3,14 @@
  * violated rule explains more than "there is no valid order". A history that passes is not yet proven linearizable; only the
  * search can decide that.
  */
-import { type HistoryConsistencyViolation, latestRecordedEffectMicros, type RecordedOperation } from './history.ts';
+import { type ConsistencyViolation, latestEffectMicros, type RecordedOperation } from './history.ts';
 import { compareByCodePoints, isKeyInRecordedRange } from './key-span.ts';
-import { describeRecordedOperation, formatCheckedStoreValue } from './operation-description.ts';
+import { describeOperation, formatModelValue } from './operation-description.ts';
 import {
-  findLeaseKeysInOperationHistory,
+  findLeaseKeys,
   keysTouchedByOperation,
-  listPossibleWritesOfOperation,
   type PossibleWrite,
+  possibleWrites,
   valuesSeenByTransaction,
 } from './transactions.ts';
 
@@ -27,12 +27,9 @@ interface KeyHistory {
  * Finds violations of linearizability that need no search. Returns the first `most` by time of call, at most one for each
  * operation.
  */
-export function findObviousConsistencyViolations(
-  history: readonly RecordedOperation[],
-  most = 10,
-): readonly HistoryConsistencyViolation[] {
-  const found = new Map<RecordedOperation | undefined, HistoryConsistencyViolation>();
-  const add = (violation: HistoryConsistencyViolation | null): void => {
+export function findObviousViolations(history: readonly RecordedOperation[], most = 10): readonly ConsistencyViolation[] {
+  const found = new Map<RecordedOperation | undefined, ConsistencyViolation>();
+  const add = (violation: ConsistencyViolation | null): void => {
     if (violation !== null && !found.has(violation.operations[0])) found.set(violation.operations[0], violation);
   };
   for (const operation of history) add(impossibleAnswer(operation));
@@ -50,9 +47,9 @@ function byKey(history: readonly RecordedOperation[]): ReadonlyMap<string, KeyHi
     keys.set(key, known);
     return known;
   };
-  const leases = findLeaseKeysInOperationHistory(history);
+  const leases = findLeaseKeys(history);
   for (const operation of history) {
-    for (const write of listPossibleWritesOfOperation(operation, leases)) noteWrite(at(write.key), operation, write);
+    for (const write of possibleWrites(operation, leases)) noteWrite(at(write.key), operation, write);
     for (const [key, value] of seenBy(operation)) at(key).seen.push({ value, by: operation });
   }
   return keys;
@@ -98,35 +95,31 @@ function judge(
   by: RecordedOperation,
   of: KeyHistory,
   finder: ChangeFinder,
-): HistoryConsistencyViolation | null {
+): ConsistencyViolation | null {
   const writers = (value === null ? of.deletes : (of.writers.get(value) ?? [])).filter((writer) => writer !== by);
   const [writer] = writers;
   const violation = (
-    rule: HistoryConsistencyViolation['rule'],
+    rule: ConsistencyViolation['rule'],
     text: string,
     others: readonly RecordedOperation[],
-  ): HistoryConsistencyViolation => {
-    return { rule, keys: [key], text: `${describeRecordedOperation(by)}: ${text}`, operations: [by, ...others] };
+  ): ConsistencyViolation => {
+    return { rule, keys: [key], text: `${describeOperation(by)}: ${text}`, operations: [by, ...others] };
   };
   if (value !== null && writer === undefined) {
     const failed = of.failedWriters.get(value);
-    if (failed === undefined) return violation('never-written', `nobody ever wrote ${formatCheckedStoreValue(value)}`, []);
-    return violation('failed-write-seen', `${describeRecordedOperation(failed)} had been reported as not done`, [failed]);
+    if (failed === undefined) return violation('never-written', `nobody ever wrote ${formatModelValue(value)}`, []);
+    return violation('failed-write-seen', `${describeOperation(failed)} had been reported as not done`, [failed]);
   }
-  if (value !== null && writers.every(({ call }) => call > latestRecordedEffectMicros(by))) {
+  if (value !== null && writers.every(({ call }) => call > latestEffectMicros(by))) {
     const others = writer === undefined ? [] : [writer];
-    return violation('seen-before-write', `${formatCheckedStoreValue(value)} was written only later`, others);
+    return violation('seen-before-write', `${formatModelValue(value)} was written only later`, others);
   }
   // A value with a single writer, or the initial absence of the key, cannot return once a later write has replaced it.
   if (by.stale || writers.length > (value === null ? 0 : 1)) return null;
-  const change = finder.endedFirstAfter(writer === undefined ? Number.NEGATIVE_INFINITY : latestRecordedEffectMicros(writer));
-  if (change === null || latestRecordedEffectMicros(change) >= by.call) return null;
+  const change = finder.endedFirstAfter(writer === undefined ? Number.NEGATIVE_INFINITY : latestEffectMicros(writer));
+  if (change === null || latestEffectMicros(change) >= by.call) return null;
   const what = value === null ? 'had already made the key exist, and nothing deletes it' : 'had already replaced it';
-  return violation(
-    'overwritten',
-    `${describeRecordedOperation(change)} ${what}`,
-    writer === undefined ? [change] : [change, writer],
-  );
+  return violation('overwritten', `${describeOperation(change)} ${what}`, writer === undefined ? [change] : [change, writer]);
 }
 
 /**
@@ -145,8 +138,7 @@ class ChangeFinder {
       const here = sorted[at];
       const later = this.#first[at + 1];
       if (here !== undefined)
-        this.#first[at] =
-          later !== undefined && latestRecordedEffectMicros(later) < latestRecordedEffectMicros(here) ? later : here;
+        this.#first[at] = later !== undefined && latestEffectMicros(later) < latestEffectMicros(here) ? later : here;
     }
   }
 
@@ -163,13 +155,13 @@ class ChangeFinder {
 }
 
 /** Detects recorded responses that no state of the store allows, since they contradict themselves or their request. */
-function impossibleAnswer(operation: RecordedOperation): HistoryConsistencyViolation | null {
+function impossibleAnswer(operation: RecordedOperation): ConsistencyViolation | null {
   if (operation.outcome !== 'ok') return null;
   const text = operation.op === 'cas' ? casTrouble(operation) : operation.op === 'range' ? rangeTrouble(operation) : null;
   if (text === null) return null;
   const keys =
     operation.op === 'range' ? (operation.result?.kvs ?? []).map(({ key }) => key) : keysTouchedByOperation(operation, new Map());
-  return { rule: 'impossible-answer', keys, text: `${describeRecordedOperation(operation)}: ${text}`, operations: [operation] };
+  return { rule: 'impossible-answer', keys, text: `${describeOperation(operation)}: ${text}`, operations: [operation] };
 }
 
 function casTrouble({ expect, value, result }: RecordedOperation & { op: 'cas' }): string | null {
@@ -181,9 +173,9 @@ function casTrouble({ expect, value, result }: RecordedOperation & { op: 'cas' }
 function rangeTrouble({ range, result }: RecordedOperation & { op: 'range' }): string | null {
   const kvs = result?.kvs ?? [];
   const outside = kvs.find(({ key }) => !isKeyInRecordedRange(key, range));
-  if (outside !== undefined) return `${formatCheckedStoreValue(outside.key)} is not in the range`;
+  if (outside !== undefined) return `${formatModelValue(outside.key)} is not in the range`;
   if (range.limit > 0 && kvs.length > range.limit) return `more than the ${range.limit} rows that were asked for`;
   const sign = range.reverse ? -1 : 1;
   const disordered = kvs.find(({ key }, at) => at > 0 && compareByCodePoints(kvs[at - 1]?.key ?? '', key) * sign >= 0);
-  return disordered === undefined ? null : `${formatCheckedStoreValue(disordered.key)} is out of order`;
+  return disordered === undefined ? null : `${formatModelValue(disordered.key)} is out of order`;
 }

@@ -2,12 +2,12 @@
  * Range reads in the linearizability search: whether the state of a key group matches a recorded response. Each key of the group
  * has a slot.
  */
-import type { KeyGroupOperationHistory } from './groups.ts';
+import type { KeyGroup } from './groups.ts';
 import type { RecordedOperation } from './history.ts';
 import { selectKeysInRecordedRange } from './key-span.ts';
-import { type RecordedValueToIntegerMap, UNREPORTED_VALUE } from './point-operations.ts';
+import { UNREPORTED_VALUE, type ValueIds } from './point-operations.ts';
 
-export interface LinearizabilityRangeConstraint {
+export interface RangeConstraint {
   /** Slots (key numbers) of the keys that the range read covers, in the order of its result. */
   readonly slots: Int32Array;
   /**
@@ -31,12 +31,12 @@ export interface LinearizabilityRangeConstraint {
 
 const UNTOUCHED = -3;
 
-export function createLinearizabilityRangeConstraint(
+export function createRangeConstraint(
   { range, result }: RecordedOperation & { op: 'range' },
-  keys: KeyGroupOperationHistory['keys'],
+  keys: KeyGroup['keys'],
   slotOf: ReadonlyMap<string, number>,
-  values: RecordedValueToIntegerMap,
-): LinearizabilityRangeConstraint {
+  values: ValueIds,
+): RangeConstraint {
   const rows = result?.kvs ?? [];
   const slots = Int32Array.from(selectKeysInRecordedRange(keys, range), (key) => slotOf.get(key) ?? 0);
   const rowSlots = Int32Array.from(rows, ({ key }) => slotOf.get(key) ?? 0);
@@ -62,11 +62,10 @@ export function createLinearizabilityRangeConstraint(
 }
 
 /** Values that a range read certainly observed according to its response. */
-export const valuesReadByRecordedRange = ({ told }: LinearizabilityRangeConstraint): readonly number[] =>
-  [...told].filter((value) => value >= 0);
+export const valuesReadByRange = ({ told }: RangeConstraint): readonly number[] => [...told].filter((value) => value >= 0);
 
 /** Whether the result of a range read could depend on the key in `slot` having `value`. */
-export function canRecordedRangeObserveValue({ told }: LinearizabilityRangeConstraint, slot: number, value: number): boolean {
+export function canRangeObserve({ told }: RangeConstraint, slot: number, value: number): boolean {
   return told[slot] === UNREPORTED_VALUE || told[slot] === value;
 }
 
@@ -74,9 +73,9 @@ export function canRecordedRangeObserveValue({ told }: LinearizabilityRangeConst
  * Whether the response of a range read matches a state of the linearizability search. The rows must be the first keys in order,
  * with none skipped. They may end early only if `more` is set, since stores also limit responses by bytes.
  */
-export function satisfiesRecordedRangeResult(
+export function satisfiesRange(
   tuple: Int32Array,
-  { slots, rowSlots, rowValues, count, limit, more, rows }: LinearizabilityRangeConstraint,
+  { slots, rowSlots, rowValues, count, limit, more, rows }: RangeConstraint,
 ): boolean {
   let present = 0;
   for (const slot of slots) {

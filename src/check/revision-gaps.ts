@@ -1,6 +1,6 @@
 /** Store revisions that no response in a history claims, and the writes of unknown outcome that may have created them. */
 import type { RecordedOperation } from './history.ts';
-import { type KeysOfLeases, listPossibleWritesOfOperation } from './transactions.ts';
+import { type KeysOfLeases, possibleWrites } from './transactions.ts';
 
 /** Store revisions that no response in the history claims. Each can explain one write of unknown outcome. */
 export class UnclaimedRevisions {
@@ -85,7 +85,7 @@ export class UnknownOutcomeWritesByKey {
   constructor(operations: readonly RecordedOperation[], floor: HighestRevisionByTime, leases: KeysOfLeases) {
     for (const operation of operations) {
       const isShared = operation.op === 'txn' || operation.op === 'revoke';
-      for (const { key, lease, value } of listPossibleWritesOfOperation(operation, leases)) {
+      for (const { key, lease, value } of possibleWrites(operation, leases)) {
         const write = { value, lease, isShared, call: operation.call, floor: floor.before(operation.call), used: false };
         const others = this.#byKey.get(key);
         if (others === undefined) this.#byKey.set(key, [write]);

@@ -1,13 +1,8 @@
 /** Draws a linearizability violation as a standalone HTML page: no scripts, no external resources, all text escaped. */
 import { escapeForTerminal } from '../base/safe.ts';
 import type { LinearizabilityReport } from './check.ts';
-import { describeOperationWithoutProcess, describeRecordedOperation, formatCheckedStoreState } from './operation-description.ts';
-import {
-  labelOperationTimelineBars,
-  layoutOperationTimeline,
-  type OperationTimelineBar,
-  type OperationTimelineLayout,
-} from './timeline-layout.ts';
+import { describeCall, describeOperation, formatModelState } from './operation-description.ts';
+import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
 const MAX_COLUMNS = 400;
 const MAX_BARS = 300;
@@ -26,17 +21,14 @@ rect { fill: var(--bar); stroke: var(--dim); } rect.left { fill: var(--left); } 
 td { padding: 0 1em 0 0; vertical-align: top; white-space: pre-wrap; } tr.guilty td { font-weight: bold; }
 `;
 
-export interface OperationTimelineHtmlOptions {
+export interface TimelineHtmlOptions {
   /** Title of the HTML page: the name of the file or cluster from which the checked history came. */
   readonly title: string;
   /** Summary lines of the linearizability verdict, as the command prints them. */
   readonly lines: readonly string[];
 }
 
-export function renderOperationTimelineHtml(
-  report: LinearizabilityReport,
-  { title, lines }: OperationTimelineHtmlOptions,
-): string {
+export function renderTimelineHtml(report: LinearizabilityReport, { title, lines }: TimelineHtmlOptions): string {
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -58,14 +50,14 @@ ${report.violations.length === 0 ? '' : picture(report)}</body>
 }
 
 function picture(report: LinearizabilityReport): string {
-  const layout = layoutOperationTimeline(report, MAX_COLUMNS, MAX_BARS);
-  const marks = labelOperationTimelineBars(layout.bars);
+  const layout = layoutTimeline(report, MAX_COLUMNS, MAX_BARS);
+  const marks = labelBars(layout.bars);
   const violations = report.violations.map(({ rule, text }) => `<li>${escaped(rule)}: ${escaped(text)}</li>`).join('\n');
   const { culprit } = report;
   const order =
     culprit === null
       ? ''
-      : `The longest order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations; then ${formatCheckedStoreState(layout.state)}. `;
+      : `The longest order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations; then ${formatModelState(layout.state)}. `;
   const hidden = layout.hidden > 0 ? `${layout.hidden} more operations on the same keys are not shown. ` : '';
   return `<h2>What is wrong</h2>
 <ol>
@@ -80,7 +72,7 @@ ${layout.bars.map((bar, at) => tableRow(bar, marks[at] ?? '')).join('\n')}
 `;
 }
 
-function drawing({ lanes, bars, columns }: OperationTimelineLayout, marks: readonly string[]): string {
+function drawing({ lanes, bars, columns }: TimelineLayout, marks: readonly string[]): string {
   const width = NAMES + columns * PITCH + PITCH;
   const height = (lanes.length + 1) * LANE;
   const rows = lanes.map((name, lane) => {
@@ -91,27 +83,25 @@ function drawing({ lanes, bars, columns }: OperationTimelineLayout, marks: reado
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" role="img">\n${[...rows, ...drawn].join('\n')}\n</svg>`;
 }
 
-function barShape(bar: OperationTimelineBar, mark: string, width: number): string {
+function barShape(bar: TimelineBar, mark: string, width: number): string {
   const x = NAMES + bar.from * PITCH;
   const end = bar.to === null ? width : NAMES + bar.to * PITCH;
   const y = bar.lane * LANE + LANE;
   const kind = bar.guilty ? 'guilty' : bar.place === null ? 'left' : 'placed';
-  const words = `${mark}  ${describeOperationWithoutProcess(bar.operation)}`;
+  const words = `${mark}  ${describeCall(bar.operation)}`;
   const room = Math.max(mark.length, Math.floor((end - x - 8) / 8));
   const label = words.length > room ? words.slice(0, room).trimEnd() : words;
   return `<g><title>${escaped(tooltip(bar))}</title><rect class="${kind}${bar.to === null ? ' open' : ''}" x="${x}" y="${y - 12}" width="${end - x}" height="24" rx="4"/><text x="${x + 5}" y="${y + 5}">${escaped(label)}</text></g>`;
 }
 
-function tooltip({ operation }: OperationTimelineBar): string {
+function tooltip({ operation }: TimelineBar): string {
   const end = operation.return === null ? 'never returned' : `returned ${operation.return}`;
-  return `${describeRecordedOperation(operation)}\ncalled ${operation.call} µs, ${end}`;
+  return `${describeOperation(operation)}\ncalled ${operation.call} µs, ${end}`;
 }
 
-function tableRow({ operation, guilty }: OperationTimelineBar, mark: string): string {
+function tableRow({ operation, guilty }: TimelineBar, mark: string): string {
   const times = `${operation.call} to ${operation.return ?? '?'} µs`;
-  const cells = [mark, operation.process, describeOperationWithoutProcess(operation), times].map(
-    (text) => `<td>${escaped(text)}</td>`,
-  );
+  const cells = [mark, operation.process, describeCall(operation), times].map((text) => `<td>${escaped(text)}</td>`);
   return `<tr${guilty ? ' class="guilty"' : ''}>${cells.join('')}</tr>`;
 }
 

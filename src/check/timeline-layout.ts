@@ -3,11 +3,11 @@
  * terminal and the HTML drawing use it.
  */
 import type { LinearizabilityReport } from './check.ts';
-import { latestRecordedEffectMicros, type RecordedOperation } from './history.ts';
+import { latestEffectMicros, type RecordedOperation } from './history.ts';
 import { isKeyInRecordedRange } from './key-span.ts';
-import { isRecordedSingleKeyOperation, keysTouchedByOperation } from './transactions.ts';
+import { isSingleKeyOperation, keysTouchedByOperation } from './transactions.ts';
 
-export interface OperationTimelineBar {
+export interface TimelineBar {
   readonly operation: RecordedOperation;
   readonly lane: number;
   /** First column of the operation's bar in the timeline. `to` is the last one; null if the operation has no known end. */
@@ -19,7 +19,7 @@ export interface OperationTimelineBar {
   readonly guilty: boolean;
 }
 
-export interface OperationTimelineLayout {
+export interface TimelineLayout {
   /**
    * Labels of the timeline's rows. Each row belongs to one client process; a process with concurrent operations has several rows.
    */
@@ -27,7 +27,7 @@ export interface OperationTimelineLayout {
   /**
    * Bars of the timeline: operations of the longest valid order in that order, then the others, those of the contradiction first.
    */
-  readonly bars: readonly OperationTimelineBar[];
+  readonly bars: readonly TimelineBar[];
   readonly columns: number;
   /** Number of operations on the same keys for which the timeline has no space. */
   readonly hidden: number;
@@ -42,11 +42,7 @@ export interface OperationTimelineLayout {
  * keys appear. All calls up to the next return share a column, and so do all returns up to the next call, since their order does
  * not matter.
  */
-export function layoutOperationTimeline(
-  report: LinearizabilityReport,
-  maxColumns: number,
-  maxBars: number,
-): OperationTimelineLayout {
+export function layoutTimeline(report: LinearizabilityReport, maxColumns: number, maxBars: number): TimelineLayout {
   const guilty = guiltyOf(report);
   const places = placesOf(report);
   const keys = keysOf(guilty);
@@ -83,7 +79,7 @@ export function layoutOperationTimeline(
  * operations of the group.
  */
 function keysOf(guilty: readonly RecordedOperation[]): ReadonlySet<string> | null {
-  const keys = guilty.flatMap((operation) => (isRecordedSingleKeyOperation(operation) ? [operation.key] : []));
+  const keys = guilty.flatMap((operation) => (isSingleKeyOperation(operation) ? [operation.key] : []));
   return keys.length === guilty.length ? new Set(keys) : null;
 }
 
@@ -122,7 +118,7 @@ function leftOver({ culprit }: LinearizabilityReport, guilty: readonly RecordedO
   const to = Math.max(...guilty.map((operation) => operation.return ?? operation.call));
   return culprit.group.operations.filter(
     (operation, at) =>
-      !placed.has(at) && operation.call <= to && latestRecordedEffectMicros(operation) >= from && operation.outcome === 'ok',
+      !placed.has(at) && operation.call <= to && latestEffectMicros(operation) >= from && operation.outcome === 'ok',
   );
 }
 
@@ -130,7 +126,7 @@ function total({ culprit, violations }: LinearizabilityReport, concerned: (opera
   return culprit === null ? (violations[0]?.operations.length ?? 0) : culprit.group.operations.filter(concerned).length;
 }
 
-function byPlace(a: OperationTimelineBar, b: OperationTimelineBar): number {
+function byPlace(a: TimelineBar, b: TimelineBar): number {
   if (a.place !== null || b.place !== null) return (a.place ?? Number.MAX_VALUE) - (b.place ?? Number.MAX_VALUE);
   return Number(b.guilty) - Number(a.guilty) || a.operation.call - b.operation.call;
 }
@@ -143,7 +139,7 @@ interface Columns {
 
 function columnsOf(operations: readonly RecordedOperation[]): Columns {
   const events = operations.flatMap((operation) => {
-    const end = latestRecordedEffectMicros(operation);
+    const end = latestEffectMicros(operation);
     const call = { time: operation.call, isReturn: false, operation };
     return end === Number.POSITIVE_INFINITY ? [call] : [call, { time: end, isReturn: true, operation }];
   });
@@ -167,7 +163,7 @@ function lanesOf(operations: readonly RecordedOperation[]): {
     const free = lanes.find(({ name, busyUntil }) => name === operation.process && busyUntil < operation.call);
     const lane = free ?? { name: operation.process, busyUntil: 0, operations: [] };
     if (free === undefined) lanes.push(lane);
-    lane.busyUntil = latestRecordedEffectMicros(operation);
+    lane.busyUntil = latestEffectMicros(operation);
     lane.operations.push(operation);
   }
   lanes.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
@@ -176,7 +172,7 @@ function lanesOf(operations: readonly RecordedOperation[]): {
 }
 
 /** Labels the bars of the timeline: operations of the valid order with their position in it, the others with letters. */
-export function labelOperationTimelineBars(bars: readonly OperationTimelineBar[]): readonly string[] {
+export function labelBars(bars: readonly TimelineBar[]): readonly string[] {
   let letters = 0;
   return bars.map(({ place }) => {
     if (place !== null) return String(place);

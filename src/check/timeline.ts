@@ -5,15 +5,10 @@
 import stringWidth from 'string-width';
 import { escapeForTerminal } from '../base/safe.ts';
 import type { LinearizabilityReport } from './check.ts';
-import { describeOperationWithoutProcess, formatCheckedStoreState } from './operation-description.ts';
-import {
-  labelOperationTimelineBars,
-  layoutOperationTimeline,
-  type OperationTimelineBar,
-  type OperationTimelineLayout,
-} from './timeline-layout.ts';
+import { describeCall, formatModelState } from './operation-description.ts';
+import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
-export interface OperationTimelineTextOptions {
+export interface TimelineTextOptions {
   /** Maximum width of the drawn timeline in terminal cells; less than 24 counts as 24. */
   readonly width: number;
   /** Whether the timeline is drawn with ASCII characters only. */
@@ -45,26 +40,18 @@ const MAX_BARS = 26;
  * Draws a linearizability violation as lines that are safe to print in a terminal, of at most `width` cells (at least 24). Empty
  * for a history without a violation.
  */
-export function renderOperationTimelineText(
-  report: LinearizabilityReport,
-  { width, ascii }: OperationTimelineTextOptions,
-): readonly string[] {
+export function renderTimelineText(report: LinearizabilityReport, { width, ascii }: TimelineTextOptions): readonly string[] {
   if (report.violations.length === 0) return [];
   const glyphs = ascii ? ASCII : DRAWN;
   const cells = Math.max(MIN_WIDTH, width);
-  const layout = layoutOperationTimeline(report, Math.floor((cells - MAX_NAME) / PITCH), MAX_BARS);
-  const marks = labelOperationTimelineBars(layout.bars);
+  const layout = layoutTimeline(report, Math.floor((cells - MAX_NAME) / PITCH), MAX_BARS);
+  const marks = labelBars(layout.bars);
   return [...rows(layout, marks, cells, glyphs), '', ...legend(report, layout, marks)]
     .map((line) => (ascii ? plain(line) : line))
     .map((line) => cut(line, cells, glyphs.cut));
 }
 
-function rows(
-  { lanes, bars, columns }: OperationTimelineLayout,
-  marks: readonly string[],
-  width: number,
-  glyphs: Glyphs,
-): string[] {
+function rows({ lanes, bars, columns }: TimelineLayout, marks: readonly string[], width: number, glyphs: Glyphs): string[] {
   const names = lanes.map((name) => cut(escapeForTerminal(name), MAX_NAME - 2, glyphs.cut));
   const nameCells = Math.max(0, ...names.map((name) => stringWidth(name)));
   const room = width - nameCells - 2;
@@ -77,7 +64,7 @@ function rows(
   });
 }
 
-function draw(row: string[], { from, to, guilty }: OperationTimelineBar, mark: string, pitch: number, glyphs: Glyphs): void {
+function draw(row: string[], { from, to, guilty }: TimelineBar, mark: string, pitch: number, glyphs: Glyphs): void {
   const first = from * pitch;
   const last = to === null ? row.length - 1 : Math.min(row.length - 1, to * pitch);
   const line = guilty ? glyphs.guiltyLine : glyphs.line;
@@ -91,17 +78,13 @@ function draw(row: string[], { from, to, guilty }: OperationTimelineBar, mark: s
   }
 }
 
-function legend(
-  report: LinearizabilityReport,
-  { bars, hidden, state }: OperationTimelineLayout,
-  marks: readonly string[],
-): string[] {
+function legend(report: LinearizabilityReport, { bars, hidden, state }: TimelineLayout, marks: readonly string[]): string[] {
   const markCells = Math.max(...marks.map((mark) => mark.length));
   const lines: string[] = [];
   const { culprit } = report;
-  const line = (at: number, { operation, guilty }: OperationTimelineBar): string =>
+  const line = (at: number, { operation, guilty }: TimelineBar): string =>
     escapeForTerminal(
-      `${guilty ? '!' : ' '} ${(marks[at] ?? '').padStart(markCells)}  ${operation.process} ${describeOperationWithoutProcess(operation)}`,
+      `${guilty ? '!' : ' '} ${(marks[at] ?? '').padStart(markCells)}  ${operation.process} ${describeCall(operation)}`,
     );
   const placed = bars.flatMap((bar, at) => (bar.place === null ? [] : [line(at, bar)]));
   const others = bars.flatMap((bar, at) => (bar.place === null ? [line(at, bar)] : []));
@@ -109,7 +92,7 @@ function legend(
     lines.push(
       `The longest order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations${placed.length > 0 ? ', of them' : ''}`,
     );
-    lines.push(...placed, escapeForTerminal(`and then ${formatCheckedStoreState(state)}`));
+    lines.push(...placed, escapeForTerminal(`and then ${formatModelState(state)}`));
   }
   if (others.length > 0) lines.push(culprit === null ? 'They contradict each other' : 'No place was found for', ...others);
   if (hidden > 0) lines.push(`${hidden} more operations on the same keys are not shown.`);

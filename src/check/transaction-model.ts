@@ -3,23 +3,23 @@
  * two lists of steps. It is slower than the models of kv-model.ts, which handle all other histories.
  */
 import { assert } from '../base/assert.ts';
-import type { KeyGroupOperationHistory } from './groups.ts';
+import type { KeyGroup } from './groups.ts';
 import type {
   RecordedOperation,
   RecordedTransactionComparison,
   RecordedTransactionStep,
   RecordedTransactionStepResult,
 } from './history.ts';
-import { IMPOSSIBLE_MODEL_TRANSITION, NumberedModelStates, type SequentialKvModel } from './model.ts';
-import { RecordedValueToIntegerMap, UNREPORTED_VALUE } from './point-operations.ts';
+import { NO_TRANSITION, NumberedModelStates, type SequentialKvModel } from './model.ts';
+import { UNREPORTED_VALUE, ValueIds } from './point-operations.ts';
 import {
-  canRecordedRangeObserveValue,
-  createLinearizabilityRangeConstraint,
-  type LinearizabilityRangeConstraint,
-  satisfiesRecordedRangeResult,
-  valuesReadByRecordedRange,
+  canRangeObserve,
+  createRangeConstraint,
+  type RangeConstraint,
+  satisfiesRange,
+  valuesReadByRange,
 } from './range-check.ts';
-import { findLeaseKeysInOperationHistory } from './transactions.ts';
+import { findLeaseKeys } from './transactions.ts';
 
 interface Step {
   readonly op: RecordedTransactionStep['op'];
@@ -60,25 +60,25 @@ const ANY_VALUE = -1;
 const NO_LEASE = -1;
 const NO_STEPS: readonly Step[] = [];
 
-export class LinearizabilityTransactionModel implements SequentialKvModel {
+export class TransactionModel implements SequentialKvModel {
   readonly initial: number;
   readonly #keys: readonly string[];
   readonly #slotOf: ReadonlyMap<string, number>;
-  readonly #values: RecordedValueToIntegerMap;
+  readonly #values: ValueIds;
   /** Integers that represent leases in the model's states; negative, so that they cannot be confused with values. */
   readonly #leases = new Map<string, number>();
   readonly #leaseKeys: ReadonlyMap<string, readonly string[]>;
-  readonly #operations: readonly (Program | Revocation | LinearizabilityRangeConstraint)[];
+  readonly #operations: readonly (Program | Revocation | RangeConstraint)[];
   readonly #footprints: readonly Footprint[];
   /** Numbered states of the linearizability search's model. Each state lists the values of all keys, followed by their leases. */
   readonly #states = new NumberedModelStates();
   readonly #steps = new Map<number, number>();
 
-  constructor({ keys, operations }: KeyGroupOperationHistory) {
+  constructor({ keys, operations }: KeyGroup) {
     this.#keys = keys;
     this.#slotOf = new Map(keys.map((key, slot) => [key, slot]));
-    this.#values = new RecordedValueToIntegerMap(keys.length);
-    this.#leaseKeys = findLeaseKeysInOperationHistory(operations);
+    this.#values = new ValueIds(keys.length);
+    this.#leaseKeys = findLeaseKeys(operations);
     this.#operations = operations.map((operation) => this.#compile(operation));
     this.#footprints = this.#operations.map(footprintOf);
     this.initial = this.#states.numberOf(Int32Array.from([...keys.keys(), ...keys.map(() => NO_LEASE)]));
@@ -93,7 +93,7 @@ export class LinearizabilityTransactionModel implements SequentialKvModel {
     const known = this.#steps.get(name);
     if (known !== undefined) return known;
     const next = this.#carryOut(this.#states.get(state), operation);
-    const after = next === null ? IMPOSSIBLE_MODEL_TRANSITION : this.#states.numberOf(next);
+    const after = next === null ? NO_TRANSITION : this.#states.numberOf(next);
     this.#steps.set(name, after);
     return after;
   }
@@ -104,7 +104,7 @@ export class LinearizabilityTransactionModel implements SequentialKvModel {
 
   valuesSeen(operation: number): readonly number[] {
     const compiled = this.#operations[operation];
-    if (compiled !== undefined && 'told' in compiled) return valuesReadByRecordedRange(compiled);
+    if (compiled !== undefined && 'told' in compiled) return valuesReadByRange(compiled);
     // An operation with an unknown outcome has no response that proves a value.
     if (compiled === undefined || !('compares' in compiled) || compiled.succeeded === null) return [];
     return [...this.#footprint(operation).observed.values()].filter((value) => value !== ANY_VALUE);
@@ -152,7 +152,7 @@ export class LinearizabilityTransactionModel implements SequentialKvModel {
 
   #needs(operation: number, slot: number, value: number): boolean {
     const compiled = this.#operations[operation];
-    if (compiled !== undefined && 'told' in compiled) return canRecordedRangeObserveValue(compiled, slot, value);
+    if (compiled !== undefined && 'told' in compiled) return canRangeObserve(compiled, slot, value);
     const needed = this.#footprint(operation).observed.get(slot);
     return needed === ANY_VALUE || needed === value;
   }
@@ -161,7 +161,7 @@ export class LinearizabilityTransactionModel implements SequentialKvModel {
   #carryOut(state: Int32Array, operation: number): Int32Array | null {
     const compiled = this.#operations[operation];
     assert(compiled !== undefined, 'an operation is one of the group');
-    if ('told' in compiled) return satisfiesRecordedRangeResult(state, compiled) ? state : null;
+    if ('told' in compiled) return satisfiesRange(state, compiled) ? state : null;
     return 'compares' in compiled ? this.#transact(state, compiled) : this.#revoke(state, compiled);
   }
 
@@ -192,7 +192,7 @@ export class LinearizabilityTransactionModel implements SequentialKvModel {
     return next;
   }
 
-  #compile(operation: RecordedOperation): Program | Revocation | LinearizabilityRangeConstraint {
+  #compile(operation: RecordedOperation): Program | Revocation | RangeConstraint {
     const { op, outcome } = operation;
     const isKnown = outcome === 'ok';
     const program = (
@@ -206,7 +206,7 @@ export class LinearizabilityTransactionModel implements SequentialKvModel {
     });
     switch (op) {
       case 'range':
-        return createLinearizabilityRangeConstraint(operation, this.#keys, this.#slotOf, this.#values);
+        return createRangeConstraint(operation, this.#keys, this.#slotOf, this.#values);
       case 'revoke': {
         const slots = (this.#leaseKeys.get(operation.lease) ?? []).map((key) => this.#slot(key));
         return { lease: this.#leaseNumber(operation.lease), slots, deleted: operation.result?.deleted ?? null };
@@ -278,7 +278,7 @@ export class LinearizabilityTransactionModel implements SequentialKvModel {
   }
 }
 
-function footprintOf(compiled: Program | Revocation | LinearizabilityRangeConstraint): Footprint {
+function footprintOf(compiled: Program | Revocation | RangeConstraint): Footprint {
   if ('told' in compiled) return { observed: new Map(), written: [], writtenSlots: new Set(), isRead: true };
   if ('compares' in compiled) return footprintOfProgram(compiled);
   const { slots } = compiled;

@@ -1,5 +1,5 @@
 /** Reads and writes of recorded operations on several keys: transactions, and the end of a lease with its keys. */
-import { type RecordedOperation, type RecordedTransactionStep, valueWrittenByRecordedOperation } from './history.ts';
+import { type RecordedOperation, type RecordedTransactionStep, writtenValue } from './history.ts';
 
 /** A write that a recorded operation may have made. `value` null: it deletes the key. */
 export interface PossibleWrite {
@@ -10,21 +10,21 @@ export interface PossibleWrite {
 }
 
 type Transaction = RecordedOperation & { readonly op: 'txn' };
-export type RecordedSingleKeyOperation = Exclude<RecordedOperation, { readonly op: 'range' | 'txn' | 'revoke' }>;
+export type SingleKeyOperation = Exclude<RecordedOperation, { readonly op: 'range' | 'txn' | 'revoke' }>;
 
-export function isRecordedSingleKeyOperation(operation: RecordedOperation): operation is RecordedSingleKeyOperation {
+export function isSingleKeyOperation(operation: RecordedOperation): operation is SingleKeyOperation {
   const { op } = operation;
   return op !== 'range' && op !== 'txn' && op !== 'revoke';
 }
 
 /** Steps that a recorded transaction executed; those of both branches if its outcome is unknown. */
-export function possiblyExecutedTransactionSteps({ failure, result, success }: Transaction): readonly RecordedTransactionStep[] {
+export function possibleSteps({ failure, result, success }: Transaction): readonly RecordedTransactionStep[] {
   if (result === null) return [...success, ...failure];
   return result.succeeded ? success : failure;
 }
 
 /** Finds all keys that the operations of a history put with each lease. Failed puts do not count. */
-export function findLeaseKeysInOperationHistory(history: readonly RecordedOperation[]): ReadonlyMap<string, readonly string[]> {
+export function findLeaseKeys(history: readonly RecordedOperation[]): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, Set<string>>();
   const add = ({ key, lease }: { readonly key: string; readonly lease?: string }): void => {
     if (lease === undefined) return;
@@ -34,30 +34,29 @@ export function findLeaseKeysInOperationHistory(history: readonly RecordedOperat
   for (const operation of history) {
     if (operation.outcome === 'failed') continue;
     if (operation.op === 'put') add(operation);
-    else if (operation.op === 'txn')
-      for (const step of possiblyExecutedTransactionSteps(operation)) if (step.op === 'put') add(step);
+    else if (operation.op === 'txn') for (const step of possibleSteps(operation)) if (step.op === 'put') add(step);
   }
   return new Map([...found].map(([lease, keys]) => [lease, [...keys]]));
 }
 
-export type KeysOfLeases = ReturnType<typeof findLeaseKeysInOperationHistory>;
+export type KeysOfLeases = ReturnType<typeof findLeaseKeys>;
 
 /** Lists all writes that a recorded operation may have carried out. */
-export function listPossibleWritesOfOperation(operation: RecordedOperation, leases: KeysOfLeases): readonly PossibleWrite[] {
+export function possibleWrites(operation: RecordedOperation, leases: KeysOfLeases): readonly PossibleWrite[] {
   switch (operation.op) {
     case 'range':
       return [];
     case 'revoke':
       return (leases.get(operation.lease) ?? []).map((key) => ({ key, value: null, lease: null }));
     case 'txn':
-      return possiblyExecutedTransactionSteps(operation).flatMap((step): readonly PossibleWrite[] => {
+      return possibleSteps(operation).flatMap((step): readonly PossibleWrite[] => {
         if (step.op === 'get') return [];
         return [
           { key: step.key, value: step.op === 'put' ? step.value : null, lease: (step.op === 'put' && step.lease) || null },
         ];
       });
     default: {
-      const value = valueWrittenByRecordedOperation(operation);
+      const value = writtenValue(operation);
       const lease = (operation.op === 'put' && operation.lease) || null;
       return value === undefined ? [] : [{ key: operation.key, value, lease }];
     }
@@ -83,7 +82,7 @@ export function hasOperationChangedStore(operation: RecordedOperation): boolean 
     case 'txn': {
       const { result } = operation;
       if (result === null) return null;
-      const changes = possiblyExecutedTransactionSteps(operation).map(({ op }, place) =>
+      const changes = possibleSteps(operation).map(({ op }, place) =>
         op === 'delete' ? (result.results[place]?.deleted ?? null) : op === 'put',
       );
       return changes.includes(true) || (changes.includes(null) ? null : false);
@@ -91,7 +90,7 @@ export function hasOperationChangedStore(operation: RecordedOperation): boolean 
     case 'delete':
       return operation.result?.deleted ?? null;
     default:
-      return valueWrittenByRecordedOperation(operation) !== undefined;
+      return writtenValue(operation) !== undefined;
   }
 }
 
@@ -103,7 +102,7 @@ export function valuesSeenByTransaction(operation: Transaction): readonly (reado
   const { compare, result } = operation;
   if (result === null) return [];
   const equal = result.succeeded ? compare.filter((each) => each.equal) : [];
-  const steps = possiblyExecutedTransactionSteps(operation);
+  const steps = possibleSteps(operation);
   const written = new Set(steps.filter(({ op }) => op !== 'get').map(({ key }) => key));
   const read = steps.flatMap(({ key, op }, place) => {
     const value = result.results[place]?.value;

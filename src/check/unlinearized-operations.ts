@@ -5,7 +5,7 @@
  */
 import type { SequentialKvModel } from './model.ts';
 
-export class UnlinearizedOperationsByValue {
+export class UnlinearizedOperations {
   /**
    * Values that the operations observed, one operation after the other. Those of operation i start at index `#seenFrom[i]` and
    * end where those of the next one start.

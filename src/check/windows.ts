@@ -10,21 +10,21 @@
  * is checked separately, for each response.
  */
 import { checkLinearizability, type LinearizabilityReport } from './check.ts';
-import { type RecordedOperation, valueWrittenByRecordedOperation } from './history.ts';
+import { type RecordedOperation, writtenValue } from './history.ts';
 import { isKeyInRecordedRange } from './key-span.ts';
-import { isRecordedSingleKeyOperation, type RecordedSingleKeyOperation } from './transactions.ts';
+import { isSingleKeyOperation, type SingleKeyOperation } from './transactions.ts';
 
 /** Client process name of the synthetic puts that set the initial state of a history window. */
-export const HISTORY_INITIAL_STATE_PROCESS_NAME = 'before';
+export const INITIAL_STATE_PROCESS = 'before';
 /** Stands in a history window for the initial value of a key that existed but whose value no response reported. */
 const SOME_VALUE = '(some value)';
 
-type OfKey = RecordedSingleKeyOperation & { readonly revision: number };
+type OfKey = SingleKeyOperation & { readonly revision: number };
 type Answered = OfKey | (RecordedOperation & { readonly op: 'range'; readonly revision: number });
 
-export interface OperationHistoryWindow {
+export interface HistoryWindow {
   /**
-   * Operations of the window; linearizable if the store is. Puts of the process HISTORY_INITIAL_STATE_PROCESS_NAME write the initial state,
+   * Operations of the window; linearizable if the store is. Puts of the process INITIAL_STATE_PROCESS write the initial state,
    * and range reads appear as gets.
    */
   readonly history: readonly RecordedOperation[];
@@ -36,10 +36,10 @@ export interface OperationHistoryWindow {
  * Splits a recorded history into windows that can be checked separately. Together they contain every successful single-key
  * operation and range read with a revision, except stale reads and deletes whose effect was not reported.
  */
-export function splitHistoryIntoWindows(operations: readonly RecordedOperation[]): readonly OperationHistoryWindow[] {
+export function splitHistoryIntoWindows(operations: readonly RecordedOperation[]): readonly HistoryWindow[] {
   const answered = operations.filter((operation): operation is Answered => {
     const told = operation.op !== 'delete' || (operation.result?.deleted ?? null) !== null;
-    const isOfWindows = isRecordedSingleKeyOperation(operation) || operation.op === 'range';
+    const isOfWindows = isSingleKeyOperation(operation) || operation.op === 'range';
     return isOfWindows && operation.outcome === 'ok' && operation.revision !== null && !operation.stale && told;
   });
   const ours = new Set(answered.filter(isChange).map(({ revision }) => revision));
@@ -57,7 +57,7 @@ export function splitHistoryIntoWindows(operations: readonly RecordedOperation[]
   return [...windows.values()].map((window) => ({ history: windowOf(window), answers: window.length }));
 }
 
-export interface WindowedLinearizabilityVerdict {
+export interface WindowedVerdict {
   /** Number of operations in history windows that were found linearizable. */
   readonly linearizable: number;
   /** Number of operations in history windows whose linearizability search was given up. */
@@ -70,10 +70,7 @@ export interface WindowedLinearizabilityVerdict {
  * Checks each window of a recorded history for linearizability, up to the first violation. `budget` is the maximum number of
  * configurations (search states) that the search visits in one window.
  */
-export function checkWindowedLinearizability(
-  operations: readonly RecordedOperation[],
-  budget: number,
-): WindowedLinearizabilityVerdict {
+export function checkInWindows(operations: readonly RecordedOperation[], budget: number): WindowedVerdict {
   let linearizable = 0;
   let gaveUp = 0;
   for (const { history, answers } of splitHistoryIntoWindows(operations)) {
@@ -106,7 +103,7 @@ function windowOf(operations: readonly Answered[]): readonly RecordedOperation[]
 
 function written(key: string, value: string, begin: number): RecordedOperation {
   const nothing = { outcome: 'ok', revision: null, stale: false } as const;
-  return { process: HISTORY_INITIAL_STATE_PROCESS_NAME, op: 'put', key, value, call: begin - 2, return: begin - 1, ...nothing };
+  return { process: INITIAL_STATE_PROCESS, op: 'put', key, value, call: begin - 2, return: begin - 1, ...nothing };
 }
 
 /**
@@ -119,8 +116,7 @@ function byState(a: OfKey, b: OfKey): number {
 
 const stateSeen = (operation: OfKey): number => operation.revision - (isChange(operation) ? 1 : 0);
 
-const isChange = (operation: RecordedOperation): boolean =>
-  operation.op !== 'range' && valueWrittenByRecordedOperation(operation) !== undefined;
+const isChange = (operation: RecordedOperation): boolean => operation.op !== 'range' && writtenValue(operation) !== undefined;
 
 /** The key's value before the operation, as the response proves it; undefined if it proves none. */
 function seenBy(operation: OfKey): string | null | undefined {

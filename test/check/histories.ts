@@ -7,7 +7,7 @@ import {
   type RecordedTransactionComparison,
   type RecordedTransactionStep,
   type RecordedTransactionStepResult,
-  valueWrittenByRecordedOperation,
+  writtenValue,
 } from '../../src/check/history.ts';
 
 const NOW = { revision: null, stale: false, outcome: 'ok' } as const;
@@ -280,7 +280,7 @@ export function mutate(history: readonly RecordedOperation[], random: RandomSour
   if (operation === undefined) return copy;
   if (operation.op === 'get' && operation.result !== null) {
     const other = copy[random.integer(0, copy.length)];
-    const value = other === undefined ? null : (valueWrittenByRecordedOperation(other) ?? null);
+    const value = other === undefined ? null : (writtenValue(other) ?? null);
     copy[at] = { ...operation, result: { value } };
   } else if (operation.op === 'cas' && operation.result !== null) {
     copy[at] = { ...operation, result: { swapped: !operation.result.swapped } };
@@ -318,7 +318,7 @@ export const LIES: Readonly<
   },
   'a write left out': (history, random) => {
     const write = drawn(
-      history.filter((each) => valueWrittenByRecordedOperation(each) !== undefined),
+      history.filter((each) => writtenValue(each) !== undefined),
       random,
     );
     return write === undefined ? null : history.filter((each) => each !== write);

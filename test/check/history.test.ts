@@ -2,12 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { encodeRecordedOperation, type RecordedOperation } from '../../src/check/history.ts';
-import {
-  MAX_OPERATION_HISTORY_LINE_LENGTH,
-  OperationHistoryParseError,
-  OperationHistoryParser,
-  parseOperationHistory,
-} from '../../src/check/parse-history.ts';
+import { HistoryParseError, HistoryParser, MAX_LINE_LENGTH, parseOperationHistory } from '../../src/check/parse-history.ts';
 import { OperationRecorder } from '../../src/check/recorder.ts';
 import { life } from './histories.ts';
 
@@ -29,7 +24,7 @@ describe('the format', () => {
       fc.property(fc.integer(), fc.integer({ min: 1, max: 50 }), (seed, size) => {
         const history = life(createSeededRandom(seed), options);
         const text = history.map(encodeRecordedOperation).join('\n');
-        const reader = new OperationHistoryParser();
+        const reader = new HistoryParser();
         for (let at = 0; at < text.length; at += size) reader.push(text.slice(at, at + size));
         expect(reader.end()).toEqual(history);
       }),
@@ -85,10 +80,10 @@ describe('the format', () => {
   });
 
   it('refuses an endless line before it has read it', () => {
-    const reader = new OperationHistoryParser();
-    const piece = ' '.repeat(MAX_OPERATION_HISTORY_LINE_LENGTH / 4);
+    const reader = new HistoryParser();
+    const piece = ' '.repeat(MAX_LINE_LENGTH / 4);
     for (let i = 0; i < 4; i += 1) reader.push(piece);
-    expect(() => reader.push(piece)).toThrow(OperationHistoryParseError);
+    expect(() => reader.push(piece)).toThrow(HistoryParseError);
   });
 });
 

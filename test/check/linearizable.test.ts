@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { checkLinearizability } from '../../src/check/check.ts';
-import { splitOperationHistoryByKeys } from '../../src/check/groups.ts';
+import { splitByKeys } from '../../src/check/groups.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { LinearizationSearch } from '../../src/check/linearizable.ts';
 import { isLinearizableByRevision } from '../../src/check/suggested-order.ts';
@@ -12,7 +12,7 @@ import { cas, del, get, LIES, type LifeOptions, life, mutate, put, range } from 
 
 /** By the search alone: the quick rules must not help it out. */
 function searched(history: readonly RecordedOperation[]): boolean {
-  return splitOperationHistoryByKeys(history).every((group) => new LinearizationSearch(group).run(1_000_000) === 'linearizable');
+  return splitByKeys(history).every((group) => new LinearizationSearch(group).run(1_000_000) === 'linearizable');
 }
 
 const SMALL: LifeOptions = { operations: 7, processes: 3, keys: 2, unknown: 0.3, ranges: true, unique: false, revisions: false };
@@ -39,7 +39,7 @@ describe('the order that revisions suggest', () => {
         const random = createSeededRandom(seed);
         let history = life(random, { ...options, revisions: true });
         for (let lie = 0; lie < lies; lie += 1) history = mutate(history, random);
-        const explained = splitOperationHistoryByKeys(history).every(isLinearizableByRevision);
+        const explained = splitByKeys(history).every(isLinearizableByRevision);
         if (explained) expect(isLinearizable(history)).toBe(true);
         if (lies === 0) seen.honest += 1;
         if (lies === 0 && explained) seen.explained += 1;
@@ -60,8 +60,8 @@ describe('a long chain of writes of unknown outcome', () => {
   ];
 
   it('is found without a search, as far as it is looked for', () => {
-    expect(splitOperationHistoryByKeys(chain(2_000)).every(isLinearizableByRevision)).toBe(true);
-    expect(splitOperationHistoryByKeys(chain(2_001)).every(isLinearizableByRevision)).toBe(false);
+    expect(splitByKeys(chain(2_000)).every(isLinearizableByRevision)).toBe(true);
+    expect(splitByKeys(chain(2_001)).every(isLinearizableByRevision)).toBe(false);
   });
 });
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
-import { VisitedLinearizationStates } from '../../src/check/configuration-cache.ts';
+import { VisitedStates } from '../../src/check/configuration-cache.ts';
 import { compareByCodePoints } from '../../src/check/key-span.ts';
 import { LinearizedOperationSet } from '../../src/check/placed-set.ts';
 import { UnclaimedRevisions } from '../../src/check/revision-gaps.ts';
@@ -53,7 +53,7 @@ describe('the set of what is placed', () => {
 describe('the cache of configurations', () => {
   it('knows each again, and none that it has not seen', () => {
     for (const seed of [1, 2, 3]) {
-      const cache = new VisitedLinearizationStates();
+      const cache = new VisitedStates();
       const known = new Set<string>();
       const nameOf = (model: ReadonlySet<number>, state: number): string =>
         `${state}: ${[...model].sort((x, y) => x - y).join()}`;
@@ -68,7 +68,7 @@ describe('the cache of configurations', () => {
   });
 
   it('tells apart what has the same hash', () => {
-    const cache = new VisitedLinearizationStates();
+    const cache = new VisitedStates();
     const forged = (word: number) => ({
       hash: 42,
       size: 1,

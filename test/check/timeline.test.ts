@@ -5,8 +5,8 @@ import { createSeededRandom } from '../../src/base/random.ts';
 import { escapeForTerminal } from '../../src/base/safe.ts';
 import { checkLinearizability } from '../../src/check/check.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
-import { renderOperationTimelineText } from '../../src/check/timeline.ts';
-import { renderOperationTimelineHtml } from '../../src/check/timeline-html.ts';
+import { renderTimelineText } from '../../src/check/timeline.ts';
+import { renderTimelineHtml } from '../../src/check/timeline-html.ts';
 import { get, life, mutate, put, range } from './histories.ts';
 
 const OPTIONS = { operations: 40, processes: 5, keys: 2, unknown: 0.2, ranges: true, unique: true, revisions: true };
@@ -27,7 +27,7 @@ function bad(seed: number): readonly RecordedOperation[] {
 
 describe('the picture in a terminal', () => {
   it('shows who overlapped, how far an order goes, and what has no place in it', () => {
-    expect(`\n${renderOperationTimelineText(checkLinearizability(disagreeing), { width: 64, ascii: true }).join('\n')}\n`).toBe(`
+    expect(`\n${renderTimelineText(checkLinearizability(disagreeing), { width: 64, ascii: true }).join('\n')}\n`).toBe(`
 c1  |----1-----|                                |====!A====|
 c2  |--------------------------2---------------------------|
 c3                        |----3-----|
@@ -47,21 +47,19 @@ No place was found for
       range('c9', [40, 41], {}, { kvs: ['x', 'y'].map((key) => ({ key, value: '2' })) }),
       put('c8', [0, 9], 'y', '2'),
     ];
-    const lines = renderOperationTimelineText(checkLinearizability([...disagreeing, ...tied]), { width: 80, ascii: true });
+    const lines = renderTimelineText(checkLinearizability([...disagreeing, ...tied]), { width: 80, ascii: true });
     expect(lines.filter((line) => line.includes('c8') || line.includes('"y"'))).toEqual([]);
     expect(lines).toContain('and then "x" = "2"');
   });
 
   it('draws nothing for a history that passes', () => {
-    expect(renderOperationTimelineText(checkLinearizability([put('c1', [0, 1], 'x', '1')]), { width: 80, ascii: false })).toEqual(
-      [],
-    );
+    expect(renderTimelineText(checkLinearizability([put('c1', [0, 1], 'x', '1')]), { width: 80, ascii: false })).toEqual([]);
   });
 
   it('fits every width, whatever the history', () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 24, max: 200 }), fc.boolean(), (seed, width, ascii) => {
-        const lines = renderOperationTimelineText(checkLinearizability(bad(seed)), { width, ascii });
+        const lines = renderTimelineText(checkLinearizability(bad(seed)), { width, ascii });
         for (const line of lines) expect(stringWidth(line)).toBeLessThanOrEqual(width);
         if (ascii) expect(lines.join('')).toMatch(/^[\x20-\x7e]*$/);
       }),
@@ -71,7 +69,7 @@ No place was found for
 
   it('gives an operation without an end no end', () => {
     const history = [put('c1', [0, null], 'x', '1'), get('c2', [5, 6], 'x', '1'), get('c2', [7, 8], 'x', null)];
-    const [first] = renderOperationTimelineText(checkLinearizability(history), { width: 60, ascii: true });
+    const [first] = renderTimelineText(checkLinearizability(history), { width: 60, ascii: true });
     expect(first).toMatch(/^c1 {2}\|-*1[-.]+\.$/);
   });
 });
@@ -81,12 +79,12 @@ describe('hostile texts', () => {
   const report = checkLinearizability([put(nasty, [0, 1], nasty, 'a'), get(nasty, [2, 3], nasty, nasty)]);
 
   it('reach no terminal', () => {
-    const text = renderOperationTimelineText(report, { width: 200, ascii: false }).join('');
+    const text = renderTimelineText(report, { width: 200, ascii: false }).join('');
     expect(escapeForTerminal(text)).toBe(text);
   });
 
   it('become no markup', () => {
-    const page = renderOperationTimelineHtml(report, { title: nasty, lines: [nasty] });
+    const page = renderTimelineHtml(report, { title: nasty, lines: [nasty] });
     for (const live of ['<script', '\x1b', '\u202e', 'alert("']) expect(page).not.toContain(live);
     expect(page).toContain('&lt;script&gt;');
     // Balanced: nothing escaped from its place.
@@ -99,7 +97,7 @@ describe('hostile texts', () => {
 
 describe('the page', () => {
   it('stands alone and names the contradiction', () => {
-    const page = renderOperationTimelineHtml(checkLinearizability(disagreeing), {
+    const page = renderTimelineHtml(checkLinearizability(disagreeing), {
       title: 'history.ndjson',
       lines: ['NOT linearizable'],
     });
@@ -110,7 +108,7 @@ describe('the page', () => {
   });
 
   it('of a history that passes has the verdict and no picture', () => {
-    const page = renderOperationTimelineHtml(checkLinearizability([put('c1', [0, 1], 'x', '1')]), {
+    const page = renderTimelineHtml(checkLinearizability([put('c1', [0, 1], 'x', '1')]), {
       title: 't',
       lines: ['linearizable'],
     });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
-import { checkWindowedLinearizability, splitHistoryIntoWindows } from '../../src/check/windows.ts';
+import { checkInWindows, splitHistoryIntoWindows } from '../../src/check/windows.ts';
 
 const KEYS = ['a', 'b', 'c'];
 const BUDGET = 100_000;
@@ -67,7 +67,7 @@ describe('windows of a history among others', () => {
   it('never blame a correct store, whatever it held before and whoever else writes', () => {
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 80 }), (seed, count) => {
-        const verdict = checkWindowedLinearizability(record(createSeededRandom(seed), count), BUDGET);
+        const verdict = checkInWindows(record(createSeededRandom(seed), count), BUDGET);
         expect(verdict.culprit?.violations ?? []).toEqual([]);
         expect(verdict.gaveUp).toBe(0);
       }),
@@ -96,7 +96,7 @@ describe('windows of a history among others', () => {
       if (get?.op !== 'get') continue;
       changed += 1;
       history[at] = { ...get, result: { value: 'another' } };
-      if (checkWindowedLinearizability(history, BUDGET).culprit !== null) found += 1;
+      if (checkInWindows(history, BUDGET).culprit !== null) found += 1;
     }
     expect(changed).toBeGreaterThan(250);
     // Where no other read comes before the next write of the key, nothing contradicts the answer.
@@ -109,10 +109,10 @@ describe('windows of a history among others', () => {
     const get = (value: string | null, revision: number): RecordedOperation => {
       return { ...base, op: 'get', key: 'k', call: 20, return: 30, revision, result: { value } };
     };
-    expect(checkWindowedLinearizability([put, get('x', 5)], BUDGET).culprit).toBeNull();
-    expect(checkWindowedLinearizability([put, get(null, 5)], BUDGET).culprit).not.toBeNull();
+    expect(checkInWindows([put, get('x', 5)], BUDGET).culprit).toBeNull();
+    expect(checkInWindows([put, get(null, 5)], BUDGET).culprit).not.toBeNull();
     // At revision 6 another client deleted it.
-    expect(checkWindowedLinearizability([put, get(null, 6)], BUDGET).culprit).toBeNull();
+    expect(checkInWindows([put, get(null, 6)], BUDGET).culprit).toBeNull();
   });
 
   it('leave aside what was allowed to be old', () => {
@@ -121,6 +121,6 @@ describe('windows of a history among others', () => {
       { ...base, stale: false, op: 'get', key: 'k', result: { value: 'new' } },
       { ...base, stale: true, op: 'get', key: 'k', result: { value: 'old' } },
     ];
-    expect(checkWindowedLinearizability(history, BUDGET)).toMatchObject({ linearizable: 1, culprit: null });
+    expect(checkInWindows(history, BUDGET)).toMatchObject({ linearizable: 1, culprit: null });
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../src/base/brand.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
-import { checkWindowedLinearizability } from '../../src/check/windows.ts';
+import { checkInWindows } from '../../src/check/windows.ts';
 import type { ReadOptions } from '../../src/client/kv-client.ts';
 import type { ConsoleOptions } from '../../src/console/terminal/options.ts';
 import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../src/lab/torture/progress.ts';
@@ -53,7 +53,7 @@ function tornTraffic(): Partial<LiveLinearizabilityCheckResult> {
     { ...base, op: 'put', value: 'ann', call: 0, return: 900 },
     { ...base, process: 'c2', op: 'get', call: 1_200, return: 1_900, result: { value: null } },
   ];
-  const { culprit } = checkWindowedLinearizability(history, 1_000);
+  const { culprit } = checkInWindows(history, 1_000);
   return { verdict: 'not-linearizable', detail: culprit?.violations[0]?.text ?? null, culprit };
 }
 

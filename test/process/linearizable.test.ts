@@ -3,7 +3,7 @@ import { createSeededRandom, type RandomSource } from '../../src/base/random.ts'
 import { checkLinearizability } from '../../src/check/check.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { OperationRecorder } from '../../src/check/recorder.ts';
-import { renderOperationTimelineText } from '../../src/check/timeline.ts';
+import { renderTimelineText } from '../../src/check/timeline.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { historyLog, recordedClient } from '../../src/lab/torture/recorded-kv.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
@@ -69,7 +69,7 @@ describe('three real nodes', () => {
     recorder.end();
 
     const report = checkLinearizability(history);
-    expect(report.verdict, renderOperationTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe('linearizable');
+    expect(report.verdict, renderTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe('linearizable');
     expect(report.violations).toEqual([]);
     // An idle run proves nothing.
     expect(next).not.toBe(leader);

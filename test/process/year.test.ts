@@ -9,7 +9,7 @@ import { createSeededRandom } from '../../src/base/random.ts';
 import { checkLinearizability } from '../../src/check/check.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { OperationRecorder } from '../../src/check/recorder.ts';
-import { renderOperationTimelineText } from '../../src/check/timeline.ts';
+import { renderTimelineText } from '../../src/check/timeline.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { findStateHashMismatches } from '../../src/lab/torture/convergence.ts';
 import { TortureLoad, tortureEpochKeys } from '../../src/lab/torture/load.ts';
@@ -140,7 +140,7 @@ async function underLoad(machines: Machines, year: () => Promise<void>): Promise
   for (const key of tortureEpochKeys(1)) await reader.get(key);
   recorder.end();
   const report = checkLinearizability(history);
-  expect(report.verdict, renderOperationTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe('linearizable');
+  expect(report.verdict, renderTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe('linearizable');
   expect(history.filter(({ outcome }) => outcome === 'ok').length, 'clients did something').toBeGreaterThan(500);
   expect(gap, 'without an acknowledged write').toBeLessThan(LONGEST_GAP_MS);
   await expectEqualStates(machines);

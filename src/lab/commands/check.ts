@@ -6,11 +6,11 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { LinearizabilityChecker, type LinearizabilityReport, MAX_LINEARIZABILITY_SEARCH_STATES } from '../../check/check.ts';
+import { LinearizabilityChecker, type LinearizabilityReport, MAX_SEARCH_STATES } from '../../check/check.ts';
 import type { RecordedOperation } from '../../check/history.ts';
-import { OperationHistoryParser } from '../../check/parse-history.ts';
-import { renderOperationTimelineText } from '../../check/timeline.ts';
-import { renderOperationTimelineHtml } from '../../check/timeline-html.ts';
+import { HistoryParser } from '../../check/parse-history.ts';
+import { renderTimelineText } from '../../check/timeline.ts';
+import { renderTimelineHtml } from '../../check/timeline-html.ts';
 import { keysTouchedByOperation } from '../../check/transactions.ts';
 import type { CliCommandInvocation, CliIo } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
@@ -24,7 +24,7 @@ const EXIT = { linearizable: 0, 'not-linearizable': 5, 'gave-up': 1 } as const;
 export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'check'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
-  const budget = flags.budget ?? MAX_LINEARIZABILITY_SEARCH_STATES;
+  const budget = flags.budget ?? MAX_SEARCH_STATES;
   const page = flags.html;
   // The HTML file is opened before the check, so that the check's result is not lost when the file cannot be written.
   const pageFile = page === null ? null : await openPage(page);
@@ -36,8 +36,8 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
     progress.end();
     const facts = factsOf(history, report, performance.now() - startedAt);
     const summary = summaryLines(report, facts, budget);
-    await pageFile?.writeFile(renderOperationTimelineHtml(report, { title: path, lines: summary }));
-    const picture = renderOperationTimelineText(report, { width: io.out.columns ?? PLAIN_WIDTH, ascii: asciiWanted(invocation) });
+    await pageFile?.writeFile(renderTimelineHtml(report, { title: path, lines: summary }));
+    const picture = renderTimelineText(report, { width: io.out.columns ?? PLAIN_WIDTH, ascii: asciiWanted(invocation) });
     const drawn = picture.length === 0 ? [] : ['', ...picture];
     const lines = [...summary, ...(page === null ? [] : [`the picture is in ${page}`]), ...drawn];
     await printLinesOrJson(io, globals, lines, { file: path, ...reportJson(report), ...facts, html: page });
@@ -60,7 +60,7 @@ async function openPage(path: string): Promise<FileHandle> {
  * Reads a recorded history for `check`. Throws a UsageError if it is unreadable, so that this is not reported as a failed check.
  */
 async function read(path: string, io: CliIo, progress: ProgressBar): Promise<readonly RecordedOperation[]> {
-  const reader = new OperationHistoryParser();
+  const reader = new HistoryParser();
   const decoder = new TextDecoder('utf-8', { fatal: true });
   const bytes: AsyncIterable<unknown> = path === '-' ? io.input : createReadStream(path, { highWaterMark: 262_144 });
   let done = 0;

@@ -1,6 +1,6 @@
 /** Checks at the end of a torture test that the store still holds the final values of all its epochs. */
 import type { RecordedOperation } from '../../check/history.ts';
-import { findLeaseKeysInOperationHistory, listPossibleWritesOfOperation } from '../../check/transactions.ts';
+import { findLeaseKeys, possibleWrites } from '../../check/transactions.ts';
 
 /** A key of a torture test's epoch that has ended, and the values that the key may have from then on. */
 export interface AllowedTortureKeyValues {
@@ -21,10 +21,10 @@ export function computeAllowedFinalTortureValues(
   operations: readonly RecordedOperation[],
 ): readonly AllowedTortureKeyValues[] {
   const late = new Map<string, (string | null)[]>();
-  const leases = findLeaseKeysInOperationHistory(operations);
+  const leases = findLeaseKeys(operations);
   for (const operation of operations) {
     if (operation.outcome !== 'unknown') continue;
-    for (const { key, value } of listPossibleWritesOfOperation(operation, leases)) {
+    for (const { key, value } of possibleWrites(operation, leases)) {
       const values = late.get(key);
       if (values === undefined) late.set(key, [value]);
       else values.push(value);

@@ -2,7 +2,7 @@
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import { renderOperationTimelineText } from '../../../check/timeline.ts';
+import { renderTimelineText } from '../../../check/timeline.ts';
 import type {
   ClusterSafetyCheckResults,
   InvariantCheckResult,
@@ -41,7 +41,7 @@ export const checksView: View = {
 function openReport(state: State, checks: ClusterSafetyCheckResults): State {
   const { culprit, drawn = [] } = checks.traffic;
   const status =
-    culprit === null ? drawn : renderOperationTimelineText(culprit, { width: Math.max(40, state.size.columns - 8), ascii: true });
+    culprit === null ? drawn : renderTimelineText(culprit, { width: Math.max(40, state.size.columns - 8), ascii: true });
   return show(state, 'output', { title: 'checks', lines: formatInvariantReport(checks, status), prose: false });
 }
 

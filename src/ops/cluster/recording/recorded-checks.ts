@@ -1,7 +1,7 @@
 /** The recorded form of check results: counters and verdicts without the fixed descriptions of the invariants. */
 import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
-import { renderOperationTimelineText } from '../../../check/timeline.ts';
+import { renderTimelineText } from '../../../check/timeline.ts';
 import { CLUSTER_INVARIANTS } from '../../../store/raft/invariants/invariant-list.ts';
 import { nonNegativeIntSchema } from '../../../store/wire/fields.ts';
 import type { ClusterSafetyCheckResults, InvariantCheckResult } from '../driver.ts';
@@ -85,7 +85,7 @@ function recorded({
   coverage,
   traffic: { culprit, drawn, ...traffic },
 }: ClusterSafetyCheckResults): RecordedSafetyCheckResults {
-  const lines = drawn ?? (culprit === null ? [] : renderOperationTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
+  const lines = drawn ?? (culprit === null ? [] : renderTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
   const cut = (text: string | null): string | null => text?.slice(0, MAX_DETAIL) ?? null;
   return {
     promises: promises.map(({ id, state, checked, lastAt, detail: broken }) => ({

@@ -2,9 +2,9 @@
 import { parentPort } from 'node:worker_threads';
 import { LinearizabilityChecker } from '../../../check/check.ts';
 import type { RecordedOperation } from '../../../check/history.ts';
-import { renderOperationTimelineText } from '../../../check/timeline.ts';
-import { renderOperationTimelineHtml } from '../../../check/timeline-html.ts';
-import { checkWindowedLinearizability } from '../../../check/windows.ts';
+import { renderTimelineText } from '../../../check/timeline.ts';
+import { renderTimelineHtml } from '../../../check/timeline-html.ts';
+import { checkInWindows } from '../../../check/windows.ts';
 
 /** The search of a window gives up after this many configurations, in well under a second. */
 const WINDOW_BUDGET = 500_000;
@@ -34,15 +34,13 @@ function checkHistory(title: string, operations: readonly RecordedOperation[]): 
     verdict: report.verdict,
     violations,
     states: report.states,
-    picture: broken ? renderOperationTimelineText(report, { width: TIMELINE_WIDTH, ascii: false }) : [],
-    page: broken ? renderOperationTimelineHtml(report, { title, lines: violations }) : null,
+    picture: broken ? renderTimelineText(report, { width: TIMELINE_WIDTH, ascii: false }) : [],
+    page: broken ? renderTimelineHtml(report, { title, lines: violations }) : null,
   };
 }
 
 parentPort?.on('message', ({ operations, ...request }: CheckRequest) => {
   parentPort?.postMessage(
-    request.type === 'history'
-      ? checkHistory(request.title, operations)
-      : checkWindowedLinearizability(operations, WINDOW_BUDGET),
+    request.type === 'history' ? checkHistory(request.title, operations) : checkInWindows(operations, WINDOW_BUDGET),
   );
 });

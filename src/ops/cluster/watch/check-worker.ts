@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { threadModuleUrl } from '../../../base/package-files.ts';
 import type { RecordedOperation } from '../../../check/history.ts';
-import type { WindowedLinearizabilityVerdict } from '../../../check/windows.ts';
+import type { WindowedVerdict } from '../../../check/windows.ts';
 import type { CheckRequest, HistoryVerdict } from './check-thread.ts';
 
 /** The objects of a search are short-lived, and would fill the default of 64 MiB. */
@@ -25,8 +25,8 @@ export class CheckWorker {
   }
 
   /** Checks the operations of one program, beside which others may have written. */
-  checkWindows(operations: readonly RecordedOperation[]): Promise<WindowedLinearizabilityVerdict> {
-    return this.#ask({ type: 'windows', operations }) as Promise<WindowedLinearizabilityVerdict>;
+  checkWindows(operations: readonly RecordedOperation[]): Promise<WindowedVerdict> {
+    return this.#ask({ type: 'windows', operations }) as Promise<WindowedVerdict>;
   }
 
   async close(): Promise<void> {

@@ -3,9 +3,9 @@
  * full check runs on batches. Memory is bounded: under high load some operations are left out and counted.
  */
 import type { RecordedOperation } from '../../../check/history.ts';
-import { describeRecordedOperation } from '../../../check/operation-description.ts';
+import { describeOperation } from '../../../check/operation-description.ts';
 import { OperationRecorder, type RecordedOperationRequest, type RecordedOperationResponse } from '../../../check/recorder.ts';
-import type { WindowedLinearizabilityVerdict } from '../../../check/windows.ts';
+import type { WindowedVerdict } from '../../../check/windows.ts';
 import { StateHasher } from '../../../store/kv/state-hash.ts';
 import type { LiveLinearizabilityCheckResult } from '../driver.ts';
 
@@ -28,7 +28,7 @@ const MAX_ROWS = 64;
 
 export interface LiveLinearizabilityMonitorCallbacks {
   /** Checks operations for linearizability. Resolves with null if no verdict was possible. */
-  readonly judge: (operations: readonly RecordedOperation[]) => Promise<WindowedLinearizabilityVerdict | null>;
+  readonly judge: (operations: readonly RecordedOperation[]) => Promise<WindowedVerdict | null>;
   readonly onVerdict: () => void;
 }
 
@@ -136,7 +136,7 @@ export class LiveLinearizabilityMonitor {
     });
   }
 
-  #judged({ linearizable, gaveUp, culprit }: WindowedLinearizabilityVerdict): void {
+  #judged({ linearizable, gaveUp, culprit }: WindowedVerdict): void {
     this.#leaveOut(gaveUp);
     const checked = this.#status.checked + linearizable;
     this.#status = { ...this.#status, checked, lastAt: Date.now() };
@@ -148,7 +148,7 @@ export class LiveLinearizabilityMonitor {
   }
 
   #tooOld(floor: number): void {
-    const words = this.#newest === null ? '' : describeRecordedOperation(this.#newest);
+    const words = this.#newest === null ? '' : describeOperation(this.#newest);
     this.#breach(`${words}: an answer that came before it was called had told revision ${floor}`, null);
     this.#options.onVerdict();
   }

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { RecordedOperation } from '../../../../src/check/history.ts';
-import { checkWindowedLinearizability } from '../../../../src/check/windows.ts';
+import { checkInWindows } from '../../../../src/check/windows.ts';
 import { dispatch } from '../../../../src/client/call.ts';
 import type { KvClient, Written } from '../../../../src/client/kv-client.ts';
 import { recordCalls } from '../../../../src/ops/cluster/watch/record-calls.ts';
@@ -25,7 +25,7 @@ function watched(kv: KvClient = new FakeKv()) {
     judge: async (operations) => {
       judged.push(operations);
       if (isHeld) await new Promise<void>((resolve) => (hold.release = resolve));
-      return checkWindowedLinearizability(operations, 10_000);
+      return checkInWindows(operations, 10_000);
     },
     onVerdict: () => {},
   });
