@@ -24,15 +24,15 @@ const VALUE_FLAGS = listFlags(GLOBAL_FLAGS)
 
 const PRINTERS: Readonly<Record<string, (entries: readonly Entry[]) => string>> = { bash, zsh, fish };
 
-export async function runUnixShellCompletionCommand({ io, args }: CliCommandInvocation): Promise<number> {
+export async function runCompletionCommand({ io, args }: CliCommandInvocation): Promise<number> {
   const shell = args[0] ?? '';
   const printer = Object.hasOwn(PRINTERS, shell) ? PRINTERS[shell] : undefined;
   if (printer === undefined) throw new UsageError(`there is no completion for "${shell}"`, { next: 'bash, zsh or fish' });
-  await writeWithBackpressure(io.out, printer(unixShellCompletionEntries()));
+  await writeWithBackpressure(io.out, printer(completionEntries()));
   return 0;
 }
 
-export function unixShellCompletionEntries(): readonly Entry[] {
+export function completionEntries(): readonly Entry[] {
   const visible = listAvailableCommands('argv', null).filter(({ isHidden }) => isHidden !== true);
   return [
     { path: 'fault', summary: 'Inject faults, list them, heal them.', flags: [] },

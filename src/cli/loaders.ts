@@ -15,7 +15,7 @@ export const LOADERS: Loaders = {
   certificate: async () => (await import('../ops/manage/etcd-access.ts')).runCertificate,
   attach: async () => (await import('../console/launch/attach.ts')).runAttachCommand,
   node: async () => (await import('./node.ts')).runNodeServerCommand,
-  guard: async () => (await import('./node.ts')).runFaultCleanupGuardCommand,
+  guard: async () => (await import('./node.ts')).runGuardCommand,
   ls: async () => (await import('../ops/manage/ls.ts')).runListClustersCommand,
   stop: async () => (await import('../ops/manage/stop.ts')).runStopClusterCommand,
   rm: async () => (await import('../ops/manage/stop.ts')).runRemoveClusterCommand,
@@ -37,6 +37,6 @@ export const LOADERS: Loaders = {
   check: async () => (await import('../lab/commands/check.ts')).runCheckHistoryCommand,
   replay: async () => (await import('../console/launch/replay.ts')).runReplayRecordingCommand,
   config: async () => (await import('./config.ts')).runConfigCommand,
-  completion: async () => (await import('./completion.ts')).runUnixShellCompletionCommand,
+  completion: async () => (await import('./completion.ts')).runCompletionCommand,
   reset: async () => (await import('./reset.ts')).runResetTerminalCommand,
 };

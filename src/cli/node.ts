@@ -7,7 +7,7 @@ export async function runNodeServerCommand({ flags }: CliCommandInvocation<'node
   return runNodeUntilSignal(flags.config, { acceptLoss: flags.acceptDataLoss, isNewCluster: flags.newCluster });
 }
 
-export async function runFaultCleanupGuardCommand({ flags }: CliCommandInvocation<'guard'>): Promise<number> {
+export async function runGuardCommand({ flags }: CliCommandInvocation<'guard'>): Promise<number> {
   if (flags.dir === null) throw new UsageError('guard needs --dir DIR');
   const { runFaultCleanupGuardProcess } = await import('../ops/cluster/faults/guard.ts');
   return runFaultCleanupGuardProcess({ ...flags, dir: flags.dir });

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { unixShellCompletionEntries } from '../../src/cli/completion.ts';
+import { completionEntries } from '../../src/cli/completion.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
@@ -12,7 +12,7 @@ import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.
 import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
-const visible = unixShellCompletionEntries().map((entry) => entry.path);
+const visible = completionEntries().map((entry) => entry.path);
 
 describe('help', () => {
   it('is what the program says without arguments, and lists every command', async () => {
