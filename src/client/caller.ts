@@ -9,7 +9,7 @@ import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
 import type { LeaderFinder } from './leader-finder.ts';
-import { RoundRobinEndpointPicker } from './round-robin.ts';
+import { RoundRobin } from './round-robin.ts';
 import { authErrorKindOf } from './survey.ts';
 
 export interface ClientCall {
@@ -94,7 +94,7 @@ type Outcome =
 export class RetryingCallExecutor {
   readonly #pool: NodeConnectionPool;
   readonly #finder: LeaderFinder;
-  readonly #turns = new RoundRobinEndpointPicker();
+  readonly #turns = new RoundRobin();
 
   constructor(pool: NodeConnectionPool, finder: LeaderFinder) {
     this.#pool = pool;
@@ -194,7 +194,7 @@ function unreachable(endpoint: NodeEndpoint, why: string, refusal: ErrorKind | n
 
 /** State of the attempts of one client call: the nodes tried, the last error, and whether a write may have been applied. */
 class Attempts {
-  readonly #turns: RoundRobinEndpointPicker;
+  readonly #turns: RoundRobin;
   readonly #finder: LeaderFinder;
   readonly #call: ClientCall;
   /**
@@ -207,7 +207,7 @@ class Attempts {
   #last: RpcError | null = null;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobinEndpointPicker) {
+  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin) {
     this.#turns = turns;
     this.#finder = finder;
     this.#call = call;

@@ -23,7 +23,7 @@ import type {
   Written,
 } from './kv-types.ts';
 import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';
-import { createCompareAndSwapTransaction, decodeTransactionResult, encodeLease, encodeTransaction } from './transaction-codec.ts';
+import { casTransaction, decodeTransactionResult, encodeLease, encodeTransaction } from './transaction-codec.ts';
 import {
   convertKvValueToText,
   decodeSwap,
@@ -106,10 +106,7 @@ export class KvClient {
     const isText = !isNonUtf8ByteText(texts.value) && (texts.expect === null || !isNonUtf8ByteText(texts.expect));
     if (lease === undefined && (isText || !this.hasTransactions))
       return decodeSwap(await this.call('kv.cas', { key, ...texts }, options));
-    const { results, revision, succeeded } = await this.transaction(
-      createCompareAndSwapTransaction(key, expect, value, lease),
-      options,
-    );
+    const { results, revision, succeeded } = await this.transaction(casTransaction(key, expect, value, lease), options);
     return { swapped: succeeded, current: succeeded ? texts.value : (results[0]?.kv?.value ?? null), revision };
   }
 

@@ -6,7 +6,7 @@ import { compareKeys, prefixRangeEnd, smallestKeyAfter } from '../store/kv/key-o
 import type { KvClient, ReadOptions } from './kv-client.ts';
 
 /** Combines the prefix and the bounds of a range query into one key range [start, end). `end` null: no upper bound. */
-export function convertRangeQueryToKeyBounds(query: Partial<RangeQuery>): {
+export function toKeyBounds(query: Partial<RangeQuery>): {
   readonly start: string;
   readonly end: string | null;
 } {
@@ -36,7 +36,7 @@ export async function* readRangePages(
   pageRows: number = LIMITS.rangeRows,
   isPinned = options.consistency !== 'stale',
 ): AsyncGenerator<RangeResult> {
-  let { start, end } = convertRangeQueryToKeyBounds(query);
+  let { start, end } = toKeyBounds(query);
   let left = query.limit === undefined || query.limit === 0 ? Number.POSITIVE_INFINITY : query.limit;
   let reading = options;
   while (left > 0) {

@@ -4,7 +4,7 @@ import type { NodeEndpoint } from './connection-pool.ts';
 /** Milliseconds for which a client sends no spread calls to a node that failed, unless no other node is left. */
 const AVOIDED_MS = 2_000;
 
-export class RoundRobinEndpointPicker {
+export class RoundRobin {
   #next = 0;
   readonly #avoidedUntil = new Map<NodeEndpoint, number>();
 

@@ -126,7 +126,7 @@ function decodeStepResult(
 }
 
 /** Builds the transaction for a compare-and-swap. `expect` null: the key must not exist. */
-export function createCompareAndSwapTransaction(
+export function casTransaction(
   key: string,
   expect: KvValueInput | null,
   value: KvValueInput,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatTsvRow, parseTsvRow } from '../../src/base/text/tsv.ts';
-import { convertRangeQueryToKeyBounds, readRangePages } from '../../src/client/range-pages.ts';
+import { readRangePages, toKeyBounds } from '../../src/client/range-pages.ts';
 import { fakeCluster } from '../ops/commands/fake-cluster.ts';
 
 describe('rangePages', () => {
@@ -19,10 +19,10 @@ describe('rangePages', () => {
   });
 
   it('folds a prefix into the bounds', () => {
-    expect(convertRangeQueryToKeyBounds({ prefix: 'a' })).toEqual({ start: 'a', end: 'b' });
-    expect(convertRangeQueryToKeyBounds({ prefix: 'a', start: 'ab' })).toEqual({ start: 'ab', end: 'b' });
-    expect(convertRangeQueryToKeyBounds({ prefix: 'a', end: 'aa' })).toEqual({ start: 'a', end: 'aa' });
-    expect(convertRangeQueryToKeyBounds({})).toEqual({ start: '', end: null });
+    expect(toKeyBounds({ prefix: 'a' })).toEqual({ start: 'a', end: 'b' });
+    expect(toKeyBounds({ prefix: 'a', start: 'ab' })).toEqual({ start: 'ab', end: 'b' });
+    expect(toKeyBounds({ prefix: 'a', end: 'aa' })).toEqual({ start: 'a', end: 'aa' });
+    expect(toKeyBounds({})).toEqual({ start: '', end: null });
   });
 });
 

@@ -1,7 +1,7 @@
 /** What a write changes and reads. The order of two writes matters only if one changes what the other touches. */
 import { compareKeys } from '../../store/kv/key-order.ts';
 import type { RpcMethodName, RpcMethodParams } from '../../store/wire/methods.ts';
-import { convertRangeQueryToKeyBounds } from '../range-pages.ts';
+import { toKeyBounds } from '../range-pages.ts';
 
 export interface Point {
   /** A key, or the id of a lease. */
@@ -44,7 +44,7 @@ function ofTransaction({ compare, success, failure }: RpcMethodParams<'kv.txn'>)
     if (step.key !== undefined) points.push({ key: step.key, changes });
     else if (step.type !== 'put') {
       const { start = '', end = null, prefix = null } = step;
-      spans.push({ ...convertRangeQueryToKeyBounds({ start, end, prefix }), changes });
+      spans.push({ ...toKeyBounds({ start, end, prefix }), changes });
     }
   }
   return { points, spans };

@@ -8,7 +8,7 @@ import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
-import { convertRangeQueryToKeyBounds, readRangePages } from '../../../client/range-pages.ts';
+import { readRangePages, toKeyBounds } from '../../../client/range-pages.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
 import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
@@ -145,7 +145,7 @@ async function deleteInBatches(
   range: KeyRange,
   options: CallOptions,
 ): Promise<{ readonly deleted: number; readonly revision: number }> {
-  const { end, ...bounds } = convertRangeQueryToKeyBounds(range);
+  const { end, ...bounds } = toKeyBounds(range);
   let { start } = bounds;
   let deleted = 0;
   for (;;) {
