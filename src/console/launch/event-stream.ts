@@ -9,21 +9,21 @@ import type { CliIo } from '../../ops/terminal/io.ts';
 const EXIT_ON: Partial<Record<NodeJS.Signals, number>> = { SIGTERM: 143, SIGHUP: 129 };
 
 /** Prints the state of the cluster, then its events. Resolves with the exit code after SIGINT (0), SIGTERM or SIGHUP. */
-export async function printClusterEventsUntilSignal(io: CliIo, driver: ClusterDriver, plain: boolean): Promise<number> {
+export async function streamEvents(io: CliIo, driver: ClusterDriver, plain: boolean): Promise<number> {
   const interrupt = installInterruptHandler();
   const status = driver.status();
   const first = plain
     ? formatClusterStatus(status).map(escapeForTerminal).join('\n')
     : stringifyTerminalSafeJson({ type: 'status', status: clusterStatusJson(status) });
   io.out.write(`${first}\n`);
-  const stop = driver.onEvent((event) => io.out.write(`${formatStreamedClusterEvent(event, plain)}\n`));
+  const stop = driver.onEvent((event) => io.out.write(`${formatEventLine(event, plain)}\n`));
   const signal = await interrupt.interrupted;
   interrupt.done();
   stop();
   return EXIT_ON[signal] ?? 0;
 }
 
-export function formatStreamedClusterEvent(event: ClusterEvent, plain: boolean): string {
+export function formatEventLine(event: ClusterEvent, plain: boolean): string {
   if (plain) return eventText(event);
   return stringifyTerminalSafeJson({ type: 'event', ...event });
 }

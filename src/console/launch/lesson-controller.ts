@@ -26,7 +26,7 @@ interface Class {
   readonly over: Promise<void>;
 }
 
-export interface ConsoleLessonControllerOptions {
+export interface LessonControllerOptions {
   /** Called when a lesson in the console has ended, with the error that stopped it; null if it was not stopped by one. */
   readonly onOver?: (lesson: Lesson, error: Error | null) => void;
   readonly scenarios?: ConsoleScenarioPlayer | null;
@@ -44,7 +44,7 @@ export class ConsoleLessonController implements LessonController {
   constructor(
     invocation: LessonInvocation,
     driver: ClusterDriver,
-    { onOver = () => {}, scenarios = null }: ConsoleLessonControllerOptions = {},
+    { onOver = () => {}, scenarios = null }: LessonControllerOptions = {},
   ) {
     this.#invocation = invocation;
     this.#driver = driver;

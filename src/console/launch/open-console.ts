@@ -10,7 +10,7 @@ import { readUserSettings, shellCommandHistoryPath } from '../../ops/terminal/se
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import { importConsoleModule } from '../terminal/load-console.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
-import { printClusterEventsUntilSignal } from './event-stream.ts';
+import { streamEvents } from './event-stream.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
 
@@ -75,7 +75,7 @@ export async function showClusterUntilExit(
   const traffic = more.startsTraffic && (!hasScreen || isSpoken(invocation)) ? new TrafficGenerator(driver.kv) : null;
   try {
     traffic?.start();
-    if (!hasScreen) return await printClusterEventsUntilSignal(io, driver, flags.plain === true);
+    if (!hasScreen) return await streamEvents(io, driver, flags.plain === true);
     if (isSpoken(invocation)) {
       const { runScreenReaderConsole } = await import('./spoken-console.ts');
       return await runScreenReaderConsole(invocation, driver, more.writable !== false);

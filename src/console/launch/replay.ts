@@ -8,7 +8,7 @@ import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/r
 import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
 import { addMetricsSample, NO_METRICS } from '../state/metrics.ts';
 import { NO_TRIALS, updateTrials } from '../state/trials.ts';
-import { formatStreamedClusterEvent } from './event-stream.ts';
+import { formatEventLine } from './event-stream.ts';
 import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
 
 export async function runReplayRecordingCommand(invocation: CliCommandInvocation<'replay'>): Promise<number> {
@@ -22,7 +22,7 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   });
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {
-    for (const event of events) await writeWithBackpressure(io.out, `${formatStreamedClusterEvent(event, flags.plain)}\n`);
+    for (const event of events) await writeWithBackpressure(io.out, `${formatEventLine(event, flags.plain)}\n`);
     return 0;
   }
   const end = recording.span?.to ?? 0;

@@ -10,8 +10,8 @@ import {
 import {
   createEnterKeyNarrationPacer,
   createScenarioReadingPacer,
+  type NarrationPacer,
   NO_NARRATION_DELAY,
-  type ScenarioNarrationPacer,
 } from '../../lab/commands/scenario-pace.ts';
 import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
 import { replaceExpectedScenarioOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
@@ -36,7 +36,7 @@ interface Told {
 
 interface Stagecraft {
   readonly open: ScenarioEnvironmentFactory;
-  readonly pace: ScenarioNarrationPacer;
+  readonly pace: NarrationPacer;
   readonly signal: AbortSignal;
 }
 
@@ -103,7 +103,7 @@ async function openerOf(
 }
 
 /** The pauses between sentences: by --speed, else at reading speed for --live on a terminal, else none. */
-function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): ScenarioNarrationPacer {
+function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): NarrationPacer {
   if (flags.speed !== null) return createScenarioReadingPacer(flags.speed);
   return flags.live && io.out.isTTY === true ? createScenarioReadingPacer(1) : NO_NARRATION_DELAY;
 }

@@ -7,7 +7,7 @@ import { InteractiveShell } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { healthOf } from '../state/diagnosis.ts';
-import { createFaultPredictionAnnouncer, type ScreenReaderFaultPredictionAnnouncer } from './spoken-predictions.ts';
+import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
 /** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
 const SETTLE_MS = 1_000;
@@ -36,7 +36,7 @@ export class ScreenReaderAnnouncer {
   readonly #driver: ClusterDriver;
   readonly #say: (text: string) => void;
   readonly #stops: (() => void)[] = [];
-  readonly #predictions: ScreenReaderFaultPredictionAnnouncer;
+  readonly #predictions: PredictionAnnouncer;
   #pending: ClusterEvent[] = [];
   #said = '';
   #timer: NodeJS.Timeout | null = null;
@@ -44,7 +44,7 @@ export class ScreenReaderAnnouncer {
   constructor(driver: ClusterDriver, say: (text: string) => void, wall: () => number = Date.now) {
     this.#driver = driver;
     this.#say = say;
-    this.#predictions = createFaultPredictionAnnouncer(say, wall);
+    this.#predictions = createPredictionAnnouncer(say, wall);
   }
 
   start(): void {

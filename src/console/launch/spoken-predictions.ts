@@ -10,7 +10,7 @@ import { NO_TRIALS, updateTrials } from '../state/trials.ts';
 const LOOK_MS = 500;
 const MAX_EVENTS = 1_024;
 
-export interface ScreenReaderFaultPredictionAnnouncer {
+export interface PredictionAnnouncer {
   status(status: ClusterStatus): void;
   event(event: ClusterEvent): void;
   /** Whether the outcome of an announced fault is not known yet. The screen reader then announces no cluster state. */
@@ -29,10 +29,7 @@ interface MeasuredPeriod {
 /** A process exit can be seen before the fault that caused it is recorded. */
 const CLOCK_TOLERANCE_MS = 1_000;
 
-export function createFaultPredictionAnnouncer(
-  say: (text: string) => void,
-  wall: () => number = Date.now,
-): ScreenReaderFaultPredictionAnnouncer {
+export function createPredictionAnnouncer(say: (text: string) => void, wall: () => number = Date.now): PredictionAnnouncer {
   let trials = NO_TRIALS;
   let events: readonly ClusterEvent[] = [];
   let timer: NodeJS.Timeout | null = null;

@@ -4,17 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CliIo } from '../../ops/terminal/io.ts';
 
 /** Waits after a scenario's text until the reader has read it; longer when the text asks something. */
-export type ScenarioNarrationPacer = (text: string, asks: boolean, signal: AbortSignal) => Promise<void>;
+export type NarrationPacer = (text: string, asks: boolean, signal: AbortSignal) => Promise<void>;
 
 /** Milliseconds for which a scenario pauses per character of its text: 20 characters a second. */
 const CHARACTER_MS = 50;
 const BREATH_MS = 600;
 const THOUGHT_MS = 4_000;
 
-export const NO_NARRATION_DELAY: ScenarioNarrationPacer = () => Promise.resolve();
+export const NO_NARRATION_DELAY: NarrationPacer = () => Promise.resolve();
 
 /** Creates a pacer that pauses a scenario in proportion to the length of each text. `speed` 2 halves the pauses. */
-export function createScenarioReadingPacer(speed: number): ScenarioNarrationPacer {
+export function createScenarioReadingPacer(speed: number): NarrationPacer {
   return async (text, asks, signal) => {
     const ms = BREATH_MS + text.length * CHARACTER_MS + (asks ? THOUGHT_MS : 0);
     await sleep(ms / speed, undefined, { signal });
@@ -22,7 +22,7 @@ export function createScenarioReadingPacer(speed: number): ScenarioNarrationPace
 }
 
 /** Creates a pacer that pauses a scenario until the user presses Enter. After the end of the input, it does not wait. */
-export function createEnterKeyNarrationPacer(io: CliIo): { readonly pace: ScenarioNarrationPacer; readonly close: () => void } {
+export function createEnterKeyNarrationPacer(io: CliIo): { readonly pace: NarrationPacer; readonly close: () => void } {
   const lines = createInterface({ input: io.input });
   let isOver = false;
   let goOn = (): void => {};
@@ -31,7 +31,7 @@ export function createEnterKeyNarrationPacer(io: CliIo): { readonly pace: Scenar
     isOver = true;
     goOn();
   });
-  const pace: ScenarioNarrationPacer = (_, __, signal) =>
+  const pace: NarrationPacer = (_, __, signal) =>
     isOver
       ? Promise.resolve()
       : new Promise((resolve) => {

@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { type DiskOrClockFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
+import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { pickTortureFaultTarget, type TortureFaultTargets } from '../../store/fault/descriptor.ts';
 import { fillDiskOrClockFaultDefaults } from '../../store/fault/node-fault-effect.ts';
 import {
@@ -67,7 +67,7 @@ function onNodes({ kind }: PlannedTortureFault, targets: TortureFaultTargets): C
     const draws: DiskOrClockFaultCommandDescriptor['torture'] = DISK_AND_CLOCK_FAULTS[type].torture;
     const options = draws[kind]?.(targets.random);
     if (options !== undefined)
-      return { type, nodes, effect: fillDiskOrClockFaultDefaults(type, options), forMs: null } as DiskOrClockFaultAction;
+      return { type, nodes, effect: fillDiskOrClockFaultDefaults(type, options), forMs: null } as NodeFaultAction;
   }
   return null;
 }

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
-import { type DiskOrClockFaultAction, findFaultDescriptor, isDiskOrClockFaultAction } from '../../store/fault/cluster-faults.ts';
+import { findFaultDescriptor, isDiskOrClockFaultAction, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { describeDiskOrClockFaultEffect, operationsBlockedByDiskOrClockFault } from '../../store/fault/node-fault-effect.ts';
 import type { ClusterAction, ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
 import {
@@ -143,7 +143,7 @@ function noticeOf(action: ClusterAction): LeaderLossDetectionCause {
   return action.type === 'kill' || action.type === 'power-loss' ? 'closed' : 'silence';
 }
 
-function ofNodeFault(status: ClusterStatus, action: DiskOrClockFaultAction): ActionConsequence {
+function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionConsequence {
   const { leader } = status;
   const words = describeDiskOrClockFaultEffect(action.type, action.effect, { nodes: action.nodes, leader });
   if (operationsBlockedByDiskOrClockFault(action.type, action.effect) !== null)

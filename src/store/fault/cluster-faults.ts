@@ -19,7 +19,7 @@ import {
 } from './process-faults.ts';
 
 /** A fault inside of nodes, such as a slow disk or a wrong clock, with the values of its options. */
-export type DiskOrClockFaultAction = {
+export type NodeFaultAction = {
   readonly [Kind in DiskOrClockFaultKind]: {
     readonly type: Kind;
     readonly nodes: readonly NodeId[];
@@ -29,13 +29,13 @@ export type DiskOrClockFaultAction = {
 }[DiskOrClockFaultKind];
 
 /** Faults that are active until they are healed or expire. */
-export type LastingFaultAction = ProcessFaultAction | PowerLossFaultAction | LinkFaultAction | DiskOrClockFaultAction;
+export type LastingFaultAction = ProcessFaultAction | PowerLossFaultAction | LinkFaultAction | NodeFaultAction;
 export type ClusterFaultKind = LastingFaultAction['type'];
 export type FaultAction = LastingFaultAction | EventLoopStallFaultAction | LogCorruptionFaultAction;
 
 /** Descriptors of the faults of processes and links. Faults inside of nodes have options and are described in node-faults.ts. */
 export const PROCESS_AND_LINK_FAULTS = { ...PROCESS_FAULTS, ...LINK_FAULTS };
-type DescribedFaultAction = Exclude<FaultAction, DiskOrClockFaultAction>;
+type DescribedFaultAction = Exclude<FaultAction, NodeFaultAction>;
 
 const MOMENTARY: readonly string[] = ['stall', 'rot'] satisfies readonly FaultAction['type'][];
 export const CLUSTER_FAULT_KINDS: readonly ClusterFaultKind[] = [
@@ -53,7 +53,7 @@ export function isLastingFaultAction<Action extends AnyAction>(action: Action): 
   return CLUSTER_FAULT_KINDS.some((kind) => kind === action.type);
 }
 
-export function isDiskOrClockFaultAction<Action extends AnyAction>(action: Action): action is Action & DiskOrClockFaultAction {
+export function isDiskOrClockFaultAction<Action extends AnyAction>(action: Action): action is Action & NodeFaultAction {
   return Object.hasOwn(DISK_AND_CLOCK_FAULTS, action.type);
 }
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { ScreenReaderAnnouncer } from '../../../src/console/launch/spoken-console.ts';
-import { createFaultPredictionAnnouncer } from '../../../src/console/launch/spoken-predictions.ts';
+import { createPredictionAnnouncer } from '../../../src/console/launch/spoken-predictions.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
@@ -44,7 +44,7 @@ describe('the spoken console', () => {
   it('says what is expected of a fault, and how it came out', () => {
     const said: string[] = [];
     let wall = FAKE_NOW;
-    const spoken = createFaultPredictionAnnouncer(
+    const spoken = createPredictionAnnouncer(
       (text) => said.push(text),
       () => wall,
     );

@@ -5,7 +5,7 @@
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime, parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { type DiskOrClockFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
+import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
 import { parseDiskOrClockFaultFlags } from '../../../store/fault/node-fault-effect.ts';
 import {
   DISK_AND_CLOCK_FAULT_KINDS,
@@ -184,7 +184,7 @@ const DESCRIBED_COMMANDS = DISK_AND_CLOCK_FAULT_KINDS.map((kind) => {
         ),
         nodes: parseTargetNodes(context, args),
         forMs: args.flags.for,
-      }) as DiskOrClockFaultAction,
+      }) as NodeFaultAction,
   );
 });
 
