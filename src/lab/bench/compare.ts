@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type BenchmarkLoadSettings, BenchmarkResult, listDifferingBenchmarkOptions } from './result.ts';
+import { type BenchmarkLoadSettings, BenchmarkResult, differingOptions } from './result.ts';
 
 /** Reads a saved benchmark result. Throws a UsageError if the file does not hold one. */
 export function readBenchmarkBaseline(file: string): BenchmarkResult {
@@ -19,7 +19,7 @@ export function readBenchmarkBaseline(file: string): BenchmarkResult {
  * the differing settings. Called before anything is measured.
  */
 export function assertSameBenchmarkLoad(wanted: BenchmarkLoadSettings, baseline: BenchmarkResult, file: string): void {
-  const unlike = listDifferingBenchmarkOptions(wanted, baseline);
+  const unlike = differingOptions(wanted, baseline);
   if (unlike.length === 0) return;
   throw new UsageError(`${file} measured another load: ${unlike.join(', ')}`, { next: 'give the same options as then' });
 }

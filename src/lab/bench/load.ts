@@ -5,7 +5,7 @@ import { pause } from '../../base/wait.ts';
 import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions, WriteOptions } from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
 import type { BENCH_MIXES } from '../../ops/commands/program-commands.ts';
-import { createClosedLoopPacer, createOpenLoopBenchmarkPacer } from './pace.ts';
+import { createClosedLoopPacer, createOpenLoopPacer } from './pace.ts';
 import { type BenchmarkMeasurements, BenchmarkRecorder } from './tally.ts';
 
 /** Kinds of benchmark load. `lease` reads under a leader lease; `keep-alive` renews leases of keys. */
@@ -85,7 +85,7 @@ export async function runBenchmarkLoad(
   const measureFrom = startsAt + warmUpSeconds * 1_000;
   const endsAt = measureFrom + seconds * 1_000;
   const tally = new BenchmarkRecorder(measureFrom, endsAt);
-  const pace = rate === null ? createClosedLoopPacer(endsAt) : createOpenLoopBenchmarkPacer(rate, startsAt, endsAt);
+  const pace = rate === null ? createClosedLoopPacer(endsAt) : createOpenLoopPacer(rate, startsAt, endsAt);
   const client = async (kv: BenchmarkTarget): Promise<void> => {
     while (!signal.aborted) {
       const freeAt = performance.now();

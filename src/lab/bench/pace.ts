@@ -28,7 +28,7 @@ const MAX_GROUPS = 1_000;
  * While all clients are busy, overdue operations are counted and not stored, so an overload needs no memory. Operations that are
  * still not sent 1 s after the end count as never sent.
  */
-export function createOpenLoopBenchmarkPacer(rate: number, startsAt: number, endsAt: number): BenchmarkPacer {
+export function createOpenLoopPacer(rate: number, startsAt: number, endsAt: number): BenchmarkPacer {
   const total = Math.ceil(((endsAt - startsAt) * rate) / 1_000);
   const dueAt = (arrival: number): number => startsAt + (arrival * 1_000) / rate;
   let taken = 0;

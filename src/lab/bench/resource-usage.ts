@@ -14,7 +14,7 @@ export interface ProcessResourceUsage {
   readonly memoryBytes: number | null;
 }
 
-export interface BenchmarkResourceUsageReport {
+export interface ResourceUsageReport {
   readonly rows: readonly ProcessResourceUsage[];
   /** True if an election or a restart happened during the benchmark: usage then cannot be attributed to leader or follower. */
   readonly rolesChanged: boolean;
@@ -36,7 +36,7 @@ interface Sample {
 const PATIENCE_MS = 2_000;
 
 /** Measures processor time and memory of the nodes and of this program during the measured period of a benchmark. */
-export class BenchmarkResourceUsageMeter {
+export class ResourceUsageMeter {
   readonly #driver: Pick<ClusterDriver, 'status' | 'refresh'>;
   readonly #samples: Sample[] = [];
 
@@ -57,7 +57,7 @@ export class BenchmarkResourceUsageMeter {
   }
 
   /** The measured resource usage; null unless it was read at both the start and the end of the benchmark's measured period. */
-  report(): BenchmarkResourceUsageReport | null {
+  report(): ResourceUsageReport | null {
     const [from, to] = this.#samples;
     if (from === undefined || to === undefined) return null;
     const perMs = (to.completed - from.completed) / (to.atMs - from.atMs);

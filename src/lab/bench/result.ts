@@ -57,7 +57,7 @@ export function describeLocalMachine(): BenchmarkResult['machine'] {
 }
 
 /** Describes each option that differs between two benchmarks, with both values; empty if all are equal. */
-export function listDifferingBenchmarkOptions(one: BenchmarkLoadSettings, other: BenchmarkLoadSettings): readonly string[] {
+export function differingOptions(one: BenchmarkLoadSettings, other: BenchmarkLoadSettings): readonly string[] {
   return (Object.keys(BenchmarkLoadSettings.shape) as (keyof BenchmarkLoadSettings)[])
     .filter((name) => one[name] !== other[name])
     .map((name) => `${name} ${one[name] ?? 'unlimited'} instead of ${other[name] ?? 'unlimited'}`);

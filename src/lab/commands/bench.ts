@@ -18,7 +18,7 @@ import {
 } from '../bench/compare.ts';
 import { type BenchmarkOptions, prefillBenchmarkKeys, runBenchmarkLoad } from '../bench/load.ts';
 import { formatBenchmarkReport } from '../bench/report.ts';
-import { BenchmarkResourceUsageMeter, type BenchmarkResourceUsageReport } from '../bench/resource-usage.ts';
+import { ResourceUsageMeter, type ResourceUsageReport } from '../bench/resource-usage.ts';
 import { type BenchmarkLoadSettings, type BenchmarkResult, describeLocalMachine, LATENCY_PERCENTILES } from '../bench/result.ts';
 import type { BenchmarkMeasurements } from '../bench/tally.ts';
 
@@ -79,13 +79,13 @@ async function measure(
   first: ClusterDriver,
   load: BenchmarkOptions,
   progress: ProgressBar,
-): Promise<{ readonly measured: BenchmarkMeasurements; readonly usage: BenchmarkResourceUsageReport | null }> {
+): Promise<{ readonly measured: BenchmarkMeasurements; readonly usage: ResourceUsageReport | null }> {
   if (load.mix !== 'put') {
     await prefillBenchmarkKeys(first.kv, load, (done) =>
       progress.update({ done, total: load.keys, count: done, noun: 'keys filled in' }),
     );
   }
-  const meter = new BenchmarkResourceUsageMeter(first);
+  const meter = new ResourceUsageMeter(first);
   const total = (load.seconds + load.warmUpSeconds) * 1_000;
   const measured = await runBenchmarkLoad(
     drivers.map((driver) => driver.kv),
@@ -109,7 +109,7 @@ function askedLoad(
 function resultOf(
   asked: BenchmarkLoadSettings,
   measured: BenchmarkMeasurements,
-  usage: BenchmarkResourceUsageReport | null,
+  usage: ResourceUsageReport | null,
 ): BenchmarkResult {
   const { errors, latency, lateness, neverSent, operations, perSecond, seconds, slices } = measured;
   const at = Object.fromEntries(LATENCY_PERCENTILES.map(([name, fraction]) => [name, round(latency.percentile(fraction))]));

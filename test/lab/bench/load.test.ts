@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { type BenchmarkOptions, type BenchmarkTarget, runBenchmarkLoad } from '../../../src/lab/bench/load.ts';
-import { createOpenLoopBenchmarkPacer } from '../../../src/lab/bench/pace.ts';
+import { createOpenLoopPacer } from '../../../src/lab/bench/pace.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
@@ -91,7 +91,7 @@ describe('an open loop', () => {
   });
 
   it('groups what is left over, however much it is', () => {
-    const groups = [...createOpenLoopBenchmarkPacer(1_000_000, 0, 10_000).leftOver()];
+    const groups = [...createOpenLoopPacer(1_000_000, 0, 10_000).leftOver()];
     expect(groups.length).toBeLessThanOrEqual(1_000);
     expect(groups.reduce((sum, { times }) => sum + times, 0)).toBe(10_000_000);
     expect(groups[0]?.due).toBe(0);

@@ -10,7 +10,7 @@ import {
   readBenchmarkBaseline,
 } from '../../../src/lab/bench/compare.ts';
 import { formatBenchmarkReport, plotBenchmarkTimeline } from '../../../src/lab/bench/report.ts';
-import { BenchmarkResourceUsageMeter } from '../../../src/lab/bench/resource-usage.ts';
+import { ResourceUsageMeter } from '../../../src/lab/bench/resource-usage.ts';
 import type { BenchmarkResult } from '../../../src/lab/bench/result.ts';
 import { BenchmarkRecorder } from '../../../src/lab/bench/tally.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
@@ -114,7 +114,7 @@ describe('UsageMeter', () => {
     };
     let cluster = at(1_000, 100);
     const driver = { status: () => cluster, refresh: () => Promise.resolve() };
-    const meter = new BenchmarkResourceUsageMeter(driver);
+    const meter = new ResourceUsageMeter(driver);
     expect(meter.report()).toBeNull();
     await meter.poll(0);
     cluster = at(3_000, 1_100);
@@ -128,7 +128,7 @@ describe('UsageMeter', () => {
   it('tells no share of a node that was started anew or does not say, and that the roles changed', async () => {
     const views = [fakeStatus(asNodeId('n1'), { uptimeMs: asMillis(9_000), processor: { userMs: 500, systemMs: 0 } })];
     const driver = { status: () => ({ ...fakeClusterStatus(), nodes: views.map(viewOf) }), refresh: () => Promise.resolve() };
-    const meter = new BenchmarkResourceUsageMeter(driver);
+    const meter = new ResourceUsageMeter(driver);
     await meter.poll(0);
     views[0] = fakeStatus(asNodeId('n1'), { role: 'leader', uptimeMs: asMillis(100), processor: { userMs: 90, systemMs: 0 } });
     await meter.poll(10);
