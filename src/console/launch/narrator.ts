@@ -1,6 +1,6 @@
 /** Shows a scenario's sentences in the console, below the view and among the events. */
 
-import { createScenarioReadingPacer } from '../../lab/commands/scenario-pace.ts';
+import { createReadingPacer } from '../../lab/commands/scenario-pace.ts';
 import type { ScenarioCallbacks } from '../../lab/scenario/run.ts';
 import type { ScenarioLine } from '../../lab/scenario/script.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
@@ -88,7 +88,7 @@ export class ScenarioNarrator {
   async #read(text: string, asks: boolean): Promise<void> {
     if (text === '') return;
     this.#say(text);
-    await createScenarioReadingPacer(this.#speed)(text, asks, this.#signal);
+    await createReadingPacer(this.#speed)(text, asks, this.#signal);
   }
 
   #say(text: string): void {

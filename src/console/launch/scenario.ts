@@ -8,8 +8,8 @@ import {
   scenarioNameFromPath,
 } from '../../lab/commands/scenario-files.ts';
 import {
-  createEnterKeyNarrationPacer,
-  createScenarioReadingPacer,
+  createEnterPacer,
+  createReadingPacer,
   type NarrationPacer,
   NO_NARRATION_DELAY,
 } from '../../lab/commands/scenario-pace.ts';
@@ -43,7 +43,7 @@ interface Stagecraft {
 export async function runScenarioCommand(invocation: CliCommandInvocation<'scenario'>): Promise<number> {
   const { io, args, flags } = invocation;
   if (args.length === 1 && args[0] === 'ls') return list(invocation);
-  const stepping = flags.step ? createEnterKeyNarrationPacer(io) : null;
+  const stepping = flags.step ? createEnterPacer(io) : null;
   const interrupt = installInterruptHandler();
   try {
     if (isForConsole(invocation)) {
@@ -104,8 +104,8 @@ async function openerOf(
 
 /** The pauses between sentences: by --speed, else at reading speed for --live on a terminal, else none. */
 function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): NarrationPacer {
-  if (flags.speed !== null) return createScenarioReadingPacer(flags.speed);
-  return flags.live && io.out.isTTY === true ? createScenarioReadingPacer(1) : NO_NARRATION_DELAY;
+  if (flags.speed !== null) return createReadingPacer(flags.speed);
+  return flags.live && io.out.isTTY === true ? createReadingPacer(1) : NO_NARRATION_DELAY;
 }
 
 function audienceOf(

@@ -14,7 +14,7 @@ const THOUGHT_MS = 4_000;
 export const NO_NARRATION_DELAY: NarrationPacer = () => Promise.resolve();
 
 /** Creates a pacer that pauses a scenario in proportion to the length of each text. `speed` 2 halves the pauses. */
-export function createScenarioReadingPacer(speed: number): NarrationPacer {
+export function createReadingPacer(speed: number): NarrationPacer {
   return async (text, asks, signal) => {
     const ms = BREATH_MS + text.length * CHARACTER_MS + (asks ? THOUGHT_MS : 0);
     await sleep(ms / speed, undefined, { signal });
@@ -22,7 +22,7 @@ export function createScenarioReadingPacer(speed: number): NarrationPacer {
 }
 
 /** Creates a pacer that pauses a scenario until the user presses Enter. After the end of the input, it does not wait. */
-export function createEnterKeyNarrationPacer(io: CliIo): { readonly pace: NarrationPacer; readonly close: () => void } {
+export function createEnterPacer(io: CliIo): { readonly pace: NarrationPacer; readonly close: () => void } {
   const lines = createInterface({ input: io.input });
   let isOver = false;
   let goOn = (): void => {};

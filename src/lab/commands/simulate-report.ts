@@ -48,7 +48,7 @@ export interface SimulationTotals {
 export type SimulationVerdict = 'kept' | 'gave-up' | 'slow' | 'missed';
 
 /** The verdict on a simulation run without invariant violations: passed, histories left unchecked, slow recovery, a window missed. */
-export function determineSimulationVerdict({
+export function simulationVerdict({
   missedWindows,
   historiesGivenUp,
   recoveryP99Ms,
@@ -64,7 +64,7 @@ export function determineSimulationVerdict({
  * check result.
  */
 export function hasSimulationPassed(totals: SimulationTotals, givenUp: number): boolean {
-  return ['kept', 'gave-up'].includes(determineSimulationVerdict(totals)) && totals.historiesGivenUp <= givenUp;
+  return ['kept', 'gave-up'].includes(simulationVerdict(totals)) && totals.historiesGivenUp <= givenUp;
 }
 
 const VERDICT_WORDS: Readonly<Record<SimulationVerdict, string>> = {
@@ -151,7 +151,7 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
     ['slowest recovery', totals.slowest === null ? 'none' : `${totals.slowest.recoveryMs} ms, seed ${totals.slowest.seed}`],
     ...(results.length === 1 && only !== undefined ? ([['trace hash', only.hash]] satisfies [string, string][]) : []),
     ['histories', historiesWords(totals)],
-    ['verdict', VERDICT_WORDS[determineSimulationVerdict(totals)]],
+    ['verdict', VERDICT_WORDS[simulationVerdict(totals)]],
   ];
   return alignTextColumns(rows);
 }
@@ -192,7 +192,7 @@ function faultsWords({ faults }: SimulationTotals): string {
 export function simulationResultsJson(results: readonly SimResult[], totals: SimulationTotals): unknown {
   const [only] = results;
   const single = results.length === 1 && only !== undefined ? { options: only.options, hash: only.hash } : {};
-  return { verdict: determineSimulationVerdict(totals), ...single, ...totals };
+  return { verdict: simulationVerdict(totals), ...single, ...totals };
 }
 
 /**

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
-  determineSimulationVerdict,
   formatSimulationFailure,
   formatSimulationResults,
   hasSimulationPassed,
   simulationFailureJson,
+  simulationVerdict,
   sumSimulationResults,
 } from '../../../src/lab/commands/simulate-report.ts';
 import { generateSimOptions } from '../../../src/lab/sim/options.ts';
@@ -101,7 +101,7 @@ describe('simulate', () => {
     expect(hasSimulationPassed(totalsWith(10), 0)).toBe(true);
     const slow = totalsWith(11);
     expect(hasSimulationPassed(slow, 0)).toBe(false);
-    expect(determineSimulationVerdict(slow)).toBe('slow');
+    expect(simulationVerdict(slow)).toBe('slow');
     const text = formatSimulationResults([result, result], slow).join('\n');
     expect(text).toMatch(/within 3001 ms .*at most 3000 ms/);
     expect(text).toMatch(/^verdict .* recover too slowly$/m);
