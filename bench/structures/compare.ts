@@ -4,13 +4,8 @@
  * takes a millisecond a step can be measured at a million keys too.
  */
 import { writeFileSync } from 'node:fs';
-import {
-  formatNanoseconds,
-  generateLessonDataStructureSampleKeys,
-  type MeanLessonDataStructureTimes,
-  measureLessonStructureTimes,
-} from '../../src/lab/lesson/structures/measure.ts';
-import type { LessonDataStructureAdapter } from '../../src/lab/lesson/structures/structure.ts';
+import { formatNanoseconds, type MeanTimes, measureStructure, sampleKeys } from '../../src/lab/lesson/structures/measure.ts';
+import type { StructureAdapter } from '../../src/lab/lesson/structures/structure.ts';
 import { argumentsOf } from '../arguments.ts';
 import { STRUCTURES } from './structures.ts';
 
@@ -21,7 +16,7 @@ const KEYS_WEIGHED = 200_000;
 const collect = globalThis.gc;
 if (collect === undefined) throw new Error('run with --expose-gc');
 
-interface Row extends MeanLessonDataStructureTimes {
+interface Row extends MeanTimes {
   readonly structure: string;
   readonly keys: number;
   readonly bytesPerKey: number;
@@ -52,15 +47,15 @@ function threadTime(): number {
   return (user + system) / 1e3;
 }
 
-function measure(structure: string, create: () => LessonDataStructureAdapter, keys: number): Row {
-  const sample = generateLessonDataStructureSampleKeys(keys);
+function measure(structure: string, create: () => StructureAdapter, keys: number): Row {
+  const sample = sampleKeys(keys);
   const before = usedBytes();
   // Several of a small one, or what else changes in the heap would outweigh it.
   const copies = Array.from({ length: Math.ceil(KEYS_WEIGHED / keys) }, create);
   for (const each of copies) each.load(sample.sorted);
   const bytesPerKey = (usedBytes() - before) / (keys * copies.length);
   const made = copies[0] ?? create();
-  const work = measureLessonStructureTimes(made, sample, BUDGET_MS, threadTime);
+  const work = measureStructure(made, sample, BUDGET_MS, threadTime);
   let step = work.next();
   while (step.done !== true) step = work.next();
   return { structure, keys, ...step.value, bytesPerKey };

@@ -2,36 +2,36 @@
 import { OrderedMap } from 'js-sdsl';
 import BTreeModule from 'sorted-btree';
 import {
-  createLessonAvlTreeAdapter,
-  createLessonHashTableAdapter,
-  createLessonLinkedListAdapter,
-  createLessonSkipListAdapter,
-  createLessonSortedArrayAdapter,
-  LESSON_DATA_STRUCTURE_TEST_VALUE,
-  type LessonDataStructureAdapter,
+  avlTreeAdapter,
+  hashTableAdapter,
+  linkedListAdapter,
+  SAMPLE_VALUE,
+  type StructureAdapter,
+  skipListAdapter,
+  sortedArrayAdapter,
 } from '../../src/lab/lesson/structures/structure.ts';
 
 // The package is CommonJS: its default export arrives as a member of the module's.
 const { default: BTree } = BTreeModule;
 
-export const STRUCTURES: Readonly<Record<string, () => LessonDataStructureAdapter>> = {
-  'skip list (ours)': createLessonSkipListAdapter,
-  "AVL tree (the lesson's)": createLessonAvlTreeAdapter,
+export const STRUCTURES: Readonly<Record<string, () => StructureAdapter>> = {
+  'skip list (ours)': skipListAdapter,
+  "AVL tree (the lesson's)": avlTreeAdapter,
   'red-black tree (js-sdsl)': redBlackTree,
   'B+ tree (sorted-btree)': bPlusTree,
-  'hash table (Map)': createLessonHashTableAdapter,
-  'sorted array, binary search': createLessonSortedArrayAdapter,
-  'linked list, sorted': createLessonLinkedListAdapter,
+  'hash table (Map)': hashTableAdapter,
+  'sorted array, binary search': sortedArrayAdapter,
+  'linked list, sorted': linkedListAdapter,
 };
 
-function redBlackTree(): LessonDataStructureAdapter {
+function redBlackTree(): StructureAdapter {
   const tree = new OrderedMap<string, object>([], (a, b) => (a < b ? -1 : a > b ? 1 : 0));
   const end = tree.end();
   return {
     load: (sorted) => {
-      for (const key of sorted) tree.setElement(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+      for (const key of sorted) tree.setElement(key, SAMPLE_VALUE);
     },
-    insert: (key) => tree.setElement(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    insert: (key) => tree.setElement(key, SAMPLE_VALUE),
     find: (key) => tree.getElementByKey(key) !== undefined,
     delete: (key) => tree.eraseElementByKey(key),
     range: (start, rows) => {
@@ -42,13 +42,13 @@ function redBlackTree(): LessonDataStructureAdapter {
   };
 }
 
-function bPlusTree(): LessonDataStructureAdapter {
+function bPlusTree(): StructureAdapter {
   const tree = new BTree<string, object>();
   return {
     load: (sorted) => {
-      for (const key of sorted) tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+      for (const key of sorted) tree.set(key, SAMPLE_VALUE);
     },
-    insert: (key) => tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    insert: (key) => tree.set(key, SAMPLE_VALUE),
     find: (key) => tree.get(key) !== undefined,
     delete: (key) => tree.delete(key),
     range: (start, rows) => {

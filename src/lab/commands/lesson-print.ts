@@ -5,7 +5,7 @@ import type { LessonDrawing } from '../lesson/figure.ts';
 import type { Lesson } from '../lesson/lesson.ts';
 import type { LessonPage } from '../lesson/shown.ts';
 import { bilingual, type LessonLanguage } from '../lesson/text.ts';
-import { describeLessonPredictionVerdict, LESSON_PANE_TEXTS } from '../lesson/wording.ts';
+import { describeVerdict, LESSON_PANE_TEXTS } from '../lesson/wording.ts';
 
 const WIDTH = 80;
 
@@ -53,7 +53,7 @@ export class LessonPagePrinter {
 
 function headOf(page: LessonPage): readonly string[] {
   const { title, part, step, of, text, because, choices, remember, language } = page;
-  const judged = describeLessonPredictionVerdict(page);
+  const judged = describeVerdict(page);
   const lasting = remember === null ? [] : [`${LESSON_PANE_TEXTS.remember[language]}${remember}`];
   const told = [...(judged === null ? [] : [judged]), ...lasting, text, ...(because === null ? [] : [because])].flatMap((each) =>
     wrapMultilingualText(each, WIDTH, '…'),

@@ -8,22 +8,22 @@ import type { BilingualText } from './text.ts';
  * Style of a text span. In the drawing of a search, `here` is the key just compared, `path` a key that the search has
  * passed, and `found` the result.
  */
-export type LessonDrawingSpanStyle = 'plain' | 'dim' | 'here' | 'path' | 'found' | 'head';
+export type DrawingStyle = 'plain' | 'dim' | 'here' | 'path' | 'found' | 'head';
 
-export interface LessonDrawingTextSpan {
+export interface DrawingSpan {
   readonly text: string;
-  readonly mark: LessonDrawingSpanStyle;
+  readonly mark: DrawingStyle;
 }
 
 export interface LessonDrawing {
-  readonly rows: readonly (readonly LessonDrawingTextSpan[])[];
+  readonly rows: readonly (readonly DrawingSpan[])[];
   /** The drawing's rows with Chinese words; absent if the drawing contains no words. */
-  readonly zh?: readonly (readonly LessonDrawingTextSpan[])[];
+  readonly zh?: readonly (readonly DrawingSpan[])[];
   /** A sentence that is shown under the drawing. */
   readonly caption: BilingualText;
 }
 
-export const createLessonDrawingSpan = (text: string, mark: LessonDrawingSpanStyle = 'plain'): LessonDrawingTextSpan => ({
+export const drawingSpan = (text: string, mark: DrawingStyle = 'plain'): DrawingSpan => ({
   text,
   mark,
 });

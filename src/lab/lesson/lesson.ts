@@ -50,11 +50,11 @@ export interface LessonPart {
 
 export type LessonStep =
   | LessonExplainStep
-  | LessonChoicePredictionStep
-  | LessonNumberPredictionStep
+  | ChoicePredictionStep
+  | NumberPredictionStep
   | LessonActionStep
   | LessonWaitStep
-  | LessonPredictionCheckStep
+  | PredictionCheckStep
   | LessonAnimationStep;
 interface Of<Type extends string> {
   readonly type: Type;
@@ -68,19 +68,19 @@ export type LessonExplainStep = Of<'explain'>;
  * An answer that the learner can choose as a prediction. `because` explains why it did not come true; null for an answer that
  * always does.
  */
-export interface LessonPredictionChoice {
+export interface PredictionChoice {
   readonly id: string;
   readonly text: BilingualText;
   readonly because: BilingualText | null;
 }
 
-export interface LessonChoicePredictionStep extends Of<'ask'> {
+export interface ChoicePredictionStep extends Of<'ask'> {
   readonly id: string;
-  readonly choices: readonly LessonPredictionChoice[] | ((facts: LessonObservations) => readonly LessonPredictionChoice[]);
+  readonly choices: readonly PredictionChoice[] | ((facts: LessonObservations) => readonly PredictionChoice[]);
 }
 
 /** A lesson step that asks the learner to predict a number. */
-export interface LessonNumberPredictionStep extends Of<'guess'> {
+export interface NumberPredictionStep extends Of<'guess'> {
   readonly id: string;
   readonly unit: BilingualText;
   readonly most: number;
@@ -102,7 +102,7 @@ export interface LessonWaitStep extends Of<'observe'> {
 }
 
 /** A lesson step that compares the learner's prediction with what has happened on the cluster. */
-export interface LessonPredictionCheckStep extends Of<'compare'> {
+export interface PredictionCheckStep extends Of<'compare'> {
   readonly of: string;
   /** Returns what has happened on the cluster, to judge the learner's prediction; null if it is not known yet. */
   readonly outcome: (facts: LessonObservations) => LessonActualOutcome | null;
@@ -122,9 +122,6 @@ export interface LessonAnimationStep extends Of<'watch'> {
   readonly play: (play: LessonAnimationContext) => AsyncGenerator<LessonDrawing, void>;
 }
 
-export function resolveLessonPredictionChoices(
-  step: LessonChoicePredictionStep,
-  facts: LessonObservations,
-): readonly LessonPredictionChoice[] {
+export function resolveChoices(step: ChoicePredictionStep, facts: LessonObservations): readonly PredictionChoice[] {
   return typeof step.choices === 'function' ? step.choices(facts) : step.choices;
 }

@@ -1,7 +1,7 @@
 /** A learner's progress in a lesson, stored as JSON. Invalid data count as not started. */
 import type { Lesson } from './lesson.ts';
 
-export type LessonPredictionVerdict = 'right' | 'close' | 'wrong' | 'other';
+export type PredictionVerdict = 'right' | 'close' | 'wrong' | 'other';
 
 export interface LessonProgressState {
   /** Index of the lesson part with which the learner continues. */
@@ -9,21 +9,21 @@ export interface LessonProgressState {
   readonly step: number;
   /** The learner's predictions by question id: the id of a chosen answer, or a number. */
   readonly predictions: Readonly<Record<string, string>>;
-  readonly verdicts: Readonly<Record<string, LessonPredictionVerdict>>;
+  readonly verdicts: Readonly<Record<string, PredictionVerdict>>;
   /** Whether the learner has completed the lesson at least once. */
   readonly done: boolean;
 }
 
 export const INITIAL_LESSON_PROGRESS: LessonProgressState = { part: 0, step: 0, predictions: {}, verdicts: {}, done: false };
 
-const VERDICTS: readonly string[] = ['right', 'close', 'wrong', 'other'] satisfies readonly LessonPredictionVerdict[];
+const VERDICTS: readonly string[] = ['right', 'close', 'wrong', 'other'] satisfies readonly PredictionVerdict[];
 
 export function parseLessonProgress(json: unknown, lesson: Lesson): LessonProgressState {
   if (typeof json !== 'object' || json === null) return INITIAL_LESSON_PROGRESS;
   const found = new Map<string, unknown>(Object.entries(json));
   const part = placeIn(found.get('part'), lesson.parts.length);
   const step = placeIn(found.get('step'), lesson.parts[part]?.steps.length ?? 0);
-  const verdicts = Object.entries(wordsOf(found.get('verdicts'))).filter((pair): pair is [string, LessonPredictionVerdict] =>
+  const verdicts = Object.entries(wordsOf(found.get('verdicts'))).filter((pair): pair is [string, PredictionVerdict] =>
     isVerdict(pair[1]),
   );
   return {
@@ -39,7 +39,7 @@ export function isLessonStarted({ part, step }: LessonProgressState): boolean {
   return part > 0 || step > 0;
 }
 
-const isVerdict = (word: string): word is LessonPredictionVerdict => VERDICTS.includes(word);
+const isVerdict = (word: string): word is PredictionVerdict => VERDICTS.includes(word);
 
 function placeIn(value: unknown, count: number): number {
   return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < count ? value : 0;

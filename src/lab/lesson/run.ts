@@ -2,21 +2,21 @@
 import { Cast } from '../scenario/cast.ts';
 import type { ScenarioEnvironment } from '../scenario/world.ts';
 import {
+  type ChoicePredictionStep,
   type Lesson,
   type LessonActionStep,
   type LessonAnimationStep,
-  type LessonChoicePredictionStep,
-  type LessonNumberPredictionStep,
-  type LessonPredictionCheckStep,
-  type LessonPredictionChoice,
   type LessonStep,
   type LessonWaitStep,
-  resolveLessonPredictionChoices,
+  type NumberPredictionStep,
+  type PredictionCheckStep,
+  type PredictionChoice,
+  resolveChoices,
 } from './lesson.ts';
 import { LessonPageHistory } from './page-history.ts';
 import { LessonPartRunner, restoreClusterAfterLesson } from './part-runner.ts';
-import { isLessonStarted, type LessonPredictionVerdict, type LessonProgressState } from './progress.ts';
-import { EMPTY_LESSON_PAGE, type LessonPage, type LessonPageScenarioStatement, type LessonUserInput } from './shown.ts';
+import { isLessonStarted, type LessonProgressState, type PredictionVerdict } from './progress.ts';
+import { EMPTY_LESSON_PAGE, type LessonPage, type LessonUserInput, type PageStatement } from './shown.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from './text.ts';
 import { judgeLessonPrediction } from './verdict.ts';
 import { LESSON_INTERFACE_TEXTS } from './wording.ts';
@@ -45,7 +45,7 @@ export class LessonRun {
   readonly #start: LessonRunOptions;
   readonly #book: LessonPageHistory;
   readonly #predictions: Record<string, string>;
-  readonly #verdicts: Record<string, LessonPredictionVerdict>;
+  readonly #verdicts: Record<string, PredictionVerdict>;
   #workshop: LessonPartRunner;
   #part = 0;
   #step = 0;
@@ -174,8 +174,8 @@ export class LessonRun {
     }
   }
 
-  async #ask(step: LessonChoicePredictionStep): Promise<void> {
-    const choices = resolveLessonPredictionChoices(step, this.#workshop.facts);
+  async #ask(step: ChoicePredictionStep): Promise<void> {
+    const choices = resolveChoices(step, this.#workshop.facts);
     const shown = choices.map(({ id, text }) => ({ id, text: this.#say(text) }));
     this.#page(step, { kind: 'ask', choices: shown });
     const input = await this.#input(
@@ -187,7 +187,7 @@ export class LessonRun {
     this.#book.write({ chosen: choice?.id ?? null });
   }
 
-  async #guess(step: LessonNumberPredictionStep): Promise<void> {
+  async #guess(step: NumberPredictionStep): Promise<void> {
     this.#page(step, { kind: 'guess', unit: this.#say(step.unit) });
     const input = await this.#input(({ type }) => type === 'guess' || type === 'next');
     if (input.type === 'guess') this.#predictions[step.id] = String(Math.min(step.most, input.value));
@@ -196,7 +196,7 @@ export class LessonRun {
   }
 
   async #do(step: LessonActionStep): Promise<void> {
-    const statements = step.statements.map((text): LessonPageScenarioStatement => ({ text, state: 'to-do', lines: [] }));
+    const statements = step.statements.map((text): PageStatement => ({ text, state: 'to-do', lines: [] }));
     this.#page(step, { kind: 'ready', statements });
     await this.#enter();
     this.#book.write({ kind: 'busy' });
@@ -216,9 +216,9 @@ export class LessonRun {
     return next?.type === 'observe' || next?.type === 'compare';
   }
 
-  async #statements(statements: readonly string[], shown: readonly LessonPageScenarioStatement[] | null = null): Promise<void> {
+  async #statements(statements: readonly string[], shown: readonly PageStatement[] | null = null): Promise<void> {
     const list = [...(shown ?? [])];
-    const mark = (place: number, change: Partial<LessonPageScenarioStatement>): void => {
+    const mark = (place: number, change: Partial<PageStatement>): void => {
       const statement = list[place];
       if (statement === undefined) return;
       list[place] = { ...statement, ...change };
@@ -250,7 +250,7 @@ export class LessonRun {
     await this.#statements(step.statements ?? []);
   }
 
-  async #compare(step: LessonPredictionCheckStep): Promise<void> {
+  async #compare(step: PredictionCheckStep): Promise<void> {
     const { facts } = this.#workshop;
     await this.#workshop.until(() => step.outcome(facts) !== null, TIDINGS_MS);
     const outcome = step.outcome(facts);
@@ -260,8 +260,8 @@ export class LessonRun {
     }
     const asked = this.#questionOf(step.of);
     const predicted = this.#predictions[step.of] ?? null;
-    const choices = asked?.type === 'ask' ? resolveLessonPredictionChoices(asked, facts) : [];
-    const choice: LessonPredictionChoice | undefined = choices.find(({ id }) => id === predicted);
+    const choices = asked?.type === 'ask' ? resolveChoices(asked, facts) : [];
+    const choice: PredictionChoice | undefined = choices.find(({ id }) => id === predicted);
     const verdict = judgeLessonPrediction(outcome, predicted);
     if (verdict !== 'none') this.#verdicts[step.of] = verdict;
     this.#keep();
@@ -276,15 +276,15 @@ export class LessonRun {
     await this.#enter();
   }
 
-  #questionOf(id: string): LessonChoicePredictionStep | LessonNumberPredictionStep | undefined {
+  #questionOf(id: string): ChoicePredictionStep | NumberPredictionStep | undefined {
     const steps = this.#start.lesson.parts.flatMap((part) => part.steps);
     return steps.find(
-      (step): step is LessonChoicePredictionStep | LessonNumberPredictionStep =>
+      (step): step is ChoicePredictionStep | NumberPredictionStep =>
         (step.type === 'ask' || step.type === 'guess') && step.id === id,
     );
   }
 
-  #withUnit(asked: LessonChoicePredictionStep | LessonNumberPredictionStep | undefined, number: string): string {
+  #withUnit(asked: ChoicePredictionStep | NumberPredictionStep | undefined, number: string): string {
     return asked?.type === 'guess' ? `${number} ${this.#say(asked.unit)}` : number;
   }
 

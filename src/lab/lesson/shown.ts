@@ -9,14 +9,14 @@ import type { LessonLanguage } from './text.ts';
  */
 export type LessonPageKind = 'explain' | 'ask' | 'guess' | 'ready' | 'busy' | 'done' | 'outcome' | 'trouble' | 'end';
 
-export interface LessonPageScenarioStatement {
+export interface PageStatement {
   readonly text: string;
   readonly state: 'to-do' | 'doing' | 'done';
   /** Output lines of this command, shown below it on the lesson page. */
   readonly lines: readonly string[];
 }
 
-export interface LessonPageAnswerOption {
+export interface AnswerOption {
   readonly id: string;
   readonly text: string;
 }
@@ -34,10 +34,10 @@ export interface LessonPage {
   readonly kind: LessonPageKind;
   readonly text: string;
   readonly scene: LessonConsoleView | null;
-  readonly statements: readonly LessonPageScenarioStatement[];
+  readonly statements: readonly PageStatement[];
   /** The condition of the cluster for which the lesson step waits; null if there is none. */
   readonly waiting: string | null;
-  readonly choices: readonly LessonPageAnswerOption[];
+  readonly choices: readonly AnswerOption[];
   /** The learner's prediction: the id of a choice, or the number typed. */
   readonly chosen: string | null;
   readonly unit: string;

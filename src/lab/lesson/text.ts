@@ -40,6 +40,6 @@ const ANSWERS: Readonly<Record<string, string>> = {
 };
 
 /** Translates the result of a scenario's command, such as `no answer`, to Chinese; values and `OK` stay as they are. */
-export function translateScenarioResultToChinese(answer: string): string {
+export function resultInChinese(answer: string): string {
   return ANSWERS[answer] ?? answer;
 }

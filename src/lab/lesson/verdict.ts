@@ -1,6 +1,6 @@
 /** Judges whether a learner's prediction in a lesson was right. */
 import type { LessonActualOutcome } from './lesson.ts';
-import type { LessonPredictionVerdict } from './progress.ts';
+import type { PredictionVerdict } from './progress.ts';
 
 /** A learner's predicted number counts as close if it is at most this many times as large or as small as the measured one. */
 const CLOSE = 1.5;
@@ -9,7 +9,7 @@ const CLOSE = 1.5;
 export function judgeLessonPrediction(
   { choice, value }: LessonActualOutcome,
   predicted: string | null,
-): LessonPredictionVerdict | 'none' {
+): PredictionVerdict | 'none' {
   if (predicted === null) return 'none';
   if (value !== undefined) {
     const guessed = Number(predicted);

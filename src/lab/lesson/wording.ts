@@ -53,7 +53,7 @@ export const LESSON_PANE_TEXTS = {
 } as const;
 
 /** Describes whether the learner's prediction was right; null if nothing was predicted. */
-export function describeLessonPredictionVerdict({
+export function describeVerdict({
   verdict,
   predicted,
   language,

@@ -5,11 +5,11 @@ import { plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderLessonPane } from '../../../src/console/panes/lesson/view.ts';
 import {
+  type ChoicePredictionStep,
   LESSON_NAMES,
   type Lesson,
-  type LessonChoicePredictionStep,
-  type LessonNumberPredictionStep,
   type LessonStep,
+  type NumberPredictionStep,
 } from '../../../src/lab/lesson/lesson.ts';
 import { LESSONS } from '../../../src/lab/lesson/lessons.ts';
 import type { LessonPage } from '../../../src/lab/lesson/shown.ts';
@@ -52,7 +52,7 @@ function expectBoth({ en, zh }: BilingualText): void {
   expect(zh).not.toMatch(AMBIGUOUS);
 }
 
-const isQuestion = (step: LessonStep): step is LessonChoicePredictionStep | LessonNumberPredictionStep =>
+const isQuestion = (step: LessonStep): step is ChoicePredictionStep | NumberPredictionStep =>
   step.type === 'ask' || step.type === 'guess';
 
 it('has the lessons that were promised', () => {

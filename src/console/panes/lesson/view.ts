@@ -4,9 +4,9 @@
  */
 
 import { sanitizeUntrustedText, wrapMultilingualText } from '../../../base/text/cell-width.ts';
-import type { LessonDrawingSpanStyle } from '../../../lab/lesson/figure.ts';
+import type { DrawingStyle } from '../../../lab/lesson/figure.ts';
 import type { LessonPage } from '../../../lab/lesson/shown.ts';
-import { describeLessonPredictionVerdict, LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
+import { describeVerdict, LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
@@ -17,7 +17,7 @@ const WIDEST = 100;
 /** Minimum number of rows that a lesson leaves to the view above it, if the lesson's text permits. */
 const MIN_VIEW = 6;
 
-const MARKS: Readonly<Record<LessonDrawingSpanStyle, Style>> = {
+const MARKS: Readonly<Record<DrawingStyle, Style>> = {
   plain: 'plain',
   dim: 'dim',
   here: 'warn',
@@ -69,7 +69,7 @@ const prose = (text: string, width: number, style: Style, glyphs: Glyphs): reado
 
 function verdictRows(shown: LessonPage, width: number, glyphs: Glyphs): readonly Row[] {
   const { verdict } = shown;
-  const line = describeLessonPredictionVerdict(shown);
+  const line = describeVerdict(shown);
   if (line === null) return [];
   const isGood = verdict === 'right' || verdict === 'close';
   const glyph = isGood ? glyphs.holds : verdict === 'wrong' ? glyphs.broken : glyphs.unknown;

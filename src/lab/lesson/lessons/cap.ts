@@ -1,5 +1,5 @@
 import type { Lesson, LessonPart } from '../lesson.ts';
-import { bilingual, translateScenarioResultToChinese } from '../text.ts';
+import { bilingual, resultInChinese } from '../text.ts';
 
 /** Classifies the printed result of a read or write: it was done, it was refused, or its outcome is unknown. */
 function said(answer: string): 'done' | 'refused' | 'unknown' {
@@ -138,7 +138,7 @@ const TWO_SIDES: LessonPart = {
           choice: outcome === 'done' ? 'takes' : outcome === 'refused' ? 'refuses' : 'hangs',
           text: bilingual(
             `n4 answered the write after ${Math.round(ms)} ms: "${write}". A linearizable read got "${read}". So n4 gave up availability to stay consistent. In the terms of CAP, this store is CP.`,
-            `n4 在 ${Math.round(ms)} 毫秒后答复写入：${translateScenarioResultToChinese(write)}。要求此刻为真的读取得到：${translateScenarioResultToChinese(read)}。n4 为了一致性放弃了可用性，并且立刻说明：用 CAP 的说法，这是一个 CP 存储。`,
+            `n4 在 ${Math.round(ms)} 毫秒后答复写入：${resultInChinese(write)}。要求此刻为真的读取得到：${resultInChinese(read)}。n4 为了一致性放弃了可用性，并且立刻说明：用 CAP 的说法，这是一个 CP 存储。`,
           ),
         };
       },
@@ -156,7 +156,7 @@ const TWO_SIDES: LessonPart = {
           choice: said(answer) === 'done' ? 'works' : 'refused',
           text: bilingual(
             `The answer was ${answer}, after ${Math.round(ms)} ms. Clients that can reach the majority lose nothing. CP does not mean that the whole store goes down, only that the minority stops serving.`,
-            `${Math.round(ms)} 毫秒后答复：${translateScenarioResultToChinese(answer)}。对能连上多数派的客户端来说，什么都没有失去：CP 并不意味着存储停摆，只是没有多数派的节点不会假装自己能行。`,
+            `${Math.round(ms)} 毫秒后答复：${resultInChinese(answer)}。对能连上多数派的客户端来说，什么都没有失去：CP 并不意味着存储停摆，只是没有多数派的节点不会假装自己能行。`,
           ),
         };
       },
@@ -242,7 +242,7 @@ const NO_MAJORITY: LessonPart = {
           choice: said(answer) === 'done' ? 'leader' : 'nobody',
           text: bilingual(
             `The answer was "${answer}". ${led === null ? 'No leader was elected' : `${led.node} was elected`} during the partition. All five processes are running, yet the cluster accepts no writes. What counts is a connected majority, not the number of running machines.`,
-            `写入的结果：${translateScenarioResultToChinese(answer)}。分组期间${led === null ? '没有节点成为领导者' : ` ${led.node} 成为领导者`}。五个进程都在运行，但整个集群无法写入：它看的是多数派，而不是机器数量。`,
+            `写入的结果：${resultInChinese(answer)}。分组期间${led === null ? '没有节点成为领导者' : ` ${led.node} 成为领导者`}。五个进程都在运行，但整个集群无法写入：它看的是多数派，而不是机器数量。`,
           ),
         };
       },

@@ -1,6 +1,6 @@
 import type { LessonObservations } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
-import { bilingual, formatBilingualNameList, translateScenarioResultToChinese } from '../text.ts';
+import { bilingual, formatBilingualNameList, resultInChinese } from '../text.ts';
 
 const loseEntries = (from: string, ...to: string[]): string[] => to.map((each) => `link ${from} ${each} --drop 1 --only append`);
 
@@ -215,7 +215,7 @@ const LOST: LessonPart = {
           choice: a === 'OK' ? 'ok' : 'unknown',
           text: bilingual(
             `The answer to x=1 was "${a}", and the answer to x=2 was "${b}". Both leaders crashed before they could commit, so neither client could be told more. In the end x is ${x}: one of the two writes took effect, and the other never will.`,
-            `x=1 的答复：${translateScenarioResultToChinese(a)}。x=2 的答复：${translateScenarioResultToChinese(b)}。两个领导者都在提交之前崩溃，所以无法告诉客户端更多。最终 x 是 ${x}：其中一次写入生效，另一次永远不会了。`,
+            `x=1 的答复：${resultInChinese(a)}。x=2 的答复：${resultInChinese(b)}。两个领导者都在提交之前崩溃，所以无法告诉客户端更多。最终 x 是 ${x}：其中一次写入生效，另一次永远不会了。`,
           ),
         };
       },

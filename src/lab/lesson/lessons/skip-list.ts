@@ -4,15 +4,10 @@ import type { LessonDrawing } from '../figure.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { LESSON_KEY_PREFIX } from '../part-runner.ts';
 import type { LessonAnimationContext } from '../play.ts';
-import { LessonSkipListDrawing } from '../search/search.ts';
-import {
-  createLessonTableRow,
-  LESSON_SEARCH_STRUCTURE_NAMES,
-  type LessonSearchStructureKind,
-  SEARCH_LESSON_DATA_STRUCTURES,
-} from '../search/tables.ts';
-import { countLessonSearchComparisons } from '../structures/comparisons.ts';
-import { generateLessonDataStructureSampleKeys } from '../structures/measure.ts';
+import { SkipListDrawing } from '../search/search.ts';
+import { createLessonTableRow, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
+import { countComparisons } from '../structures/comparisons.ts';
+import { sampleKeys } from '../structures/measure.ts';
 import { lowerBoundIndex } from '../structures/structure.ts';
 import { bilingual } from '../text.ts';
 import { DATA_STRUCTURES_LESSON_PART } from './structures-table.ts';
@@ -22,14 +17,14 @@ const BREATH_MS = 900;
 const READ_MS = 3_000;
 
 /** Draws the learner's own keys as a skip list, or the keys that the lesson has written if there are too few. */
-async function keysOf({ world, facts }: LessonAnimationContext): Promise<LessonSkipListDrawing> {
+async function keysOf({ world, facts }: LessonAnimationContext): Promise<SkipListDrawing> {
   const known = facts.kept('keys');
-  if (known.length > 0) return new LessonSkipListDrawing(known);
+  if (known.length > 0) return new SkipListDrawing(known);
   const { kvs } = await world.run(world.driver.kv.range({ keysOnly: true, limit: 200 }, { deadlineMs: READ_MS }));
   const all = kvs.map(({ key }) => key);
   const own = all.filter((key) => !key.startsWith(LESSON_KEY_PREFIX)).slice(0, WORDS.length);
   const ours = all.filter((key) => key.startsWith(LESSON_KEY_PREFIX)).map((key) => key.slice(LESSON_KEY_PREFIX.length));
-  const list = new LessonSkipListDrawing(own.length >= WORDS.length ? own : ours);
+  const list = new SkipListDrawing(own.length >= WORDS.length ? own : ours);
   facts.keep('keys', list.keys);
   return list;
 }
@@ -157,13 +152,13 @@ const ASKED = 500;
 
 async function* counted({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const heads = SIZES.map((size) => formatWithCommas(size));
-  const cells = new Map<LessonSearchStructureKind, string[]>(SEARCH_LESSON_DATA_STRUCTURES.map((kind) => [kind, []]));
+  const cells = new Map<StructureKind, string[]>(STRUCTURE_KINDS.map((kind) => [kind, []]));
   for (const size of SIZES) {
     await otherWork();
     signal.throwIfAborted();
-    const { sorted, present } = generateLessonDataStructureSampleKeys(size);
-    const found = countLessonSearchComparisons(sorted, present.slice(0, ASKED));
-    const shown: Readonly<Record<LessonSearchStructureKind, number>> = {
+    const { sorted, present } = sampleKeys(size);
+    const found = countComparisons(sorted, present.slice(0, ASKED));
+    const shown: Readonly<Record<StructureKind, number>> = {
       skip: found.skipList,
       tree: found.avlTree,
       array: found.binarySearch,
@@ -172,16 +167,11 @@ async function* counted({ facts, signal }: LessonAnimationContext): AsyncGenerat
     };
     facts.note(`skip ${size}`, found.skipList);
     facts.note(`list ${size}`, found.linkedList);
-    for (const kind of SEARCH_LESSON_DATA_STRUCTURES)
-      cells.get(kind)?.push(shown[kind] < 100 ? shown[kind].toFixed(1) : whole(shown[kind]));
+    for (const kind of STRUCTURE_KINDS) cells.get(kind)?.push(shown[kind] < 100 ? shown[kind].toFixed(1) : whole(shown[kind]));
     const rows = (language: 'en' | 'zh'): LessonDrawing['rows'] => [
       createLessonTableRow(bilingual('comparisons', '比较次数')[language], heads, 'head'),
-      ...SEARCH_LESSON_DATA_STRUCTURES.map((kind) =>
-        createLessonTableRow(
-          LESSON_SEARCH_STRUCTURE_NAMES[kind][language],
-          cells.get(kind) ?? [],
-          kind === 'skip' ? 'path' : 'plain',
-        ),
+      ...STRUCTURE_KINDS.map((kind) =>
+        createLessonTableRow(STRUCTURE_NAMES[kind][language], cells.get(kind) ?? [], kind === 'skip' ? 'path' : 'plain'),
       ),
     ];
     yield {

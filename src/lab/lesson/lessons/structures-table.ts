@@ -3,36 +3,26 @@ import { setImmediate as otherWork } from 'node:timers/promises';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonObservations } from '../facts.ts';
 import type { LessonDrawing } from '../figure.ts';
-import type { LessonPart, LessonPredictionChoice } from '../lesson.ts';
+import type { LessonPart, PredictionChoice } from '../lesson.ts';
 import type { LessonAnimationContext } from '../play.ts';
+import { renderTimesTable, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
+import { type MeanTimes, measureStructure, type SampleKeys, sampleKeys } from '../structures/measure.ts';
 import {
-  LESSON_SEARCH_STRUCTURE_NAMES,
-  type LessonSearchStructureKind,
-  renderDataStructureTimesTable,
-  SEARCH_LESSON_DATA_STRUCTURES,
-} from '../search/tables.ts';
-import {
-  generateLessonDataStructureSampleKeys,
-  type LessonStructureSampleKeys,
-  type MeanLessonDataStructureTimes,
-  measureLessonStructureTimes,
-} from '../structures/measure.ts';
-import {
-  createLessonAvlTreeAdapter,
-  createLessonHashTableAdapter,
-  createLessonLinkedListAdapter,
-  createLessonSkipListAdapter,
-  createLessonSortedArrayAdapter,
-  type LessonDataStructureAdapter,
+  avlTreeAdapter,
+  hashTableAdapter,
+  linkedListAdapter,
+  type StructureAdapter,
+  skipListAdapter,
+  sortedArrayAdapter,
 } from '../structures/structure.ts';
 import { bilingual, sameInBothLanguages } from '../text.ts';
 
-const CREATE: Readonly<Record<LessonSearchStructureKind, () => LessonDataStructureAdapter>> = {
-  skip: createLessonSkipListAdapter,
-  tree: createLessonAvlTreeAdapter,
-  hash: createLessonHashTableAdapter,
-  array: createLessonSortedArrayAdapter,
-  list: createLessonLinkedListAdapter,
+const CREATE: Readonly<Record<StructureKind, () => StructureAdapter>> = {
+  skip: skipListAdapter,
+  tree: avlTreeAdapter,
+  hash: hashTableAdapter,
+  array: sortedArrayAdapter,
+  list: linkedListAdapter,
 };
 const MEASURED = 100_000;
 const BUDGET_MS = 40;
@@ -40,17 +30,14 @@ const BUDGET_MS = 40;
 const ROUNDS = 3;
 const WARMING = 1_000;
 
-function loaded(kind: LessonSearchStructureKind, { sorted }: LessonStructureSampleKeys): LessonDataStructureAdapter {
+function loaded(kind: StructureKind, { sorted }: SampleKeys): StructureAdapter {
   const made = CREATE[kind]();
   made.load(sorted);
   return made;
 }
 
 /** Runs a measurement of a data structure step by step. Between the steps, other tasks of the event loop run. */
-async function taken(
-  work: Generator<void, MeanLessonDataStructureTimes>,
-  signal: AbortSignal,
-): Promise<MeanLessonDataStructureTimes> {
+async function taken(work: Generator<void, MeanTimes>, signal: AbortSignal): Promise<MeanTimes> {
   let step = work.next();
   for (; step.done !== true; step = work.next()) {
     await otherWork();
@@ -59,7 +46,7 @@ async function taken(
   return step.value;
 }
 
-function quicker(a: MeanLessonDataStructureTimes, b: MeanLessonDataStructureTimes): MeanLessonDataStructureTimes {
+function quicker(a: MeanTimes, b: MeanTimes): MeanTimes {
   return {
     insertNs: Math.min(a.insertNs, b.insertNs),
     findNs: Math.min(a.findNs, b.findNs),
@@ -69,32 +56,31 @@ function quicker(a: MeanLessonDataStructureTimes, b: MeanLessonDataStructureTime
 }
 
 async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
-  const sample = generateLessonDataStructureSampleKeys(MEASURED);
-  const warming = generateLessonDataStructureSampleKeys(WARMING);
-  const times = new Map<LessonSearchStructureKind, MeanLessonDataStructureTimes>();
+  const sample = sampleKeys(MEASURED);
+  const warming = sampleKeys(WARMING);
+  const times = new Map<StructureKind, MeanTimes>();
   const title = sameInBothLanguages(`${formatWithCommas(MEASURED)}`);
   const figure = (caption: LessonDrawing['caption']): LessonDrawing => ({
-    rows: renderDataStructureTimesTable(title, times, 'en'),
-    zh: renderDataStructureTimesTable(title, times, 'zh'),
+    rows: renderTimesTable(title, times, 'en'),
+    zh: renderTimesTable(title, times, 'zh'),
     caption,
   });
   // Measures every data structure once without using the result, because V8 first has to compile the code. Otherwise the first
   // structure would appear slower.
-  for (const kind of SEARCH_LESSON_DATA_STRUCTURES)
-    await taken(measureLessonStructureTimes(loaded(kind, warming), warming, BUDGET_MS / 2), signal);
-  for (const [i, kind] of SEARCH_LESSON_DATA_STRUCTURES.entries()) {
-    const name = LESSON_SEARCH_STRUCTURE_NAMES[kind];
+  for (const kind of STRUCTURE_KINDS) await taken(measureStructure(loaded(kind, warming), warming, BUDGET_MS / 2), signal);
+  for (const [i, kind] of STRUCTURE_KINDS.entries()) {
+    const name = STRUCTURE_NAMES[kind];
     yield figure(
       bilingual(
-        `Measuring ${i + 1} of ${SEARCH_LESSON_DATA_STRUCTURES.length}: ${name.en}.`,
-        `正在测量第 ${i + 1} 个，共 ${SEARCH_LESSON_DATA_STRUCTURES.length} 个：${name.zh}。`,
+        `Measuring ${i + 1} of ${STRUCTURE_KINDS.length}: ${name.en}.`,
+        `正在测量第 ${i + 1} 个，共 ${STRUCTURE_KINDS.length} 个：${name.zh}。`,
       ),
     );
     await otherWork();
     const made = loaded(kind, sample);
-    let best: MeanLessonDataStructureTimes | null = null;
+    let best: MeanTimes | null = null;
     for (let round = 0; round < ROUNDS; round += 1) {
-      const found = await taken(measureLessonStructureTimes(made, sample, BUDGET_MS), signal);
+      const found = await taken(measureStructure(made, sample, BUDGET_MS), signal);
       best = best === null ? found : quicker(best, found);
     }
     if (best === null) continue;
@@ -115,8 +101,8 @@ function extreme(
   facts: LessonObservations,
   what: 'find' | 'insert',
   pick: 'least' | 'most',
-): { readonly kind: LessonSearchStructureKind; readonly ns: number } | null {
-  const all = SEARCH_LESSON_DATA_STRUCTURES.flatMap((kind) => {
+): { readonly kind: StructureKind; readonly ns: number } | null {
+  const all = STRUCTURE_KINDS.flatMap((kind) => {
     const ns = facts.noted(`${what} ${kind}`);
     return ns === null ? [] : [{ kind, ns }];
   });
@@ -126,9 +112,9 @@ function extreme(
 
 const times = (a: number, b: number): string => (a / b).toFixed(a / b < 10 ? 1 : 0);
 
-const choice = (kind: LessonSearchStructureKind, because: LessonPredictionChoice['because']): LessonPredictionChoice => ({
+const choice = (kind: StructureKind, because: PredictionChoice['because']): PredictionChoice => ({
   id: kind,
-  text: LESSON_SEARCH_STRUCTURE_NAMES[kind],
+  text: STRUCTURE_NAMES[kind],
   because,
 });
 
@@ -220,7 +206,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         const first = extreme(facts, 'find', 'least');
         const skip = facts.noted('find skip');
         if (first === null || skip === null) return null;
-        const name = LESSON_SEARCH_STRUCTURE_NAMES[first.kind];
+        const name = STRUCTURE_NAMES[first.kind];
         return {
           choice: first.kind,
           text: bilingual(
@@ -238,7 +224,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
         const last = extreme(facts, 'insert', 'most');
         const [skip, tree, array] = [facts.noted('insert skip'), facts.noted('insert tree'), facts.noted('insert array')];
         if (last === null || skip === null || tree === null || array === null) return null;
-        const name = LESSON_SEARCH_STRUCTURE_NAMES[last.kind];
+        const name = STRUCTURE_NAMES[last.kind];
         return {
           choice: last.kind,
           text: bilingual(

@@ -1,10 +1,10 @@
 /** A skip list drawn with its levels, and the comparisons of one search in it. */
 import { createSeededRandom } from '../../../base/random.ts';
 import { SkipList } from '../../../store/kv/skip-list.ts';
-import { createLessonDrawingSpan, type LessonDrawingSpanStyle, type LessonDrawingTextSpan } from '../figure.ts';
+import { type DrawingSpan, type DrawingStyle, drawingSpan } from '../figure.ts';
 
 /** One comparison of a search in a skip list: the key in the list, and the level on which it was compared. */
-export interface LessonSkipListSearchComparison {
+export interface SearchComparison {
   readonly key: string;
   readonly level: number;
 }
@@ -18,10 +18,10 @@ const SEED = 650;
 const LETTERS = 4;
 const WIDTH = LETTERS + 2;
 
-export class LessonSkipListDrawing {
+export class SkipListDrawing {
   readonly #list: SkipList<object>;
   readonly #keys: readonly string[];
-  #seen: LessonSkipListSearchComparison[] = [];
+  #seen: SearchComparison[] = [];
 
   constructor(keys: readonly string[]) {
     this.#list = new SkipList(createSeededRandom(SEED), (key, level) => this.#seen.push({ key, level }));
@@ -39,7 +39,7 @@ export class LessonSkipListDrawing {
   }
 
   /** Searches for a key in the skip list and returns the comparisons that this takes, in order. */
-  search(key: string): readonly LessonSkipListSearchComparison[] {
+  search(key: string): readonly SearchComparison[] {
     this.#seen = [];
     this.#list.find(key);
     return this.#seen;
@@ -50,21 +50,21 @@ export class LessonSkipListDrawing {
    * highlighted. `isOver` highlights `target` as found.
    */
   draw(
-    seen: readonly LessonSkipListSearchComparison[] = [],
+    seen: readonly SearchComparison[] = [],
     target: string | null = null,
     isOver = false,
-  ): readonly (readonly LessonDrawingTextSpan[])[] {
+  ): readonly (readonly DrawingSpan[])[] {
     const heights = new Map([...this.#places()].map((place) => [this.#list.keyAt(place), this.#list.heightAt(place)]));
     const levels = Array.from({ length: this.height }, (_, i) => this.height - 1 - i);
     return levels.map((level) => [
-      createLessonDrawingSpan(`L${level} `, 'head'),
+      drawingSpan(`L${level} `, 'head'),
       ...this.#keys.map((key) => {
-        if ((heights.get(key) ?? 0) <= level) return createLessonDrawingSpan('-'.repeat(WIDTH), 'dim');
+        if ((heights.get(key) ?? 0) <= level) return drawingSpan('-'.repeat(WIDTH), 'dim');
         const mark = markOf({ key, level }, seen, target, isOver);
         const shown = nameOf(key);
-        return createLessonDrawingSpan(`>${shown}${(mark === 'here' ? '?' : '-').repeat(WIDTH - 1 - shown.length)}`, mark);
+        return drawingSpan(`>${shown}${(mark === 'here' ? '?' : '-').repeat(WIDTH - 1 - shown.length)}`, mark);
       }),
-      createLessonDrawingSpan('>|', 'dim'),
+      drawingSpan('>|', 'dim'),
     ]);
   }
 
@@ -78,12 +78,7 @@ function nameOf(key: string): string {
   return key.replace(/[^\x21-\x7e]/gu, '?').slice(0, LETTERS);
 }
 
-function markOf(
-  at: LessonSkipListSearchComparison,
-  seen: readonly LessonSkipListSearchComparison[],
-  target: string | null,
-  isOver: boolean,
-): LessonDrawingSpanStyle {
+function markOf(at: SearchComparison, seen: readonly SearchComparison[], target: string | null, isOver: boolean): DrawingStyle {
   if (isOver && at.key === target && at.level === 0) return 'found';
   const last = seen.at(-1);
   if (!isOver && last?.key === at.key && last.level === at.level) return 'here';

@@ -1,16 +1,16 @@
 /** Draws tables of counted comparisons and measured times for a lesson. */
 import stringWidth from 'string-width';
-import { createLessonDrawingSpan, type LessonDrawingSpanStyle, type LessonDrawingTextSpan } from '../figure.ts';
-import { formatNanoseconds, type MeanLessonDataStructureTimes } from '../structures/measure.ts';
+import { type DrawingSpan, type DrawingStyle, drawingSpan } from '../figure.ts';
+import { formatNanoseconds, type MeanTimes } from '../structures/measure.ts';
 import { type BilingualText, bilingual } from '../text.ts';
 
 export type LessonTableLanguage = keyof BilingualText;
 
 /** The data structures that the lesson compares, in the order of the table's rows. */
-export const SEARCH_LESSON_DATA_STRUCTURES = ['skip', 'tree', 'hash', 'array', 'list'] as const;
-export type LessonSearchStructureKind = (typeof SEARCH_LESSON_DATA_STRUCTURES)[number];
+export const STRUCTURE_KINDS = ['skip', 'tree', 'hash', 'array', 'list'] as const;
+export type StructureKind = (typeof STRUCTURE_KINDS)[number];
 
-export const LESSON_SEARCH_STRUCTURE_NAMES: Readonly<Record<LessonSearchStructureKind, BilingualText>> = {
+export const STRUCTURE_NAMES: Readonly<Record<StructureKind, BilingualText>> = {
   skip: bilingual('skip list', '跳表'),
   tree: bilingual('balanced tree (AVL)', '平衡树 (AVL)'),
   hash: bilingual('hash table', '哈希表'),
@@ -26,15 +26,13 @@ const padStart = (text: string, width: number): string => ' '.repeat(Math.max(0,
 
 export function createLessonTableRow(
   name: string,
-  cells: readonly (string | readonly [string, LessonDrawingSpanStyle])[],
-  mark: LessonDrawingSpanStyle = 'plain',
-): readonly LessonDrawingTextSpan[] {
+  cells: readonly (string | readonly [string, DrawingStyle])[],
+  mark: DrawingStyle = 'plain',
+): readonly DrawingSpan[] {
   return [
-    createLessonDrawingSpan(padEnd(name, NAMES), mark === 'head' ? 'head' : 'plain'),
+    drawingSpan(padEnd(name, NAMES), mark === 'head' ? 'head' : 'plain'),
     ...cells.map((cell) =>
-      typeof cell === 'string'
-        ? createLessonDrawingSpan(padStart(cell, CELL), mark)
-        : createLessonDrawingSpan(padStart(cell[0], CELL), cell[1]),
+      typeof cell === 'string' ? drawingSpan(padStart(cell, CELL), mark) : drawingSpan(padStart(cell[0], CELL), cell[1]),
     ),
   ];
 }
@@ -51,26 +49,26 @@ const NO_ORDER = bilingual('no order', '无序');
  * Draws the table of measured operation times of all data structures with the same number of keys. The fastest value of each
  * column is highlighted.
  */
-export function renderDataStructureTimesTable(
+export function renderTimesTable(
   title: BilingualText,
-  measured: ReadonlyMap<LessonSearchStructureKind, MeanLessonDataStructureTimes>,
+  measured: ReadonlyMap<StructureKind, MeanTimes>,
   language: LessonTableLanguage,
-): readonly (readonly LessonDrawingTextSpan[])[] {
-  const columns: readonly ((times: MeanLessonDataStructureTimes) => number | null)[] = [
+): readonly (readonly DrawingSpan[])[] {
+  const columns: readonly ((times: MeanTimes) => number | null)[] = [
     (times) => times.findNs,
     (times) => times.insertNs,
     (times) => times.deleteNs,
     (times) => times.rangeNs,
   ];
   const best = columns.map((of) => Math.min(...[...measured.values()].map((times) => of(times) ?? Number.POSITIVE_INFINITY)));
-  const rows = SEARCH_LESSON_DATA_STRUCTURES.map((kind) => {
+  const rows = STRUCTURE_KINDS.map((kind) => {
     const times = measured.get(kind);
-    const cells = columns.map((of, i): readonly [string, LessonDrawingSpanStyle] => {
+    const cells = columns.map((of, i): readonly [string, DrawingStyle] => {
       if (times === undefined) return ['...', 'dim'];
       const ns = of(times);
       return ns === null ? [NO_ORDER[language], 'dim'] : [formatNanoseconds(ns), ns === best[i] ? 'found' : 'plain'];
     });
-    return createLessonTableRow(LESSON_SEARCH_STRUCTURE_NAMES[kind][language], cells);
+    return createLessonTableRow(STRUCTURE_NAMES[kind][language], cells);
   });
   return [
     createLessonTableRow(

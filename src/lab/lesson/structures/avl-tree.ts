@@ -9,7 +9,7 @@ interface Node<T> {
 
 type Branch<T> = Node<T> | null;
 
-export class LessonBenchmarkAvlTree<T> {
+export class AvlTree<T> {
   #root: Branch<T> = null;
   readonly #probe: ((key: string) => void) | null;
 

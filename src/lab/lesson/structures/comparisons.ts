@@ -1,10 +1,10 @@
 /** Counts the comparisons of a search in several data structures. The counts are the same on every machine. */
 import { createSeededRandom } from '../../../base/random.ts';
 import { SkipList } from '../../../store/kv/skip-list.ts';
-import { LessonBenchmarkAvlTree } from './avl-tree.ts';
-import { LESSON_DATA_STRUCTURE_TEST_VALUE, lowerBoundIndex } from './structure.ts';
+import { AvlTree } from './avl-tree.ts';
+import { lowerBoundIndex, SAMPLE_VALUE } from './structure.ts';
 
-export interface LessonSearchComparisonCounts {
+export interface ComparisonCounts {
   readonly skipList: number;
   readonly avlTree: number;
   readonly binarySearch: number;
@@ -15,16 +15,16 @@ export interface LessonSearchComparisonCounts {
  * Returns the mean number of comparisons that each data structure needs to find a key of `asked`. All of these keys must be in
  * `sorted`.
  */
-export function countLessonSearchComparisons(sorted: readonly string[], asked: readonly string[]): LessonSearchComparisonCounts {
+export function countComparisons(sorted: readonly string[], asked: readonly string[]): ComparisonCounts {
   let count = 0;
   const probe = (): void => {
     count += 1;
   };
   const list = new SkipList<object>(createSeededRandom(1), probe);
-  const tree = new LessonBenchmarkAvlTree<object>(probe);
+  const tree = new AvlTree<object>(probe);
   for (const key of sorted) {
-    list.append(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
-    tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+    list.append(key, SAMPLE_VALUE);
+    tree.set(key, SAMPLE_VALUE);
   }
   const mean = (run: (key: string) => void): number => {
     count = 0;

@@ -1,19 +1,19 @@
 /** A sorted singly linked list: what a skip list is without its upper levels. */
-export interface LessonBenchmarkLinkedListNode<T> {
+export interface ListNode<T> {
   readonly key: string;
   readonly value: T;
-  next: LessonBenchmarkLinkedListNode<T> | null;
+  next: ListNode<T> | null;
 }
 
-export class LessonBenchmarkLinkedList<T> {
-  #first: LessonBenchmarkLinkedListNode<T> | null = null;
+export class LinkedList<T> {
+  #first: ListNode<T> | null = null;
 
   load(sorted: readonly string[], value: T): void {
-    this.#first = sorted.reduceRight<LessonBenchmarkLinkedListNode<T> | null>((next, key) => ({ key, value, next }), null);
+    this.#first = sorted.reduceRight<ListNode<T> | null>((next, key) => ({ key, value, next }), null);
   }
 
   /** The first node of the list whose key is not before `key`. */
-  seek(key: string): LessonBenchmarkLinkedListNode<T> | null {
+  seek(key: string): ListNode<T> | null {
     let link = this.#first;
     while (link !== null && link.key < key) link = link.next;
     return link;
@@ -36,8 +36,8 @@ export class LessonBenchmarkLinkedList<T> {
     else before.next = found.next;
   }
 
-  #before(key: string): LessonBenchmarkLinkedListNode<T> | null {
-    let before: LessonBenchmarkLinkedListNode<T> | null = null;
+  #before(key: string): ListNode<T> | null {
+    let before: ListNode<T> | null = null;
     for (let link = this.#first; link !== null && link.key < key; link = link.next) before = link;
     return before;
   }

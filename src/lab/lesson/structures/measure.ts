@@ -1,9 +1,9 @@
 /** Measures the mean time of each operation on a data structure, for the table in a lesson. */
 import { createSeededRandom } from '../../../base/random.ts';
-import type { LessonDataStructureAdapter } from './structure.ts';
+import type { StructureAdapter } from './structure.ts';
 
 /** Mean time of each operation on a data structure, in nanoseconds. */
-export interface MeanLessonDataStructureTimes {
+export interface MeanTimes {
   readonly insertNs: number;
   readonly findNs: number;
   readonly deleteNs: number;
@@ -15,7 +15,7 @@ export interface MeanLessonDataStructureTimes {
  * Keys of 16 characters for the measurement of a data structure: `present` are in it, `sorted` are the same keys in order,
  * `others` are not in it.
  */
-export interface LessonStructureSampleKeys {
+export interface SampleKeys {
   readonly present: readonly string[];
   readonly sorted: readonly string[];
   readonly others: readonly string[];
@@ -25,7 +25,7 @@ const MAX_SAMPLES = 20_000;
 const TURN = 100;
 const RANGE_ROWS = 100;
 
-export function generateLessonDataStructureSampleKeys(keys: number): LessonStructureSampleKeys {
+export function sampleKeys(keys: number): SampleKeys {
   const random = createSeededRandom(keys);
   const present = Array.from({ length: keys }, () => createFlatKeyString(random.next(), random.next()));
   const others = Array.from({ length: Math.min(keys, MAX_SAMPLES) }, () => createFlatKeyString(random.next(), random.next()));
@@ -49,12 +49,12 @@ const wallTime: MillisecondClock = () => performance.now();
  * Measures a data structure: repeats each operation until its time budget is used. Yields after each operation, so that the event
  * loop can run.
  */
-export function* measureLessonStructureTimes(
-  made: LessonDataStructureAdapter,
-  { present, others }: LessonStructureSampleKeys,
+export function* measureStructure(
+  made: StructureAdapter,
+  { present, others }: SampleKeys,
   budgetMs: number,
   watch: MillisecondClock = wallTime,
-): Generator<void, MeanLessonDataStructureTimes> {
+): Generator<void, MeanTimes> {
   const asked = present.slice(0, MAX_SAMPLES);
   const { range } = made;
   const findNs = nanos(asked, (key) => made.find(key), budgetMs, watch);
@@ -78,7 +78,7 @@ function nanos(keys: readonly string[], run: (key: string) => unknown, budgetMs:
  * Measures insertions and deletions in turns of at most `TURN` keys, so that the size of the data structure stays about the same.
  */
 function changes(
-  made: LessonDataStructureAdapter,
+  made: StructureAdapter,
   keys: readonly string[],
   budgetMs: number,
   watch: MillisecondClock,

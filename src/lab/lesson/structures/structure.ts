@@ -1,16 +1,16 @@
 /** Adapters that give several data structures one interface, to compare them with the skip list. */
 import { createSeededRandom } from '../../../base/random.ts';
 import { SkipList } from '../../../store/kv/skip-list.ts';
-import { LessonBenchmarkAvlTree } from './avl-tree.ts';
-import { LessonBenchmarkLinkedList } from './linked-list.ts';
+import { AvlTree } from './avl-tree.ts';
+import { LinkedList } from './linked-list.ts';
 
 /**
  * The value stored under every key of the measured data structures. It is always the same object, so that only the structure's
  * own memory counts.
  */
-export const LESSON_DATA_STRUCTURE_TEST_VALUE: object = {};
+export const SAMPLE_VALUE: object = {};
 
-export interface LessonDataStructureAdapter {
+export interface StructureAdapter {
   /** Builds the data structure from sorted keys at once. Single insertions would take hours in some of them. */
   load(sorted: readonly string[]): void;
   insert(key: string): void;
@@ -20,13 +20,13 @@ export interface LessonDataStructureAdapter {
   range: ((start: string, rows: number) => number) | null;
 }
 
-export function createLessonSkipListAdapter(): LessonDataStructureAdapter {
+export function skipListAdapter(): StructureAdapter {
   const list = new SkipList<object>(createSeededRandom(1));
   return {
     load: (sorted) => {
-      for (const key of sorted) list.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+      for (const key of sorted) list.set(key, SAMPLE_VALUE);
     },
-    insert: (key) => list.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    insert: (key) => list.set(key, SAMPLE_VALUE),
     find: (key) => list.find(key) !== null,
     delete: (key) => list.delete(key),
     range: (start, rows) => {
@@ -37,13 +37,13 @@ export function createLessonSkipListAdapter(): LessonDataStructureAdapter {
   };
 }
 
-export function createLessonAvlTreeAdapter(): LessonDataStructureAdapter {
-  const tree = new LessonBenchmarkAvlTree<object>();
+export function avlTreeAdapter(): StructureAdapter {
+  const tree = new AvlTree<object>();
   return {
     load: (sorted) => {
-      for (const key of sorted) tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+      for (const key of sorted) tree.set(key, SAMPLE_VALUE);
     },
-    insert: (key) => tree.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    insert: (key) => tree.set(key, SAMPLE_VALUE),
     find: (key) => tree.find(key) !== null,
     delete: (key) => tree.delete(key),
     range: (start, rows) => {
@@ -57,32 +57,32 @@ export function createLessonAvlTreeAdapter(): LessonDataStructureAdapter {
   };
 }
 
-export function createLessonHashTableAdapter(): LessonDataStructureAdapter {
+export function hashTableAdapter(): StructureAdapter {
   const map = new Map<string, object>();
   return {
     load: (sorted) => {
-      for (const key of sorted) map.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE);
+      for (const key of sorted) map.set(key, SAMPLE_VALUE);
     },
-    insert: (key) => map.set(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    insert: (key) => map.set(key, SAMPLE_VALUE),
     find: (key) => map.has(key),
     delete: (key) => map.delete(key),
     range: null,
   };
 }
 
-export function createLessonSortedArrayAdapter(): LessonDataStructureAdapter {
+export function sortedArrayAdapter(): StructureAdapter {
   let keys: string[] = [];
   let values: object[] = [];
   const at = (key: string): number => lowerBoundIndex(keys, key);
   return {
     load: (sorted) => {
       keys = [...sorted];
-      values = sorted.map(() => LESSON_DATA_STRUCTURE_TEST_VALUE);
+      values = sorted.map(() => SAMPLE_VALUE);
     },
     insert: (key) => {
       const place = at(key);
       keys.splice(place, 0, key);
-      values.splice(place, 0, LESSON_DATA_STRUCTURE_TEST_VALUE);
+      values.splice(place, 0, SAMPLE_VALUE);
     },
     find: (key) => keys[at(key)] === key,
     delete: (key) => {
@@ -115,11 +115,11 @@ export function lowerBoundIndex(sorted: readonly string[], key: string, probe: (
   return low;
 }
 
-export function createLessonLinkedListAdapter(): LessonDataStructureAdapter {
-  const list = new LessonBenchmarkLinkedList<object>();
+export function linkedListAdapter(): StructureAdapter {
+  const list = new LinkedList<object>();
   return {
-    load: (sorted) => list.load(sorted, LESSON_DATA_STRUCTURE_TEST_VALUE),
-    insert: (key) => list.insert(key, LESSON_DATA_STRUCTURE_TEST_VALUE),
+    load: (sorted) => list.load(sorted, SAMPLE_VALUE),
+    insert: (key) => list.insert(key, SAMPLE_VALUE),
     find: (key) => list.seek(key)?.key === key,
     delete: (key) => list.delete(key),
     range: (start, rows) => {

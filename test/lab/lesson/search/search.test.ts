@@ -1,15 +1,15 @@
 /** The search that is drawn is that of the store's skip list; what is counted is what other ways would need. */
 import { expect, it } from 'vitest';
-import { LessonSkipListDrawing } from '../../../../src/lab/lesson/search/search.ts';
-import { countLessonSearchComparisons } from '../../../../src/lab/lesson/structures/comparisons.ts';
-import { generateLessonDataStructureSampleKeys } from '../../../../src/lab/lesson/structures/measure.ts';
+import { SkipListDrawing } from '../../../../src/lab/lesson/search/search.ts';
+import { countComparisons } from '../../../../src/lab/lesson/structures/comparisons.ts';
+import { sampleKeys } from '../../../../src/lab/lesson/structures/measure.ts';
 
 const WORDS = ['ant', 'bee', 'cat', 'cow', 'dog', 'eel', 'fox', 'gnu', 'hen', 'owl', 'pig', 'yak'];
-const textOf = (rows: ReturnType<LessonSkipListDrawing['draw']>): readonly string[] =>
+const textOf = (rows: ReturnType<SkipListDrawing['draw']>): readonly string[] =>
   rows.map((row) => row.map(({ text }) => text).join(''));
 
 it('draws all keys on the lowest level, in order, and rows of one width', () => {
-  const list = new LessonSkipListDrawing(WORDS.toReversed());
+  const list = new SkipListDrawing(WORDS.toReversed());
   expect(list.keys).toEqual(WORDS);
   expect(list.height).toBeGreaterThanOrEqual(3);
   const rows = textOf(list.draw());
@@ -19,7 +19,7 @@ it('draws all keys on the lowest level, in order, and rows of one width', () => 
 });
 
 it('goes along a level while the keys are smaller, and down when not', () => {
-  const list = new LessonSkipListDrawing(WORDS);
+  const list = new SkipListDrawing(WORDS);
   for (const target of WORDS) {
     const steps = list.search(target);
     for (const [i, { key, level }] of steps.entries()) {
@@ -37,15 +37,15 @@ it('goes along a level while the keys are smaller, and down when not', () => {
 });
 
 it('makes nothing of keys that cannot be drawn in a cell', () => {
-  const list = new LessonSkipListDrawing(['键值', '\x1b[2J', 'a very long key', '']);
+  const list = new SkipListDrawing(['键值', '\x1b[2J', 'a very long key', '']);
   const rows = textOf(list.draw());
   expect(new Set(rows.map((row) => row.length)).size).toBe(1);
   expect(rows.join('')).toMatch(/^[\x20-\x7e]*$/);
 });
 
 it('counts few comparisons where the structure is ordered, and half of all in a linked list', () => {
-  const { sorted, present } = generateLessonDataStructureSampleKeys(4_096);
-  const { skipList, avlTree, binarySearch, linkedList } = countLessonSearchComparisons(sorted, present.slice(0, 400));
+  const { sorted, present } = sampleKeys(4_096);
+  const { skipList, avlTree, binarySearch, linkedList } = countComparisons(sorted, present.slice(0, 400));
   expect(binarySearch).toBeCloseTo(12, 0);
   expect(avlTree).toBeLessThanOrEqual(13);
   expect(skipList).toBeGreaterThan(avlTree);

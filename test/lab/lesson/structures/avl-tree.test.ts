@@ -1,7 +1,7 @@
 /** The AVL tree against a sorted map, and its balance. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { LessonBenchmarkAvlTree } from '../../../../src/lab/lesson/structures/avl-tree.ts';
+import { AvlTree } from '../../../../src/lab/lesson/structures/avl-tree.ts';
 
 const key = fc.integer({ min: 0, max: 60 }).map((n) => String(n).padStart(2, '0'));
 const change = fc.record({ key, deletes: fc.boolean() });
@@ -9,7 +9,7 @@ const change = fc.record({ key, deletes: fc.boolean() });
 it('holds what a sorted map holds, in order, and stays low', () => {
   fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), key, (changes, start) => {
-      const tree = new LessonBenchmarkAvlTree<number>();
+      const tree = new AvlTree<number>();
       const model = new Map<string, number>();
       for (const [i, { key: at, deletes }] of changes.entries()) {
         if (deletes) {
