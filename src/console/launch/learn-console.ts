@@ -1,7 +1,7 @@
 /** Runs a lesson in the console, on a cluster that was started for it. */
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
-import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
+import type { LiveEnvironment } from '../../lab/scenario/live-world.ts';
 import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
@@ -10,7 +10,7 @@ import { runFullScreenConsole } from './open-console.ts';
 export async function runLessonInConsole(
   invocation: CliCommandInvocation,
   lesson: Lesson,
-  world: LiveScenarioEnvironment,
+  world: LiveEnvironment,
   language: LessonLanguage,
 ): Promise<number> {
   // Removes `detach` from the console: the nodes cannot keep running, because their folder is deleted with the lesson.

@@ -14,7 +14,7 @@ import { LessonProgressStore } from '../../lab/commands/lesson-progress.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { findLesson } from '../../lab/lesson/lessons.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
-import type { LiveScenarioEnvironment } from '../../lab/scenario/live-world.ts';
+import type { LiveEnvironment } from '../../lab/scenario/live-world.ts';
 import { canPromptUser, promptForLine } from '../../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -115,7 +115,7 @@ async function worldFor(
   { io, globals }: CliCommandInvocation<'learn'>,
   lesson: Lesson,
   signal: AbortSignal,
-): Promise<LiveScenarioEnvironment> {
+): Promise<LiveEnvironment> {
   const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
   const shape = { nodes: lesson.nodes, snapshotEntries: null };
   if (globals.named?.cluster == null) return startScenarioCluster(shape, signal);

@@ -13,7 +13,7 @@ export function assertPlayable({ dir, nodes, faults }: ClusterStatus, what: 'les
 
 export async function environmentOf(driver: ClusterDriver, signal: AbortSignal): Promise<ScenarioEnvironment> {
   const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
-  const { LiveScenarioEnvironment } = await import('../../lab/scenario/live-world.ts');
+  const { LiveEnvironment } = await import('../../lab/scenario/live-world.ts');
   const token = await readAccessToken(driver.status().dir ?? '', 'client');
-  return new LiveScenarioEnvironment({ driver, token, signal, close: () => Promise.resolve() });
+  return new LiveEnvironment({ driver, token, signal, close: () => Promise.resolve() });
 }

@@ -14,7 +14,7 @@ import {
   NO_NARRATION_DELAY,
 } from '../../lab/commands/scenario-pace.ts';
 import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
-import { replaceExpectedScenarioOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
+import { replaceExpectedOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
 import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
 import { SimulatedScenarioEnvironment } from '../../lab/scenario/virtual-world.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
@@ -76,8 +76,7 @@ async function tellAll(invocation: CliCommandInvocation<'scenario'>, craft: Stag
     const result = await runScenarioScript(script, craft.open, { audience: audienceOf(invocation, craft, prints), update });
     const one = { script, result, tookMs: performance.now() - startedAt };
     told.push(one);
-    if (update && result.failure === null)
-      writeFileSync(script.file, replaceExpectedScenarioOutputs(script, text, result.outputs));
+    if (update && result.failure === null) writeFileSync(script.file, replaceExpectedOutputs(script, text, result.outputs));
     if (!globals.json) await printLinesOrJson(io, globals, summaryOf(one), null);
   }
   if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: told.map(toldJson) });

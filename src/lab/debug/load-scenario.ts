@@ -1,7 +1,7 @@
 /** Turns a scenario into moves, so that its waits can be taken step by step. What it shows and expects is left out. */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { SCENARIO_PATIENCE_MS } from '../scenario/player.ts';
+import { SCENARIO_TIMEOUT_MS } from '../scenario/player.ts';
 import type { ScenarioLine, ScenarioScript } from '../scenario/script.ts';
 import { specOfCommand } from '../scenario/statement.ts';
 import { Exercise } from './exercise.ts';
@@ -68,8 +68,8 @@ async function load(timeline: Timeline, { statement, text }: ScenarioLine): Prom
     case 'pass':
       return timeline.until(() => false, statement.ms);
     case 'wait':
-      if (await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_PATIENCE_MS)) return null;
-      throw new UsageError(`${text}: still false after ${SCENARIO_PATIENCE_MS / 1_000} s`);
+      if (await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_TIMEOUT_MS)) return null;
+      throw new UsageError(`${text}: still false after ${SCENARIO_TIMEOUT_MS / 1_000} s`);
     case 'finish':
       return finish(statement.name);
     case 'command': {

@@ -9,7 +9,7 @@ import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import { parseScenarioCondition } from '../scenario/condition.ts';
-import { SCENARIO_PATIENCE_MS } from '../scenario/player.ts';
+import { SCENARIO_TIMEOUT_MS } from '../scenario/player.ts';
 import { parseScenarioStatement, specOfCommand } from '../scenario/statement.ts';
 import { formatFlightStatement } from '../scenario/virtual-statement.ts';
 import { describeChange } from './change.ts';
@@ -326,8 +326,8 @@ export class DebugSession implements ClusterDebugger {
     const from = world.now;
     this.#pause();
     this.#leave();
-    if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_PATIENCE_MS)))
-      return `Gave up on "${text}" after ${SCENARIO_PATIENCE_MS / 1_000} s. To return: back ${run.step - step}`;
+    if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_TIMEOUT_MS)))
+      return `Gave up on "${text}" after ${SCENARIO_TIMEOUT_MS / 1_000} s. To return: back ${run.step - step}`;
     return run.step === step ? `Already true: ${text}.` : `After ${formatElapsedTime(world.now - from)}: ${text}.`;
   }
 

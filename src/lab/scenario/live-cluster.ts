@@ -8,7 +8,7 @@ import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
-import { LiveScenarioEnvironment } from './live-world.ts';
+import { LiveEnvironment } from './live-world.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
 const NAME = 'scenario';
@@ -18,7 +18,7 @@ const REFRESH_MS = 1_000;
 export async function startScenarioCluster(
   { nodes, snapshotEntries }: ScenarioClusterSpec,
   signal: AbortSignal,
-): Promise<LiveScenarioEnvironment> {
+): Promise<LiveEnvironment> {
   const home = await mkdtemp(join(tmpdir(), 'raftkv-scenario-'));
   const clear = (): Promise<void> => rm(home, { recursive: true, force: true });
   try {
@@ -30,7 +30,7 @@ export async function startScenarioCluster(
       await driver.close();
       await clear();
     };
-    return new LiveScenarioEnvironment({ driver, token, signal, close });
+    return new LiveEnvironment({ driver, token, signal, close });
   } catch (error) {
     await clear();
     throw error;
@@ -45,7 +45,7 @@ export async function adoptClusterForScenario(
   driver: ClusterDriver,
   { nodes, snapshotEntries }: Omit<ScenarioClusterSpec, 'nodes'> & { readonly nodes: number | null },
   signal: AbortSignal,
-): Promise<LiveScenarioEnvironment> {
+): Promise<LiveEnvironment> {
   try {
     const { dir, name } = driver.status();
     if (dir === null) throw new Error('a scenario injects faults, so it needs a cluster on this machine');
@@ -54,7 +54,7 @@ export async function adoptClusterForScenario(
     if (nodes !== null && voters !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${voters}`);
     if (snapshotEntries !== null)
       throw new Error('the scenario needs a cluster that takes snapshots after few entries: play it on a fresh one');
-    return new LiveScenarioEnvironment({
+    return new LiveEnvironment({
       driver,
       token: await readAccessToken(dir, 'client'),
       signal,

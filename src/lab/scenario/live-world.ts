@@ -15,7 +15,7 @@ import { directParams } from './world.ts';
 const LOOK_MS = 20;
 const ASK_MS = 400;
 
-export interface LiveScenarioEnvironmentOptions {
+export interface LiveEnvironmentOptions {
   readonly driver: ClusterDriver;
   /** The cluster's client token, which the scenario's requests to nodes present as bearer token. */
   readonly token: string;
@@ -24,12 +24,12 @@ export interface LiveScenarioEnvironmentOptions {
   readonly close: () => Promise<void>;
 }
 
-export class LiveScenarioEnvironment implements ScenarioEnvironment {
+export class LiveEnvironment implements ScenarioEnvironment {
   readonly driver: ClusterDriver;
-  readonly #parts: LiveScenarioEnvironmentOptions;
+  readonly #parts: LiveEnvironmentOptions;
   #lookedAt = 0;
 
-  constructor(parts: LiveScenarioEnvironmentOptions) {
+  constructor(parts: LiveEnvironmentOptions) {
     this.driver = createDriverWithReplacedMethods(parts.driver, { status: () => this.#fresh() });
     this.#parts = parts;
   }

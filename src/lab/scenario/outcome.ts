@@ -5,7 +5,7 @@ import type { CommandResult } from '../../ops/commands/command.ts';
 import { type CommandErrorJson, isFailedCommandResult } from '../../ops/commands/failure.ts';
 
 /** Formats a command's result as scenario output. Successful actions, such as injected faults, print nothing. */
-export function formatScenarioCommandResult(result: CommandResult, isRead: boolean): readonly string[] {
+export function formatCommandOutcome(result: CommandResult, isRead: boolean): readonly string[] {
   const failure = failureIn(result);
   if (failure !== null && isRead) return ['no answer'];
   if (failure !== null) return [failure.outcome === 'unknown' ? 'unknown: it may have happened' : 'refused: it did not happen'];
@@ -19,7 +19,7 @@ export function formatScenarioCommandResult(result: CommandResult, isRead: boole
  * Returns the error if a scenario's command could not be executed at all, such as a usage error. Null if it was executed, even if
  * the cluster refused it.
  */
-export function findScenarioCommandExecutionError(result: CommandResult): string | null {
+export function findCommandError(result: CommandResult): string | null {
   const failure = failureIn(result);
   if (failure === null || (failure.kind !== 'USAGE' && failure.kind !== 'FAILED')) return null;
   return [failure.message, failure.next].filter((part) => part !== null).join('; ');

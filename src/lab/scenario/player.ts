@@ -10,10 +10,10 @@ import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
 import { isScenarioConditionMet } from './judge.ts';
 import { assertLeads, nominate, replicate } from './large-steps.ts';
-import { faultIdFromCommandResult, findScenarioCommandExecutionError, formatScenarioCommandResult } from './outcome.ts';
-import { describeScenarioNodeRoles, describeStoredKeysOfScenarioNodes, formatScenarioRaftLogs } from './show.ts';
+import { faultIdFromCommandResult, findCommandError, formatCommandOutcome } from './outcome.ts';
+import { describeRoles, describeStoredKeys, formatLogs } from './show.ts';
 import { describeEntry, type ScenarioContext } from './stage.ts';
-import type { ScenarioCommand, ScenarioScriptStatement } from './statement.ts';
+import type { ScenarioCommand, ScenarioStatement } from './statement.ts';
 import { flightsLike, type VirtualStatement } from './virtual-statement.ts';
 import type { ScenarioEnvironment } from './world.ts';
 
@@ -47,7 +47,7 @@ interface Begun {
 
 /** The commands whose failure release 0.2.0 prints as `no answer`. */
 const LEGACY_READS = /^(?:get|range|scan|keys)\b/;
-export const SCENARIO_PATIENCE_MS = 20_000;
+export const SCENARIO_TIMEOUT_MS = 20_000;
 /**
  * Milliseconds for which a scenario waits for a leadership transfer, before it requests it again. After an election timeout it
  * has either succeeded or failed.
@@ -92,9 +92,7 @@ export class ScenarioInterpreter {
     this.#stageOrNull = stage;
   }
 
-  async play(
-    statement: Exclude<ScenarioScriptStatement, { readonly type: 'say' | 'cluster' }>,
-  ): Promise<ScenarioStatementResult> {
+  async play(statement: Exclude<ScenarioStatement, { readonly type: 'say' | 'cluster' }>): Promise<ScenarioStatementResult> {
     await this.#world.poll();
     const stage = this.#stage;
     switch (statement.type) {
@@ -104,7 +102,7 @@ export class ScenarioInterpreter {
       case 'lead':
         return (await this.#lead(stage.node(statement.node))) ? done() : failed('it did not become the leader');
       case 'wait':
-        return (await this.#until(statement.condition)) ? done() : failed(`still false after ${SCENARIO_PATIENCE_MS / 1_000} s`);
+        return (await this.#until(statement.condition)) ? done() : failed(`still false after ${SCENARIO_TIMEOUT_MS / 1_000} s`);
       case 'pass':
         await this.#world.pass(statement.ms);
         return done();
@@ -114,11 +112,10 @@ export class ScenarioInterpreter {
           : failed(statement.otherwise ?? 'the condition is false');
       case 'show':
         return done(
-          await (statement.what === 'log'
-            ? formatScenarioRaftLogs
-            : statement.what === 'keys'
-              ? describeStoredKeysOfScenarioNodes
-              : describeScenarioNodeRoles)(stage, statement.nodes),
+          await (statement.what === 'log' ? formatLogs : statement.what === 'keys' ? describeStoredKeys : describeRoles)(
+            stage,
+            statement.nodes,
+          ),
         );
       case 'command':
         return this.#command(statement);
@@ -178,17 +175,17 @@ export class ScenarioInterpreter {
   }
 
   #until(condition: ScenarioCondition): Promise<boolean> {
-    return this.#world.until(() => isScenarioConditionMet(condition, this.#stage), SCENARIO_PATIENCE_MS);
+    return this.#world.until(() => isScenarioConditionMet(condition, this.#stage), SCENARIO_TIMEOUT_MS);
   }
 
   /** Formats the result of a scenario's command. A failed command prints only whether it may still take effect. */
   #report(result: LineResult, line: string, name: string | null = null): ScenarioStatementResult {
-    const problem = findScenarioCommandExecutionError(result);
+    const problem = findCommandError(result);
     if (problem !== null) return failed(problem);
     const named = (text: string): string => (name === null ? text : `${name}: ${text}`);
     return done(
-      [...result.emitted, ...formatScenarioCommandResult(result, result.isRead)].map(named),
-      formatScenarioCommandResult(result, LEGACY_READS.test(line)).map(named),
+      [...result.emitted, ...formatCommandOutcome(result, result.isRead)].map(named),
+      formatCommandOutcome(result, LEGACY_READS.test(line)).map(named),
     );
   }
 
@@ -278,12 +275,12 @@ export class ScenarioInterpreter {
   async #lead(node: NodeId): Promise<boolean> {
     const { driver } = this.#world;
     const leads = (): Promise<boolean> => Promise.resolve(driver.status().leader === node);
-    const end = SCENARIO_PATIENCE_MS / TRANSFER_MS;
+    const end = SCENARIO_TIMEOUT_MS / TRANSFER_MS;
     for (let i = 0; i < end && driver.status().leader !== node; i += 1) {
       await this.#world.run(driver.act({ type: 'transfer', to: node }).catch(() => null));
       if (await this.#world.until(leads, TRANSFER_MS)) break;
     }
-    return (await leads()) && (await this.#settle(SCENARIO_PATIENCE_MS, false));
+    return (await leads()) && (await this.#settle(SCENARIO_TIMEOUT_MS, false));
   }
 
   /** Waits until one node leads and the running nodes have applied its whole log. With `everybody`, all nodes must run. */

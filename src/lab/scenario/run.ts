@@ -6,9 +6,9 @@ import { Cast } from './cast.ts';
 import { ScenarioFailure } from './failure.ts';
 import { ScenarioNodeNames } from './names.ts';
 import { ScenarioInterpreter } from './player.ts';
-import type { ScenarioBlockWithExpectedOutput, ScenarioLine, ScenarioScript } from './script.ts';
+import type { ScenarioBlock, ScenarioLine, ScenarioScript } from './script.ts';
 import { ScenarioScriptError } from './script-error.ts';
-import { describeScenarioNodeRoles } from './show.ts';
+import { describeRoles } from './show.ts';
 import { ScenarioContext } from './stage.ts';
 import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './world.ts';
 
@@ -114,7 +114,7 @@ class ScenarioRun {
     this.#audience = audience;
   }
 
-  async block({ sentences }: ScenarioBlockWithExpectedOutput): Promise<readonly string[]> {
+  async block({ sentences }: ScenarioBlock): Promise<readonly string[]> {
     const output: string[] = [];
     this.#legacyOutput = [];
     for (const sentence of sentences) {
@@ -126,7 +126,7 @@ class ScenarioRun {
     return output;
   }
 
-  compare({ expected, line }: ScenarioBlockWithExpectedOutput, output: readonly string[]): void {
+  compare({ expected, line }: ScenarioBlock, output: readonly string[]): void {
     const wanted = expected ?? [];
     if (isDeepStrictEqual(wanted, output) || isDeepStrictEqual(wanted, this.#legacyOutput)) return;
     const seen = [...wanted.map((each) => `expected  ${each}`), ...output.map((each) => `actual    ${each}`)];
@@ -165,7 +165,7 @@ class ScenarioRun {
   async #sight(lines: readonly string[]): Promise<readonly string[]> {
     if (this.#stage === null) return lines;
     await this.#world.poll();
-    return [...lines, ...describeScenarioNodeRoles(this.#stage, 'all')];
+    return [...lines, ...describeRoles(this.#stage, 'all')];
   }
 }
 

@@ -1,18 +1,18 @@
 /** Parses a scenario file: paragraphs of statements, each followed by a line `----` and the expected output. */
 
 import { ScenarioScriptError } from './script-error.ts';
-import { parseScenarioStatement, type ScenarioScriptStatement } from './statement.ts';
+import { parseScenarioStatement, type ScenarioStatement } from './statement.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
 export interface ScenarioLine {
   /** Line number of the statement in the scenario file, counted from 1. */
   readonly line: number;
   readonly text: string;
-  readonly statement: ScenarioScriptStatement;
+  readonly statement: ScenarioStatement;
 }
 
 /** One paragraph of a scenario: its statements and the expected result below them; `expected` is null without one. */
-export interface ScenarioBlockWithExpectedOutput {
+export interface ScenarioBlock {
   readonly sentences: readonly ScenarioLine[];
   readonly expected: readonly string[] | null;
   /** Line number of the `----` below the block's statements; without expected output, that of the last line of the block. */
@@ -24,7 +24,7 @@ export interface ScenarioScript {
   /** One line about the scenario's subject, taken from the first comment of the file. */
   readonly title: string;
   readonly shape: ScenarioClusterSpec;
-  readonly blocks: readonly ScenarioBlockWithExpectedOutput[];
+  readonly blocks: readonly ScenarioBlock[];
 }
 
 const RULE = '----';
@@ -32,7 +32,7 @@ const RULE = '----';
 /** Parses the text of a scenario file. Throws a ScenarioScriptError that names the line with the error. */
 export function parseScenarioScript(file: string, text: string): ScenarioScript {
   const lines = text.split(/\r?\n/);
-  const blocks: ScenarioBlockWithExpectedOutput[] = [];
+  const blocks: ScenarioBlock[] = [];
   let at = 0;
   while (at < lines.length) {
     const sentences: ScenarioLine[] = [];
@@ -56,7 +56,7 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
 }
 
 /** A goal without an `expect` would be reached before the student has done anything. */
-function checkGoals(file: string, blocks: readonly ScenarioBlockWithExpectedOutput[]): void {
+function checkGoals(file: string, blocks: readonly ScenarioBlock[]): void {
   let open: number | null = null;
   for (const { line, statement } of blocks.flatMap(({ sentences }) => sentences)) {
     if (statement.type === 'expect' && statement.otherwise === undefined) open = null;
@@ -82,7 +82,7 @@ function titleOf(lines: readonly string[]): string {
  * Returns the cluster that a scenario declares. The declaration must be its first statement, so that every scenario
  * starts from a known state.
  */
-function shapeOf(file: string, blocks: readonly ScenarioBlockWithExpectedOutput[]): ScenarioClusterSpec {
+function shapeOf(file: string, blocks: readonly ScenarioBlock[]): ScenarioClusterSpec {
   const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
   const [first, ...others] = statements;
   if (first?.statement.type !== 'cluster')
@@ -93,11 +93,7 @@ function shapeOf(file: string, blocks: readonly ScenarioBlockWithExpectedOutput[
 }
 
 /** Returns the scenario's text with the expected output of each block replaced by `outputs`, which has one element per block. */
-export function replaceExpectedScenarioOutputs(
-  script: ScenarioScript,
-  text: string,
-  outputs: readonly (readonly string[])[],
-): string {
+export function replaceExpectedOutputs(script: ScenarioScript, text: string, outputs: readonly (readonly string[])[]): string {
   const lines = text.split(/\r?\n/);
   for (const [i, block] of [...script.blocks.entries()].reverse()) {
     const output = outputs[i] ?? [];

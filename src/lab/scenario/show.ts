@@ -8,7 +8,7 @@ import { describeEntry, type ScenarioContext } from './stage.ts';
 
 const READ_MS = 500;
 
-export function describeScenarioNodeRoles(stage: ScenarioContext, nodes: string): readonly string[] {
+export function describeRoles(stage: ScenarioContext, nodes: string): readonly string[] {
   const views = stage.views(nodes);
   stage.terms.meet(
     views.flatMap((view) => (isNodeInScenarioState(view, 'leader') && view.status !== null ? [view.status.term] : [])),
@@ -31,7 +31,7 @@ function roleOf(stage: ScenarioContext, view: ObservedNode): string {
  * Formats the logs of nodes as `x=1@t1 | x=2@t2`: each entry with the value it sets and its term. Entries left of the
  * bar are committed, as far as the node knows.
  */
-export async function formatScenarioRaftLogs(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
+export async function formatLogs(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
   const logs = new Map<ObservedNode, readonly LogRow[]>();
   const views = stage.views(nodes);
   for (const view of views) {
@@ -55,7 +55,7 @@ function logOf(stage: ScenarioContext, rows: readonly LogRow[], commit: number):
 }
 
 /** Formats the keys and values on each node, as a stale read would return them, for scenario output. */
-export async function describeStoredKeysOfScenarioNodes(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
+export async function describeStoredKeys(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
   const contents = new Map<NodeId, string>();
   for (const { id, state } of stage.views(nodes)) contents.set(id, state === 'up' ? await storeOf(stage, id) : state);
   return stage.names.lines(contents);

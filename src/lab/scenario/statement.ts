@@ -14,7 +14,7 @@ import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
 import { VIRTUAL_VERBS, type VirtualStatement } from './virtual-statement.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
-export type ScenarioScriptStatement =
+export type ScenarioStatement =
   | { readonly type: 'cluster'; readonly shape: ScenarioClusterSpec; readonly leader: string | null }
   /** Shows text to the reader. `asks`: playback pauses longer, so that the reader can think. `role`: its use in an exercise. */
   | { readonly type: 'say'; readonly text: string; readonly asks: boolean; readonly role?: 'goal' | 'hint' }
@@ -49,7 +49,7 @@ interface Verb {
   readonly usage: readonly string[];
   readonly summary: string;
   /** Parses the words after this verb of the scenario language. Returns undefined if they are invalid. */
-  readonly parse: (rest: string) => ScenarioScriptStatement | undefined;
+  readonly parse: (rest: string) => ScenarioStatement | undefined;
 }
 
 const NAME = /^[a-z][a-z0-9-]*$/;
@@ -204,7 +204,7 @@ export function specOfCommand({ line }: ScenarioCommand): CommandSpec | null {
 }
 
 /** Parses one statement of a scenario. Throws a UsageError with the correct syntax if it is invalid. */
-export function parseScenarioStatement(text: string): ScenarioScriptStatement {
+export function parseScenarioStatement(text: string): ScenarioStatement {
   const [name = ''] = text.split(/\s/, 1);
   const verb = SCENARIO_VERBS.find((each) => each.name === name);
   if (verb === undefined) return parseCommand(text);

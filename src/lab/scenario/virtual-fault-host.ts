@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { NodeProcessState } from '../../ops/cluster/driver.ts';
 import type { FaultHost } from '../../ops/cluster/faults/fault-controller.ts';
-import { type ActiveFaultLedger, combineActiveFaultRules, EMPTY_ACTIVE_FAULT_LEDGER } from '../../ops/cluster/faults/ledger.ts';
+import { combineActiveFaultRules, EMPTY_ACTIVE_FAULT_LEDGER, type FaultLedger } from '../../ops/cluster/faults/ledger.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
@@ -57,11 +57,11 @@ export class VirtualFaultHost implements FaultHost {
     return 'in the middle of its log';
   }
 
-  async read(): Promise<ActiveFaultLedger> {
+  async read(): Promise<FaultLedger> {
     return this.ledger;
   }
 
-  async write(ledger: ActiveFaultLedger): Promise<void> {
+  async write(ledger: FaultLedger): Promise<void> {
     this.ledger = ledger;
     const rules = combineActiveFaultRules(ledger);
     // The ledger's times are not those of the nodes' wall clocks, so only the controller lets rules expire.

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseScenarioScript, replaceExpectedScenarioOutputs } from '../../../src/lab/scenario/script.ts';
+import { parseScenarioScript, replaceExpectedOutputs } from '../../../src/lab/scenario/script.ts';
 
 const script = (...lines: readonly string[]) => parseScenarioScript('a.txt', lines.join('\n'));
 const STORY = ['# Title: a scenario.', 'cluster 3', 'put x 1', '----', 'OK', '', 'say The end.', 'get x', ''];
@@ -18,9 +18,9 @@ describe('a script', () => {
 
   it('takes new output in the place of the old', () => {
     const text = STORY.join('\n');
-    const told = replaceExpectedScenarioOutputs(parseScenarioScript('a.txt', text), text, [['OK', 'too'], ['"1"']]);
+    const told = replaceExpectedOutputs(parseScenarioScript('a.txt', text), text, [['OK', 'too'], ['"1"']]);
     expect(told.split('\n')).toEqual([...STORY.slice(0, 5), 'too', '', 'say The end.', 'get x', '----', '"1"', '']);
-    expect(replaceExpectedScenarioOutputs(parseScenarioScript('a.txt', told), told, [[], []]).split('\n')).toEqual([
+    expect(replaceExpectedOutputs(parseScenarioScript('a.txt', told), told, [[], []]).split('\n')).toEqual([
       ...STORY.slice(0, 3),
       '',
       'say The end.',

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
-import { parseScenarioScript, replaceExpectedScenarioOutputs, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
+import { parseScenarioScript, replaceExpectedOutputs, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../../scenarios');
@@ -28,7 +28,7 @@ describe('a shipped story', () => {
       });
       expect(failure?.message).toBeUndefined();
       if (!update) await expectTheSame(script);
-      if (update) writeFileSync(file, replaceExpectedScenarioOutputs(script, text, outputs));
+      if (update) writeFileSync(file, replaceExpectedOutputs(script, text, outputs));
     });
   }
 });

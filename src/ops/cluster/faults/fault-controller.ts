@@ -21,11 +21,11 @@ import {
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
 import type { ClusterActionResult, NodeProcessState } from '../driver.ts';
 import {
-  type ActiveFaultLedger,
   type ActiveFaultLedgerEntry,
   addFaultToLedger,
   addOrReplaceLinkFault,
   combineActiveFaultRules,
+  type FaultLedger,
   removeFaultsFromLedger,
   removeNodesFromActiveFaultLedger,
   restorePreviousLinkFault,
@@ -43,8 +43,8 @@ export interface FaultHost {
   readonly isLenient?: boolean;
   /** Runs `work` while no other controller changes the ledger. */
   lock<T>(work: () => Promise<T>): Promise<T>;
-  read(): Promise<ActiveFaultLedger>;
-  write(ledger: ActiveFaultLedger): Promise<void>;
+  read(): Promise<FaultLedger>;
+  write(ledger: FaultLedger): Promise<void>;
   now(): number;
   members(): Promise<readonly NodeId[]>;
   state(node: NodeId): Promise<NodeProcessState>;
@@ -141,7 +141,7 @@ export class FaultController {
   }
 
   /** Restores the previous setting of a changed link fault. Returns null if there is none, or if that setting has expired. */
-  async #takeBack(ledger: ActiveFaultLedger, newest: ActiveFaultLedgerEntry): Promise<ClusterActionResult | null> {
+  async #takeBack(ledger: FaultLedger, newest: ActiveFaultLedgerEntry): Promise<ClusterActionResult | null> {
     const former = restorePreviousLinkFault(ledger, newest, this.#host.now());
     if (former === null) return null;
     await this.#host.write(former.ledger);
@@ -165,14 +165,14 @@ export class FaultController {
     return faults.some(due) ? this.#changing((ledger) => this.#end(ledger, due)) : null;
   }
 
-  async #changing<T>(work: (ledger: ActiveFaultLedger) => Promise<T>): Promise<T> {
+  async #changing<T>(work: (ledger: FaultLedger) => Promise<T>): Promise<T> {
     return this.#host.lock(async () => {
       this.#nodes = await this.#host.members();
       return work(await this.#host.read());
     });
   }
 
-  async #kill(ledger: ActiveFaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
+  async #kill(ledger: FaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
     const states = await this.#states(action.nodes);
     const alive = action.nodes.filter((node) => this.#host.isLenient || states.get(node) !== 'down');
     if (alive.length === 0) throw new ClusterError(`${describe(action.nodes, states)} already.`);
@@ -187,7 +187,7 @@ export class FaultController {
    * Simulates a power loss. All nodes are killed before any disk is changed, so that no node runs on after another has
    * lost power.
    */
-  async #losePower(ledger: ActiveFaultLedger, { nodes, seed, forMs }: PowerLossFaultAction): Promise<ClusterActionResult> {
+  async #losePower(ledger: FaultLedger, { nodes, seed, forMs }: PowerLossFaultAction): Promise<ClusterActionResult> {
     for (const node of nodes) await this.#host.assertCanLosePower?.(node);
     const fault = this.#record('power-loss', `power-loss ${nodes.join(',')}`, nodes, forMs);
     const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']), fault);
@@ -223,7 +223,7 @@ export class FaultController {
     });
   }
 
-  async #pause(ledger: ActiveFaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
+  async #pause(ledger: FaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
     const states = await this.#states(action.nodes);
     const up = action.nodes.filter((node) => this.#host.isLenient || states.get(node) === 'up');
     if (up.length === 0) throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
@@ -234,7 +234,7 @@ export class FaultController {
     return { text: `paused ${withPids(up, pids)}`, fault: next.id };
   }
 
-  async #setRules(ledger: ActiveFaultLedger, action: RuleAction): Promise<ClusterActionResult> {
+  async #setRules(ledger: FaultLedger, action: RuleAction): Promise<ClusterActionResult> {
     const command = formatFaultCommand(action);
     const record = this.#record(action.type, command, listNodesAffectedByFault(action), action.forMs);
     const whole = { ...record, ...buildFaultRules(action, this.#nodes, record.until) };
@@ -261,7 +261,7 @@ export class FaultController {
    * Ends the faults for which `ended` returns true, and undoes their effects. Paused nodes are resumed first, since they cannot
    * receive a new fault plan.
    */
-  async #end(ledger: ActiveFaultLedger, ended: (fault: ActiveFaultLedgerEntry) => boolean): Promise<ClusterActionResult> {
+  async #end(ledger: FaultLedger, ended: (fault: ActiveFaultLedgerEntry) => boolean): Promise<ClusterActionResult> {
     const over = ledger.faults.filter(ended);
     if (over.length === 0) return { text: 'no fault is active', fault: null };
     const left = removeFaultsFromLedger(ledger, ended);
@@ -287,7 +287,7 @@ export class FaultController {
   }
 
   /** Sends the fault plan to all running nodes. Returns a description of the nodes that did not receive it; empty if all did. */
-  async #push(ledger: ActiveFaultLedger): Promise<string> {
+  async #push(ledger: FaultLedger): Promise<string> {
     const states = await this.#states(this.#nodes);
     return this.#pushTo(
       this.#nodes.filter((node) => states.get(node) === 'up'),
@@ -295,7 +295,7 @@ export class FaultController {
     );
   }
 
-  async #pushTo(nodes: readonly NodeId[], ledger: ActiveFaultLedger): Promise<string> {
+  async #pushTo(nodes: readonly NodeId[], ledger: FaultLedger): Promise<string> {
     const plan = combineActiveFaultRules(ledger);
     const results = await Promise.all(
       nodes.map((node) =>

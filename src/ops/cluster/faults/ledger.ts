@@ -21,7 +21,7 @@ export interface ActiveFaultLedgerEntry extends ActiveFault, ActiveFaultRules {
   readonly replaced?: readonly ReplacedFault[] | undefined;
 }
 
-export interface ActiveFaultLedger {
+export interface FaultLedger {
   readonly nextId: number;
   /**
    * All nodes whose logs were ever damaged by a fault. Together they must stay a minority, or acknowledged writes could be lost.
@@ -31,10 +31,10 @@ export interface ActiveFaultLedger {
   readonly faults: readonly ActiveFaultLedgerEntry[];
 }
 
-export const EMPTY_ACTIVE_FAULT_LEDGER: ActiveFaultLedger = { nextId: 1, rotten: [], faults: [] };
+export const EMPTY_ACTIVE_FAULT_LEDGER: FaultLedger = { nextId: 1, rotten: [], faults: [] };
 
 /** Reads and validates the fault ledger. Returns an empty one if the file is missing, or empty or torn after a power failure. */
-export async function readActiveFaultLedger(dir: string): Promise<ActiveFaultLedger> {
+export async function readActiveFaultLedger(dir: string): Promise<FaultLedger> {
   const text = await readPrivateFile(clusterFilePaths.faults(dir), LEDGER_BYTES);
   if (text === null) return EMPTY_ACTIVE_FAULT_LEDGER;
   const { activeFaultLedgerSchema, parseJsonFileTextOrNull } = await import('../files/file-schemas.ts');
@@ -54,7 +54,7 @@ export async function readActiveFaultLedger(dir: string): Promise<ActiveFaultLed
  * Active faults end with a power failure, but damaged logs must be remembered: otherwise the logs of a majority could
  * be damaged one after the other. So the ledger is synced to disk only if it names damaged logs.
  */
-export async function writeActiveFaultLedger(dir: string, ledger: ActiveFaultLedger): Promise<void> {
+export async function writeActiveFaultLedger(dir: string, ledger: FaultLedger): Promise<void> {
   const durable = ledger.rotten.length > 0;
   await Promise.all([
     replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(combineActiveFaultRules(ledger))}\n`, { durable: false }),
@@ -84,7 +84,7 @@ export function convertLedgerEntryToActiveFault({
 }
 
 /** Combines the rules of all active faults into the fault plan, which the nodes apply. */
-export function combineActiveFaultRules({ faults }: ActiveFaultLedger): ActiveFaultRules {
+export function combineActiveFaultRules({ faults }: FaultLedger): ActiveFaultRules {
   return {
     links: faults.flatMap(({ links }) => links),
     disks: faults.flatMap(({ disks }) => disks),
@@ -93,18 +93,18 @@ export function combineActiveFaultRules({ faults }: ActiveFaultLedger): ActiveFa
 }
 
 export function addFaultToLedger(
-  ledger: ActiveFaultLedger,
+  ledger: FaultLedger,
   fault: Omit<ActiveFaultLedgerEntry, 'id'>,
-): { readonly ledger: ActiveFaultLedger; readonly id: number } {
+): { readonly ledger: FaultLedger; readonly id: number } {
   const id = ledger.nextId;
   return { ledger: { ...ledger, nextId: id + 1, faults: [...ledger.faults, { id, ...fault }] }, id };
 }
 
 /** Adds a link fault to the ledger. It replaces the newest fault on the same link, whose setting is kept for `undo`. */
 export function addOrReplaceLinkFault(
-  ledger: ActiveFaultLedger,
+  ledger: FaultLedger,
   fault: Omit<ActiveFaultLedgerEntry, 'id'>,
-): { readonly ledger: ActiveFaultLedger; readonly id: number } {
+): { readonly ledger: FaultLedger; readonly id: number } {
   const rules = (links: ActiveFaultLedgerEntry['links']): string => links.map(({ from, to }) => `${from}>${to}`).join(' ');
   const old = ledger.faults.findLast(({ kind, links }) => kind === 'link' && rules(links) === rules(fault.links));
   if (old === undefined) return addFaultToLedger(ledger, fault);
@@ -121,10 +121,10 @@ export function addOrReplaceLinkFault(
  * expired.
  */
 export function restorePreviousLinkFault(
-  ledger: ActiveFaultLedger,
+  ledger: FaultLedger,
   changed: ActiveFaultLedgerEntry,
   now: number,
-): { ledger: ActiveFaultLedger; id: number } | null {
+): { ledger: FaultLedger; id: number } | null {
   const { id: _, replaced = [], ...rest } = changed;
   const former = replaced.at(-1);
   if (former === undefined || (former.until !== null && former.until <= now)) return null;
@@ -133,10 +133,7 @@ export function restorePreviousLinkFault(
 }
 
 /** Returns the fault ledger without the faults for which `ended` returns true. */
-export function removeFaultsFromLedger(
-  ledger: ActiveFaultLedger,
-  ended: (fault: ActiveFaultLedgerEntry) => boolean,
-): ActiveFaultLedger {
+export function removeFaultsFromLedger(ledger: FaultLedger, ended: (fault: ActiveFaultLedgerEntry) => boolean): FaultLedger {
   return { ...ledger, faults: ledger.faults.filter((fault) => !ended(fault)) };
 }
 
@@ -145,10 +142,10 @@ export function removeFaultsFromLedger(
  * faults then name only the remaining nodes.
  */
 export function removeNodesFromActiveFaultLedger(
-  ledger: ActiveFaultLedger,
+  ledger: FaultLedger,
   nodes: readonly NodeId[],
   kinds: readonly ClusterFaultKind[],
-): ActiveFaultLedger {
+): FaultLedger {
   const faults = ledger.faults.flatMap((fault) => {
     if (!kinds.includes(fault.kind) || !fault.nodes.some((node) => nodes.includes(node))) return [fault];
     const left = fault.nodes.filter((node) => !nodes.includes(node));

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import {
-  type ActiveFaultLedger,
   type ActiveFaultLedgerEntry,
   addFaultToLedger,
   addOrReplaceLinkFault,
   clearActiveFaultLedger,
   combineActiveFaultRules,
   EMPTY_ACTIVE_FAULT_LEDGER,
+  type FaultLedger,
   readActiveFaultLedger,
   removeNodesFromActiveFaultLedger,
   restorePreviousLinkFault,
@@ -36,8 +36,8 @@ function fault(kind: ActiveFaultLedgerEntry['kind'], nodes: readonly never[]): O
   return { kind, command: `${kind} ${nodes.join(',')}`, nodes, ...NO_ACTIVE_FAULT_RULES, since: 1, until: null, owner: 'cli' };
 }
 
-function ledgerOf(...faults: Omit<ActiveFaultLedgerEntry, 'id'>[]): ActiveFaultLedger {
-  return faults.reduce<ActiveFaultLedger>((ledger, each) => addFaultToLedger(ledger, each).ledger, EMPTY_ACTIVE_FAULT_LEDGER);
+function ledgerOf(...faults: Omit<ActiveFaultLedgerEntry, 'id'>[]): FaultLedger {
+  return faults.reduce<FaultLedger>((ledger, each) => addFaultToLedger(ledger, each).ledger, EMPTY_ACTIVE_FAULT_LEDGER);
 }
 
 describe('the ledger', () => {
