@@ -5,7 +5,7 @@ import { asLogIndex, asTerm, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { drawLogBlocks } from '../../src/console/widgets/log-blocks.ts';
-import { SimulatedScenarioEnvironment } from '../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-world.ts';
 import type { ClusterAction, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { logMatrixCellAt } from '../../src/ops/explain/log-cells.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
@@ -14,7 +14,7 @@ import { consoleState, screenText } from '../support/console-state.ts';
 const SEEDS = [1, 2, 3, 4];
 const STEPS = 120;
 
-async function readLogs(world: SimulatedScenarioEnvironment): Promise<ReadonlyMap<NodeId, readonly LogRow[]>> {
+async function readLogs(world: VirtualEnvironment): Promise<ReadonlyMap<NodeId, readonly LogRow[]>> {
   const running = world.driver.status().nodes.filter(({ state, status }) => state !== 'down' && status !== null);
   const read = (id: NodeId): Promise<readonly LogRow[]> => world.driver.logRows(id, asLogIndex(1), 10_000);
   return new Map(await Promise.all(running.map(async ({ id }) => [id, await read(id)] as const)));
@@ -50,7 +50,7 @@ it('draws of each log only what is stored, and calls only entries lost that are 
   for (const seed of SEEDS) {
     const random = createSeededRandom(seed);
     const pick = (count: number): number => random.integer(0, count);
-    const world = await SimulatedScenarioEnvironment.open({ nodes: 5, snapshotEntries: null }, seed);
+    const world = await VirtualEnvironment.open({ nodes: 5, snapshotEntries: null }, seed);
     const doomed = new Map<string, { readonly index: number; readonly term: number }>();
     const isCommitted = (index: number, term: number): boolean =>
       world.referee.isCommitted({ index: asLogIndex(index), term: asTerm(term) });

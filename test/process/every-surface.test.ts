@@ -5,7 +5,7 @@ import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
-import { SimulatedScenarioEnvironment } from '../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-world.ts';
 import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/world.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
@@ -100,7 +100,7 @@ async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> 
 }
 
 async function inVirtualTime(rows = TABLE): ReturnType<typeof runTable> {
-  const world = await SimulatedScenarioEnvironment.open({ nodes: 3, snapshotEntries: null });
+  const world = await VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
   onTestFinished(() => world.close());
   return runTable((line) => world.run(prompt(world.driver, line)), rows);
 }
@@ -147,7 +147,7 @@ it('prints the same in a scenario: virtual or live, through the client or at one
     const text = ['cluster 1', ...lines.map((line) => at + line)].join('\n\n');
     return runScenarioScript(parseScenarioScript('table.txt', text), open, { update: true });
   };
-  const virtual: ScenarioEnvironmentFactory = (shape) => SimulatedScenarioEnvironment.open(shape);
+  const virtual: ScenarioEnvironmentFactory = (shape) => VirtualEnvironment.open(shape);
   const live: ScenarioEnvironmentFactory = (shape) => startScenarioCluster(shape, signal);
   const expected = await play(virtual, '');
   expect(expected.failure).toBeNull();
@@ -160,7 +160,7 @@ it('prints the same in a scenario: virtual or live, through the client or at one
 
 it('shows the bytes that a failed cas found', async () => {
   const cluster = await testCluster({ nodes: 1 });
-  const world = await SimulatedScenarioEnvironment.open({ nodes: 1, snapshotEntries: null });
+  const world = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
   const swap = async (kv: ClusterDriver['kv']): Promise<unknown> => {
     await kv.put('image', Uint8Array.of(0xff, 0xd8));
     return kv.cas('image', null, 'text');

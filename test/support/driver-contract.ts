@@ -1,7 +1,7 @@
 /** What every ClusterDriver keeps, whatever stands behind it. The suite asks for capabilities, as the console and the commands do. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { ClusterAction, ClusterDriver, ClusterDriverCapability, ClusterEvent } from '../../src/ops/cluster/driver.ts';
+import type { ClusterAction, ClusterDriver, ClusterEvent, DriverCapability } from '../../src/ops/cluster/driver.ts';
 import { fillDiskOrClockFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
 
 /** An open cluster of three nodes, and how its time passes. */
@@ -15,7 +15,7 @@ export interface DriverUnderTest {
 }
 
 export interface DriverContractOptions {
-  readonly capabilities: readonly ClusterDriverCapability[];
+  readonly capabilities: readonly DriverCapability[];
   /** False for the past: its keys cannot be changed. */
   readonly isWritable: boolean;
   /** False for an engine that shows no entries of its log. Default: `isWritable`. */
@@ -29,7 +29,7 @@ export interface DriverContractOptions {
 const PATIENCE_MS = 20_000;
 
 /** One action for each capability. */
-const ACTIONS: readonly (readonly [ClusterDriverCapability, (node: NodeId) => ClusterAction])[] = [
+const ACTIONS: readonly (readonly [DriverCapability, (node: NodeId) => ClusterAction])[] = [
   ['process-faults', (node) => ({ type: 'kill', nodes: [node], forMs: null })],
   ['link-faults', (node) => ({ type: 'isolate', nodes: [node], forMs: null })],
   [
@@ -57,7 +57,7 @@ export function describeDriverContract(
   });
   afterAll(() => subject.close());
 
-  const has = (capability: ClusterDriverCapability): boolean => capabilities.includes(capability);
+  const has = (capability: DriverCapability): boolean => capabilities.includes(capability);
   const act = (action: ClusterAction) => subject.run(subject.driver.act(action));
   const eventually = async (isSo: () => boolean): Promise<void> => {
     const isTold = async (): Promise<boolean> => {

@@ -1,8 +1,4 @@
-import type {
-  ClusterSafetyCheckResults,
-  InvariantCheckResult,
-  LiveLinearizabilityCheckResult,
-} from '../../src/ops/cluster/driver.ts';
+import type { InvariantCheckResult, LiveLinearizabilityCheckResult, SafetyChecks } from '../../src/ops/cluster/driver.ts';
 import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/store/raft/invariants/invariant-list.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
@@ -10,7 +6,7 @@ import { FAKE_NOW } from './fake-picture.ts';
 export function fakeChecks(
   broken: Partial<Record<ClusterInvariantId, string>> = {},
   traffic: Partial<LiveLinearizabilityCheckResult> = {},
-): ClusterSafetyCheckResults {
+): SafetyChecks {
   const promises = CLUSTER_INVARIANTS.map((promise, at): InvariantCheckResult => {
     const detail = broken[promise.id] ?? null;
     if (promise.id === 'leader-completeness') return { ...promise, state: 'not-yet', checked: 0, lastAt: null, detail: null };

@@ -4,16 +4,16 @@ import type {
   ClusterAction,
   ClusterActionResult,
   ClusterDriver,
-  ClusterDriverCapability,
   ClusterEvent,
-  ClusterSafetyCheckResults,
   ClusterStatus,
+  DriverCapability,
+  SafetyChecks,
 } from '../../src/ops/cluster/driver.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
 import { FakeKv } from './fake-kv.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault } from './fake-picture.ts';
 
-export const ALL_CAPABILITIES: ReadonlySet<ClusterDriverCapability> = new Set([
+export const ALL_CAPABILITIES: ReadonlySet<DriverCapability> = new Set([
   'process-faults',
   'link-faults',
   'transfer-leadership',
@@ -23,7 +23,7 @@ export const ALL_CAPABILITIES: ReadonlySet<ClusterDriverCapability> = new Set([
 ]);
 
 /** What a local cluster with an operation log can do. */
-export const EVERY_CAPABILITY: ReadonlySet<ClusterDriverCapability> = new Set([
+export const EVERY_CAPABILITY: ReadonlySet<DriverCapability> = new Set([
   ...ALL_CAPABILITIES,
   'node-faults',
   'power-loss',
@@ -31,7 +31,7 @@ export const EVERY_CAPABILITY: ReadonlySet<ClusterDriverCapability> = new Set([
 ]);
 
 export class FakeDriver implements ClusterDriver {
-  capabilities: ReadonlySet<ClusterDriverCapability> = ALL_CAPABILITIES;
+  capabilities: ReadonlySet<DriverCapability> = ALL_CAPABILITIES;
   ownsNodes = true;
   readonly kv: FakeKv = new FakeKv();
   /** Every action asked for, in order. */
@@ -46,7 +46,7 @@ export class FakeDriver implements ClusterDriver {
   #status: ClusterStatus;
   #listeners = new Set<() => void>();
   #eventListeners = new Set<(event: ClusterEvent) => void>();
-  #checks: ClusterSafetyCheckResults | null = null;
+  #checks: SafetyChecks | null = null;
   #checksListeners = new Set<() => void>();
   #faults = 0;
   #seq = 0;
@@ -98,7 +98,7 @@ export class FakeDriver implements ClusterDriver {
     return this.#listeners.size + this.#eventListeners.size + this.#checksListeners.size;
   }
 
-  checks(): ClusterSafetyCheckResults | null {
+  checks(): SafetyChecks | null {
     return this.#checks;
   }
 
@@ -110,7 +110,7 @@ export class FakeDriver implements ClusterDriver {
   }
 
   /** Replaces the verdicts and tells everyone at once. */
-  setChecks(checks: ClusterSafetyCheckResults): void {
+  setChecks(checks: SafetyChecks): void {
     this.#checks = checks;
     for (const listener of [...this.#checksListeners]) listener();
   }

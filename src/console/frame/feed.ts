@@ -4,7 +4,7 @@
  */
 
 import { LIMITS } from '../../base/limits.ts';
-import type { ClusterDriver, ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterDriver, ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { Clockwork } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import { isTimeDependent, nextRedrawDelayMs } from './clock.ts';
@@ -73,7 +73,7 @@ type Record = (
   events: readonly ClusterEvent[],
   now: number,
   wall: number,
-  checks: ClusterSafetyCheckResults | null,
+  checks: SafetyChecks | null,
 ) => void;
 
 /** Returns a function that stops the feed. */

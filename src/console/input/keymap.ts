@@ -1,5 +1,5 @@
 /** The keys of all actions as data, with the user's changes applied, and the names of keys. */
-import type { ClusterDriverCapability } from '../../ops/cluster/driver.ts';
+import type { DriverCapability } from '../../ops/cluster/driver.ts';
 
 export interface KeyBinding {
   readonly action: string;
@@ -11,7 +11,7 @@ export interface KeyBinding {
   readonly summary: string;
   /** Null for all views. */
   readonly views: readonly string[] | null;
-  readonly needs?: ClusterDriverCapability;
+  readonly needs?: DriverCapability;
 }
 
 export type Keymap = readonly KeyBinding[];
@@ -19,11 +19,7 @@ export type Keymap = readonly KeyBinding[];
 /** Actions whose keys cannot be changed, because menus, questions and prompts rely on them. */
 export const FIXED_ACTIONS: readonly string[] = ['interrupt', 'suspend', 'back'];
 
-export function bindingsIn(
-  keymap: Keymap,
-  view: string,
-  capabilities: ReadonlySet<ClusterDriverCapability>,
-): readonly KeyBinding[] {
+export function bindingsIn(keymap: Keymap, view: string, capabilities: ReadonlySet<DriverCapability>): readonly KeyBinding[] {
   return keymap.filter(
     ({ views, needs }) => (views === null || views.includes(view)) && (needs === undefined || capabilities.has(needs)),
   );

@@ -16,7 +16,7 @@ import {
 import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
 import { replaceExpectedOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
 import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
-import { SimulatedScenarioEnvironment } from '../../lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../lab/scenario/virtual-world.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -95,7 +95,7 @@ async function openerOf(
   { io, globals, flags }: CliCommandInvocation<'scenario'>,
   signal: AbortSignal,
 ): Promise<ScenarioEnvironmentFactory> {
-  if (!flags.live) return (shape) => SimulatedScenarioEnvironment.open(shape);
+  if (!flags.live) return (shape) => VirtualEnvironment.open(shape);
   const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
   if (globals.named?.cluster == null) return (shape) => startScenarioCluster(shape, signal);
   return async (shape) => adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);

@@ -3,13 +3,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
-import type {
-  ClusterAction,
-  ClusterDriver,
-  ClusterEvent,
-  ClusterSafetyCheckResults,
-  ClusterStatus,
-} from '../../ops/cluster/driver.ts';
+import type { ClusterAction, ClusterDriver, ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { DebuggerRequest, DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { MessageTrace } from '../../ops/cluster/trace/message-log.ts';
 import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
@@ -47,7 +41,7 @@ export type Message =
       readonly type: 'data';
       readonly status: ClusterStatus;
       readonly ownsNodes: boolean;
-      readonly checks?: ClusterSafetyCheckResults | null;
+      readonly checks?: SafetyChecks | null;
       readonly events: readonly ClusterEvent[];
       readonly dropped: number;
     })

@@ -1,5 +1,5 @@
 /** Moves the console through a recording of the cluster: by event, by election or by time. */
-import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { withoutDuplicateFaults } from './event-runs.ts';
@@ -11,7 +11,7 @@ export interface Moment {
   readonly wall: number;
   readonly status: ClusterStatus;
   readonly events: readonly ClusterEvent[];
-  readonly checks: ClusterSafetyCheckResults | null;
+  readonly checks: SafetyChecks | null;
   readonly place: { readonly count: number; readonly of: number };
 }
 

@@ -3,12 +3,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { LessonPage } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
-import type {
-  ClusterDriverCapability,
-  ClusterEvent,
-  ClusterSafetyCheckResults,
-  ClusterStatus,
-} from '../../ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus, DriverCapability, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
 import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
@@ -58,7 +53,7 @@ export interface State {
   readonly live: {
     readonly status: ClusterStatus;
     readonly events: readonly ClusterEvent[];
-    readonly checks: ClusterSafetyCheckResults | null;
+    readonly checks: SafetyChecks | null;
   } | null;
   /** True for an opened recording, which has no present. */
   readonly replay: boolean;
@@ -68,7 +63,7 @@ export interface State {
   readonly theme: ThemeName;
   readonly keymap: Keymap;
   readonly status: ClusterStatus;
-  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly capabilities: ReadonlySet<DriverCapability>;
   readonly ownsNodes: boolean;
   /** The time of the newest message: `now` is monotonic, `wall` counts since 1970. */
   readonly now: number;
@@ -82,7 +77,7 @@ export interface State {
   /** Forecasts and outcomes of faults. They describe the present, even while a past moment is shown. */
   readonly trials: Trials;
   readonly events: { readonly items: readonly ClusterEvent[]; readonly dropped: number };
-  readonly checks: ClusterSafetyCheckResults | null;
+  readonly checks: SafetyChecks | null;
   /** Null unless the cluster runs in virtual time. */
   readonly debug: DebuggerStatus | null;
   readonly traffic: TrafficReport;

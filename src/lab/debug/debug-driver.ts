@@ -6,17 +6,17 @@ import {
   type ClusterAction,
   type ClusterActionResult,
   type ClusterDriver,
-  type ClusterDriverCapability,
   type ClusterEvent,
-  type ClusterSafetyCheckResults,
   type ClusterStatus,
+  type DriverCapability,
   isMembershipChangeAction,
   type KeyStorageUsageByPrefix,
   type MessageFeed,
+  type SafetyChecks,
 } from '../../ops/cluster/driver.ts';
 import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../store/raft/invariants/invariant-list.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
-import { MEAN_ROUND_TRIP_MS, type SimulatedScenarioEnvironment } from '../scenario/virtual-world.ts';
+import { MEAN_ROUND_TRIP_MS, type VirtualEnvironment } from '../scenario/virtual-world.ts';
 import { formatAction } from './moves.ts';
 import type { DebugSession } from './session.ts';
 
@@ -24,7 +24,7 @@ const NO_TRAFFIC = { checked: 0, waiting: 0, leftOut: 0, unknown: 0, lastAt: nul
 
 export class DebugDriver implements ClusterDriver {
   readonly debugger: DebugSession;
-  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly capabilities: ReadonlySet<DriverCapability>;
   readonly ownsNodes = false;
   readonly kv = new KvClient({
     call: (method, params, options) => this.#world.peek(options.node ?? null)(method, params, options),
@@ -39,7 +39,7 @@ export class DebugDriver implements ClusterDriver {
     this.capabilities = new Set([...this.#world.driver.capabilities, 'virtual-time']);
   }
 
-  get #world(): SimulatedScenarioEnvironment {
+  get #world(): VirtualEnvironment {
     return this.debugger.timeline.run.world;
   }
 
@@ -76,7 +76,7 @@ export class DebugDriver implements ClusterDriver {
   }
 
   /** The simulator's monitor checks after every turn of every node. */
-  checks(): ClusterSafetyCheckResults {
+  checks(): SafetyChecks {
     const { violation, world } = this.debugger.timeline.run;
     const promises = CLUSTER_INVARIANTS.map((invariant) => {
       const checked = world.referee.checked(invariant.id);

@@ -14,11 +14,11 @@ import type { ScenarioInterpreter } from '../scenario/player.ts';
 import { beginScenario } from '../scenario/run.ts';
 import { ScenarioContext } from '../scenario/stage.ts';
 import { parseScenarioStatement } from '../scenario/statement.ts';
-import { LONGEST_STEP_MS, SimulatedScenarioEnvironment } from '../scenario/virtual-world.ts';
+import { LONGEST_STEP_MS, VirtualEnvironment } from '../scenario/virtual-world.ts';
 import { type Move, STEP } from './moves.ts';
 
 export class DebugRun {
-  readonly world: SimulatedScenarioEnvironment;
+  readonly world: VirtualEnvironment;
   log = new MessageLog();
   readonly #words = new RaftEventFormatter();
   #begun: { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } | null = null;
@@ -44,8 +44,8 @@ export class DebugRun {
   /** The result of the last move, if it was a command. */
   result: CommandResult | null = null;
 
-  private constructor(shape: ConstructorParameters<typeof SimulatedScenarioEnvironment>[0]) {
-    this.world = new SimulatedScenarioEnvironment(shape);
+  private constructor(shape: ConstructorParameters<typeof VirtualEnvironment>[0]) {
+    this.world = new VirtualEnvironment(shape);
     this.world.onRecord = (record) => {
       if (record.type === 'role' && record.role === 'down') this.#words.forget(record.node);
       const row = this.log.add(record);

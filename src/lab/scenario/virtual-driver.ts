@@ -9,10 +9,10 @@ import type {
   ClusterAction,
   ClusterActionResult,
   ClusterDriver,
-  ClusterDriverCapability,
   ClusterEvent,
   ClusterEventKind,
   ClusterStatus,
+  DriverCapability,
   KeyStorageUsageByPrefix,
   ObservedNode,
 } from '../../ops/cluster/driver.ts';
@@ -29,7 +29,7 @@ import type { SimNode } from '../sim/machine/node.ts';
 import { VirtualFaultHost } from './virtual-fault-host.ts';
 import { VIRTUAL_CLUSTER, virtualStatus } from './virtual-server.ts';
 
-const CAPABILITIES: readonly ClusterDriverCapability[] = [
+const CAPABILITIES: readonly DriverCapability[] = [
   'process-faults',
   'link-faults',
   'node-faults',
@@ -51,7 +51,7 @@ const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
 };
 
 export class SimulatedClusterDriver implements ClusterDriver {
-  readonly capabilities: ReadonlySet<ClusterDriverCapability> = new Set(CAPABILITIES);
+  readonly capabilities: ReadonlySet<DriverCapability> = new Set(CAPABILITIES);
   readonly kv: KvClient;
   readonly ownsNodes = true;
   readonly #cluster: SimCluster;

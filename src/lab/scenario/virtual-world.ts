@@ -58,7 +58,7 @@ const MAX_QUIET_ROUNDS = 100;
 /** A step in which nothing happens ends after this time. */
 export const LONGEST_STEP_MS = 1_000;
 
-export class SimulatedScenarioEnvironment implements ScenarioEnvironment, VirtualControls {
+export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls {
   readonly virtual = this;
   readonly hasSessions: boolean;
   onRecord: (record: TraceRecord) => void = () => {};
@@ -121,8 +121,8 @@ export class SimulatedScenarioEnvironment implements ScenarioEnvironment, Virtua
   }
 
   /** Starts a simulated cluster. Resolves when it has a leader and its client has a session. */
-  static async open(shape: ScenarioClusterSpec, seed = SEED): Promise<SimulatedScenarioEnvironment> {
-    const world = new SimulatedScenarioEnvironment(shape, seed);
+  static async open(shape: ScenarioClusterSpec, seed = SEED): Promise<VirtualEnvironment> {
+    const world = new VirtualEnvironment(shape, seed);
     await world.start();
     return world;
   }

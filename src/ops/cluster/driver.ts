@@ -19,7 +19,7 @@ import type { MessageTrace } from './trace/message-log.ts';
  * Optional features of a cluster driver. `power-loss` needs nodes that log their disk operations, so that a power loss
  * can be simulated.
  */
-export type ClusterDriverCapability =
+export type DriverCapability =
   | 'process-faults'
   | 'link-faults'
   | 'node-faults'
@@ -236,7 +236,7 @@ export interface LiveLinearizabilityCheckResult {
   readonly drawn?: readonly string[];
 }
 
-export interface ClusterSafetyCheckResults {
+export interface SafetyChecks {
   readonly promises: readonly InvariantCheckResult[];
   readonly coverage: LogRangeComparedBetweenNodes;
   readonly traffic: LiveLinearizabilityCheckResult;
@@ -366,7 +366,7 @@ export interface ClusterDriver {
   followMessages?(onChange: () => void): MessageFeed;
   /** Write protection of this driver; absent if changes are always allowed. */
   readonly gate?: ClusterDriverWriteProtection;
-  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly capabilities: ReadonlySet<DriverCapability>;
   readonly kv: KvClient;
   /** True while this program owns the cluster's nodes: it launched them and will stop them when the driver closes. */
   readonly ownsNodes: boolean;
@@ -390,7 +390,7 @@ export interface ClusterDriver {
   /** Streams the engine's own snapshot file. Absent for this store, which has backups. */
   snapshot?(signal: AbortSignal): AsyncIterable<SnapshotPart>;
   /** Latest results of the checks of Raft's invariants and of linearizability; null if this driver checks nothing. */
-  checks(): ClusterSafetyCheckResults | null;
+  checks(): SafetyChecks | null;
   /**
    * Calls `listener` when a check of Raft's invariants or of linearizability has a new verdict, not when only its counters grow.
    */

@@ -16,14 +16,14 @@ import {
   type ClusterActionResult,
   type ClusterAudit,
   type ClusterDriver,
-  type ClusterDriverCapability,
   type ClusterEvent,
-  type ClusterSafetyCheckResults,
   type ClusterStatus,
+  type DriverCapability,
   isMembershipChangeAction,
   type KeyStorageUsageByPrefix,
   type MessageFeed,
   type ObservedNode,
+  type SafetyChecks,
 } from './driver.ts';
 import type { FaultController } from './faults/fault-controller.ts';
 import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
@@ -74,7 +74,7 @@ export interface RaftkvClusterDriverDependencies {
   readonly ownsNodes: boolean;
 }
 
-const LOCAL: readonly ClusterDriverCapability[] = [
+const LOCAL: readonly DriverCapability[] = [
   'process-faults',
   'link-faults',
   'node-faults',
@@ -86,13 +86,13 @@ const LOCAL: readonly ClusterDriverCapability[] = [
 ];
 
 /** Capabilities of a cluster driver that has an admin token but only the URLs of the nodes, not their folder. */
-const REMOTE: readonly ClusterDriverCapability[] = ['transfer-leadership', 'elections', 'member-changes'];
+const REMOTE: readonly DriverCapability[] = ['transfer-leadership', 'elections', 'member-changes'];
 
 const NO_DATABASE_FILE =
   'This store keeps its data in memory: there is no database file to compact, to defragment or to fill up.';
 
 export class RaftkvClusterDriver implements ClusterDriver {
-  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly capabilities: ReadonlySet<DriverCapability>;
   readonly kv: KvClient;
   readonly #client: ClusterClient;
   readonly #checks: LiveClusterChecks;
@@ -183,7 +183,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
     return new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
   }
 
-  checks(): ClusterSafetyCheckResults | null {
+  checks(): SafetyChecks | null {
     return this.#watches ? this.#checks.status() : null;
   }
 
@@ -378,7 +378,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
   }
 }
 
-function capabilitiesOf({ options }: ClusterConfig): readonly ClusterDriverCapability[] {
+function capabilitiesOf({ options }: ClusterConfig): readonly DriverCapability[] {
   return options.operationLog === true ? [...LOCAL, 'power-loss'] : LOCAL;
 }
 

@@ -1,7 +1,7 @@
 /** The one description of a command. The command line, the shell, the console, help and completion all read it. */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterAction, ClusterDriver, ClusterDriverCapability } from '../cluster/driver.ts';
+import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';
@@ -178,7 +178,7 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly cluster: 'none' | 'local' | 'folder' | 'any';
   /** The folder or configuration file of a node, if the call acts on that node's cluster instead. */
   readonly nodePath?: (args: CommandArgs<F>) => string | null;
-  readonly needs: ClusterDriverCapability | null;
+  readonly needs: DriverCapability | null;
   /** Needs a driver that follows the cluster's events. */
   readonly watches?: boolean;
   /** Also runs if no node of an operator's folder answers. */

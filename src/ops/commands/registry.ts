@@ -2,7 +2,7 @@
 
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterDriverCapability } from '../cluster/driver.ts';
+import type { DriverCapability } from '../cluster/driver.ts';
 import { CAN_STOP_COMMAND } from './cluster/can-stop-command.ts';
 import { CLUSTER_COMMANDS } from './cluster/cluster-commands.ts';
 import { ETCD_MAINTENANCE_COMMANDS } from './cluster/database-commands.ts';
@@ -42,7 +42,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
  */
 export function listAvailableCommands(
   surface: CommandSurface,
-  capabilities: ReadonlySet<ClusterDriverCapability> | null,
+  capabilities: ReadonlySet<DriverCapability> | null,
 ): readonly CommandSpec[] {
   return COMMAND_REGISTRY.filter(
     (spec) =>

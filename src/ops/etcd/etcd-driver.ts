@@ -8,11 +8,11 @@ import type {
   ClusterAction,
   ClusterActionResult,
   ClusterDriver,
-  ClusterDriverCapability,
   ClusterEvent,
-  ClusterSafetyCheckResults,
   ClusterStatus,
+  DriverCapability,
   KeyStorageUsageByPrefix,
+  SafetyChecks,
   SnapshotPart,
   UsageOptions,
 } from '../cluster/driver.ts';
@@ -25,7 +25,7 @@ import { runEtcdMaintenanceAction } from './maintenance.ts';
 import { streamSnapshot } from './snapshot.ts';
 
 /** What the etcd driver can do without access to the members' processes. */
-const REMOTE: readonly ClusterDriverCapability[] = [
+const REMOTE: readonly DriverCapability[] = [
   'transfer-leadership',
   'member-changes',
   'compaction',
@@ -39,7 +39,7 @@ const POLL_MS = 500;
 
 /** Controls the etcd members that run as processes on this machine. */
 export interface LocalEtcdMemberController {
-  readonly capabilities: readonly ClusterDriverCapability[];
+  readonly capabilities: readonly DriverCapability[];
   readonly ownsNodes: boolean;
   /** Carries out an action on the processes of local etcd members. Returns null if the action needs no process. */
   act(action: ClusterAction): Promise<ClusterActionResult> | null;
@@ -56,7 +56,7 @@ export interface EtcdDriverOptions extends EtcdClusterObserverOptions {
 }
 
 export class EtcdDriver implements ClusterDriver {
-  readonly capabilities: ReadonlySet<ClusterDriverCapability>;
+  readonly capabilities: ReadonlySet<DriverCapability>;
   readonly kv: KvClient;
   readonly #options: EtcdDriverOptions;
   readonly #observer: EtcdClusterObserver;
@@ -139,7 +139,7 @@ export class EtcdDriver implements ClusterDriver {
   }
 
   /** etcd shows no log, so only the linearizability of this program's calls is checked. */
-  checks(): ClusterSafetyCheckResults | null {
+  checks(): SafetyChecks | null {
     return this.#checks === null ? null : { ...this.#checks.status(), promises: [] };
   }
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { ProcessFaultAction } from '../../store/fault/process-faults.ts';
-import type { ClusterAction, ClusterActionResult, ClusterDriverCapability } from '../cluster/driver.ts';
+import type { ClusterAction, ClusterActionResult, DriverCapability } from '../cluster/driver.ts';
 import type { FaultController } from '../cluster/faults/fault-controller.ts';
 import {
   type ClusterCleanupGuard,
@@ -26,7 +26,7 @@ import { EtcdDriver, type LocalEtcdMemberController } from './etcd-driver.ts';
 import type { EtcdMember } from './members.ts';
 import { EtcdTransport, NO_CREDENTIALS } from './transport/transport.ts';
 
-const PROCESS_CAPABILITIES: readonly ClusterDriverCapability[] = ['process-faults', 'stop-cluster', 'detach'];
+const PROCESS_CAPABILITIES: readonly DriverCapability[] = ['process-faults', 'stop-cluster', 'detach'];
 const START_MS = 30_000;
 const POLL_MS = 50;
 const STATUS_MS = 500;

@@ -12,7 +12,7 @@ import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { Timeline } from '../../../src/lab/debug/timeline.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 import { ConsoleBench, has, StandingClock } from '../../support/console-bench.ts';
 import { expectGolden } from '../../support/golden.ts';
 
@@ -68,7 +68,7 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
       const file = join(folder, 'run.txt');
       await bench.type(`:save-run ${file}\r`, has('Saved '));
       const script = parseScenarioScript(file, readFileSync(file, 'utf8'));
-      const { failure, outputs } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape));
+      const { failure, outputs } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape));
       expect(failure).toBeNull();
       expect(outputs.at(-1)).toEqual([session.timeline.run.world.hash()]);
     },

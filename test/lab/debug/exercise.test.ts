@@ -7,11 +7,11 @@ import { exerciseOf, loadScenario, resumeExercise } from '../../../src/lab/debug
 import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 
 const scriptOf = (name: string): ScenarioScript => readScenarioScript(resolveScenarioPath(name), null).script;
 const failureOf = async (script: ScenarioScript): Promise<unknown> =>
-  (await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape))).failure;
+  (await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape))).failure;
 
 const VERBS = { e: 'nominate', r: 'replicate', k: 'kill-or-restart', t: 'timeout', w: 'propose' } as const;
 
@@ -161,7 +161,7 @@ const SAVED = join(import.meta.dirname, 'saved-by-0.3.0');
 it.each(readdirSync(SAVED))('plays and opens %s, which release 0.3.0 saved', async (name) => {
   const script = scriptOf(join(SAVED, name));
   // A release may change the timing, and with it the hash in the last line.
-  const { failure } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape), { update: true });
+  const { failure } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape), { update: true });
   expect(failure).toBeNull();
   expect((await loadScenario(script)).moves.length).toBeGreaterThan(60);
 });

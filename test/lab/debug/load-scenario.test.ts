@@ -3,7 +3,7 @@ import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/comman
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 import { searchCases } from '../../support/search-size.ts';
 
 const NAMES = searchCases(['figure-8', 'exactly-once', 'members-replaced', 'snapshot-install', 'single-node'], ['exactly-once']);
@@ -14,7 +14,7 @@ it.each(NAMES)('steps through %s, and saves it', async (name) => {
   expect(timeline.run.step).toBe(0);
   while (timeline.run.step < timeline.moves.length) await timeline.forward();
   const saved = parseScenarioScript('saved.txt', timeline.toScenario());
-  expect((await runScenarioScript(saved, (shape) => SimulatedScenarioEnvironment.open(shape))).failure).toBeNull();
+  expect((await runScenarioScript(saved, (shape) => VirtualEnvironment.open(shape))).failure).toBeNull();
 });
 
 it('names the line that cannot be played', async () => {

@@ -9,7 +9,7 @@ import { Timeline } from '../../../src/lab/debug/timeline.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { formatFlightStatement } from '../../../src/lab/scenario/virtual-statement.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 import { FLIGHT_VERBS } from '../../../src/ops/cluster/trace/debugger.ts';
 import { searchSize } from '../../support/search-size.ts';
 
@@ -118,7 +118,7 @@ describe('a timeline', () => {
     const property = fc.asyncProperty(fc.array(input, { minLength: 8, maxLength: 25 }), async (inputs) => {
       const timeline = await play([...inputs, (each) => each.act('say the end')]);
       const script = parseScenarioScript('saved.txt', timeline.toScenario());
-      const { failure, outputs } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape));
+      const { failure, outputs } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape));
       expect(failure).toBeNull();
       expect(outputs.at(-1)).toEqual([timeline.run.world.hash()]);
       const opened = await loadScenario(script);

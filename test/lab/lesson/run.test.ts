@@ -8,11 +8,11 @@ import { LessonRun } from '../../../src/lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../../src/lab/lesson/shown.ts';
 import { bilingual, detectUserLanguage } from '../../../src/lab/lesson/text.ts';
 import { LESSON_INTERFACE_TEXTS } from '../../../src/lab/lesson/wording.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 import { choosing, learn } from '../../support/learner.ts';
 
 const text = bilingual('words', '文字');
-const open = (): Promise<SimulatedScenarioEnvironment> => SimulatedScenarioEnvironment.open({ nodes: 3, snapshotEntries: null });
+const open = (): Promise<VirtualEnvironment> => VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
 
 const ASK: LessonStep = {
   type: 'ask',

@@ -4,14 +4,14 @@ import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/comman
 import { findLesson } from '../../../src/lab/lesson/lessons.ts';
 import { assertVoterCount } from '../../../src/lab/scenario/cast.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 import type { ScenarioEnvironment } from '../../../src/lab/scenario/world.ts';
 import { fakeClusterStatus, fakeIds, withNode } from '../../support/fake-picture.ts';
 import { choosing, learn } from '../../support/learner.ts';
 
 /** `voters` voters from n2 on, and a learner with the highest number. */
 async function withoutN1(voters: number): Promise<ScenarioEnvironment> {
-  const world = await SimulatedScenarioEnvironment.open({ nodes: voters + 1, snapshotEntries: null }, 1);
+  const world = await VirtualEnvironment.open({ nodes: voters + 1, snapshotEntries: null }, 1);
   const { driver } = world;
   await world.until(async () => driver.status().leader !== null, 10_000);
   await world.pass(1_000);

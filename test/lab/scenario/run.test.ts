@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { runScenarioScript, type ScenarioResult } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 
 const tell = (lines: readonly string[], seed = 1): Promise<ScenarioResult> =>
-  runScenarioScript(parseScenarioScript('a.txt', lines.join('\n')), (shape) => SimulatedScenarioEnvironment.open(shape, seed));
+  runScenarioScript(parseScenarioScript('a.txt', lines.join('\n')), (shape) => VirtualEnvironment.open(shape, seed));
 
 describe('a scenario', () => {
   it('fails where the output is another one, with both', async () => {
@@ -125,11 +125,11 @@ describe('a scenario', () => {
         'a.txt',
         'cluster 5\nkill leader\nput x 1\nbegin w: at n1 put x 2 --deadline 2s\nfinish w\nwait 1s',
       );
-      let world: SimulatedScenarioEnvironment | null = null;
+      let world: VirtualEnvironment | null = null;
       await runScenarioScript(
         script,
         async (shape) => {
-          world = await SimulatedScenarioEnvironment.open(shape);
+          world = await VirtualEnvironment.open(shape);
           return world;
         },
         { update: true, audience: { onOutput: () => void times.push(world?.now ?? 0) } },

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, replaceExpectedOutputs, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../../scenarios');
 const OTHER_SEED = 2;
@@ -12,7 +12,7 @@ const update = process.env['UPDATE_GOLDENS'] === '1';
 
 /** With other delays and other winners: what a scenario prints may not depend on them, or it would fail on real nodes. */
 async function expectTheSame(script: ScenarioScript): Promise<void> {
-  const { failure } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape, OTHER_SEED));
+  const { failure } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape, OTHER_SEED));
   expect(failure?.message, `seed ${OTHER_SEED}`).toBeUndefined();
 }
 
@@ -23,7 +23,7 @@ describe('a shipped story', () => {
       const text = readFileSync(file, 'utf8');
       const script = parseScenarioScript(`scenarios/${name}`, text);
       expect(script.title).not.toBe('');
-      const { outputs, failure } = await runScenarioScript(script, (shape) => SimulatedScenarioEnvironment.open(shape), {
+      const { outputs, failure } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape), {
         update,
       });
       expect(failure?.message).toBeUndefined();

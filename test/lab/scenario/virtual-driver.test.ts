@@ -1,9 +1,9 @@
 import { describe } from 'vitest';
-import { SimulatedScenarioEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 import { describeDriverContract } from '../../support/driver-contract.ts';
 
 describe('the driver of a simulated cluster', () => {
-  describeDriverContract(() => SimulatedScenarioEnvironment.open({ nodes: 3, snapshotEntries: null }), {
+  describeDriverContract(() => VirtualEnvironment.open({ nodes: 3, snapshotEntries: null }), {
     capabilities: [
       'process-faults',
       'link-faults',

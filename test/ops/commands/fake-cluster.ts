@@ -6,8 +6,8 @@ import type {
   ActiveFault,
   ClusterAction,
   ClusterDriver,
-  ClusterDriverCapability,
   ClusterStatus,
+  DriverCapability,
   NodeProcessState,
 } from '../../../src/ops/cluster/driver.ts';
 import type { CommandContext } from '../../../src/ops/commands/command.ts';
@@ -23,7 +23,7 @@ export interface FakeCluster extends ClusterDriver {
   closed: boolean;
 }
 
-const ALL: readonly ClusterDriverCapability[] = [
+const ALL: readonly DriverCapability[] = [
   'process-faults',
   'link-faults',
   'node-faults',
@@ -62,7 +62,7 @@ export function faultOf(id: number, kind: ActiveFault['kind'], command: string, 
 
 export function fakeCluster(
   status: ClusterStatus = clusterStatusOf(5),
-  capabilities: readonly ClusterDriverCapability[] = ALL,
+  capabilities: readonly DriverCapability[] = ALL,
 ): FakeCluster {
   const store = new Map<string, KeyValue>();
   const actions: ClusterAction[] = [];

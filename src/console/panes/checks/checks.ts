@@ -4,10 +4,10 @@ import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import type {
-  ClusterSafetyCheckResults,
   InvariantCheckResult,
   LiveLinearizabilityCheckResult,
   LogRangeComparedBetweenNodes,
+  SafetyChecks,
 } from '../../../ops/cluster/driver.ts';
 import { FILTER, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY_PROBLEM } from '../../actions/keys.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
@@ -38,7 +38,7 @@ export const checksView: View = {
   ],
 };
 
-function openReport(state: State, checks: ClusterSafetyCheckResults): State {
+function openReport(state: State, checks: SafetyChecks): State {
   const { culprit, drawn = [] } = checks.traffic;
   const status =
     culprit === null ? drawn : renderTimelineText(culprit, { width: Math.max(40, state.size.columns - 8), ascii: true });
@@ -46,10 +46,7 @@ function openReport(state: State, checks: ClusterSafetyCheckResults): State {
 }
 
 /** Formats the results of all invariant checks, violated ones first, as lines for a full page. */
-function formatInvariantReport(
-  { promises, coverage, traffic }: ClusterSafetyCheckResults,
-  status: readonly string[],
-): readonly string[] {
+function formatInvariantReport({ promises, coverage, traffic }: SafetyChecks, status: readonly string[]): readonly string[] {
   const { from, to, behind, skipped } = coverage;
   const entries = `Entries ${from} to ${to} were compared one by one; ${skipped} skipped, ${behind} left to check.`;
   return [
@@ -105,7 +102,7 @@ function promisesAndTraffic(
   return lines.map((line) => truncateRow(line, width, glyphs.ellipsis));
 }
 
-function titleOf({ promises }: ClusterSafetyCheckResults): string {
+function titleOf({ promises }: SafetyChecks): string {
   if (promises.length === 0) return 'CHECKS';
   const broken = promises.filter(({ state }) => state === 'broken').length;
   if (broken > 0) return `CHECKS ${formatCountWithNoun(broken, 'invariant')} VIOLATED`;

@@ -1,7 +1,7 @@
 /** Builds the console's menu of faults to inject (`f`): key, command and predicted effect of each item. Pure. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { ClusterAction, ClusterDriverCapability } from '../../../ops/cluster/driver.ts';
+import type { ClusterAction, DriverCapability } from '../../../ops/cluster/driver.ts';
 import { parsePartitionGroups } from '../../../ops/commands/node-set.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
@@ -39,7 +39,7 @@ const NODE_FAULTS = [
 export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[]): readonly FaultMenuItem[] {
   const [first] = nodes;
   if (first === undefined || !nodes.every((node) => state.status.nodes.some(({ id }) => id === node))) return [];
-  const can = (capability: ClusterDriverCapability): boolean => state.capabilities.has(capability);
+  const can = (capability: DriverCapability): boolean => state.capabilities.has(capability);
   const groups: Readonly<Record<string, readonly Choice[]>> = {
     process: can('process-faults') ? processChoices(state, nodes) : [],
     network: can('link-faults') ? linkChoices(state, nodes, first) : [],

@@ -2,13 +2,13 @@
 
 import type { KvClient } from '../../../client/kv-client.ts';
 import type { LogRow } from '../../../store/replica/status.ts';
-import type { ClusterActionResult, ClusterDriver, ClusterDriverCapability, ClusterEvent, ClusterStatus } from '../driver.ts';
+import type { ClusterActionResult, ClusterDriver, ClusterEvent, ClusterStatus, DriverCapability } from '../driver.ts';
 import { NO_CHANGE, pastClient } from './past-keys.ts';
 
 const NO_KEYS = 'A recording holds no keys and values: they can be read in the present only.';
 
 export class RecordedClusterDriver implements ClusterDriver {
-  readonly capabilities: ReadonlySet<ClusterDriverCapability> = new Set();
+  readonly capabilities: ReadonlySet<DriverCapability> = new Set();
   readonly ownsNodes = false;
   readonly kv: KvClient;
   readonly #status: ClusterStatus;

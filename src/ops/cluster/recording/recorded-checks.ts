@@ -4,7 +4,7 @@ import { lazyValue } from '../../../base/once.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import { CLUSTER_INVARIANTS } from '../../../store/raft/invariants/invariant-list.ts';
 import { nonNegativeIntSchema } from '../../../store/wire/fields.ts';
-import type { ClusterSafetyCheckResults, InvariantCheckResult } from '../driver.ts';
+import type { InvariantCheckResult, SafetyChecks } from '../driver.ts';
 
 /** Minimum interval in milliseconds at which changed counters of the cluster's checks are recorded. */
 const EVERY_MS = 1_000;
@@ -61,7 +61,7 @@ export class SafetyCheckResultsRecorder {
    * the frame is written anyway.
    */
   write(
-    checks: ClusterSafetyCheckResults | null,
+    checks: SafetyChecks | null,
     wall: number,
     { key, rides }: { key: boolean; rides: boolean },
   ): RecordedSafetyCheckResults | null {
@@ -75,16 +75,12 @@ export class SafetyCheckResultsRecorder {
   }
 }
 
-function verdictsOf({ promises, traffic }: ClusterSafetyCheckResults): string {
+function verdictsOf({ promises, traffic }: SafetyChecks): string {
   const { verdict, checked, unknown, detail: contradiction } = traffic;
   return JSON.stringify([promises.map(({ state, detail: broken }) => [state, broken]), verdict, checked, unknown, contradiction]);
 }
 
-function recorded({
-  promises,
-  coverage,
-  traffic: { culprit, drawn, ...traffic },
-}: ClusterSafetyCheckResults): RecordedSafetyCheckResults {
+function recorded({ promises, coverage, traffic: { culprit, drawn, ...traffic } }: SafetyChecks): RecordedSafetyCheckResults {
   const lines = drawn ?? (culprit === null ? [] : renderTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
   const cut = (text: string | null): string | null => text?.slice(0, MAX_DETAIL) ?? null;
   return {
@@ -104,11 +100,7 @@ function recorded({
   };
 }
 
-export function decodeRecordedSafetyCheckResults({
-  promises,
-  coverage,
-  traffic,
-}: RecordedSafetyCheckResults): ClusterSafetyCheckResults {
+export function decodeRecordedSafetyCheckResults({ promises, coverage, traffic }: RecordedSafetyCheckResults): SafetyChecks {
   const known = promises.flatMap(({ id, ...check }): readonly InvariantCheckResult[] => {
     const text = CLUSTER_INVARIANTS.find((promise) => promise.id === id);
     return text === undefined ? [] : [{ ...text, ...check }];

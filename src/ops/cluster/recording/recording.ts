@@ -1,7 +1,7 @@
 /** A recording of the cluster status and events, bounded in bytes. Any recorded moment can be restored. */
 
 import { LIMITS } from '../../../base/limits.ts';
-import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../driver.ts';
+import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../driver.ts';
 import { EMPTY_MESSAGE_TRACE, MessageLog, type MessageTrace, recordsOf } from '../trace/message-log.ts';
 import { ClusterRecordingDeltaEncoder, type ClusterRecordingFrame } from './frame.ts';
 import { applyClusterRecordingFrame, parseClusterRecordingFrame } from './read-frame.ts';
@@ -67,7 +67,7 @@ export class ClusterRecording {
     events: readonly ClusterEvent[],
     now: number,
     wall: number,
-    checked: ClusterSafetyCheckResults | null = null,
+    checked: SafetyChecks | null = null,
   ): void {
     const key = this.#sinceKey >= KEY_EVERY;
     const changes = this.#writer.write(status, events, now, wall, key);
@@ -147,7 +147,7 @@ export class ClusterRecording {
   }
 
   /** Results of the cluster's checks at a frame of the recording; null if none were recorded. */
-  checksAt(frame: number): ClusterSafetyCheckResults | null {
+  checksAt(frame: number): SafetyChecks | null {
     const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
     const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
     const told = this.#kept.findLast((kept, i) => kept.checks && i <= at && i >= key);

@@ -4,7 +4,7 @@ import type { KvClient } from '../../../client/kv-client.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
-import type { ClusterSafetyCheckResults } from '../driver.ts';
+import type { SafetyChecks } from '../driver.ts';
 import { CheckWorker } from './check-worker.ts';
 import { LiveInvariantMonitor } from './live-invariants.ts';
 import { recordCalls } from './record-calls.ts';
@@ -48,7 +48,7 @@ export class LiveClusterChecks {
     this.#invariants.acknowledged(at);
   }
 
-  status(): ClusterSafetyCheckResults {
+  status(): SafetyChecks {
     const { promises, coverage } = { promises: this.#invariants.promises(), coverage: this.#invariants.coverage() };
     return { promises, coverage, traffic: this.#traffic.status() };
   }

@@ -6,7 +6,7 @@ import { renderFrame } from '../../../../src/console/frame/frame.ts';
 import { buildFaultMenu } from '../../../../src/console/panes/fault-menu/items.ts';
 import { selectedNodes } from '../../../../src/console/state/filter.ts';
 import type { State } from '../../../../src/console/state/state.ts';
-import type { ClusterDriverCapability, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterStatus, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
 import { parseShellLineToCommand } from '../../../../src/ops/shell/run-line.ts';
 import { PROCESS_AND_LINK_FAULTS } from '../../../../src/store/fault/cluster-faults.ts';
 import { DISK_AND_CLOCK_FAULTS } from '../../../../src/store/fault/node-faults.ts';
@@ -18,7 +18,7 @@ import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 const configuration = { voters: ['n1', 'n2', 'n4'].map(asNodeId), outgoing: [], learners: [asNodeId('n3')] };
 const local = consoleState(undefined, withNode(fakeClusterStatus(4), 'n1', {}, { configuration }));
 
-function menuAfter(keys: readonly string[], others: Iterable<ClusterDriverCapability> = local.capabilities) {
+function menuAfter(keys: readonly string[], others: Iterable<DriverCapability> = local.capabilities) {
   const { state } = press({ ...local, capabilities: new Set([...others, 'member-changes']) }, keys);
   return buildFaultMenu(state, selectedNodes(state));
 }

@@ -14,7 +14,7 @@ import type { State } from '../../../../src/console/state/state.ts';
 import { LESSONS } from '../../../../src/lab/lesson/lessons.ts';
 import type { LessonPage } from '../../../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../../../src/lab/lesson/text.ts';
-import { SimulatedScenarioEnvironment } from '../../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-world.ts';
 import { consoleState, press, send } from '../../../support/console-state.ts';
 import { expectGolden } from '../../../support/golden.ts';
 import { choosing, learn } from '../../../support/learner.ts';
@@ -67,7 +67,7 @@ const text = (state: State): string => renderFrame(state, UTF8_GLYPHS).rows.map(
 async function pagesOf(name: string, language: LessonLanguage): Promise<readonly LessonPage[]> {
   const lesson = LESSONS.find((each) => each.name === name);
   if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
-  const world = await SimulatedScenarioEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null });
+  const world = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null });
   return (await learn(lesson, world, { react: choosing(0), language })).pages;
 }
 
@@ -99,7 +99,7 @@ it('draws the skip list in the middle of its search', async () => {
   const lesson = LESSONS.find(({ name }) => name === 'skip-list');
   if (lesson === undefined) throw new Error('the lesson is missing');
   const frames: LessonPage[] = [];
-  const world = await SimulatedScenarioEnvironment.open({ nodes: 1, snapshotEntries: null });
+  const world = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
   const [search] = lesson.parts;
   if (search === undefined) throw new Error('the part is missing');
   await learn({ ...lesson, parts: [search] }, world, {

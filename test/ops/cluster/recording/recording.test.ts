@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
-import type { ClusterEvent, ClusterSafetyCheckResults, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
 import {
   InvalidRecordingError,
@@ -113,11 +113,11 @@ describe('a recording', () => {
   it('knows what had been checked at each frame, and takes a place of its own for a verdict only', () => {
     const recording = new ClusterRecording();
     let status = sceneStatus();
-    const append = (ms: number, checks: ClusterSafetyCheckResults | null, moved = true): void => {
+    const append = (ms: number, checks: SafetyChecks | null, moved = true): void => {
       if (moved) status = withNode(status, 'n1', { seenAt: 1_000 + ms });
       recording.append(status, [], FAKE_NOW + ms - OFFSET, FAKE_NOW + ms, checks);
     };
-    const more = (by: number): ClusterSafetyCheckResults => ({
+    const more = (by: number): SafetyChecks => ({
       ...fakeChecks(),
       coverage: { from: 1, to: by, behind: 0, skipped: 0 },
     });
