@@ -6,16 +6,12 @@ import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import type { RaftCoreLimits } from '../../store/raft/core.ts';
 import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
-import { generateSimTransactionalLoadOptions, type SimTransactionalLoadOptions } from './clients/store-use.ts';
-import {
-  describeSimConfigDifferences,
-  generateSimConfigDifferences,
-  type SimNodeConfigDifferences,
-} from './faults/differences.ts';
+import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
+import { type ConfigDifferences, describeDifferences, randomDifferences } from './faults/differences.ts';
 import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
-import { generateSimFirstStartPlan, SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from './faults/first-start.ts';
+import { randomFirstStart, SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from './faults/first-start.ts';
 import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock-rate.ts';
-import { generateSimMemberChangeCount } from './faults/member-changes.ts';
+import { randomMemberChangeCount } from './faults/member-changes.ts';
 import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-disks.ts';
 import { DEFAULT_SIM_REPLICA_LIMITS, randomizeSimSmallLimits, type SimReplicaResourceLimits } from './faults/small-limits.ts';
 import { describeUnhealedSimFault, SIM_UNHEALED_FAULT_KINDS, type UnhealedSimNodeFault } from './faults/unhealed-fault.ts';
@@ -37,7 +33,7 @@ export interface SimOptions {
   /** Share of each type of operation that simulated clients send; the shares sum up to 1. */
   readonly mix: Readonly<Record<'put' | 'get' | 'delete' | 'cas' | 'range', number>>;
   /** How simulated clients use transactions and leases; null: they only write single keys, with values that are text. */
-  readonly transactions: SimTransactionalLoadOptions | null;
+  readonly transactions: TransactionLoad | null;
   /**
    * Share of reads that simulated clients send to any node instead of the leader. Such a node asks its leader for an index, and
    * answers once it has applied that index.
@@ -45,7 +41,7 @@ export interface SimOptions {
   readonly readsAnywhere: number;
   /** Options for reads under a leader lease in the simulation; null: a leader asks a majority for each read. */
   readonly leases: SimLeaderLeaseOptions | null;
-  readonly differences: SimNodeConfigDifferences;
+  readonly differences: ConfigDifferences;
   /** Maximum length of the values that simulated clients write, in UTF-16 units. */
   readonly valueUnits: number;
   /** Milliseconds without a response after which a simulated client retries at another node. */
@@ -263,7 +259,7 @@ function drawMembers(
   hasLeases: boolean,
   changeMembers: boolean,
 ): Pick<SimOptions, 'differences' | 'firstStart' | 'lostDisks' | 'memberChanges'> {
-  const differences = generateSimConfigDifferences(seed, createSimNodeIds(nodes), hasLeases);
+  const differences = randomDifferences(seed, createSimNodeIds(nodes), hasLeases);
   // The other nodes refuse a simulated node with a wrong member list, so it stays empty. It cannot confirm that the cluster is
   // new, and it already counts as a lost disk.
   if (differences.wrongList !== null)
@@ -271,11 +267,11 @@ function drawMembers(
       differences,
       firstStart: SIM_IMMEDIATE_FIRST_START,
       lostDisks: 'none',
-      memberChanges: generateSimMemberChangeCount(seed, changeMembers),
+      memberChanges: randomMemberChangeCount(seed, changeMembers),
     };
   const lostDisks = chooseSimDiskLossExtent(seed, nodes);
-  const memberChanges = generateSimMemberChangeCount(seed, changeMembers);
-  return { differences, firstStart: generateSimFirstStartPlan(seed, nodes), lostDisks, memberChanges };
+  const memberChanges = randomMemberChangeCount(seed, changeMembers);
+  return { differences, firstStart: randomFirstStart(seed, nodes), lostDisks, memberChanges };
 }
 
 /** Draws a simulated cluster size of one or two nodes in a tenth of the seeds; null in the others. */
@@ -295,7 +291,7 @@ function drawUse(
   seed: number,
   { transactions, etcdApi }: SimOptionOverrides,
 ): Pick<SimOptions, 'readsAnywhere' | 'transactions'> {
-  const use = generateSimTransactionalLoadOptions(seed, etcdApi || transactions);
+  const use = randomTransactionLoad(seed, etcdApi || transactions);
   return { readsAnywhere: drawReadsAnywhere(seed), transactions: use !== null && etcdApi === true ? { ...use, etcdApi } : use };
 }
 
@@ -422,7 +418,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
         ? 'none'
         : `${leases.leaseMs} ms, clocks run ${leases.clocksRunAlike ? 'alike' : 'oddly'}, ${leases.share * 100} % of reads by lease`,
     ],
-    ['differences', describeSimConfigDifferences(options.differences)],
+    ['differences', describeDifferences(options.differences)],
     ['keys', `${options.keys}, values up to ${options.valueUnits} characters`],
     ['values at the limits', options.drawsEdges ? 'yes' : 'no'],
     ['latency', span(options.latencyMs, 'ms')],

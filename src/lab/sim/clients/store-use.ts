@@ -7,7 +7,7 @@ import { singleKeyRange } from '../../../store/kv/key-order.ts';
 import type { MillisecondRange } from '../machine/disk.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest } from './history.ts';
 
-export interface SimTransactionalLoadOptions {
+export interface TransactionLoad {
   /** Share of each simulated client's operations that use transactions, leases, range deletions or compactions. */
   readonly share: number;
   readonly leaseTtlMs: MillisecondRange;
@@ -41,7 +41,7 @@ const LEASE_TTLS_MS: readonly [MillisecondRange, ...MillisecondRange[]] = [
  * Draws how simulated clients use transactions and leases; null: not at all. `wanted`: true for all seeds, false for none, absent
  * for a share of them. Uses a random stream of its own, so that other draws of the seed do not change.
  */
-export function generateSimTransactionalLoadOptions(seed: number, wanted?: boolean): SimTransactionalLoadOptions | null {
+export function randomTransactionLoad(seed: number, wanted?: boolean): TransactionLoad | null {
   const random = createSeededRandom(seed).fork('transactions');
   const isDrawn = random.next() < SHARE_OF_SEEDS;
   const share = [0.2, 0.5, 0.8][random.integer(0, 3)] ?? 0.5;
@@ -53,18 +53,15 @@ export function generateSimTransactionalLoadOptions(seed: number, wanted?: boole
   return (wanted ?? isDrawn) ? { share, leaseTtlMs, keepAlives, byteValues } : null;
 }
 
-export interface SimTransactionalOperationOptions {
+export interface OperationOptions {
   readonly keys: number;
-  readonly use: SimTransactionalLoadOptions;
+  readonly use: TransactionLoad;
   /** Prefix of all values that the simulated client's operation writes, so that no value is written twice. */
   readonly name: string;
   readonly known: SimClientObservations;
 }
 
-export function generateSimTransactionalOperation(
-  draw: SimTransactionalOperationOptions,
-  random: RandomSource,
-): SimClientRequest {
+export function randomTransactionalOperation(draw: OperationOptions, random: RandomSource): SimClientRequest {
   const kind = random.next();
   if (kind < 0.5) return drawTransaction(draw, random);
   if (kind < 0.9) return drawLeaseUse(draw, random);
@@ -73,8 +70,8 @@ export function generateSimTransactionalOperation(
 }
 
 /** Draws an operation of a simulated client that keeps its lease alive, or grants one if it has none. */
-export function generateSimLeaseKeepAlive(
-  { leaseTtlMs: [least, most] }: SimTransactionalLoadOptions,
+export function randomKeepAlive(
+  { leaseTtlMs: [least, most] }: TransactionLoad,
   { lease }: Pick<SimClientObservations, 'lease'>,
   random: RandomSource,
 ): SimClientRequest {
@@ -99,18 +96,18 @@ export function createValueEqualsComparison(key: string, value: string | null): 
   return { key, target: 'value', result: 'equal', operand: value };
 }
 
-function drawLeaseUse(draw: SimTransactionalOperationOptions, random: RandomSource): SimClientRequest {
+function drawLeaseUse(draw: OperationOptions, random: RandomSource): SimClientRequest {
   const { lease } = draw.known;
   const kind = random.next();
   // A simulated client sometimes grants a new lease although it has one. The old lease then expires.
-  if (lease === null || kind < 0.1) return generateSimLeaseKeepAlive(draw.use, { lease: null }, random);
+  if (lease === null || kind < 0.1) return randomKeepAlive(draw.use, { lease: null }, random);
   if (kind < 0.65) return { type: 'keep-alive', lease };
   if (kind < 0.75) return { type: 'revoke-lease', lease };
   const key = `k${random.integer(0, draw.keys)}`;
   return createTransactionAction([{ type: 'put', key, value: drawValue(draw, 0, random), lease }]);
 }
 
-function drawTransaction(draw: SimTransactionalOperationOptions, random: RandomSource): SimClientRequest {
+function drawTransaction(draw: OperationOptions, random: RandomSource): SimClientRequest {
   const compares = Array.from({ length: random.integer(0, 3) }, () => drawComparison(draw, random));
   return createTransactionAction(
     drawOperations(draw, 0, random),
@@ -119,7 +116,7 @@ function drawTransaction(draw: SimTransactionalOperationOptions, random: RandomS
   );
 }
 
-function drawComparison({ keys, known }: SimTransactionalOperationOptions, random: RandomSource): TransactionKeyComparison {
+function drawComparison({ keys, known }: OperationOptions, random: RandomSource): TransactionKeyComparison {
   const key = `k${random.integer(0, keys)}`;
   const value = known.valueOf(key);
   const kind = random.next();
@@ -131,11 +128,7 @@ function drawComparison({ keys, known }: SimTransactionalOperationOptions, rando
 /**
  * Draws the operations of a simulated client's transaction: one operation for each of some keys, or a deletion of a key range.
  */
-function drawOperations(
-  draw: SimTransactionalOperationOptions,
-  firstNumber: number,
-  random: RandomSource,
-): readonly TransactionOperation[] {
+function drawOperations(draw: OperationOptions, firstNumber: number, random: RandomSource): readonly TransactionOperation[] {
   if (random.next() < 0.15) return drawRangeDeletion(draw, random);
   const { known, keys } = draw;
   const first = random.integer(0, keys);
@@ -153,7 +146,7 @@ function drawOperations(
  * Draws a simulated transaction that deletes a key range. It reads all keys first, so that the linearizability checker knows
  * which keys are deleted.
  */
-function drawRangeDeletion({ keys }: SimTransactionalOperationOptions, random: RandomSource): readonly TransactionOperation[] {
+function drawRangeDeletion({ keys }: OperationOptions, random: RandomSource): readonly TransactionOperation[] {
   const start = `k${random.integer(0, keys)}`;
   const end = random.next() < 0.5 ? null : `k${random.integer(0, keys)}~`;
   return [
@@ -162,7 +155,7 @@ function drawRangeDeletion({ keys }: SimTransactionalOperationOptions, random: R
   ];
 }
 
-function drawValue({ name, use }: SimTransactionalOperationOptions, number: number, random: RandomSource): string {
+function drawValue({ name, use }: OperationOptions, number: number, random: RandomSource): string {
   const text = `${name}.${number}:`;
   if (random.next() >= use.byteValues) return text;
   return bytesToText(Buffer.concat([Buffer.from(text), Buffer.from([0xff, random.integer(0, 256), 0x80])]));

@@ -10,8 +10,8 @@ import { SharedSession } from './shared-sessions.ts';
 import {
   createTransactionAction,
   createValueEqualsComparison,
-  generateSimLeaseKeepAlive,
-  generateSimTransactionalOperation,
+  randomKeepAlive,
+  randomTransactionalOperation,
   type SimClientObservations,
 } from './store-use.ts';
 
@@ -63,9 +63,9 @@ export class SimClientWorkload {
         if (use === null) return withBytes(action);
         // In some seeds the first simulated client does little but keep its lease alive, and so stays connected to an isolated
         // leader.
-        if (i === 0 && useRandom.next() < use.keepAlives) return generateSimLeaseKeepAlive(use, known, useRandom);
+        if (i === 0 && useRandom.next() < use.keepAlives) return randomKeepAlive(use, known, useRandom);
         if (useRandom.next() >= use.share) return withBytes(action);
-        const drawn = generateSimTransactionalOperation({ keys, use, name: `${name}.${place}`, known }, useRandom);
+        const drawn = randomTransactionalOperation({ keys, use, name: `${name}.${place}`, known }, useRandom);
         return use.etcdApi === true ? inEtcdForm(drawn, known, place * options.clients + i, useRandom) : drawn;
       };
       return new SimClient(name, {

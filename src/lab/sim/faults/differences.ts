@@ -9,7 +9,7 @@ import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
 import { SUPPORTED_RAFT_FEATURES } from '../../../store/raft/members/features.ts';
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
-export interface SimNodeConfigDifferences {
+export interface ConfigDifferences {
   /**
    * Which simulated nodes have unusual election timeouts: none, each process its own, or one node with three times the default.
    */
@@ -34,7 +34,7 @@ const USUAL = { heartbeatMs: LIMITS.heartbeatMs, electionMs: LIMITS.electionMs }
  * Draws configuration differences between simulated nodes. Timeouts differ more often in runs with leader leases, which depend on
  * them. Only one node has a wrong member list, so a majority refuses it. Uses a random stream of its own.
  */
-export function generateSimConfigDifferences(seed: number, ids: readonly NodeId[], hasLeases: boolean): SimNodeConfigDifferences {
+export function randomDifferences(seed: number, ids: readonly NodeId[], hasLeases: boolean): ConfigDifferences {
   const random = createSeededRandom(seed).fork('differences');
   const differ = random.next() < (hasLeases ? 0.8 : 0.3);
   const node = ids[random.integer(0, ids.length)];
@@ -53,7 +53,7 @@ export function generateSimConfigDifferences(seed: number, ids: readonly NodeId[
 }
 
 /** Describes the configuration differences between simulated nodes in words. */
-export function describeSimConfigDifferences({ older, timeouts, wrongList }: SimNodeConfigDifferences): string {
+export function describeDifferences({ older, timeouts, wrongList }: ConfigDifferences): string {
   const lists =
     wrongList === null ? [] : [`${wrongList.node} counts only ${wrongList.voters.join(', ')} in half of its processes`];
   return [
@@ -65,12 +65,12 @@ export function describeSimConfigDifferences({ older, timeouts, wrongList }: Sim
 
 export class SimNodeRaftSettingsSource {
   readonly #ids: readonly NodeId[];
-  readonly #differences: SimNodeConfigDifferences;
+  readonly #differences: ConfigDifferences;
   readonly #random: RandomSource;
   readonly #joined = new Map<NodeId, readonly NodeId[]>();
   #isCorrected = false;
 
-  constructor(ids: readonly NodeId[], differences: SimNodeConfigDifferences, random: RandomSource) {
+  constructor(ids: readonly NodeId[], differences: ConfigDifferences, random: RandomSource) {
     this.#ids = ids;
     this.#differences = differences;
     this.#random = random;

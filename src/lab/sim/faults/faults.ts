@@ -1,10 +1,10 @@
 /** All faults of the simulator as data: what breaks, where, when, and for how long. A schedule is a list of them. */
 import { SIM_CLOCK_FAULTS } from './kinds/clock.ts';
-import { generateSimCrashOptions, SIM_PROCESS_FAULTS } from './kinds/crash.ts';
+import { randomCrashOptions, SIM_PROCESS_FAULTS } from './kinds/crash.ts';
 import type { SimFaultContext, SimFaultDescriptor } from './kinds/descriptor.ts';
 import { SIM_DISK_FAULTS } from './kinds/disk.ts';
 import type { SimFaultRandomizer } from './kinds/draw.ts';
-import { SIM_ELECTION_DISTURBANCE_FAULTS, SIM_ELECTION_FAULTS } from './kinds/leadership.ts';
+import { SIM_DISTURBANCE_FAULTS, SIM_ELECTION_FAULTS } from './kinds/leadership.ts';
 import { SIM_LINK_FAULTS } from './kinds/link.ts';
 import { SIM_MEMBER_FAULTS } from './kinds/members.ts';
 import type { Window } from './windows.ts';
@@ -14,7 +14,7 @@ const SIM_FAULTS = {
   ...SIM_LINK_FAULTS,
   ...SIM_DISK_FAULTS,
   ...SIM_CLOCK_FAULTS,
-  ...SIM_ELECTION_DISTURBANCE_FAULTS,
+  ...SIM_DISTURBANCE_FAULTS,
   ...SIM_ELECTION_FAULTS,
   ...SIM_MEMBER_FAULTS,
 };
@@ -49,9 +49,9 @@ export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.f
 );
 
 /** Draws a simulated fault of this kind, or a crash when a cluster of this size cannot have it. */
-export function generateRandomSimFault(kind: SimFaultKind, draw: SimFaultRandomizer): SimFaultAction {
+export function randomFault(kind: SimFaultKind, draw: SimFaultRandomizer): SimFaultAction {
   const options = DESCRIPTORS[kind].draw?.(draw) ?? null;
-  return options === null ? { kind: 'crash', ...generateSimCrashOptions(draw) } : ({ kind, ...options } as SimFaultAction);
+  return options === null ? { kind: 'crash', ...randomCrashOptions(draw) } : ({ kind, ...options } as SimFaultAction);
 }
 
 export function injectSimFault(fault: SimFaultAction, context: SimFaultContext): void {

@@ -17,7 +17,7 @@ const MAX_PASSED = 12;
  * Draws file errors for a simulated run. `random` must be used for nothing else, so that a seed's other faults do not depend on
  * them.
  */
-export function generateSimFileErrorFaults(nodes: number, endMs: number, random: RandomSource): readonly ScheduledSimFault[] {
+export function randomFileErrors(nodes: number, endMs: number, random: RandomSource): readonly ScheduledSimFault[] {
   if (random.next() >= SHARE_OF_SEEDS) return [];
   const kinds = ['open-error', 'read-error', 'rename-error'] as const;
   return Array.from({ length: random.integer(1, MAX_ERRORS + 1) }, () => {

@@ -12,14 +12,14 @@ import { SimLeaderChurnInjector } from './leader-churn.ts';
 import { SimMemberChangeInjector } from './member-change-injector.ts';
 import { sumWindowCounts, type Window, windowOfDisk, windowsOfLeader } from './windows.ts';
 
-export interface SimFaultInjectorDependencies {
+export interface SimFaultInjectorOptions {
   readonly cluster: SimCluster;
   readonly random: RandomSource;
   readonly note: (who: string, what: string) => void;
 }
 
 export class SimFaultInjector {
-  readonly #parts: SimFaultInjectorDependencies;
+  readonly #parts: SimFaultInjectorOptions;
   /** The link faults in force in the simulated network: a list for each fault of the schedule. */
   readonly #links = new Set<readonly LinkFault[]>();
   readonly #counts = new Map<SimFaultKind, number>();
@@ -32,7 +32,7 @@ export class SimFaultInjector {
   #trigger: SimNode | null = null;
   #healed = false;
 
-  constructor(parts: SimFaultInjectorDependencies) {
+  constructor(parts: SimFaultInjectorOptions) {
     this.#parts = parts;
     const { cluster, note, random } = parts;
     this.#context = {

@@ -12,7 +12,7 @@ const MAX_CHANGES = 8;
  * Number of member changes in a simulated seed; 0 in most seeds, unless `inEverySeed`. Uses a random stream of its own, so that
  * other draws of the seed do not change.
  */
-export function generateSimMemberChangeCount(seed: number, inEverySeed = false): number {
+export function randomMemberChangeCount(seed: number, inEverySeed = false): number {
   const random = createSeededRandom(seed).fork('member changes');
   return random.next() < 0.35 || inEverySeed ? random.integer(1, MAX_CHANGES + 1) : 0;
 }
@@ -26,7 +26,7 @@ export const SHRINK_FAULTS: readonly ScheduledSimFault[] = [
   ...[300, 1_500, 2_500, 5_000].map((atMs) => ({ kind: 'remove-member', node: 'leader', atMs }) as const),
 ];
 
-export function generateSimMemberChangeFaults(
+export function randomMemberChanges(
   count: number,
   random: RandomSource,
   members: readonly NodeId[],

@@ -3,12 +3,12 @@ import type { RandomSource } from '../../../base/random.ts';
 import { createSimNodeIds } from '../machine/node-settings.ts';
 import type { SimOptions } from '../options.ts';
 import { drawAimedFaults } from './aimed-faults.ts';
-import { generateRandomSimFault, type ScheduledSimFault } from './faults.ts';
-import { generateSimFileErrorFaults } from './file-errors.ts';
+import { randomFault, type ScheduledSimFault } from './faults.ts';
+import { randomFileErrors } from './file-errors.ts';
 import { SimFaultRandomizer } from './kinds/draw.ts';
-import { generateSimMemberChangeFaults, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
-import { generateSimDiskLossFaults } from './new-disks.ts';
-import { scheduleSimIsolationsOfSlowLeader } from './slow-leader.ts';
+import { randomMemberChanges, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
+import { randomDiskLosses } from './new-disks.ts';
+import { isolateSlowLeader } from './slow-leader.ts';
 
 const QUIET_MS = 300;
 const HEELS_MS = 400;
@@ -32,11 +32,11 @@ export function generateSimFaultSchedule(options: SimOptions, random: RandomSour
     atMs = follows ? Math.min(endMs, atMs + random.integer(0, HEELS_MS)) : random.integer(QUIET_MS, endMs);
     const drawn = options.faultKinds[random.integer(0, options.faultKinds.length)] ?? 'crash';
     const kind = storm !== null && i % STORM_EVERY === 0 ? storm : drawn;
-    faults.push({ ...generateRandomSimFault(kind, draw), atMs });
+    faults.push({ ...randomFault(kind, draw), atMs });
   }
   const members = { all: draw.shuffledNodes(random.fork('new disks')), mortal: draw.damageable };
-  faults.push(...generateSimDiskLossFaults(options.lostDisks, random.fork('lost disks'), members, { fromMs: QUIET_MS, endMs }));
-  faults.push(...generateSimFileErrorFaults(options.nodes, endMs, random.fork('file errors')));
+  faults.push(...randomDiskLosses(options.lostDisks, random.fork('lost disks'), members, { fromMs: QUIET_MS, endMs }));
+  faults.push(...randomFileErrors(options.nodes, endMs, random.fork('file errors')));
   const between = { fromMs: QUIET_MS, endMs };
   const shrinks = options.memberChanges > 0 && options.nodes > 1 && options.nodes <= 3 && random.fork('shrinks').next() < 0.45;
   const changing = shrinks
@@ -47,8 +47,7 @@ export function generateSimFaultSchedule(options: SimOptions, random: RandomSour
         })),
         ...SHRINK_FAULTS,
       ]
-    : [...faults, ...generateSimMemberChangeFaults(options.memberChanges, random.fork('members'), members.all, between)];
-  const all =
-    options.leases === null ? changing : scheduleSimIsolationsOfSlowLeader(changing, options.differences, options.seconds);
+    : [...faults, ...randomMemberChanges(options.memberChanges, random.fork('members'), members.all, between)];
+  const all = options.leases === null ? changing : isolateSlowLeader(changing, options.differences, options.seconds);
   return [...all, ...drawAimedFaults(options, draw, endMs)].toSorted((a, b) => a.atMs - b.atMs);
 }

@@ -19,7 +19,7 @@ export function chooseSimDiskLossExtent(seed: number, nodes: number): SimDiskLos
 }
 
 /** Draws disk losses of simulated nodes between `fromMs` and `endMs`. `mortal` are the nodes whose disks may fail. */
-export function generateSimDiskLossFaults(
+export function randomDiskLosses(
   lost: SimDiskLossExtent,
   random: RandomSource,
   { all, mortal }: { readonly all: readonly NodeId[]; readonly mortal: readonly NodeId[] },

@@ -1,7 +1,7 @@
 /**
  * Simulated faults that expose a leader lease that is too long: a node with long election timeouts leads, and is then isolated.
  */
-import type { SimNodeConfigDifferences } from './differences.ts';
+import type { ConfigDifferences } from './differences.ts';
 import type { ScheduledSimFault } from './faults.ts';
 
 const REIGN_EVERY_MS = 3_000;
@@ -10,9 +10,9 @@ const REIGN_EVERY_MS = 3_000;
  * Replaces every second fault of a simulated run with leader leases and a slow node: the slow node leads and is cut off, which
  * exposes a lease that is too long.
  */
-export function scheduleSimIsolationsOfSlowLeader(
+export function isolateSlowLeader(
   faults: readonly ScheduledSimFault[],
-  { timeouts }: SimNodeConfigDifferences,
+  { timeouts }: ConfigDifferences,
   seconds: number,
 ): readonly ScheduledSimFault[] {
   if (timeouts === 'none' || timeouts === 'each process') return faults;

@@ -9,7 +9,7 @@ import type { RaftTransport } from '../../../store/replica/ports.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
-import { type SimNodeConfigDifferences, SimNodeRaftSettingsSource } from '../faults/differences.ts';
+import { type ConfigDifferences, SimNodeRaftSettingsSource } from '../faults/differences.ts';
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
 import type { MillisecondRange } from './disk.ts';
@@ -36,7 +36,7 @@ export interface SimClusterOptions {
   readonly quotaBytes?: number | null;
   readonly knobs?: SimReplicaSettings;
   /** Configuration differences between simulated nodes. Absent: all nodes are configured alike. */
-  readonly differences?: SimNodeConfigDifferences;
+  readonly differences?: ConfigDifferences;
   /** Limits for taking snapshots in which simulated nodes differ from base/limits.ts. */
   readonly snapshotPolicy?: Partial<SnapshotPolicy>;
   /** Receives a line for the simulation's trace for every delivered message, every new role and every end of a process. */

@@ -16,7 +16,7 @@ const CRASH_POINT_FILES: Readonly<Record<SimCrashPointFileKind, RegExp>> = {
   snapshot: /\/snap(?:\/|$)/,
 };
 
-export const generateSimCrashOptions = (draw: SimFaultRandomizer): SimCrashOptions => ({
+export const randomCrashOptions = (draw: SimFaultRandomizer): SimCrashOptions => ({
   node: draw.target(),
   downMs: draw.ms(20, 2_000),
 });
@@ -24,7 +24,7 @@ export const generateSimCrashOptions = (draw: SimFaultRandomizer): SimCrashOptio
 export const SIM_PROCESS_FAULTS = {
   /** Simulated fault: the node's process ends as by kill -9, and the peers see their connections close. */
   crash: defineSimNodeFault<SimCrashOptions>({
-    draw: generateSimCrashOptions,
+    draw: randomCrashOptions,
     inject: (node, { downMs }, { later }) => {
       node.crash();
       later(downMs, () => node.start());

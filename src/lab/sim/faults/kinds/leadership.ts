@@ -8,7 +8,7 @@ import type { SimLeaderChurnOptions } from '../leader-churn.ts';
 import { defineSimFault, defineSimNodeFault } from './descriptor.ts';
 
 /** Simulated faults that are frequent in some seeds: there, a quarter of all faults is of one of these kinds. */
-export const SIM_ELECTION_DISTURBANCE_FAULTS = {
+export const SIM_DISTURBANCE_FAULTS = {
   /** Simulated fault: delivers late copies of some Raft messages, possibly during a later term. */
   echo: defineSimFault<{ readonly probability: number; readonly delayMs: MillisecondRange; readonly forMs: number }>({
     draw: (draw) => {
