@@ -13,7 +13,7 @@ import { renderTimelineText } from '../../src/check/timeline.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { findStateHashMismatches } from '../../src/lab/torture/convergence.ts';
 import { TortureLoad, tortureEpochKeys } from '../../src/lab/torture/load.ts';
-import { TortureOperationRateMeter } from '../../src/lab/torture/meter.ts';
+import { OperationRateMeter } from '../../src/lab/torture/meter.ts';
 import { historyLog, recordedClient } from '../../src/lab/torture/recorded-kv.ts';
 import { freshHome, until } from './in-home.ts';
 import { Machines } from './machines.ts';
@@ -122,7 +122,7 @@ async function underLoad(machines: Machines, year: () => Promise<void>): Promise
   const load = new TortureLoad({
     clients,
     recorder,
-    meter: new TortureOperationRateMeter(),
+    meter: new OperationRateMeter(),
     random: createSeededRandom(1),
     perSecond: OPERATIONS_PER_SECOND,
     epoch: 1,

@@ -6,11 +6,7 @@ import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { pickTortureFaultTarget, type TortureFaultTargets } from '../../store/fault/descriptor.ts';
 import { fillDiskOrClockFaultDefaults } from '../../store/fault/node-fault-effect.ts';
-import {
-  DISK_AND_CLOCK_FAULT_KINDS,
-  DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultCommandDescriptor,
-} from '../../store/fault/node-faults.ts';
+import { DISK_AND_CLOCK_FAULT_KINDS, DISK_AND_CLOCK_FAULTS, type NodeFaultDescriptor } from '../../store/fault/node-faults.ts';
 import { type PlannedTortureFault, shuffleItems } from './schedule.ts';
 
 type TortureDraws = Readonly<Record<string, (targets: TortureFaultTargets) => ClusterAction | null>>;
@@ -20,7 +16,7 @@ const DESCRIBED_DRAWS: readonly TortureDraws[] = Object.values(PROCESS_AND_LINK_
  * Selects the nodes for a planned fault of the torture test, and returns the action that injects it. Null when the cluster is too
  * small for the fault, or no further node may be damaged. `rotten`: the nodes whose logs were damaged before.
  */
-export function resolvePlannedTortureFault(
+export function resolvePlannedFault(
   fault: PlannedTortureFault,
   status: ClusterStatus,
   rotten: ReadonlySet<NodeId>,
@@ -64,7 +60,7 @@ function byOperator({ kind }: PlannedTortureFault, targets: TortureFaultTargets)
 function onNodes({ kind }: PlannedTortureFault, targets: TortureFaultTargets): ClusterAction | null {
   const nodes = [pickTortureFaultTarget(targets)];
   for (const type of DISK_AND_CLOCK_FAULT_KINDS) {
-    const draws: DiskOrClockFaultCommandDescriptor['torture'] = DISK_AND_CLOCK_FAULTS[type].torture;
+    const draws: NodeFaultDescriptor['torture'] = DISK_AND_CLOCK_FAULTS[type].torture;
     const options = draws[kind]?.(targets.random);
     if (options !== undefined)
       return { type, nodes, effect: fillDiskOrClockFaultDefaults(type, options), forMs: null } as NodeFaultAction;

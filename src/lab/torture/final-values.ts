@@ -3,7 +3,7 @@ import type { RecordedOperation } from '../../check/history.ts';
 import { findLeaseKeys, possibleWrites } from '../../check/transactions.ts';
 
 /** A key of a torture test's epoch that has ended, and the values that the key may have from then on. */
-export interface AllowedTortureKeyValues {
+export interface AllowedValues {
   readonly key: string;
   /**
    * The values that the key may have: first its final value, then those of writes with an unknown outcome. Null: the key may be
@@ -16,10 +16,10 @@ export interface AllowedTortureKeyValues {
  * Computes the values that each key of a torture test's epoch may still have. `final`: the values read after healing. A write
  * with an unknown outcome may take effect later, so its value is allowed too.
  */
-export function computeAllowedFinalTortureValues(
+export function allowedFinalValues(
   final: ReadonlyMap<string, string | null>,
   operations: readonly RecordedOperation[],
-): readonly AllowedTortureKeyValues[] {
+): readonly AllowedValues[] {
   const late = new Map<string, (string | null)[]>();
   const leases = findLeaseKeys(operations);
   for (const operation of operations) {
@@ -34,8 +34,8 @@ export function computeAllowedFinalTortureValues(
 }
 
 /** Describes keys whose value at the end of the torture test is missing or unexpected; `found` has the existing keys. */
-export function describeUnexpectedTortureValues(
-  settled: readonly AllowedTortureKeyValues[],
+export function describeUnexpectedValues(
+  settled: readonly AllowedValues[],
   found: ReadonlyMap<string, string>,
 ): readonly string[] {
   return settled.flatMap(({ key, allowed }) => {

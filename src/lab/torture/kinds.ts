@@ -27,7 +27,7 @@ export type TortureFaultKind = (typeof TORTURE_FAULT_GROUPS)[Group][number];
 export const TORTURE_FAULT_KINDS: readonly TortureFaultKind[] = Object.values(TORTURE_FAULT_GROUPS).flat();
 
 /** Faults that make the leader lose its role. A torture test that injects one of them but sees no election is invalid. */
-export const LEADER_DEPOSING_TORTURE_FAULTS: readonly TortureFaultKind[] = [
+export const DEPOSING_FAULTS: readonly TortureFaultKind[] = [
   'kill-leader',
   'kill-all',
   'isolate-leader',
@@ -40,7 +40,7 @@ export const LEADER_DEPOSING_TORTURE_FAULTS: readonly TortureFaultKind[] = [
  * Faults that a torture test never combines with others. They may damage up to a third of the nodes permanently, which is safe
  * only while the others are intact.
  */
-export const EXCLUSIVE_TORTURE_FAULTS: readonly TortureFaultKind[] = ['rot', 'kill-all', 'power-loss-all'];
+export const EXCLUSIVE_FAULTS: readonly TortureFaultKind[] = ['rot', 'kill-all', 'power-loss-all'];
 
 /**
  * Parses the faults for a torture test: a comma-separated list of fault kinds, groups, or first words of kind names (`kill`).

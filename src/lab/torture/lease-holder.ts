@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
 import type { OperationRecorder } from '../../check/recorder.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { readOperationHistoryClockUs } from './recorded-kv.ts';
+import { historyClockUs } from './recorded-kv.ts';
 
-export interface TortureLeaseHolderDependencies {
+export interface LeaseHolderOptions {
   /** Client that the torture test uses for leased keys. It records its operations in the history. */
   readonly kv: KvClient;
   readonly recorder: OperationRecorder;
@@ -28,17 +28,17 @@ const FASTEST_CLOCK = 2;
  * Milliseconds after the last keep-alive by which a lease of the torture test has expired at the latest: its time to live, an
  * election, and its time to live again.
  */
-export const MAX_TORTURE_LEASE_EXPIRY_MS = 2 * TTL_MS + 2 * LIMITS.electionMs;
+export const MAX_LEASE_EXPIRY_MS = 2 * TTL_MS + 2 * LIMITS.electionMs;
 
-export class TortureLeaseHolder {
-  readonly #parts: TortureLeaseHolderDependencies;
+export class LeaseHolder {
+  readonly #parts: LeaseHolderOptions;
   /** Names of all keys that the torture test has attached to a lease. */
   readonly keys: string[] = [];
   #stopped = false;
   readonly #done: Promise<void>;
 
   /** Starts to grant and renew leases for the torture test at once. */
-  constructor(parts: TortureLeaseHolderDependencies) {
+  constructor(parts: LeaseHolderOptions) {
     this.#parts = parts;
     this.#done = this.#work();
   }
@@ -51,7 +51,7 @@ export class TortureLeaseHolder {
 
   async #work(): Promise<void> {
     while (!this.#stopped) {
-      const calledAt = readOperationHistoryClockUs();
+      const calledAt = historyClockUs();
       const lease = await this.#parts.kv.grantLease(TTL_MS, { deadlineMs: CALL_MS }).catch(() => null);
       if (lease === null) await sleep(ROUND_MS);
       else await this.#hold(lease.id, calledAt);
@@ -69,7 +69,7 @@ export class TortureLeaseHolder {
     let renewedAt = grantedAt;
     let isAlive = (await kv.put(key, String(lease), { lease }).catch(() => null)) !== null;
     while (isAlive && !this.#stopped) {
-      const calledAt = readOperationHistoryClockUs();
+      const calledAt = historyClockUs();
       const left = await kv.keepLeasesAlive([lease], { deadlineMs: CALL_MS }).catch(() => undefined);
       if (typeof left?.[0] === 'number') renewedAt = calledAt;
       isAlive = left?.[0] !== null;

@@ -7,8 +7,8 @@ import type { RandomSource } from '../../base/random.ts';
 import type { OperationRecorder } from '../../check/recorder.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
 import { type CallLog, record } from '../../ops/cluster/watch/record-calls.ts';
-import { TortureLeaseHolder } from './lease-holder.ts';
-import type { TortureOperationRateMeter } from './meter.ts';
+import { LeaseHolder } from './lease-holder.ts';
+import type { OperationRateMeter } from './meter.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
 
 /**
@@ -35,7 +35,7 @@ const REFUSED_PAUSE_MS = 20;
 export interface TortureLoadOptions {
   readonly clients: readonly KvClient[];
   readonly recorder: OperationRecorder;
-  readonly meter: TortureOperationRateMeter;
+  readonly meter: OperationRateMeter;
   readonly random: RandomSource;
   /** Target rate of all clients of the torture test together, in operations per second. */
   readonly perSecond: number;
@@ -62,7 +62,7 @@ export class TortureLoad {
   readonly #parts: TortureLoadOptions;
   readonly #keys: readonly string[];
   readonly #workers: Promise<void>[];
-  readonly #leaseHolders: readonly TortureLeaseHolder[];
+  readonly #leaseHolders: readonly LeaseHolder[];
   #stopped = false;
   #values = 0;
 
@@ -85,11 +85,11 @@ export class TortureLoad {
     return this.#leaseHolders.flatMap(({ keys }) => keys);
   }
 
-  #holdLeases(client: KvClient, at: number): readonly TortureLeaseHolder[] {
+  #holdLeases(client: KvClient, at: number): readonly LeaseHolder[] {
     if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
     const { epoch, recorder } = this.#parts;
     const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), PATIENT_MS);
-    return [new TortureLeaseHolder({ kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
+    return [new LeaseHolder({ kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
   }
 
   async #work(client: KvClient, at: number): Promise<void> {

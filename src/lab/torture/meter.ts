@@ -3,7 +3,7 @@
 const BUCKET_MS = 50;
 const KEPT_BUCKETS = 400;
 
-export class TortureOperationRateMeter {
+export class OperationRateMeter {
   acked = 0;
   unknown = 0;
   failed = 0;

@@ -1,21 +1,21 @@
 import type { OperationRecorder } from '../../check/recorder.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { type CallLog, recordCalls } from '../../ops/cluster/watch/record-calls.ts';
-import type { TortureOperationRateMeter } from './meter.ts';
+import type { OperationRateMeter } from './meter.ts';
 
 /** Time for the history of operations: microseconds on the clock of this machine, the same for all its programs. */
-export const readOperationHistoryClockUs = (): number => Number(process.hrtime.bigint() / 1_000n);
+export const historyClockUs = (): number => Number(process.hrtime.bigint() / 1_000n);
 
 /** Writes the calls of one process into the history, and counts them in `meter`. */
-export function historyLog(recorder: OperationRecorder, name: string, meter?: TortureOperationRateMeter): CallLog<number> {
+export function historyLog(recorder: OperationRecorder, name: string, meter?: OperationRateMeter): CallLog<number> {
   return {
-    called: (request) => recorder.call(name, readOperationHistoryClockUs(), request),
+    called: (request) => recorder.call(name, historyClockUs(), request),
     answered: (call, response) => {
-      recorder.ok(call, readOperationHistoryClockUs(), response);
+      recorder.ok(call, historyClockUs(), response);
       meter?.ack(performance.now());
     },
     failed: (call) => {
-      recorder.failed(call, readOperationHistoryClockUs());
+      recorder.failed(call, historyClockUs());
       if (meter !== undefined) meter.failed += 1;
     },
     unknown: (call) => {

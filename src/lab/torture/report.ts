@@ -1,6 +1,6 @@
 /** Builds the report of a torture run: requirements, measurements and verdict. */
 import type { InvariantCheckResult } from '../../ops/cluster/driver.ts';
-import { LEADER_DEPOSING_TORTURE_FAULTS, type TortureFaultKind } from './kinds.ts';
+import { DEPOSING_FAULTS, type TortureFaultKind } from './kinds.ts';
 import type { LongLivedCounts } from './long-lived.ts';
 import type { TortureEpochReport, TortureVerdict } from './progress.ts';
 import type { TortureResult } from './result.ts';
@@ -96,7 +96,7 @@ export function createTortureReport(result: TortureResult): TortureReport {
  * Number of leader kills after which a torture run must have seen writes of unknown outcome. A write takes half a millisecond, so
  * about half of the kills interrupt none.
  */
-const TELLING_KILLS = 10;
+const MIN_KILLS_FOR_UNKNOWN = 10;
 
 /**
  * Reasons why a torture run has tested too little to pass, such as no injected fault. `hits`: the kind of each injected fault.
@@ -110,8 +110,8 @@ function emptiness(result: TortureResult, hits: readonly TortureFaultKind[]): re
     acked < least ? `only ${acked} operations were acknowledged, fewer than ${least}` : '',
     kinds.size === 0 ? 'no fault was injected' : '',
     result.promises.every(({ checked }) => checked === 0) ? 'no node told anything of itself' : '',
-    LEADER_DEPOSING_TORTURE_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0 ? 'the leader never changed' : '',
-    kills >= TELLING_KILLS && unknown === 0 ? `a leader was killed ${kills} times, and no outcome was unknown` : '',
+    DEPOSING_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0 ? 'the leader never changed' : '',
+    kills >= MIN_KILLS_FOR_UNKNOWN && unknown === 0 ? `a leader was killed ${kills} times, and no outcome was unknown` : '',
   ].filter((text) => text !== '');
 }
 

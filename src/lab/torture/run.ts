@@ -15,16 +15,12 @@ import {
   readKeysWithPrefixFromNode,
 } from './convergence.ts';
 import { DiagnosisCheck } from './diagnosis-check.ts';
-import { resolvePlannedTortureFault } from './fault-actions.ts';
-import {
-  type AllowedTortureKeyValues,
-  computeAllowedFinalTortureValues,
-  describeUnexpectedTortureValues,
-} from './final-values.ts';
-import { MAX_TORTURE_LEASE_EXPIRY_MS } from './lease-holder.ts';
+import { resolvePlannedFault } from './fault-actions.ts';
+import { type AllowedValues, allowedFinalValues, describeUnexpectedValues } from './final-values.ts';
+import { MAX_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
 import { LongLivedClients } from './long-lived.ts';
-import { TortureOperationRateMeter } from './meter.ts';
+import { OperationRateMeter } from './meter.ts';
 import type { TortureEpochReport, TortureFaultResult, TorturePhase } from './progress.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
 import type { TortureResult } from './result.ts';
@@ -51,7 +47,7 @@ const PREFIX = 'torture/';
 export class TortureRunner {
   readonly #parts: TortureRunContext;
   readonly #checker = new CheckWorker();
-  readonly #meter = new TortureOperationRateMeter();
+  readonly #meter = new OperationRateMeter();
   readonly #watcher: TortureClusterObserver;
   readonly #diagnosis: DiagnosisCheck;
   readonly #recorder: OperationRecorder;
@@ -64,7 +60,7 @@ export class TortureRunner {
   readonly #broken: string[] = [];
   readonly #failed: string[] = [];
   readonly #pictures: HistoryVerdict[] = [];
-  readonly #settled: AllowedTortureKeyValues[] = [];
+  readonly #settled: AllowedValues[] = [];
   readonly #verdicts: Promise<void>[] = [];
   readonly #rotten = new Set<NodeId>();
   #operations: RecordedOperation[] = [];
@@ -169,7 +165,7 @@ export class TortureRunner {
       await this.#checkDiagnosis(planned.number);
       this.#enter('reading');
       await Promise.all([load.stop(), stopWork()]);
-      this.#leasesEndBy = performance.now() + MAX_TORTURE_LEASE_EXPIRY_MS;
+      this.#leasesEndBy = performance.now() + MAX_LEASE_EXPIRY_MS;
       await this.#settle(planned.number);
       this.#settled.push(...load.leasedKeys.map((key) => ({ key, allowed: [null] })));
       await this.#checkLongLived(`epoch ${planned.number}`);
@@ -252,7 +248,7 @@ export class TortureRunner {
     const done: Promise<TortureFaultResult>[] = [];
     for (const fault of faults) {
       if (this.#aborted) break;
-      const action = resolvePlannedTortureFault(fault, driver.status(), this.#rotten);
+      const action = resolvePlannedFault(fault, driver.status(), this.#rotten);
       const { kind } = fault;
       if (action === null) {
         done.push(Promise.resolve({ kind, text: 'not possible in this cluster', hit: false }));
@@ -354,7 +350,7 @@ export class TortureRunner {
       if (answer === null) this.#failed.push(`epoch ${epoch}: ${key} could not be read after the healing`);
       else final.set(key, answer.kv?.value ?? null);
     }
-    this.#settled.push(...computeAllowedFinalTortureValues(final, this.#operations));
+    this.#settled.push(...allowedFinalValues(final, this.#operations));
   }
 
   #handToJudge(operations: readonly RecordedOperation[], report: Omit<TortureEpochReport, 'verdict'>): void {
@@ -379,7 +375,7 @@ export class TortureRunner {
     await pause(this.#leasesEndBy - performance.now(), this.#parts.signal);
     const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch((error: Error) => error);
     if (found instanceof Error) this.#failed.push(`the last look failed: ${found.message}`);
-    else this.#broken.push(...describeUnexpectedTortureValues(this.#settled, found));
+    else this.#broken.push(...describeUnexpectedValues(this.#settled, found));
     await this.#compareStates('the last look');
   }
 

@@ -3,7 +3,7 @@
  * leader of that moment.
  */
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
-import { EXCLUSIVE_TORTURE_FAULTS, type TortureFaultKind } from './kinds.ts';
+import { EXCLUSIVE_FAULTS, type TortureFaultKind } from './kinds.ts';
 
 export interface PlannedTortureFault {
   readonly kind: TortureFaultKind;
@@ -36,10 +36,7 @@ export function* generateTortureEpochs(
     const taken = first === undefined ? [] : [first];
     const [next] = deck;
     const mayPair =
-      first !== undefined &&
-      !EXCLUSIVE_TORTURE_FAULTS.includes(first) &&
-      next !== undefined &&
-      !EXCLUSIVE_TORTURE_FAULTS.includes(next);
+      first !== undefined && !EXCLUSIVE_FAULTS.includes(first) && next !== undefined && !EXCLUSIVE_FAULTS.includes(next);
     if (random.next() < TOGETHER && mayPair) taken.push(...deck.splice(0, 1));
     const faults = taken.map((kind) => ({ kind, seed: random.integer(0, 2 ** 32) }));
     yield { number, faults, holdMs: random.integer(HOLD_MS[0], HOLD_MS[1]) };

@@ -4,11 +4,11 @@ import { parseDuration, parseDurationRange } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import {
   DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultCommandDescriptor,
   type DiskOrClockFaultEffect,
   type DiskOrClockFaultKind,
   type DiskOrClockFaultOption,
   type FaultedNodes,
+  type NodeFaultDescriptor,
 } from './node-faults.ts';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -38,7 +38,7 @@ export function parseDiskOrClockFaultFlags<Kind extends DiskOrClockFaultKind>(
   kind: Kind,
   flags: ReadonlyMap<string, string | true>,
 ): DiskOrClockFaultEffect<Kind> {
-  const { advice, question }: DiskOrClockFaultCommandDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+  const { advice, question }: NodeFaultDescriptor = DISK_AND_CLOCK_FAULTS[kind];
   const given = optionsOf(kind).flatMap(([name, option]) => {
     const text = flags.get(option.flag);
     const value = text === undefined ? null : parseValue(option, String(text));

@@ -39,7 +39,7 @@ export type DiskOrClockFaultOption =
   /** An option that moves a clock by milliseconds: ahead, or behind when negative. Syntax: `1h`, `-30s`. */
   | (FaultOptionBase<number> & { readonly type: 'offset'; readonly maxMs: number });
 
-export interface DiskOrClockFaultCommandDescriptor {
+export interface NodeFaultDescriptor {
   readonly summary: string;
   readonly examples: readonly string[];
   /** Error message if the fault's command is typed without any option. `advice` tells what to type next. */
@@ -134,7 +134,7 @@ export const DISK_AND_CLOCK_FAULTS = {
       'clock-jump': (random) => ({ offsetMs: random.integer(-HOUR_MS, HOUR_MS) }),
     },
   },
-} as const satisfies Readonly<Record<string, DiskOrClockFaultCommandDescriptor>>;
+} as const satisfies Readonly<Record<string, NodeFaultDescriptor>>;
 
 export type DiskOrClockFaultKind = keyof typeof DISK_AND_CLOCK_FAULTS;
 export const DISK_AND_CLOCK_FAULT_KINDS: readonly DiskOrClockFaultKind[] = ['disk', 'clock'];

@@ -3,7 +3,7 @@ import { checkLinearizability } from '../../../src/check/check.ts';
 import type { RecordedOperation } from '../../../src/check/history.ts';
 import { OperationRecorder } from '../../../src/check/recorder.ts';
 import { KvClient } from '../../../src/client/kv-client.ts';
-import { TortureLeaseHolder } from '../../../src/lab/torture/lease-holder.ts';
+import { LeaseHolder } from '../../../src/lab/torture/lease-holder.ts';
 import { historyLog, recordedClient } from '../../../src/lab/torture/recorded-kv.ts';
 import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 
@@ -27,7 +27,7 @@ async function hold(
   const operations: RecordedOperation[] = [];
   const recorder = new OperationRecorder((operation) => operations.push(operation));
   const kv = recordedClient(client, historyLog(recorder, 'holder'), 1_000);
-  const holder = new TortureLeaseHolder({ kv, recorder, prefix: 'k' });
+  const holder = new LeaseHolder({ kv, recorder, prefix: 'k' });
   await hasRead;
   await holder.stop();
   return { operations: operations.map((operation) => ({ ...operation, revision: null })), keys: holder.keys };

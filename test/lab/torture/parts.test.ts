@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import type { RecordedOperation } from '../../../src/check/history.ts';
 import { findConvergenceObstacle, findStateHashMismatches } from '../../../src/lab/torture/convergence.ts';
-import { computeAllowedFinalTortureValues, describeUnexpectedTortureValues } from '../../../src/lab/torture/final-values.ts';
-import { TortureOperationRateMeter } from '../../../src/lab/torture/meter.ts';
+import { allowedFinalValues, describeUnexpectedValues } from '../../../src/lab/torture/final-values.ts';
+import { OperationRateMeter } from '../../../src/lab/torture/meter.ts';
 import type { TortureEpochReport } from '../../../src/lab/torture/progress.ts';
 import { createTortureReport, tortureReportRows } from '../../../src/lab/torture/report.ts';
 import type { TortureResult } from '../../../src/lab/torture/result.ts';
@@ -23,7 +23,7 @@ const put = (key: string, value: string, outcome: RecordedOperation['outcome']):
 });
 
 describe('the last look', () => {
-  const settled = computeAllowedFinalTortureValues(
+  const settled = allowedFinalValues(
     new Map([
       ['a', 'one'],
       ['b', null],
@@ -34,7 +34,7 @@ describe('the last look', () => {
 
   it('takes what was read last, or an unknown write that came late', () => {
     expect(
-      describeUnexpectedTortureValues(
+      describeUnexpectedValues(
         settled,
         new Map([
           ['a', 'one'],
@@ -43,7 +43,7 @@ describe('the last look', () => {
       ),
     ).toEqual([]);
     expect(
-      describeUnexpectedTortureValues(
+      describeUnexpectedValues(
         settled,
         new Map([
           ['a', 'one'],
@@ -56,7 +56,7 @@ describe('the last look', () => {
 
   it('names what is lost, changed or come from nowhere', () => {
     expect(
-      describeUnexpectedTortureValues(
+      describeUnexpectedValues(
         settled,
         new Map([
           ['b', 'nowhere'],
@@ -96,7 +96,7 @@ describe('a healed cluster', () => {
 
 describe('the meter', () => {
   it('counts what was acknowledged in the last whole buckets', () => {
-    const meter = new TortureOperationRateMeter();
+    const meter = new OperationRateMeter();
     for (let now = 0; now < 1_000; now += 10) meter.ack(now);
     expect(meter.rate(1_000, 500)).toBe(100);
     expect(meter.rate(1_250, 500)).toBe(50);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { resolvePlannedTortureFault } from '../../../src/lab/torture/fault-actions.ts';
+import { resolvePlannedFault } from '../../../src/lab/torture/fault-actions.ts';
 import {
-  EXCLUSIVE_TORTURE_FAULTS,
+  EXCLUSIVE_FAULTS,
   parseTortureFaultKinds,
   TORTURE_FAULT_KINDS,
   type TortureFaultKind,
@@ -32,7 +32,7 @@ describe('the schedule', () => {
     const drawn = epochs(5, 300);
     expect(drawn.filter(({ faults }) => faults.length === 2).length).toBeGreaterThan(30);
     for (const { faults } of drawn) {
-      if (faults.length > 1) expect(faults.some(({ kind }) => EXCLUSIVE_TORTURE_FAULTS.includes(kind))).toBe(false);
+      if (faults.length > 1) expect(faults.some(({ kind }) => EXCLUSIVE_FAULTS.includes(kind))).toBe(false);
     }
   });
 });
@@ -49,7 +49,7 @@ describe('the kinds', () => {
 describe('a planned fault', () => {
   const actions = (kind: TortureFaultKind, nodes: number, rotten: readonly string[] = []) =>
     Array.from({ length: 40 }, (_, seed) =>
-      resolvePlannedTortureFault({ kind, seed }, clusterStatusOf(nodes), new Set(rotten.map(asNodeId))),
+      resolvePlannedFault({ kind, seed }, clusterStatusOf(nodes), new Set(rotten.map(asNodeId))),
     );
 
   it.each(TORTURE_FAULT_KINDS)('%s can be carried out on five nodes, each time the same way', (kind) => {

@@ -12,7 +12,7 @@ import {
 import {
   DISK_AND_CLOCK_FAULT_KINDS,
   DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultCommandDescriptor,
+  type NodeFaultDescriptor,
 } from '../../../src/store/fault/node-faults.ts';
 import { activeFaultRulesSchema } from '../../../src/store/wire/fault-schema.ts';
 
@@ -20,7 +20,7 @@ const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
 
 /** Every effect that a torture run can draw. */
 const drawn = DISK_AND_CLOCK_FAULT_KINDS.flatMap((kind) => {
-  const { torture }: DiskOrClockFaultCommandDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+  const { torture }: NodeFaultDescriptor = DISK_AND_CLOCK_FAULTS[kind];
   return Object.entries(torture).map(([name, draw]) => ({ kind, name, draw }));
 });
 

@@ -5,7 +5,7 @@ import { pause } from '../../../base/wait.ts';
 import { type ClientOptions, ClusterClient } from '../../../client/client.ts';
 import type { NodeDialer } from '../../../client/connection.ts';
 import { dialNode } from '../../../client/dial.ts';
-import { type ClusterConnectionConfig, operatorFolderPaths as paths } from '../../../ops/cluster/files/operator-folder.ts';
+import { type ConnectionConfig, operatorFolderPaths as paths } from '../../../ops/cluster/files/operator-folder.ts';
 import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import { LongLivedClients } from '../long-lived.ts';
@@ -44,7 +44,7 @@ export class Programs {
     this.#dir = operatorDir;
   }
 
-  get access(): ClusterConnectionConfig {
+  get access(): ConnectionConfig {
     return JSON.parse(readFileSync(paths.access(this.#dir), 'utf8'));
   }
 

@@ -6,7 +6,7 @@ import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
 import { describeResolution, type ResolvedSettings, resolveSettings } from '../settings.ts';
 import { parseJsonFileTextOrNull } from './file-schemas.ts';
 import { machineOf } from './machine-address.ts';
-import { type ClusterConnectionConfig, DEFAULT_ETCD_PORT, operatorFolderPaths as paths } from './operator-folder.ts';
+import { type ConnectionConfig, DEFAULT_ETCD_PORT, operatorFolderPaths as paths } from './operator-folder.ts';
 import { readPrivateFile } from './private-files.ts';
 
 const MAX_FILE_BYTES = 65_536;
@@ -21,7 +21,7 @@ export interface FolderSettings extends ResolvedSettings {
 /** `statuses`: those of the nodes that answer. */
 export async function readFolderSettings(
   dir: string,
-  access: ClusterConnectionConfig,
+  access: ConnectionConfig,
   statuses: readonly MemberStatus[],
 ): Promise<FolderSettings> {
   const read = async <T>(schema: z.ZodType<T>, path: string): Promise<T | null> =>
@@ -52,7 +52,7 @@ function guessSettings({ etcdApi, quotaBytes }: MemberStatus, folder: ClusterSet
 
 /** A member keeps its port. The others get the first one from `first` on that no member uses on their machine. */
 function assignPorts(
-  members: ClusterConnectionConfig['members'],
+  members: ConnectionConfig['members'],
   first: number,
   known: ReadonlyMap<string, number>,
 ): Map<string, number> {

@@ -19,7 +19,7 @@ import { applySettings, type FolderSettings, readFolderSettings } from './folder
 import { machineOf } from './machine-address.ts';
 import { nodeConfigOf } from './machine-folders.ts';
 import {
-  type ClusterConnectionConfig,
+  type ConnectionConfig,
   encodeClusterConnectionConfig,
   encodeSettingsRecord,
   operatorFolderPaths as paths,
@@ -39,12 +39,12 @@ export interface UpdateOptions {
   readonly renews?: boolean;
 }
 
-type Member = ClusterConnectionConfig['members'][number];
+type Member = ConnectionConfig['members'][number];
 type Write = () => Promise<void>;
 
 export interface FolderUpdate {
   /** The new content of access.json. */
-  readonly access: ClusterConnectionConfig;
+  readonly access: ConnectionConfig;
   /** What the operator should know about the settings and tokens, in sentences. */
   readonly notes: readonly string[];
   readonly write: Write;
@@ -52,7 +52,7 @@ export interface FolderUpdate {
 
 interface Source extends UpdateOptions {
   readonly dir: string;
-  readonly access: ClusterConnectionConfig;
+  readonly access: ConnectionConfig;
   readonly settings: FolderSettings;
   readonly ca: string;
   readonly caKey: string | null;
@@ -62,11 +62,7 @@ const MAX_FILE_BYTES = 65_536;
 const read = (path: string): Promise<string | null> => readPrivateFile(path, MAX_FILE_BYTES);
 
 /** Reads and checks all that the update needs, without writing anything. Rejects with a ClusterError. */
-export async function planFolderUpdate(
-  dir: string,
-  wanted: ClusterConnectionConfig,
-  options: UpdateOptions,
-): Promise<FolderUpdate> {
+export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, options: UpdateOptions): Promise<FolderUpdate> {
   await assertWritable(dir);
   const settings = await readFolderSettings(dir, wanted, options.statuses ?? []);
   const access = { ...wanted, settings: settings.settings };
@@ -154,7 +150,7 @@ async function readConfig({ dir, access, ca }: Source, id: string): Promise<Node
 }
 
 /** Keeps what the operator has edited, such as `logLevel`, and `listen` unless the node moves. */
-function updateConfig(found: NodeConfig | null, member: Member, access: ClusterConnectionConfig): NodeConfig {
+function updateConfig(found: NodeConfig | null, member: Member, access: ConnectionConfig): NodeConfig {
   const fresh = nodeConfigOf(machineOf(member), access);
   if (found === null) return { ...fresh, joins: true };
   const { clusterId, members } = access;

@@ -15,7 +15,7 @@ import { type CertificateWithKey, createCertificateAuthority, issueNodeCertifica
 import { type AccessTokenRole, createAccessToken } from './directory.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from './machine-address.ts';
 import {
-  type ClusterConnectionConfig,
+  type ConnectionConfig,
   DEFAULT_ETCD_PORT,
   encodeClusterConnectionConfig,
   encodeSettingsRecord,
@@ -44,7 +44,7 @@ export interface CreatedNodeIdentity {
   readonly clusterId: string;
 }
 
-export interface CreatedNodeDeploymentFolders extends ClusterConnectionConfig {
+export interface CreatedNodeDeploymentFolders extends ConnectionConfig {
   /** Absolute path of the operator's folder, which contains one folder for each machine. */
   readonly dir: string;
 }
@@ -61,7 +61,7 @@ interface ClusterSecrets {
  */
 export async function createNodeDeploymentFolders(options: NodeDeploymentFoldersOptions): Promise<CreatedNodeDeploymentFolders> {
   const dir = resolve(options.out);
-  const access: ClusterConnectionConfig = {
+  const access: ConnectionConfig = {
     clusterName: options.clusterName ?? basename(dir),
     clusterId: randomBytes(16).toString('hex'),
     members: options.machines.map((machine) => ({ id: machine.id, url: remoteNodeWebSocketUrl(machine) })),
@@ -89,7 +89,7 @@ export async function createNodeDeploymentFolders(options: NodeDeploymentFolders
   return { ...access, dir };
 }
 
-async function fillDraft(draft: string, access: ClusterConnectionConfig, options: NodeDeploymentFoldersOptions): Promise<void> {
+async function fillDraft(draft: string, access: ConnectionConfig, options: NodeDeploymentFoldersOptions): Promise<void> {
   const authority = await createCertificateAuthority(access.clusterName);
   const secrets: ClusterSecrets = {
     authority,
@@ -130,7 +130,7 @@ async function writeSecrets(folder: string, { authority, tokens }: ClusterSecret
   }
 }
 
-export function nodeConfigOf(machine: MachineAddress, access: ClusterConnectionConfig): NodeConfig {
+export function nodeConfigOf(machine: MachineAddress, access: ConnectionConfig): NodeConfig {
   const { etcdApi, ...settings } = access.settings;
   // Nodes on one machine get consecutive ports.
   const place = access.members

@@ -21,7 +21,7 @@ const SharedNodeSettings = z.strictObject({ ...clusterSettingsSchema().shape, et
 export type SharedNodeSettings = z.infer<typeof SharedNodeSettings>;
 
 /** `access.json`: the members' URLs, which the operator's commands use, and the settings of the whole cluster. */
-const ClusterConnectionConfig = z.strictObject({
+const ConnectionConfig = z.strictObject({
   clusterName: z.string().min(1).max(64),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   members: z
@@ -30,7 +30,7 @@ const ClusterConnectionConfig = z.strictObject({
     .max(LIMITS.maxNodes),
   settings: SharedNodeSettings,
 });
-export type ClusterConnectionConfig = z.infer<typeof ClusterConnectionConfig>;
+export type ConnectionConfig = z.infer<typeof ConnectionConfig>;
 
 export const TOKEN_ROLES: readonly AccessTokenRole[] = ['client', 'admin', 'peer'];
 export const DEFAULT_ETCD_PORT = 2379;
@@ -49,13 +49,13 @@ export const operatorFolderPaths = {
 } as const;
 
 /** Reads `access.json` from the operator's folder `dir`. Rejects with a ClusterError if `init` has not written this folder. */
-export async function readClusterConnectionConfig(dir: string): Promise<ClusterConnectionConfig> {
+export async function readClusterConnectionConfig(dir: string): Promise<ConnectionConfig> {
   const path = operatorFolderPaths.access(resolve(dir));
   const text = await readOperatorFile(path);
-  return parseJsonFileOrThrow(ClusterConnectionConfig, text, path, 'Correct it, or name the nodes with --url.');
+  return parseJsonFileOrThrow(ConnectionConfig, text, path, 'Correct it, or name the nodes with --url.');
 }
 
-export const encodeClusterConnectionConfig = (access: ClusterConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
+export const encodeClusterConnectionConfig = (access: ConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
 
 export const encodeSettingsRecord = (record: SettingsRecord): string => `${JSON.stringify(record, null, 2)}\n`;
 

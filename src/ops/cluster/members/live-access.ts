@@ -11,7 +11,7 @@ import type { MemberStatus } from '../../../store/replica/status.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import type { AccessTokenRole } from '../files/directory.ts';
 import {
-  type ClusterConnectionConfig,
+  type ConnectionConfig,
   operatorFolderPaths as paths,
   readClusterConnectionConfig,
   readOperatorFile,
@@ -29,11 +29,11 @@ export interface Contact {
 }
 
 export interface LiveAccess {
-  readonly access: ClusterConnectionConfig;
+  readonly access: ConnectionConfig;
   readonly statuses: readonly MemberStatus[];
 }
 
-interface Answer extends Pick<ClusterConnectionConfig, 'clusterId' | 'members'> {
+interface Answer extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
   readonly url: string;
   readonly status: MemberStatus;
 }
@@ -76,7 +76,7 @@ function locateMembers({ members }: Answer, answers: readonly Answer[], urls: re
 }
 
 /** Asks the nodes at `urls`, and the members that they report. */
-async function survey(dir: string, urls: readonly string[], access: ClusterConnectionConfig): Promise<readonly Answer[]> {
+async function survey(dir: string, urls: readonly string[], access: ConnectionConfig): Promise<readonly Answer[]> {
   const asked = new Set<string>();
   const problems: string[] = [];
   const visit = async (url: string): Promise<readonly Answer[]> => {
@@ -97,7 +97,7 @@ async function survey(dir: string, urls: readonly string[], access: ClusterConne
   return answers;
 }
 
-async function ask(dir: string, url: string, access: ClusterConnectionConfig): Promise<Answer> {
+async function ask(dir: string, url: string, access: ConnectionConfig): Promise<Answer> {
   const connection = await dial(dir, 'admin', url);
   try {
     const status = parseRpcResult('node.status', await connection.request('node.status', {}, ASK_MS));

@@ -9,7 +9,7 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
 import { formatHostAndPort, machineOf } from '../files/machine-address.ts';
-import { type ClusterConnectionConfig, readClusterConnectionConfig } from '../files/operator-folder.ts';
+import { type ConnectionConfig, readClusterConnectionConfig } from '../files/operator-folder.ts';
 import { readLiveAccess } from './live-access.ts';
 import { requestMembershipChange } from './request-change.ts';
 
@@ -24,7 +24,7 @@ export interface RemoteMemberChangeDependencies {
 
 type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
 
-type Members = ClusterConnectionConfig['members'];
+type Members = ConnectionConfig['members'];
 
 export async function changeRemoteClusterMembers(
   control: RemoteMemberChangeDependencies,

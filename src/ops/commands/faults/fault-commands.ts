@@ -10,8 +10,8 @@ import { parseDiskOrClockFaultFlags } from '../../../store/fault/node-fault-effe
 import {
   DISK_AND_CLOCK_FAULT_KINDS,
   DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultCommandDescriptor,
   type DiskOrClockFaultOption,
+  type NodeFaultDescriptor,
 } from '../../../store/fault/node-faults.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
@@ -171,7 +171,7 @@ function toFlag(option: DiskOrClockFaultOption): Flag<string | null> {
 
 /** Commands of the node faults, such as `disk` and `clock`, created from the faults' descriptors. */
 const DESCRIBED_COMMANDS = DISK_AND_CLOCK_FAULT_KINDS.map((kind) => {
-  const { examples, options, summary }: DiskOrClockFaultCommandDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+  const { examples, options, summary }: NodeFaultDescriptor = DISK_AND_CLOCK_FAULTS[kind];
   const flags = { ...Object.fromEntries(Object.values(options).map((option) => [option.flag, toFlag(option)])), ...FAULT_FLAGS };
   return defineFault(
     { name: kind, summary, params: [NODES_PARAM], flags, examples, needs: 'node-faults' },
