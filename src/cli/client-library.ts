@@ -14,7 +14,7 @@ import { readRangePages } from '../client/range-pages.ts';
 import { CLIENT_SIGNATURES, CONSTRUCTOR_SIGNATURE, LOCAL_SIGNATURE } from '../client/signatures.ts';
 import { findCluster, findMemberProcesses } from '../ops/cluster/files/find-cluster.ts';
 import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
-import { loadLocalClusterClientOptions } from '../ops/cluster/local-client.ts';
+import { loadClientOptions } from '../ops/cluster/local-client.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
 
@@ -94,7 +94,7 @@ export class RaftKvClient extends ClusterClient {
     if (nodes.every(({ state }) => state === 'down')) {
       throw new ClusterError(`No node of '${file.name}' runs. Start it with: ${cliCommandForCluster(dir, 'start')}`);
     }
-    const found = await loadLocalClusterClientOptions(dir, file, 'client');
+    const found = await loadClientOptions(dir, file, 'client');
     // A program that retries after NO_QUORUM must not do so forever once the cluster is gone.
     const dial: NodeDialer = (request) =>
       found.dial(request).catch((error: unknown) => Promise.reject(error instanceof RpcError ? refuseIfGone(error) : error));

@@ -1,7 +1,7 @@
 /** Runs a parsed command line on the cluster that its flags select. */
 import { quoteForPosixShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { isPathRatherThanClusterName } from '../ops/cluster/files/home.ts';
+import { isPath } from '../ops/cluster/files/home.ts';
 import { argvName, type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
 import { type GivenFlag, listFlags, parseFlags } from '../ops/commands/flag.ts';
 import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
@@ -58,9 +58,9 @@ async function clusterOnDisk(spec: CommandSpec, args: CommandArgs, selected: str
     // The command reads the same file, and reports its mistakes.
     return (await readNodeConfigFromFolder(nodePath).catch(() => null))?.config.clusterName ?? null;
   }
-  if (spec.cluster === 'folder' && isPathRatherThanClusterName(selected)) {
-    const { readClusterConnectionConfig } = await import('../ops/cluster/files/operator-folder.ts');
-    return (await readClusterConnectionConfig(selected)).clusterName;
+  if (spec.cluster === 'folder' && isPath(selected)) {
+    const { readConnectionConfig } = await import('../ops/cluster/files/operator-folder.ts');
+    return (await readConnectionConfig(selected)).clusterName;
   }
   return spec.cluster === 'local' ? selected : null;
 }
@@ -113,7 +113,7 @@ function globalsOf(
 
 function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): void {
   const { cluster, urls, tokenFile, caFile, unclear } = globals;
-  const remote = urls.length > 0 ? '--url' : isPathRatherThanClusterName(cluster) ? `--cluster ${cluster}` : null;
+  const remote = urls.length > 0 ? '--url' : isPath(cluster) ? `--cluster ${cluster}` : null;
   if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
     const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {

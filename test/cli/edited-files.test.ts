@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseMachineAddresses } from '../../src/ops/cluster/files/machine-address.ts';
-import { createNodeDeploymentFolders } from '../../src/ops/cluster/files/machine-folders.ts';
+import { createMachineFolders } from '../../src/ops/cluster/files/machine-folders.ts';
 import { readPrivateFile } from '../../src/ops/cluster/files/private-files.ts';
 import { readUserSettings, userConfigDir, userSettingsPath } from '../../src/ops/terminal/settings-file.ts';
 import { loadNodeConfig } from '../../src/store/node/load-config.ts';
@@ -23,7 +23,7 @@ describe.each<[string, (text: string) => string | Buffer]>([
   ['trailing spaces', (text) => text.replaceAll('\n', ' \t\u00a0\n')],
 ])('with %s', (_, save) => {
   it('a node reads its configuration, tokens and certificates', async () => {
-    await createNodeDeploymentFolders({ out: join(dir, 'prod'), machines: parseMachineAddresses(['n1=127.0.0.1:7000']) });
+    await createMachineFolders({ out: join(dir, 'prod'), machines: parseMachineAddresses(['n1=127.0.0.1:7000']) });
     const path = (name: string): string => join(dir, 'prod', 'n1', name);
     const before = await loadNodeConfig(path('node.json'));
     const tokens = `# the team\n${before.tokens.client}\n`;

@@ -8,7 +8,7 @@ import { checkInWindows } from '../../src/check/windows.ts';
 import type { ReadOptions } from '../../src/client/kv-client.ts';
 import type { ConsoleOptions } from '../../src/console/terminal/options.ts';
 import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../src/lab/torture/progress.ts';
-import type { ClusterEvent, LiveLinearizabilityCheckResult } from '../../src/ops/cluster/driver.ts';
+import type { ClusterEvent, LinearizabilityStatus } from '../../src/ops/cluster/driver.ts';
 import type { KeyValue } from '../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../src/store/kv/history.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
@@ -47,7 +47,7 @@ const won = (node: string, ms: number): Partial<ClusterEvent> & { readonly text:
 });
 
 /** What a put, and a read that misses it, come to. */
-function tornTraffic(): Partial<LiveLinearizabilityCheckResult> {
+function tornTraffic(): Partial<LinearizabilityStatus> {
   const base = { process: 'c1', outcome: 'ok', stale: false, revision: 5, key: 'user:42' } as const;
   const history: readonly RecordedOperation[] = [
     { ...base, op: 'put', value: 'ann', call: 0, return: 900 },

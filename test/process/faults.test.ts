@@ -5,8 +5,8 @@ import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterEvent } from '../../src/ops/cluster/driver.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
-import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
-import { connectClusterByUrls, openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
+import { connectByUrls, openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { ids, leaderOf, sharedCluster, until } from './in-home.ts';
 
@@ -16,7 +16,7 @@ beforeEach(async () => {
   cluster = await healedCluster();
 });
 
-async function open(options: { readonly watch: boolean }): Promise<RaftkvClusterDriver> {
+async function open(options: { readonly watch: boolean }): Promise<NativeDriver> {
   const driver = await openLocalCluster('default', { home: cluster.home, ...options });
   onTestFinished(() => driver.close());
   return driver;
@@ -203,7 +203,7 @@ describe('a cluster known by its urls', () => {
   it('is watched and used, but not controlled', async () => {
     const { dir, file } = await findCluster({ home: cluster.home });
     const urls = file.nodes.map(({ url }) => url);
-    const driver = await connectClusterByUrls([...urls, 'ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'));
+    const driver = await connectByUrls([...urls, 'ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'));
     onTestFinished(() => driver.close());
     expect(driver.status()).toMatchObject({ name: 'default', dir: null });
     expect([...driver.capabilities].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership']);
@@ -213,7 +213,7 @@ describe('a cluster known by its urls', () => {
     await killNode(dir, leader);
     await until(() => (driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null));
     await until(() => driver.status().leader);
-    await expect(connectClusterByUrls(['ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'))).rejects.toThrow(
+    await expect(connectByUrls(['ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'))).rejects.toThrow(
       /None of these nodes answers/,
     );
   });

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { readActiveFaultLedger } from '../../src/ops/cluster/faults/ledger.ts';
+import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
@@ -38,7 +38,7 @@ async function states(): Promise<readonly string[]> {
 
 async function faultCount(): Promise<number> {
   const { dir } = await findCluster({ home: home.path });
-  return (await readActiveFaultLedger(dir)).faults.length;
+  return (await readLedger(dir)).faults.length;
 }
 
 describe('the guard', () => {

@@ -5,10 +5,10 @@ import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { operatorFolderPaths, readClusterConnectionConfig } from '../../src/ops/cluster/files/operator-folder.ts';
+import { operatorFolderPaths, readConnectionConfig } from '../../src/ops/cluster/files/operator-folder.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
-import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
-import { connectRemoteClusterByFolder } from '../../src/ops/cluster/open-driver.ts';
+import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
+import { connectByFolder } from '../../src/ops/cluster/open-driver.ts';
 import { listVoters } from '../../src/ops/explain/connectivity.ts';
 import { parseFirstAccessToken } from '../../src/store/node/access-tokens.ts';
 import { until } from './in-home.ts';
@@ -98,7 +98,7 @@ export class Machines {
   /** A program's client, which knows the members of this moment; closed by the caller. */
   async client(): Promise<ClusterClient> {
     const dir = join(this.desk, 'prod');
-    const { members } = await readClusterConnectionConfig(dir);
+    const { members } = await readConnectionConfig(dir);
     const token = parseFirstAccessToken(readFileSync(operatorFolderPaths.token(dir, 'client'), 'utf8'));
     return new ClusterClient({
       endpoints: members,
@@ -108,8 +108,8 @@ export class Machines {
   }
 
   /** A driver of the cluster, as the operator's commands have it; closed by the caller. */
-  connect(watch = false): Promise<RaftkvClusterDriver> {
-    return connectRemoteClusterByFolder(join(this.desk, 'prod'), { watch });
+  connect(watch = false): Promise<NativeDriver> {
+    return connectByFolder(join(this.desk, 'prod'), { watch });
   }
 
   /** Until exactly these nodes vote, all of them are up and one of them leads; resolves with the leader. */

@@ -4,7 +4,7 @@ import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import type { RaftkvClusterDriver } from '../../src/ops/cluster/native-driver.ts';
+import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
@@ -19,7 +19,7 @@ beforeEach(async () => {
 
 interface Running {
   readonly dir: string;
-  readonly driver: RaftkvClusterDriver;
+  readonly driver: NativeDriver;
   readonly client: ClusterClient;
   readonly leader: NodeId;
   readonly follower: NodeId;

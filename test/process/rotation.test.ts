@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import { issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
-import { createNodeDeploymentFolders } from '../../src/ops/cluster/files/machine-folders.ts';
+import { createMachineFolders } from '../../src/ops/cluster/files/machine-folders.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { freshHome, until } from './in-home.ts';
 
@@ -36,7 +36,7 @@ function servedSerial(port: number, ca: string): Promise<string> {
 it('without a failed call', async () => {
   const ports = await findFreePorts(3);
   const machines = ports.map((port, i) => ({ id: `n${i + 1}`, host: '127.0.0.1', port }));
-  const { dir, members } = await createNodeDeploymentFolders({ out: join(home.path, 'prod'), machines });
+  const { dir, members } = await createMachineFolders({ out: join(home.path, 'prod'), machines });
   const nodes = members.map(({ id }) => ({ id, folder: join(dir, id), process: run(join(dir, id, 'node.json')) }));
   const ca = await readFile(join(dir, 'ca.crt'), 'utf8');
   const oldToken = (await readFile(join(dir, 'client.token'), 'utf8')).trim();

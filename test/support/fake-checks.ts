@@ -1,11 +1,11 @@
-import type { InvariantCheckResult, LiveLinearizabilityCheckResult, SafetyChecks } from '../../src/ops/cluster/driver.ts';
+import type { InvariantCheckResult, LinearizabilityStatus, SafetyChecks } from '../../src/ops/cluster/driver.ts';
 import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/store/raft/invariants/invariant-list.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
 /** Everything was compared and holds; `broken` names what does not. */
 export function fakeChecks(
   broken: Partial<Record<ClusterInvariantId, string>> = {},
-  traffic: Partial<LiveLinearizabilityCheckResult> = {},
+  traffic: Partial<LinearizabilityStatus> = {},
 ): SafetyChecks {
   const promises = CLUSTER_INVARIANTS.map((promise, at): InvariantCheckResult => {
     const detail = broken[promise.id] ?? null;
@@ -30,7 +30,7 @@ export function fakeChecks(
   };
 }
 
-export const NO_TRAFFIC: LiveLinearizabilityCheckResult = {
+export const NO_TRAFFIC: LinearizabilityStatus = {
   verdict: 'none',
   checked: 0,
   waiting: 0,

@@ -1,10 +1,10 @@
 /** The process that removes a test's home when its standard input closes: the test runner has ended without doing so. */
 import { text } from 'node:stream/consumers';
-import { CLEANUP_GUARD_RELEASE_MESSAGE } from '../../ops/cluster/faults/guard-messages.ts';
+import { GUARD_RELEASE } from '../../ops/cluster/faults/guard-messages.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
 const [home] = process.argv.slice(2);
 const message = await text(process.stdin).catch(() => '');
-if (home !== undefined && !message.includes(CLEANUP_GUARD_RELEASE_MESSAGE)) {
+if (home !== undefined && !message.includes(GUARD_RELEASE)) {
   await (await import('./test-home.ts')).removeTestHome(home);
 }

@@ -6,7 +6,7 @@ import { basename, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { packageFileUrl } from '../../base/package-files.ts';
-import { CLEANUP_GUARD_RELEASE_MESSAGE } from '../../ops/cluster/faults/guard-messages.ts';
+import { GUARD_RELEASE } from '../../ops/cluster/faults/guard-messages.ts';
 import { listClusters, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
 import { commandLineOf, listProcesses, trySignal } from '../../ops/cluster/processes/process-table.ts';
 import { spawnDetachedProgram } from '../../ops/cluster/processes/program.ts';
@@ -28,7 +28,7 @@ export async function createTestHome(): Promise<TestHome> {
     path,
     remove: async () => {
       await removeTestHome(path);
-      input?.end(CLEANUP_GUARD_RELEASE_MESSAGE);
+      input?.end(GUARD_RELEASE);
     },
   };
 }

@@ -17,7 +17,7 @@ import type {
   ObservedNode,
 } from '../../ops/cluster/driver.ts';
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
-import { convertLedgerEntryToActiveFault } from '../../ops/cluster/faults/ledger.ts';
+import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
@@ -91,7 +91,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
       nodes,
       leader: leader?.id ?? null,
       term: asTerm(newest),
-      faults: this.#host.ledger.faults.map(convertLedgerEntryToActiveFault),
+      faults: this.#host.ledger.faults.map(toActiveFault),
     };
   }
 

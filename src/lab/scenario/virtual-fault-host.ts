@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { NodeProcessState } from '../../ops/cluster/driver.ts';
 import type { FaultHost } from '../../ops/cluster/faults/fault-controller.ts';
-import { combineActiveFaultRules, EMPTY_ACTIVE_FAULT_LEDGER, type FaultLedger } from '../../ops/cluster/faults/ledger.ts';
+import { combineActiveFaultRules, EMPTY_LEDGER, type FaultLedger } from '../../ops/cluster/faults/ledger.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
@@ -12,7 +12,7 @@ export class VirtualFaultHost implements FaultHost {
   readonly isLenient = true;
   /** Whether a cut also loses the messages that are already on the link. Runs that 0.3.0 saved depend on their arrival. */
   cutsInFlight = false;
-  ledger = EMPTY_ACTIVE_FAULT_LEDGER;
+  ledger = EMPTY_LEDGER;
   readonly #cluster: SimCluster;
   /** Offset of each node's wall clock in milliseconds, as set by clock faults. */
   readonly #offsets = new Map<NodeId, number>();

@@ -6,7 +6,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
-import { createNodeDeploymentFolders } from '../cluster/files/machine-folders.ts';
+import { createMachineFolders } from '../cluster/files/machine-folders.ts';
 import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
@@ -59,7 +59,7 @@ async function restoreForMachines(
   if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
   const voters = machines.map(({ id }) => id);
   const restored = await load(invocation);
-  const created = await createNodeDeploymentFolders({
+  const created = await createMachineFolders({
     out,
     machines,
     settings: restored.settings,

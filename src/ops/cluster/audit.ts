@@ -7,12 +7,7 @@ import { parseAccessTokens } from '../../store/node/access-tokens.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/fingerprints.ts';
 import type { ClusterAudit, ClusterStatus } from './driver.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
-import {
-  operatorFolderPaths as paths,
-  readClusterConnectionConfig,
-  readOperatorFile,
-  TOKEN_ROLES,
-} from './files/operator-folder.ts';
+import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile, TOKEN_ROLES } from './files/operator-folder.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
 const ATTEMPTS = 4;
@@ -31,7 +26,7 @@ export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus,
   const dir = cluster.operatorDir;
   if (dir === undefined) return { credentials, errors };
   const statuses = answering.flatMap(({ status }) => status ?? []);
-  const { adopted, settings } = await readFolderSettings(dir, await readClusterConnectionConfig(dir), statuses);
+  const { adopted, settings } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
   return { credentials, errors, folder: { adopted, settings, credentials: await readFolderCredentials(dir) } };
 }
 

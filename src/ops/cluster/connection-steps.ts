@@ -35,7 +35,7 @@ export async function diagnoseConnection(target: ConnectionCheckTarget): Promise
   const checks: readonly ConnectionCheckStep[] = [
     ['address', () => describeHostNameResolution(at.host)],
     ['connection', () => describeTcpReachability(at)],
-    ...(target.url.startsWith('wss:') ? [['certificate', () => describeServerTlsCertificate(at, trust)] as const] : []),
+    ...(target.url.startsWith('wss:') ? [['certificate', () => describeServerCertificate(at, trust)] as const] : []),
     ['token', () => presentToken(target)],
     ['node', () => askNode(target)],
   ];
@@ -98,7 +98,7 @@ export async function describeTcpReachability(at: HostAndPort): Promise<string> 
  * Connects to a node and checks its TLS certificate. `tls` has the authority to trust, and a client certificate if the server
  * requires one.
  */
-export async function describeServerTlsCertificate(
+export async function describeServerCertificate(
   at: HostAndPort,
   tls: { readonly ca?: string; readonly cert?: string; readonly key?: string },
 ): Promise<string> {

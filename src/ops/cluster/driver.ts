@@ -203,7 +203,7 @@ export interface InvariantCheckResult extends ClusterInvariantDescription {
  * The range of log entries that was compared entry by entry between the nodes. Skipped entries are checked only through
  * hashes of the state.
  */
-export interface LogRangeComparedBetweenNodes {
+export interface ComparedLogRange {
   readonly from: number;
   readonly to: number;
   /**
@@ -216,7 +216,7 @@ export interface LogRangeComparedBetweenNodes {
 }
 
 /** Result of the linearizability check of this program's own reads and writes. */
-export interface LiveLinearizabilityCheckResult {
+export interface LinearizabilityStatus {
   readonly verdict: 'none' | 'linearizable' | 'not-linearizable' | 'gave-up';
   /** Number of operations that were checked for linearizability. */
   readonly checked: number;
@@ -238,8 +238,8 @@ export interface LiveLinearizabilityCheckResult {
 
 export interface SafetyChecks {
   readonly promises: readonly InvariantCheckResult[];
-  readonly coverage: LogRangeComparedBetweenNodes;
-  readonly traffic: LiveLinearizabilityCheckResult;
+  readonly coverage: ComparedLogRange;
+  readonly traffic: LinearizabilityStatus;
 }
 
 export type ClusterEventKind = 'role' | 'election' | 'vote' | 'log' | 'process' | 'fault' | 'request' | 'command' | 'note';
@@ -344,7 +344,7 @@ export interface KeyStorageUsageByPrefix {
 }
 
 /** Write protection of a cluster driver. While this gate is closed, the driver refuses all writes and actions. */
-export interface ClusterDriverWriteProtection {
+export interface WriteProtection {
   readonly isOpen: boolean;
   /** Why writes to this cluster cannot be enabled: its configuration makes it read-only. Null if they can be enabled. */
   readonly pinned: string | null;
@@ -365,7 +365,7 @@ export interface ClusterDriver {
   /** Starts to collect the Raft messages between the nodes. Absent if the database engine has no trace. */
   followMessages?(onChange: () => void): MessageFeed;
   /** Write protection of this driver; absent if changes are always allowed. */
-  readonly gate?: ClusterDriverWriteProtection;
+  readonly gate?: WriteProtection;
   readonly capabilities: ReadonlySet<DriverCapability>;
   readonly kv: KvClient;
   /** True while this program owns the cluster's nodes: it launched them and will stop them when the driver closes. */

@@ -8,9 +8,9 @@ import { type CertificateWithKey, isSignedBy, issueClientCertificate } from './f
 import { etcdApiFolder } from './files/etcd-api.ts';
 import { parseJsonFileTextOrNull } from './files/file-schemas.ts';
 import { type ClusterSelector, findCluster } from './files/find-cluster.ts';
-import { cliCommandForCluster, isPathRatherThanClusterName } from './files/home.ts';
+import { cliCommandForCluster, isPath } from './files/home.ts';
 import { formatHostAndPort, machineOf } from './files/machine-address.ts';
-import { operatorFolderPaths, readClusterConnectionConfig } from './files/operator-folder.ts';
+import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
 import { readPrivateFile, replacePrivateFile } from './files/private-files.ts';
 
 export interface EtcdAccess {
@@ -25,7 +25,7 @@ const read = (path: string): Promise<string | null> => readPrivateFile(path, MAX
 
 /** `which.name` may be the folder of `init`. Rejects with a ClusterError if the cluster does not serve etcd's API. */
 export async function findEtcdAccess(which: ClusterSelector): Promise<EtcdAccess> {
-  if (which.name !== undefined && isPathRatherThanClusterName(which.name)) return folderAccess(resolve(which.name));
+  if (which.name !== undefined && isPath(which.name)) return folderAccess(resolve(which.name));
   const { dir, file } = await findCluster(which);
   if (file.engine === 'etcd') return { endpoints: file.nodes.map(({ port }) => `127.0.0.1:${port}`), authorityDir: null };
   const { ports, noLogin = false } = file.options.etcdApi ?? {};
@@ -38,7 +38,7 @@ export async function findEtcdAccess(which: ClusterSelector): Promise<EtcdAccess
 
 async function folderAccess(dir: string): Promise<EtcdAccess> {
   const endpoints: string[] = [];
-  for (const member of (await readClusterConnectionConfig(dir)).members) {
+  for (const member of (await readConnectionConfig(dir)).members) {
     const api = parseJsonFileTextOrNull(NodeConfig, (await read(operatorFolderPaths.config(dir, member.id))) ?? '')?.etcdApi;
     if (api === undefined) continue;
     endpoints.push(api.url === undefined ? formatHostAndPort({ ...machineOf(member), port: api.port }) : new URL(api.url).host);

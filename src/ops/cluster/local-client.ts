@@ -19,11 +19,11 @@ export async function createLocalClusterClient(
   file: ClusterConfig,
   role: 'client' | 'admin',
 ): Promise<ClusterClient> {
-  return new ClusterClient(await loadLocalClusterClientOptions(dir, file, role));
+  return new ClusterClient(await loadClientOptions(dir, file, role));
 }
 
 /** The options of a client that reaches only nodes that serve the data in `dir`. */
-export async function loadLocalClusterClientOptions(
+export async function loadClientOptions(
   dir: string,
   file: ClusterConfig,
   role: 'client' | 'admin',

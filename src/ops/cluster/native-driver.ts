@@ -36,13 +36,13 @@ import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
 import { ClusterMonitor } from './watch/cluster-watch.ts';
 import { LiveClusterChecks } from './watch/live-checks.ts';
-import { ClusterMemberListTracker } from './watch/member-follower.ts';
+import { MemberTracker } from './watch/member-follower.ts';
 import { NO_ANSWER } from './watch/silent-nodes.ts';
 import { type ClusterNameAndNodes, ClusterStatusStore } from './watch/status-store.ts';
 import { TraceWatch } from './watch/trace-watch.ts';
 
 /** What a cluster driver needs to control a cluster whose folder is on this machine. */
-export interface LocalClusterDriverDependencies {
+export interface LocalDriverOptions {
   readonly dir: string;
   readonly file: ClusterConfig;
   readonly admin: ClusterClient;
@@ -53,19 +53,19 @@ export interface LocalClusterDriverDependencies {
 }
 
 /** What a cluster driver needs to change a cluster that is known only by its URLs. */
-export interface RemoteClusterDriverDependencies {
+export interface RemoteDriverOptions {
   /** Client for administration calls. Nodes refuse these calls if it has only a client token. */
   readonly admin: ClusterClient;
   /** The operator's folder, which `init` has written; null if only the URLs of the nodes are known. */
   readonly operatorDir: string | null;
 }
 
-export interface RaftkvClusterDriverDependencies {
+export interface NativeDriverOptions {
   readonly start: ClusterNameAndNodes;
   readonly client: ClusterClient;
-  readonly local: LocalClusterDriverDependencies | null;
+  readonly local: LocalDriverOptions | null;
   /** Access for administration by URL. Without it, a cluster that has no folder on this machine cannot be administered. */
-  readonly remote?: RemoteClusterDriverDependencies | null;
+  readonly remote?: RemoteDriverOptions | null;
   /**
    * True: the driver keeps the cluster status up to date by itself, and reports events. False: only calls such as `refresh`
    * update it.
@@ -91,22 +91,22 @@ const REMOTE: readonly DriverCapability[] = ['transfer-leadership', 'elections',
 const NO_DATABASE_FILE =
   'This store keeps its data in memory: there is no database file to compact, to defragment or to fill up.';
 
-export class RaftkvClusterDriver implements ClusterDriver {
+export class NativeDriver implements ClusterDriver {
   readonly capabilities: ReadonlySet<DriverCapability>;
   readonly kv: KvClient;
   readonly #client: ClusterClient;
   readonly #checks: LiveClusterChecks;
   readonly #keeper: ClusterStatusStore;
   readonly #watch: ClusterMonitor;
-  readonly #local: LocalClusterDriverDependencies | null;
-  readonly #remote: RemoteClusterDriverDependencies | null;
-  readonly #members: ClusterMemberListTracker;
+  readonly #local: LocalDriverOptions | null;
+  readonly #remote: RemoteDriverOptions | null;
+  readonly #members: MemberTracker;
   readonly #watches: boolean;
   #ownsNodes: boolean;
   #hasAsked = false;
   #closing: Promise<void> | null = null;
 
-  constructor({ start, client, local, remote = null, watch, ownsNodes }: RaftkvClusterDriverDependencies) {
+  constructor({ start, client, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
     this.#client = client;
     this.#checks = new LiveClusterChecks({
       logRows: (node, from, limit) => this.logRows(node, from, limit),
@@ -121,7 +121,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
     this.#keeper = new ClusterStatusStore(start);
     const admin = local?.admin ?? remote?.admin;
     const clients = admin === undefined ? [client] : [client, admin];
-    this.#members = new ClusterMemberListTracker({ clients, keeper: this.#keeper, local });
+    this.#members = new MemberTracker({ clients, keeper: this.#keeper, local });
     const options = { client, keeper: this.#keeper, members: this.#members, dir: start.dir, checks: this.#checks };
     this.#watch = new ClusterMonitor({ ...options, onPoll: () => void this.#endDueFaults() });
     if (watch) this.#watch.start();
@@ -236,7 +236,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
     return this.#closing;
   }
 
-  #carryOut(local: LocalClusterDriverDependencies, action: ClusterAction): Promise<ClusterActionResult> {
+  #carryOut(local: LocalDriverOptions, action: ClusterAction): Promise<ClusterActionResult> {
     if (isLastingFaultAction(action)) return this.#setFault(local, action);
     switch (action.type) {
       case 'rot':
@@ -289,7 +289,7 @@ export class RaftkvClusterDriver implements ClusterDriver {
     }
   }
 
-  async #setFault(local: LocalClusterDriverDependencies, action: LastingFaultAction): Promise<ClusterActionResult> {
+  async #setFault(local: LocalDriverOptions, action: LastingFaultAction): Promise<ClusterActionResult> {
     await local.guard?.stand();
     const result = await local.faults.set(action);
     // A fault with a time limit must be healed when it expires. A driver that watches the cluster does that itself; otherwise a
@@ -300,17 +300,14 @@ export class RaftkvClusterDriver implements ClusterDriver {
     return result;
   }
 
-  async #rot(
-    local: LocalClusterDriverDependencies,
-    action: Extract<ClusterAction, { readonly type: 'rot' }>,
-  ): Promise<ClusterActionResult> {
+  async #rot(local: LocalDriverOptions, action: Extract<ClusterAction, { readonly type: 'rot' }>): Promise<ClusterActionResult> {
     await local.guard?.stand();
     const result = await local.faults.rot(action);
     this.#watch.tellFault(`rot ${action.nodes.join(',')}`);
     return result;
   }
 
-  async #stall(local: LocalClusterDriverDependencies, nodes: readonly NodeId[], ms: number): Promise<ClusterActionResult> {
+  async #stall(local: LocalDriverOptions, nodes: readonly NodeId[], ms: number): Promise<ClusterActionResult> {
     await Promise.all(nodes.map((node) => local.admin.admin(node, 'fault.stall', { ms }, { retry: false })));
     const text = `stall ${nodes.join(',')} ${ms}ms`;
     this.#watch.tellFault(text);
@@ -382,7 +379,7 @@ function capabilitiesOf({ options }: ClusterConfig): readonly DriverCapability[]
   return options.operationLog === true ? [...LOCAL, 'power-loss'] : LOCAL;
 }
 
-async function stop(local: LocalClusterDriverDependencies): Promise<ClusterActionResult> {
+async function stop(local: LocalDriverOptions): Promise<ClusterActionResult> {
   const stopped = await stopAllNodes(local.dir);
   return { text: stopped.length === 0 ? 'no node was running' : `stopped ${stopped.join(', ')}`, fault: null };
 }

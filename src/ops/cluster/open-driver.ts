@@ -20,10 +20,10 @@ import {
 } from './faults/guard-process.ts';
 import { localFaults } from './faults/local-faults.ts';
 import { findCluster } from './files/find-cluster.ts';
-import { operatorFolderPaths, readClusterConnectionConfig } from './files/operator-folder.ts';
+import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
 import { readPrivateFile } from './files/private-files.ts';
 import { createLocalClusterClient } from './local-client.ts';
-import { RaftkvClusterDriver } from './native-driver.ts';
+import { NativeDriver } from './native-driver.ts';
 
 export interface OpenLocalClusterOptions {
   /** Folder that contains all clusters of this machine. Default: `$RAFTKV_HOME` or the platform's data folder. */
@@ -42,7 +42,7 @@ export interface OpenLocalClusterOptions {
 }
 
 /** Opens a cluster on this machine. Rejects with a ClusterError if no cluster has this name. */
-export async function openLocalCluster(name: string, options: OpenLocalClusterOptions = {}): Promise<RaftkvClusterDriver> {
+export async function openLocalCluster(name: string, options: OpenLocalClusterOptions = {}): Promise<NativeDriver> {
   const { watch = true, ownsNodes = false } = options;
   const { dir, file } = await findCluster({ name, ...(options.home === undefined ? {} : { home: options.home }) });
   const owner = options.owner ?? (watch ? createConsoleOwnerId() : 'cli');
@@ -53,7 +53,7 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
     createLocalClusterClient(dir, file, 'admin'),
   ]);
   const local = { dir, file, admin, faults: localFaults(dir, file, owner, admin), owner, guard };
-  const driver = new RaftkvClusterDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
+  const driver = new NativeDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
   // Reads which node processes run. Without this call, the first cluster status would not show it.
   await driver.poll();
   return driver;
@@ -82,12 +82,12 @@ export interface ConnectByUrlsOptions {
 }
 
 /** Opens a cluster on several machines with the URLs and tokens in the operator's folder, which `init` has written. */
-export async function connectRemoteClusterByFolder(
+export async function connectByFolder(
   dir: string,
   { mayBeSilent = false, ...options }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined },
-): Promise<RaftkvClusterDriver> {
-  const { clusterName, members } = await readClusterConnectionConfig(dir);
-  return connectClusterByUrls(
+): Promise<NativeDriver> {
+  const { clusterName, members } = await readConnectionConfig(dir);
+  return connectByUrls(
     members.map(({ url }) => url),
     operatorFolderPaths.token(dir, 'client'),
     {
@@ -104,11 +104,11 @@ export async function connectRemoteClusterByFolder(
  * Opens a cluster by the urls of some or all of its nodes; those that do not answer are left out. `tokenFile` must be
  * readable by its owner alone. Rejects with a ClusterError when no node answers.
  */
-export async function connectClusterByUrls(
+export async function connectByUrls(
   urls: readonly string[],
   tokenFile: string,
   options: ConnectByUrlsOptions = {},
-): Promise<RaftkvClusterDriver> {
+): Promise<NativeDriver> {
   const token = await readTokenFile(tokenFile);
   const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
   const tls = ca === null ? {} : { tls: { ca } };
@@ -127,7 +127,7 @@ export async function connectClusterByUrls(
   const client = new ClusterClient({ endpoints: nodes, clusterId, token, ...tls });
   const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
   const admin = new ClusterClient({ endpoints: nodes, clusterId, token: adminToken, ...tls });
-  return new RaftkvClusterDriver({
+  return new NativeDriver({
     start: { ...start, dir: null, operatorDir: options.operatorDir },
     client,
     local: null,

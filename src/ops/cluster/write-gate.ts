@@ -2,7 +2,7 @@
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isReadOnly } from '../../client/call.ts';
-import type { ClusterDriver, ClusterDriverWriteProtection } from './driver.ts';
+import type { ClusterDriver, WriteProtection } from './driver.ts';
 import { createDriverWithReplacedMethods } from './driver-with.ts';
 
 const READ_ONLY = 'Read-only: nothing was sent.';
@@ -17,7 +17,7 @@ export function createClusterDriverWriteProtection({
 }: {
   readonly isOpen: boolean;
   readonly pinned: string | null;
-}): ClusterDriverWriteProtection {
+}): WriteProtection {
   let open = isOpen && pinned === null;
   return {
     pinned:
@@ -34,12 +34,12 @@ export function createClusterDriverWriteProtection({
   };
 }
 
-export function assertWritable(gate: ClusterDriverWriteProtection | undefined): void {
+export function assertWritable(gate: WriteProtection | undefined): void {
   if (gate?.isOpen === false) throw new RpcError('FORBIDDEN', { detail: gate.pinned ?? READ_ONLY, reason: 'read-only' });
 }
 
 /** Wraps a driver so that writes and actions are refused while `gate` is closed. Closing and detaching are always allowed. */
-export function addWriteGateToClusterDriver(driver: ClusterDriver, gate: ClusterDriverWriteProtection): ClusterDriver {
+export function addWriteGateToClusterDriver(driver: ClusterDriver, gate: WriteProtection): ClusterDriver {
   const gated =
     <Argument, Result>(run: (argument: Argument) => Promise<Result>) =>
     async (argument: Argument): Promise<Result> => {

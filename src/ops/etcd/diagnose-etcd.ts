@@ -3,7 +3,7 @@ import {
   type ConnectionCheckResult,
   type ConnectionCheckStep,
   describeHostNameResolution,
-  describeServerTlsCertificate,
+  describeServerCertificate,
   describeTcpReachability,
   parseUrlHostAndPort,
   runConnectionChecks,
@@ -29,7 +29,7 @@ export async function diagnoseEtcdConnection(target: DiagnosedEtcdTarget): Promi
   const checks: readonly ConnectionCheckStep[] = [
     ['address', () => describeHostNameResolution(at.host)],
     ['connection', () => describeTcpReachability(at)],
-    ...(url.startsWith('https:') ? [['certificate', () => describeServerTlsCertificate(at, transport.tls)] as const] : []),
+    ...(url.startsWith('https:') ? [['certificate', () => describeServerCertificate(at, transport.tls)] as const] : []),
     ['version', () => describeVersion(transport, target)],
     ['login', () => describeLogin(transport, target)],
     ['node', () => describeMember(transport, target)],

@@ -13,7 +13,7 @@ import {
   spawnFaultCleanupGuard,
   spawnFaultExpiryGuard,
 } from '../cluster/faults/guard-process.ts';
-import { convertLedgerEntryToActiveFault, readActiveFaultLedger } from '../cluster/faults/ledger.ts';
+import { readLedger, toActiveFault } from '../cluster/faults/ledger.ts';
 import { localFaults } from '../cluster/faults/local-faults.ts';
 import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
 import type { LocalClusterEngine } from '../cluster/launch/launch.ts';
@@ -172,7 +172,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   }
 
   async poll(): ReturnType<LocalEtcdMemberController['poll']> {
-    return (await readActiveFaultLedger(this.#options.dir)).faults.map(convertLedgerEntryToActiveFault);
+    return (await readLedger(this.#options.dir)).faults.map(toActiveFault);
   }
 
   detach(): void {

@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type MachineAddress, parseMachineAddresses } from '../cluster/files/machine-address.ts';
-import { type CreatedNodeDeploymentFolders, createNodeDeploymentFolders } from '../cluster/files/machine-folders.ts';
+import { createMachineFolders, type MachineFolders } from '../cluster/files/machine-folders.ts';
 import { nodeSettings } from '../commands/program-commands.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -21,7 +21,7 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
   }
   const machines = parseMachineAddresses(nodes);
   if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
-  const created = await createNodeDeploymentFolders({
+  const created = await createMachineFolders({
     out,
     machines,
     settings: nodeSettings(flags),
@@ -36,10 +36,7 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
 }
 
 /** The output of `init`: the created folders, and the commands that copy them to their machines and start the nodes. */
-export function describeNodeDeploymentFolders(
-  created: CreatedNodeDeploymentFolders,
-  machines: readonly MachineAddress[],
-): readonly string[] {
+export function describeNodeDeploymentFolders(created: MachineFolders, machines: readonly MachineAddress[]): readonly string[] {
   const dir = relative(process.cwd(), created.dir) || '.';
   const shown = quoteWordIfNeeded(dir.startsWith('..') ? created.dir : dir);
   return [

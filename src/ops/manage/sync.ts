@@ -3,10 +3,10 @@ import { resolve } from 'node:path';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { planFolderUpdate } from '../cluster/files/folder-update.ts';
-import { isPathRatherThanClusterName } from '../cluster/files/home.ts';
+import { isPath } from '../cluster/files/home.ts';
 import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { remoteNodeWebSocketUrl } from '../cluster/files/machine-folders.ts';
-import { readClusterConnectionConfig } from '../cluster/files/operator-folder.ts';
+import { readConnectionConfig } from '../cluster/files/operator-folder.ts';
 import { type Contact, readLiveAccess } from '../cluster/members/live-access.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -29,7 +29,7 @@ export async function runSync({ io, globals, args }: CliCommandInvocation): Prom
 
 export async function runRenew({ io, globals }: CliCommandInvocation): Promise<number> {
   const dir = folderOf(globals);
-  const { access, write } = await planFolderUpdate(dir, await readClusterConnectionConfig(dir), { renews: true });
+  const { access, write } = await planFolderUpdate(dir, await readConnectionConfig(dir), { renews: true });
   await write();
   const lines = [
     `renewed the certificates of the authority and of ${access.members.map(({ id }) => id).join(', ')} in ${dir}`,
@@ -42,7 +42,7 @@ export async function runRenew({ io, globals }: CliCommandInvocation): Promise<n
 }
 
 function folderOf({ cluster }: CliCommandInvocation['globals']): string {
-  if (isPathRatherThanClusterName(cluster)) return cluster;
+  if (isPath(cluster)) return cluster;
   throw new UsageError('this command updates the folder that init has written', { next: 'name it: --cluster ./prod' });
 }
 

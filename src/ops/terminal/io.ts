@@ -1,7 +1,7 @@
 /** The streams, the environment and the clusters that a command uses. Tests pass their own. */
 
 import type { ClusterDriver } from '../cluster/driver.ts';
-import { isPathRatherThanClusterName } from '../cluster/files/home.ts';
+import { isPath } from '../cluster/files/home.ts';
 import type { ProgramFlags } from '../commands/program-commands.ts';
 import { type EtcdLoginOptions, isEtcdUrl, readEtcdCredentials } from './etcd-target.ts';
 
@@ -87,16 +87,15 @@ async function openTarget(target: ClusterTarget, options: CliDriverOptions): Pro
 
 async function openUnprotected(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
   if (target.urls.some(isEtcdUrl)) return openEtcdUrls(target, options);
-  const { connectRemoteClusterByFolder, connectClusterByUrls } = await import('../cluster/open-driver.ts');
+  const { connectByFolder, connectByUrls } = await import('../cluster/open-driver.ts');
   if (target.urls.length > 0) {
     const { UsageError } = await import('../../base/usage-error.ts');
     if (target.tokenFile === null)
       throw new UsageError('a cluster given by urls needs its token', { next: 'add --token-file FILE' });
     const caFile = target.caFile === null ? {} : { caFile: target.caFile };
-    return connectClusterByUrls(target.urls, target.tokenFile, { watch: options.watch, ...caFile });
+    return connectByUrls(target.urls, target.tokenFile, { watch: options.watch, ...caFile });
   }
-  if (isPathRatherThanClusterName(target.cluster))
-    return connectRemoteClusterByFolder(target.cluster, { watch: options.watch, mayBeSilent: options.mayBeSilent });
+  if (isPath(target.cluster)) return connectByFolder(target.cluster, { watch: options.watch, mayBeSilent: options.mayBeSilent });
   const home = target.home === null ? {} : { home: target.home };
   const { openLocalClusterOfAnyEngine } = await import('./open-local.ts');
   return openLocalClusterOfAnyEngine(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });

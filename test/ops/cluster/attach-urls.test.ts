@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { connectClusterByUrls } from '../../../src/ops/cluster/open-driver.ts';
+import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
@@ -37,7 +37,7 @@ afterEach(async () => {
 async function problem(scheme: string, token: string): Promise<string> {
   const file = join(dir, 'token');
   await writeFile(file, token, { mode: 0o600 });
-  return connectClusterByUrls([`${scheme}://127.0.0.1:${server.port}/`], file).then(
+  return connectByUrls([`${scheme}://127.0.0.1:${server.port}/`], file).then(
     () => 'attached',
     (error) => String(error.message).replaceAll(String(server.port), 'PORT'),
   );

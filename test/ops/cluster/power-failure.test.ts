@@ -8,7 +8,7 @@ import {
   clusterFilePaths,
   createClusterDir,
   fsyncClusterDir,
-  replaceClusterConfigAndTokens,
+  replaceClusterIdentity,
   writeClusterConfig,
   writeNodeConfigs,
 } from '../../../src/ops/cluster/files/directory.ts';
@@ -93,6 +93,6 @@ it('so do new ports and new tokens', async () => {
   unsynced.clear();
   await writeClusterConfig(dir, { ...FILE, createdAt: 5 });
   expect([...unsynced]).toEqual([]);
-  await replaceClusterConfigAndTokens(dir, FILE);
+  await replaceClusterIdentity(dir, FILE);
   expect([...unsynced]).toEqual([]);
 });

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { ClusterRecordingDeltaEncoder } from '../../../src/ops/cluster/recording/frame.ts';
-import { applyClusterRecordingFrame, parseClusterRecordingFrame } from '../../../src/ops/cluster/recording/read-frame.ts';
+import { FrameEncoder } from '../../../src/ops/cluster/recording/frame.ts';
+import { applyRecordingFrame, parseRecordingFrame } from '../../../src/ops/cluster/recording/read-frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { findEtcdDatabaseProblems } from '../../../src/ops/explain/database-troubles.ts';
 import { forecastFault } from '../../../src/ops/explain/forecast.ts';
@@ -19,8 +19,8 @@ it('finds alarms of former members and different data, also in a recording', () 
   ];
   const databases = { formerAlarms: [{ memberId: 'ff', alarm: 'no-space' }], comparison: { groups, skipped: [] } } as const;
   const live: ClusterStatus = { ...statusesOfDatabases(), databases };
-  const frame = JSON.stringify(new ClusterRecordingDeltaEncoder().write(live, [], 0, 0, true));
-  for (const status of [live, applyClusterRecordingFrame(null, parseClusterRecordingFrame(frame))])
+  const frame = JSON.stringify(new FrameEncoder().write(live, [], 0, 0, true));
+  for (const status of [live, applyRecordingFrame(null, parseRecordingFrame(frame))])
     expect(findEtcdDatabaseProblems(status)).toMatchObject([
       { kind: 'alarm', severity: 'error', remedy: [{ name: 'disarm' }] },
       { kind: 'diverged', severity: 'error', nodes: [n3] },

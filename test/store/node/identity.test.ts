@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { connectClusterByUrls } from '../../../src/ops/cluster/open-driver.ts';
+import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
 import { createSeed, writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { readFeatures } from '../../../src/store/node/data/features-file.ts';
@@ -78,7 +78,7 @@ it('refuses commands while two clusters answer, and names the way out', async ()
   configure('n1', ['n1']);
   configure('n2', ['n2'], { clusterId: 'b'.repeat(32) });
   await start('n1', 'n2');
-  const opening = connectClusterByUrls(['n1', 'n2'].map(urlOf), join(root, 'client'), { watch: false, operatorDir: './prod' });
+  const opening = connectByUrls(['n1', 'n2'].map(urlOf), join(root, 'client'), { watch: false, operatorDir: './prod' });
   await expect(opening).rejects.toThrow(/a{32} at n1 .*b{32} at n2 .*sync NODE --cluster \.\/prod/s);
 });
 

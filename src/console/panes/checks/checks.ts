@@ -3,12 +3,7 @@
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
-import type {
-  InvariantCheckResult,
-  LiveLinearizabilityCheckResult,
-  LogRangeComparedBetweenNodes,
-  SafetyChecks,
-} from '../../../ops/cluster/driver.ts';
+import type { ComparedLogRange, InvariantCheckResult, LinearizabilityStatus, SafetyChecks } from '../../../ops/cluster/driver.ts';
 import { FILTER, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY_PROBLEM } from '../../actions/keys.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -111,7 +106,7 @@ function titleOf({ promises }: SafetyChecks): string {
 }
 
 /** Describes which part of the logs the invariant checks have compared entry by entry. */
-function coverageWords({ from, to, behind, skipped }: LogRangeComparedBetweenNodes): Row {
+function coverageWords({ from, to, behind, skipped }: ComparedLogRange): Row {
   if (to === 0) return [dim('no entries read yet')];
   const late: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} left`, 'warn')];
   const gone: Row = skipped === 0 ? [] : [dim(`, ${formatWithCommas(skipped)} by hash only`)];
@@ -145,7 +140,7 @@ function glyphOf(state: InvariantCheckResult['state'], glyphs: Glyphs): string {
   return state === 'holds' ? glyphs.holds : glyphs.ellipsis;
 }
 
-function trafficRows(traffic: LiveLinearizabilityCheckResult, width: number, glyphs: Glyphs, keymap: Keymap): readonly Row[] {
+function trafficRows(traffic: LinearizabilityStatus, width: number, glyphs: Glyphs, keymap: Keymap): readonly Row[] {
   const { verdict, checked, waiting, unknown, leftOut, lastAt, detail } = traffic;
   if (verdict === 'none') {
     const none: Row =
@@ -175,7 +170,7 @@ const howToSee = (keymap: Keymap): Row => [
 
 const VERDICTS: Readonly<
   Record<
-    Exclude<LiveLinearizabilityCheckResult['verdict'], 'none'>,
+    Exclude<LinearizabilityStatus['verdict'], 'none'>,
     (glyphs: Glyphs) => readonly [glyph: string, words: string, style: Style]
   >
 > = {

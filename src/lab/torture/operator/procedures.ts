@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { createAccessToken } from '../../../ops/cluster/files/directory.ts';
-import { encodeClusterConnectionConfig } from '../../../ops/cluster/files/operator-folder.ts';
+import { encodeConnectionConfig } from '../../../ops/cluster/files/operator-folder.ts';
 import { clone, erase, revert, rewind } from './accidents.ts';
 import type { Operator } from './operator.ts';
 import { createCluster, electsLeader, lastNumber } from './steps.ts';
@@ -120,7 +120,7 @@ async function readdress(op: Operator): Promise<void> {
   await op.stop(...ids);
   const members = [];
   for (const id of ids) members.push({ id, url: `wss://${await op.site.newAddress()}/` });
-  writeFileSync(op.site.path('prod/access.json'), encodeClusterConnectionConfig({ ...op.programs.access, members }));
+  writeFileSync(op.site.path('prod/access.json'), encodeConnectionConfig({ ...op.programs.access, members }));
   await op.prod('renew');
   for (const id of ids)
     op.site.copy(

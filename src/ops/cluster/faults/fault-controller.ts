@@ -21,13 +21,13 @@ import {
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
 import type { ClusterActionResult, NodeProcessState } from '../driver.ts';
 import {
-  type ActiveFaultLedgerEntry,
   addFaultToLedger,
   addOrReplaceLinkFault,
   combineActiveFaultRules,
   type FaultLedger,
+  type LedgerEntry,
   removeFaultsFromLedger,
-  removeNodesFromActiveFaultLedger,
+  removeNodesFromLedger,
   restorePreviousLinkFault,
 } from './ledger.ts';
 import { MAX_ACTIVE_FAULTS } from './ledger-limits.ts';
@@ -95,7 +95,7 @@ export class FaultController {
   restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
       await this.#host.assertCanStart?.();
-      await this.#host.write(removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
+      await this.#host.write(removeNodesFromLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
       const pids = await Promise.all(
         nodes.map(async (node) => {
           await this.#host.control(node, 'stop');
@@ -112,7 +112,7 @@ export class FaultController {
       const states = await this.#states(nodes);
       const paused = nodes.filter((node) => this.#host.isLenient || states.get(node) === 'paused');
       if (paused.length === 0) throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
-      const left = removeNodesFromActiveFaultLedger(ledger, nodes, ['pause']);
+      const left = removeNodesFromLedger(ledger, nodes, ['pause']);
       await this.#host.write(left);
       await Promise.all(paused.map((node) => this.#host.control(node, 'resume')));
       await this.#pushTo(paused, left);
@@ -141,7 +141,7 @@ export class FaultController {
   }
 
   /** Restores the previous setting of a changed link fault. Returns null if there is none, or if that setting has expired. */
-  async #takeBack(ledger: FaultLedger, newest: ActiveFaultLedgerEntry): Promise<ClusterActionResult | null> {
+  async #takeBack(ledger: FaultLedger, newest: LedgerEntry): Promise<ClusterActionResult | null> {
     const former = restorePreviousLinkFault(ledger, newest, this.#host.now());
     if (former === null) return null;
     await this.#host.write(former.ledger);
@@ -160,7 +160,7 @@ export class FaultController {
    * read.
    */
   async expire(now: number): Promise<ClusterActionResult | null> {
-    const due = (fault: ActiveFaultLedgerEntry): boolean => fault.until !== null && fault.until <= now;
+    const due = (fault: LedgerEntry): boolean => fault.until !== null && fault.until <= now;
     const { faults } = await this.#host.read();
     return faults.some(due) ? this.#changing((ledger) => this.#end(ledger, due)) : null;
   }
@@ -177,7 +177,7 @@ export class FaultController {
     const alive = action.nodes.filter((node) => this.#host.isLenient || states.get(node) !== 'down');
     if (alive.length === 0) throw new ClusterError(`${describe(action.nodes, states)} already.`);
     const fault = this.#record('kill', `kill ${alive.join(',')}`, alive, action.forMs);
-    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, alive, [...DOWN_KINDS, 'pause']), fault);
+    const next = addFaultToLedger(removeNodesFromLedger(ledger, alive, [...DOWN_KINDS, 'pause']), fault);
     await this.#host.write(next.ledger);
     const pids = await Promise.all(alive.map((node) => this.#host.control(node, 'kill')));
     return { text: `killed ${withPids(alive, pids)}`, fault: next.id };
@@ -190,7 +190,7 @@ export class FaultController {
   async #losePower(ledger: FaultLedger, { nodes, seed, forMs }: PowerLossFaultAction): Promise<ClusterActionResult> {
     for (const node of nodes) await this.#host.assertCanLosePower?.(node);
     const fault = this.#record('power-loss', `power-loss ${nodes.join(',')}`, nodes, forMs);
-    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, nodes, [...DOWN_KINDS, 'pause']), fault);
+    const next = addFaultToLedger(removeNodesFromLedger(ledger, nodes, [...DOWN_KINDS, 'pause']), fault);
     await this.#host.write(next.ledger);
     await Promise.all(nodes.map((node) => this.#host.control(node, 'kill')));
     const random = createSeededRandom(seed ?? randomInt(2 ** 32));
@@ -209,7 +209,7 @@ export class FaultController {
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
       if (!this.#host.isLenient) refuseMajority(rotten, this.#nodes.length, action.force);
       await this.#host.write({
-        ...removeNodesFromActiveFaultLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
+        ...removeNodesFromLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
         rotten,
       });
       const random = createSeededRandom(action.seed ?? randomInt(2 ** 32));
@@ -228,7 +228,7 @@ export class FaultController {
     const up = action.nodes.filter((node) => this.#host.isLenient || states.get(node) === 'up');
     if (up.length === 0) throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
     const fault = this.#record('pause', `pause ${up.join(',')}`, up, action.forMs);
-    const next = addFaultToLedger(removeNodesFromActiveFaultLedger(ledger, up, ['pause']), fault);
+    const next = addFaultToLedger(removeNodesFromLedger(ledger, up, ['pause']), fault);
     await this.#host.write(next.ledger);
     const pids = await Promise.all(up.map((node) => this.#host.control(node, 'pause')));
     return { text: `paused ${withPids(up, pids)}`, fault: next.id };
@@ -246,12 +246,7 @@ export class FaultController {
     return { text: unreached === '' ? command : `${command} (${unreached})`, fault: next.id };
   }
 
-  #record(
-    kind: ActiveFaultLedgerEntry['kind'],
-    command: string,
-    nodes: readonly NodeId[],
-    forMs: number | null,
-  ): Omit<ActiveFaultLedgerEntry, 'id'> {
+  #record(kind: LedgerEntry['kind'], command: string, nodes: readonly NodeId[], forMs: number | null): Omit<LedgerEntry, 'id'> {
     const since = this.#host.now();
     const until = forMs === null ? null : since + forMs;
     return { kind, command, nodes: [...nodes], ...NO_ACTIVE_FAULT_RULES, since, until, owner: this.#owner };
@@ -261,7 +256,7 @@ export class FaultController {
    * Ends the faults for which `ended` returns true, and undoes their effects. Paused nodes are resumed first, since they cannot
    * receive a new fault plan.
    */
-  async #end(ledger: FaultLedger, ended: (fault: ActiveFaultLedgerEntry) => boolean): Promise<ClusterActionResult> {
+  async #end(ledger: FaultLedger, ended: (fault: LedgerEntry) => boolean): Promise<ClusterActionResult> {
     const over = ledger.faults.filter(ended);
     if (over.length === 0) return { text: 'no fault is active', fault: null };
     const left = removeFaultsFromLedger(ledger, ended);

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Writable } from 'node:stream';
 import { clusterFilePaths } from '../files/directory.ts';
 import { spawnDetachedCli } from '../processes/program.ts';
-import { CLEANUP_GUARD_KEEP_NODES_MESSAGE, CLEANUP_GUARD_RELEASE_MESSAGE } from './guard-messages.ts';
+import { GUARD_KEEP_NODES, GUARD_RELEASE } from './guard-messages.ts';
 
 /** Controls the guard process that heals a console's faults, and stops its nodes, if the console ends without doing so. */
 export interface ClusterCleanupGuard {
@@ -33,11 +33,11 @@ export class ClusterCleanupGuardPipe implements ClusterCleanupGuard {
   }
 
   keepNodes(): void {
-    this.#input.write(`${CLEANUP_GUARD_KEEP_NODES_MESSAGE}\n`);
+    this.#input.write(`${GUARD_KEEP_NODES}\n`);
   }
 
   release(): void {
-    this.#input.end(`${CLEANUP_GUARD_RELEASE_MESSAGE}\n`);
+    this.#input.end(`${GUARD_RELEASE}\n`);
   }
 }
 

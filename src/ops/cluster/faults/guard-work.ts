@@ -1,7 +1,7 @@
 /** The cleanup that a guard performs after its console has died. */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { stopAllNodes } from '../launch/lifecycle.ts';
-import { readActiveFaultLedger } from './ledger.ts';
+import { readLedger } from './ledger.ts';
 import { withLocalFaults } from './local-faults.ts';
 
 /** Heals the faults of a console that has ended. With `stopNodes`, stops all nodes, which also ends all faults. */
@@ -16,7 +16,7 @@ export async function cleanUpClusterAfterConsole(dir: string, owner: string, sto
 
 /** True while the fault is in the fault ledger; false also if the cluster does not exist. */
 export async function isFaultActive(dir: string, fault: number): Promise<boolean> {
-  const { faults } = await readActiveFaultLedger(dir).catch(() => ({ faults: [] }));
+  const { faults } = await readLedger(dir).catch(() => ({ faults: [] }));
   return faults.some(({ id }) => id === fault);
 }
 

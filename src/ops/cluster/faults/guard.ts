@@ -5,7 +5,7 @@
  * The process only waits; other modules are loaded when there is something to clean up.
  */
 import { watch } from 'node:fs';
-import { CLEANUP_GUARD_KEEP_NODES_MESSAGE, CLEANUP_GUARD_RELEASE_MESSAGE } from './guard-messages.ts';
+import { GUARD_KEEP_NODES, GUARD_RELEASE } from './guard-messages.ts';
 
 export interface ClusterCleanupGuardOptions {
   /** Folder of the cluster in which this guard process heals faults and stops nodes. */
@@ -33,13 +33,9 @@ export async function runFaultCleanupGuardProcess(options: ClusterCleanupGuardOp
   for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {});
   if (options.at !== null && options.fault !== null) return waitForTime(options.dir, options.at, options.fault);
   const words = await readToEnd();
-  if (words.includes(CLEANUP_GUARD_RELEASE_MESSAGE) || options.owner === null) return 0;
+  if (words.includes(GUARD_RELEASE) || options.owner === null) return 0;
   const { cleanUpClusterAfterConsole } = await import('./guard-work.ts');
-  await cleanUpClusterAfterConsole(
-    options.dir,
-    options.owner,
-    options.stopNodes && !words.includes(CLEANUP_GUARD_KEEP_NODES_MESSAGE),
-  );
+  await cleanUpClusterAfterConsole(options.dir, options.owner, options.stopNodes && !words.includes(GUARD_KEEP_NODES));
   return 0;
 }
 

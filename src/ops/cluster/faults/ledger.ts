@@ -10,13 +10,13 @@ import { MAX_LINK_FAULT_UNDO_STEPS } from './ledger-limits.ts';
 
 const LEDGER_BYTES = 1_048_576;
 /** The previous setting of a changed link fault, which `undo` restores. */
-type ReplacedFault = Pick<ActiveFaultLedgerEntry, 'command' | 'links' | 'until'>;
+type ReplacedFault = Pick<LedgerEntry, 'command' | 'links' | 'until'>;
 
 /**
  * An active fault in the fault ledger, with the rules that the nodes apply. Faults that only affect processes, such as `kill`,
  * have no rules.
  */
-export interface ActiveFaultLedgerEntry extends ActiveFault, ActiveFaultRules {
+export interface LedgerEntry extends ActiveFault, ActiveFaultRules {
   /** Previous settings of this changed link fault, newest last. `undo` restores them one by one. */
   readonly replaced?: readonly ReplacedFault[] | undefined;
 }
@@ -28,18 +28,18 @@ export interface FaultLedger {
    */
   readonly rotten: readonly NodeId[];
   /** The active faults of a cluster, in the order of injection. */
-  readonly faults: readonly ActiveFaultLedgerEntry[];
+  readonly faults: readonly LedgerEntry[];
 }
 
-export const EMPTY_ACTIVE_FAULT_LEDGER: FaultLedger = { nextId: 1, rotten: [], faults: [] };
+export const EMPTY_LEDGER: FaultLedger = { nextId: 1, rotten: [], faults: [] };
 
 /** Reads and validates the fault ledger. Returns an empty one if the file is missing, or empty or torn after a power failure. */
-export async function readActiveFaultLedger(dir: string): Promise<FaultLedger> {
+export async function readLedger(dir: string): Promise<FaultLedger> {
   const text = await readPrivateFile(clusterFilePaths.faults(dir), LEDGER_BYTES);
-  if (text === null) return EMPTY_ACTIVE_FAULT_LEDGER;
+  if (text === null) return EMPTY_LEDGER;
   const { activeFaultLedgerSchema, parseJsonFileTextOrNull } = await import('../files/file-schemas.ts');
   const whole = parseJsonFileTextOrNull(activeFaultLedgerSchema(), text);
-  if (whole === null) return EMPTY_ACTIVE_FAULT_LEDGER;
+  if (whole === null) return EMPTY_LEDGER;
   const { nextId, rotten, faults } = whole;
   return {
     nextId,
@@ -54,7 +54,7 @@ export async function readActiveFaultLedger(dir: string): Promise<FaultLedger> {
  * Active faults end with a power failure, but damaged logs must be remembered: otherwise the logs of a majority could
  * be damaged one after the other. So the ledger is synced to disk only if it names damaged logs.
  */
-export async function writeActiveFaultLedger(dir: string, ledger: FaultLedger): Promise<void> {
+export async function writeLedger(dir: string, ledger: FaultLedger): Promise<void> {
   const durable = ledger.rotten.length > 0;
   await Promise.all([
     replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(combineActiveFaultRules(ledger))}\n`, { durable: false }),
@@ -63,22 +63,16 @@ export async function writeActiveFaultLedger(dir: string, ledger: FaultLedger): 
 }
 
 /** Removes all active faults from the ledger. The caller must undo their effects on processes and links. */
-export async function clearActiveFaultLedger(dir: string): Promise<void> {
-  const ledger = await readActiveFaultLedger(dir);
-  if (ledger.faults.length > 0) await writeActiveFaultLedger(dir, { ...ledger, faults: [] });
+export async function clearLedger(dir: string): Promise<void> {
+  const ledger = await readLedger(dir);
+  if (ledger.faults.length > 0) await writeLedger(dir, { ...ledger, faults: [] });
   // No fault is active, so a fault plan that is left over is deleted: nodes would apply its rules at their next start, and no
   // command could heal them.
   else await rm(clusterFilePaths.plan(dir), { force: true });
 }
 
 /** Converts an active fault from the fault ledger for the cluster status, which does not show the rules that the nodes apply. */
-export function convertLedgerEntryToActiveFault({
-  links: _,
-  disks: _disks,
-  clocks: _clocks,
-  replaced = [],
-  ...fault
-}: ActiveFaultLedgerEntry): ActiveFault {
+export function toActiveFault({ links: _, disks: _disks, clocks: _clocks, replaced = [], ...fault }: LedgerEntry): ActiveFault {
   const former = replaced.at(-1);
   return former === undefined ? fault : { ...fault, former: { command: former.command, until: former.until } };
 }
@@ -94,7 +88,7 @@ export function combineActiveFaultRules({ faults }: FaultLedger): ActiveFaultRul
 
 export function addFaultToLedger(
   ledger: FaultLedger,
-  fault: Omit<ActiveFaultLedgerEntry, 'id'>,
+  fault: Omit<LedgerEntry, 'id'>,
 ): { readonly ledger: FaultLedger; readonly id: number } {
   const id = ledger.nextId;
   return { ledger: { ...ledger, nextId: id + 1, faults: [...ledger.faults, { id, ...fault }] }, id };
@@ -103,9 +97,9 @@ export function addFaultToLedger(
 /** Adds a link fault to the ledger. It replaces the newest fault on the same link, whose setting is kept for `undo`. */
 export function addOrReplaceLinkFault(
   ledger: FaultLedger,
-  fault: Omit<ActiveFaultLedgerEntry, 'id'>,
+  fault: Omit<LedgerEntry, 'id'>,
 ): { readonly ledger: FaultLedger; readonly id: number } {
-  const rules = (links: ActiveFaultLedgerEntry['links']): string => links.map(({ from, to }) => `${from}>${to}`).join(' ');
+  const rules = (links: LedgerEntry['links']): string => links.map(({ from, to }) => `${from}>${to}`).join(' ');
   const old = ledger.faults.findLast(({ kind, links }) => kind === 'link' && rules(links) === rules(fault.links));
   if (old === undefined) return addFaultToLedger(ledger, fault);
   const { command, links, until } = old;
@@ -122,7 +116,7 @@ export function addOrReplaceLinkFault(
  */
 export function restorePreviousLinkFault(
   ledger: FaultLedger,
-  changed: ActiveFaultLedgerEntry,
+  changed: LedgerEntry,
   now: number,
 ): { ledger: FaultLedger; id: number } | null {
   const { id: _, replaced = [], ...rest } = changed;
@@ -133,7 +127,7 @@ export function restorePreviousLinkFault(
 }
 
 /** Returns the fault ledger without the faults for which `ended` returns true. */
-export function removeFaultsFromLedger(ledger: FaultLedger, ended: (fault: ActiveFaultLedgerEntry) => boolean): FaultLedger {
+export function removeFaultsFromLedger(ledger: FaultLedger, ended: (fault: LedgerEntry) => boolean): FaultLedger {
   return { ...ledger, faults: ledger.faults.filter((fault) => !ended(fault)) };
 }
 
@@ -141,7 +135,7 @@ export function removeFaultsFromLedger(ledger: FaultLedger, ended: (fault: Activ
  * Removes `nodes` from the active faults of these `kinds`, and removes faults that have no node left. The commands of the other
  * faults then name only the remaining nodes.
  */
-export function removeNodesFromActiveFaultLedger(
+export function removeNodesFromLedger(
   ledger: FaultLedger,
   nodes: readonly NodeId[],
   kinds: readonly ClusterFaultKind[],

@@ -10,9 +10,9 @@ import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { FaultController, type FaultHost } from './fault-controller.ts';
-import { readActiveFaultLedger, writeActiveFaultLedger } from './ledger.ts';
+import { readLedger, writeLedger } from './ledger.ts';
 import { corruptNodeLog } from './log-corruption.ts';
-import { readDiskOperationLog, simulatePowerLossOnStoppedNode } from './power-loss.ts';
+import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
 
 /**
  * Timeout in milliseconds for sending a fault plan to a node. After it, the node gets the plan with the next change, or
@@ -24,8 +24,8 @@ const PUSH_MS = 1_500;
 export function localFaults(dir: string, file: ClusterConfig, owner: string, admin: ClusterClient | null): FaultController {
   const host: FaultHost = {
     lock: (work) => withClusterFolderLock(dir, work),
-    read: () => readActiveFaultLedger(dir),
-    write: (ledger) => writeActiveFaultLedger(dir, ledger),
+    read: () => readLedger(dir),
+    write: (ledger) => writeLedger(dir, ledger),
     now: () => Date.now(),
     members: async () => ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
     state: async (node) => (await findNodeProcess(dir, node)).state,
@@ -34,7 +34,7 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, adm
       if (verb === 'stop') return stopNode(dir, node).then(() => null);
       return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
     },
-    losePower: async (node, random) => `${await simulatePowerLossOnStoppedNode(dir, node, random)} changes not synced`,
+    losePower: async (node, random) => `${await simulatePowerLoss(dir, node, random)} changes not synced`,
     corrupt: (node, random) => corruptNodeLog(dir, node, random),
     push: async (node, plan) => admin?.admin(node, 'fault.set', { plan }, { deadlineMs: PUSH_MS }),
     // A node would join a running copy of this cluster, since both have the same ports and tokens.

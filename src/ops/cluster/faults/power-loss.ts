@@ -12,7 +12,7 @@ import { replayDiskOperations } from './operation-replay.ts';
  * survive, torn at sector boundaries. Returns the number of unsynced changes. Rejects with a ClusterError if the node
  * has no log of disk operations.
  */
-export async function simulatePowerLossOnStoppedNode(dir: string, id: string, random: RandomSource): Promise<number> {
+export async function simulatePowerLoss(dir: string, id: string, random: RandomSource): Promise<number> {
   const { disk, unsynced } = replayDiskOperations(decodeDiskOperations(await readDiskOperationLog(dir, id)).records);
   const left = disk.afterPowerLoss(random);
   const data = clusterFilePaths.data(dir, id);

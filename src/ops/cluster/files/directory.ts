@@ -139,7 +139,7 @@ export async function listNodeFolders(dir: string): Promise<readonly string[] | 
 const byNumber = (one: string, other: string): number => one.localeCompare(other, 'en', { numeric: true });
 
 /** Replaces a cluster's configuration and tokens. This locks out all clients that have the old tokens. */
-export async function replaceClusterConfigAndTokens(dir: string, file: ClusterConfig): Promise<void> {
+export async function replaceClusterIdentity(dir: string, file: ClusterConfig): Promise<void> {
   await Promise.all(
     ROLES.map((role) => replacePrivateFile(clusterFilePaths.token(dir, role), createAccessToken(), { durable: true })),
   );

@@ -20,7 +20,7 @@ import { machineOf } from './machine-address.ts';
 import { nodeConfigOf } from './machine-folders.ts';
 import {
   type ConnectionConfig,
-  encodeClusterConnectionConfig,
+  encodeConnectionConfig,
   encodeSettingsRecord,
   operatorFolderPaths as paths,
   readOperatorFile,
@@ -76,7 +76,7 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
   const write = async (): Promise<void> => {
     await writeIfChanged(paths.authority(dir), source.ca);
     for (const writeNode of writes) await writeNode?.();
-    await writeIfChanged(paths.access(dir), encodeClusterConnectionConfig(access));
+    await writeIfChanged(paths.access(dir), encodeConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
   return { access, notes: [...settings.notes, ...tokenNotes], write };

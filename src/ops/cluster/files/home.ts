@@ -26,11 +26,11 @@ export function isClusterName(name: string): boolean {
  * True if the text is the path of an operator's folder, like `./prod`, and not the name of a cluster. Names never
  * contain these characters.
  */
-export const isPathRatherThanClusterName = (text: string): boolean => /[/\\.~]/.test(text);
+export const isPath = (text: string): boolean => /[/\\.~]/.test(text);
 
 /** A sentence for a name that was probably meant as a folder of the working directory; empty if there is no such folder. */
 export function folderHint(name: string): string {
-  if (name === '' || isPathRatherThanClusterName(name) || !existsSync(`./${name}/`)) return '';
+  if (name === '' || isPath(name) || !existsSync(`./${name}/`)) return '';
   return ` Write --cluster ${quoteForPosixShell(`./${name}`)} to use the folder of that name.`;
 }
 

@@ -17,7 +17,7 @@ import { formatHostAndPort, type MachineAddress, machineOf } from './machine-add
 import {
   type ConnectionConfig,
   DEFAULT_ETCD_PORT,
-  encodeClusterConnectionConfig,
+  encodeConnectionConfig,
   encodeSettingsRecord,
   operatorFolderPaths,
   type SharedNodeSettings,
@@ -25,7 +25,7 @@ import {
 } from './operator-folder.ts';
 import { createPrivateDir, createPrivateFile, fsyncDir } from './private-files.ts';
 
-export interface NodeDeploymentFoldersOptions {
+export interface MachineFoldersOptions {
   /** Path of the operator's folder to create for a cluster on several machines. The folder may exist if it is empty. */
   readonly out: string;
   /** Name of the cluster. Default: the name of the folder `out`. */
@@ -44,7 +44,7 @@ export interface CreatedNodeIdentity {
   readonly clusterId: string;
 }
 
-export interface CreatedNodeDeploymentFolders extends ConnectionConfig {
+export interface MachineFolders extends ConnectionConfig {
   /** Absolute path of the operator's folder, which contains one folder for each machine. */
   readonly dir: string;
 }
@@ -59,7 +59,7 @@ interface ClusterSecrets {
  * Creates the operator's folder of a new cluster on several machines, atomically and without overwriting anything. Rejects with a
  * ClusterError.
  */
-export async function createNodeDeploymentFolders(options: NodeDeploymentFoldersOptions): Promise<CreatedNodeDeploymentFolders> {
+export async function createMachineFolders(options: MachineFoldersOptions): Promise<MachineFolders> {
   const dir = resolve(options.out);
   const access: ConnectionConfig = {
     clusterName: options.clusterName ?? basename(dir),
@@ -89,7 +89,7 @@ export async function createNodeDeploymentFolders(options: NodeDeploymentFolders
   return { ...access, dir };
 }
 
-async function fillDraft(draft: string, access: ConnectionConfig, options: NodeDeploymentFoldersOptions): Promise<void> {
+async function fillDraft(draft: string, access: ConnectionConfig, options: MachineFoldersOptions): Promise<void> {
   const authority = await createCertificateAuthority(access.clusterName);
   const secrets: ClusterSecrets = {
     authority,
@@ -97,7 +97,7 @@ async function fillDraft(draft: string, access: ConnectionConfig, options: NodeD
   };
   await writeSecrets(draft, secrets);
   await createPrivateFile(operatorFolderPaths.authorityKey(draft), authority.key);
-  await createPrivateFile(operatorFolderPaths.access(draft), encodeClusterConnectionConfig(access));
+  await createPrivateFile(operatorFolderPaths.access(draft), encodeConnectionConfig(access));
   const record = { written: access.settings, running: access.settings };
   await createPrivateFile(operatorFolderPaths.synced(draft), encodeSettingsRecord(record));
   for (const machine of options.machines) {

@@ -49,13 +49,13 @@ export const operatorFolderPaths = {
 } as const;
 
 /** Reads `access.json` from the operator's folder `dir`. Rejects with a ClusterError if `init` has not written this folder. */
-export async function readClusterConnectionConfig(dir: string): Promise<ConnectionConfig> {
+export async function readConnectionConfig(dir: string): Promise<ConnectionConfig> {
   const path = operatorFolderPaths.access(resolve(dir));
   const text = await readOperatorFile(path);
   return parseJsonFileOrThrow(ConnectionConfig, text, path, 'Correct it, or name the nodes with --url.');
 }
 
-export const encodeClusterConnectionConfig = (access: ConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
+export const encodeConnectionConfig = (access: ConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
 
 export const encodeSettingsRecord = (record: SettingsRecord): string => `${JSON.stringify(record, null, 2)}\n`;
 

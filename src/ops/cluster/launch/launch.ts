@@ -5,12 +5,7 @@ import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClusterCleanupGuardPipe, createConsoleOwnerId, spawnFaultCleanupGuard } from '../faults/guard-process.ts';
-import {
-  clearActiveFaultLedger,
-  readActiveFaultLedger,
-  removeNodesFromActiveFaultLedger,
-  writeActiveFaultLedger,
-} from '../faults/ledger.ts';
+import { clearLedger, readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { clusterFilePaths, writeClusterConfig, writeNodeConfigs } from '../files/directory.ts';
 import { completeEtcdApi, type EtcdApiSettings } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -141,12 +136,8 @@ async function launchMissing(
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
   // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it could keep the cluster from
   // starting.
-  if (wasDown) await clearActiveFaultLedger(dir);
-  else
-    await writeActiveFaultLedger(
-      dir,
-      removeNodesFromActiveFaultLedger(await readActiveFaultLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']),
-    );
+  if (wasDown) await clearLedger(dir);
+  else await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']));
   const failed = await launchNodes(dir, file, free, { isNewCluster: created !== null && wasDown }, onProgress);
   const problems = [...blocked, ...failed];
   const launched = free.filter((id) => failed.every(({ node }) => node !== id));

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { clearActiveFaultLedger } from '../faults/ledger.ts';
+import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import {
   createClusterDir,
@@ -40,7 +40,7 @@ import {
   assertNoOccupiedPorts,
   consecutivePorts,
   createEtcdMemberConfig,
-  createLocalClusterMemberConfig,
+  createMemberConfig,
   findNodesWithOccupiedPorts,
 } from './usable-ports.ts';
 import type { ClusterLeaderInfo } from './wait-for-leader.ts';
@@ -91,7 +91,7 @@ export async function createClusterFolder(
     .map((port, place) =>
       isEtcd
         ? createEtcdMemberConfig(`n${place + 1}`, port, ports[count + place] ?? 0)
-        : createLocalClusterMemberConfig(`n${place + 1}`, port),
+        : createMemberConfig(`n${place + 1}`, port),
     );
   if (options.basePort !== undefined) assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
   const { heartbeatMs, electionMs, leaseReads, snapshotEntries, historyChanges, operationLog, quotaBytes } = options;
@@ -179,7 +179,7 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
   return withClusterFolderLock(dir, async () => {
     const ids = (await listNodeFolders(dir)) ?? [];
     const results = await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
-    await clearActiveFaultLedger(dir);
+    await clearLedger(dir);
     await Promise.all(ids.map((id, place) => (results[place]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null)));
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;

@@ -7,19 +7,14 @@ import { majority } from '../../../base/majority.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterActionResult } from '../driver.ts';
-import { readActiveFaultLedger, removeNodesFromActiveFaultLedger, writeActiveFaultLedger } from '../faults/ledger.ts';
+import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { createPrivateDir, fsyncDir } from '../files/private-files.ts';
 import { readNodeExitReason, readNodeStartupProgress } from '../processes/node-log-file.ts';
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
-import {
-  computeStartupProgressFingerprint,
-  NODE_PROGRESS_TIMEOUT_MS,
-  ProgressDeadline,
-  readNodeStatuses,
-} from './wait-for-leader.ts';
+import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline, progressFingerprint, readNodeStatuses } from './wait-for-leader.ts';
 
 /**
  * Milliseconds that the other nodes have to store all committed entries, before a node's data are moved aside to be replaced by
@@ -46,10 +41,7 @@ export async function refillNodeFromLeader(parts: RefillNodeDependencies, node: 
   await waitUntilSpared(parts, node);
   const kept = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
   await withClusterFolderLock(dir, async () => {
-    await writeActiveFaultLedger(
-      dir,
-      removeNodesFromActiveFaultLedger(await readActiveFaultLedger(dir), [node], ['kill', 'power-loss', 'pause']),
-    );
+    await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.
     await mkdir(clusterFilePaths.data(dir, node), { recursive: true, mode: 0o700 });
@@ -115,9 +107,7 @@ async function waitUntilEqual({ dir, file, client }: RefillNodeDependencies, nod
       const reason = await readNodeExitReason(dir, node);
       throw new ClusterError(`${node} ended while it was filled: ${reason}. Its old data are in ${kept}`);
     }
-    deadline.update(
-      own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : computeStartupProgressFingerprint(own),
-    );
+    deadline.update(own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : progressFingerprint(own));
     await sleep(POLL_MS);
   }
   throw new ClusterError(

@@ -4,16 +4,16 @@ import { readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { HARD_STATE_FILE_NAMES, readHardStateClusterId } from '../../../store/storage/hard-state.ts';
-import { clearActiveFaultLedger } from '../faults/ledger.ts';
+import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { clusterFilePaths, readUncheckedClusterConfig, replaceClusterConfigAndTokens } from '../files/directory.ts';
+import { clusterFilePaths, readUncheckedClusterConfig, replaceClusterIdentity } from '../files/directory.ts';
 import { etcdApiFolder } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findClusterFolder } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { findFreePorts } from '../files/ports.ts';
 import { withNodeDataLocked } from './idle-data.ts';
-import { createLocalClusterMemberConfig } from './usable-ports.ts';
+import { createMemberConfig } from './usable-ports.ts';
 
 export interface ClusterWithNewIdentity {
   readonly dir: string;
@@ -37,12 +37,12 @@ export async function assignNewClusterIdentity(which: ClusterSelector): Promise<
         clusterId: randomBytes(16).toString('hex'),
         dataId: former?.dataId ?? former?.clusterId ?? (await clusterOfData(dir, ids)),
         createdAt: former?.createdAt ?? Date.now(),
-        nodes: members.map((id, place) => createLocalClusterMemberConfig(id, ports[place] ?? 0)),
+        nodes: members.map((id, place) => createMemberConfig(id, ports[place] ?? 0)),
         options: { ...former?.options, basePort: null, ...(etcdApi && { etcdApi: { noLogin: etcdApi.noLogin } }) },
       };
       await rm(etcdApiFolder(dir), { recursive: true, force: true });
-      await replaceClusterConfigAndTokens(dir, file);
-      await clearActiveFaultLedger(dir);
+      await replaceClusterIdentity(dir, file);
+      await clearLedger(dir);
       await Promise.all(ids.map((id) => rm(clusterFilePaths.process(dir, id), { force: true })));
       return { dir, file };
     }),

@@ -30,7 +30,7 @@ export async function replaceOccupiedNodePorts(
   if (moved && !allDown)
     throw new ClusterError(`'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`);
   const nodes = moved
-    ? consecutivePorts(wanted, file.nodes.length).map((port, place) => createLocalClusterMemberConfig(`n${place + 1}`, port))
+    ? consecutivePorts(wanted, file.nodes.length).map((port, place) => createMemberConfig(`n${place + 1}`, port))
     : file.nodes;
   const taken = await findNodesWithOccupiedPorts(nodes.filter(({ id }) => missing.includes(id)));
   if (moved) assertNoOccupiedPorts(taken);
@@ -45,7 +45,7 @@ export async function replaceOccupiedNodePorts(
   const replacement = new Map(taken.map(({ id }, place) => [id, fresh[place]]));
   const changed: ClusterConfig = {
     ...file,
-    nodes: nodes.map(({ id, port }) => createLocalClusterMemberConfig(id, replacement.get(id) ?? port)),
+    nodes: nodes.map(({ id, port }) => createMemberConfig(id, replacement.get(id) ?? port)),
     options: { ...file.options, basePort },
   };
   await writeClusterConfig(dir, changed);
@@ -90,6 +90,6 @@ export function createEtcdMemberConfig(id: string, port: number, peerPort: numbe
   return { id, url: `http://${HOST}:${port}`, port, peerPort };
 }
 
-export function createLocalClusterMemberConfig(id: string, port: number): Member {
+export function createMemberConfig(id: string, port: number): Member {
   return { id, url: `ws://${HOST}:${port}`, port };
 }

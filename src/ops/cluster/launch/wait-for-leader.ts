@@ -6,7 +6,7 @@ import { majority } from '../../../base/majority.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
-import { readActiveFaultLedger } from '../faults/ledger.ts';
+import { readLedger } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createLocalClusterClient } from '../local-client.ts';
@@ -135,7 +135,7 @@ class StartingNodes {
     this.silent = open.filter((id) => !hasEnded(id));
     for (const status of statuses) this.#show(status.id, describeApplyBacklog(status));
     for (const id of this.silent) this.#show(id, await readNodeStartupProgress(this.#dir, id));
-    return [...statuses.map(computeStartupProgressFingerprint), ...this.#shown.values()].join();
+    return [...statuses.map(progressFingerprint), ...this.#shown.values()].join();
   }
 
   #show(node: string, text: string | null): void {
@@ -186,7 +186,7 @@ export function isServingLeader({ role, tail, term, commitIndex, appliedIndex }:
  * Returns a text that changes when the node's log grows or is applied, or when its connections change. Terms are left
  * out, since failing elections raise them without progress.
  */
-export function computeStartupProgressFingerprint({ id, lastIndex, commitIndex, appliedIndex, links }: MemberStatus): string {
+export function progressFingerprint({ id, lastIndex, commitIndex, appliedIndex, links }: MemberStatus): string {
   return [id, lastIndex, commitIndex, appliedIndex, links.filter(({ connected }) => connected).length].join(' ');
 }
 
@@ -211,7 +211,7 @@ async function explainMissingLeader(
   const lost =
     damaged.length === 0 ? [] : [`Logs without a vote until others have given back what was lost: ${damaged.join(', ')}`];
   const damage = [...waits, ...lost].map((reason) => ` ${reason}.`).join('');
-  const { faults } = await readActiveFaultLedger(dir);
+  const { faults } = await readLedger(dir);
   const active = faults.map((fault) => fault.command).join(', ');
   const hint = active === '' ? '' : ` Active faults: ${active}. End them with: ${cliCommandForCluster(dir, 'fault heal')}`;
   const reasons = problems.map(({ node, reason }) => `\n  ${node} ${reason}`).join('');

@@ -13,7 +13,7 @@ import type { AccessTokenRole } from '../files/directory.ts';
 import {
   type ConnectionConfig,
   operatorFolderPaths as paths,
-  readClusterConnectionConfig,
+  readConnectionConfig,
   readOperatorFile,
 } from '../files/operator-folder.ts';
 
@@ -44,7 +44,7 @@ interface Answer extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
  * Rejects with a ClusterError if two clusters answer, if none has a leader, or if a token of the folder is refused.
  */
 export async function readLiveAccess(dir: string, from: Contact | null = null): Promise<LiveAccess> {
-  const access = await readClusterConnectionConfig(dir);
+  const access = await readConnectionConfig(dir);
   const listed = access.members.map(({ url }) => url);
   const urls = [...(from?.url == null ? [] : [from.url]), ...listed];
   let answers: readonly Answer[] = [];

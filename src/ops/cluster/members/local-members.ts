@@ -7,7 +7,7 @@ import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
-import { readActiveFaultLedger, removeNodesFromActiveFaultLedger, writeActiveFaultLedger } from '../faults/ledger.ts';
+import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import {
   clusterFilePaths,
@@ -20,7 +20,7 @@ import { completeEtcdApi } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findFreePorts, isPortFree } from '../files/ports.ts';
 import { createPrivateDir } from '../files/private-files.ts';
-import { createLocalClusterMemberConfig } from '../launch/usable-ports.ts';
+import { createMemberConfig } from '../launch/usable-ports.ts';
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { requestMembershipChange } from './request-change.ts';
 
@@ -40,13 +40,13 @@ const CHANGE_PATIENCE_MS = 8_000;
 type Member = ClusterConfig['nodes'][number];
 type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
 
-export interface LocalMemberChangeDependencies {
+export interface LocalChangeOptions {
   readonly dir: string;
   readonly admin: ClusterClient;
 }
 
 export async function changeLocalClusterMembers(
-  control: LocalMemberChangeDependencies,
+  control: LocalChangeOptions,
   action: MembershipChangeAction,
 ): Promise<ClusterActionResult> {
   switch (action.type) {
@@ -62,10 +62,7 @@ export async function changeLocalClusterMembers(
   }
 }
 
-async function addLocalMember(
-  control: LocalMemberChangeDependencies,
-  action: Change<'add-member'>,
-): Promise<ClusterActionResult> {
+async function addLocalMember(control: LocalChangeOptions, action: Change<'add-member'>): Promise<ClusterActionResult> {
   const { dir, admin } = control;
   const added = await withClusterFolderLock(dir, async () => {
     const file = await readFile(dir);
@@ -93,14 +90,14 @@ async function addLocalMember(
  * completes that command.
  */
 async function join(
-  control: LocalMemberChangeDependencies,
+  control: LocalChangeOptions,
   file: ClusterConfig,
   { force, node, staysLearner }: Change<'add-member'>,
   port: number,
 ): Promise<Member> {
   const numbers = file.nodes.map(({ id }) => Number(id.slice(1)));
   for (let number = Math.max(...numbers) + 1; ; number += 1) {
-    const member = createLocalClusterMemberConfig(node ?? `n${number}`, port);
+    const member = createMemberConfig(node ?? `n${number}`, port);
     try {
       await request(
         control,
@@ -123,10 +120,7 @@ async function join(
   }
 }
 
-async function removeLocalMember(
-  control: LocalMemberChangeDependencies,
-  action: Change<'remove-member'>,
-): Promise<ClusterActionResult> {
+async function removeLocalMember(control: LocalChangeOptions, action: Change<'remove-member'>): Promise<ClusterActionResult> {
   const { dir, admin } = control;
   const { node } = action;
   return withClusterFolderLock(dir, async () => {
@@ -137,10 +131,7 @@ async function removeLocalMember(
       if (!isRefusedAs(error, 'unknown-member')) throw error;
     });
     const next = { ...file, nodes: file.nodes.filter(({ id }) => id !== node) };
-    await writeActiveFaultLedger(
-      dir,
-      removeNodesFromActiveFaultLedger(await readActiveFaultLedger(dir), [node], ['kill', 'power-loss', 'pause']),
-    );
+    await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
@@ -150,15 +141,12 @@ async function removeLocalMember(
   });
 }
 
-async function moveLocalMember(
-  control: LocalMemberChangeDependencies,
-  action: Change<'update-member'>,
-): Promise<ClusterActionResult> {
+async function moveLocalMember(control: LocalChangeOptions, action: Change<'update-member'>): Promise<ClusterActionResult> {
   const { dir, admin } = control;
   const { node } = action;
   return withClusterFolderLock(dir, async () => {
     const file = await readFile(dir);
-    const member = createLocalClusterMemberConfig(node, await choosePort(action.address));
+    const member = createMemberConfig(node, await choosePort(action.address));
     await request(control, file.nodes, 'cluster.updateMember', action, { url: member.url });
     const next = { ...file, nodes: file.nodes.map((each) => (each.id === node ? { ...each, ...member } : each)) };
     const wasUp = (await findNodeProcess(dir, node)).state !== 'down';
@@ -180,7 +168,7 @@ async function writeMembers(dir: string, members: ClusterConfig): Promise<void> 
 }
 
 function request(
-  { admin }: LocalMemberChangeDependencies,
+  { admin }: LocalChangeOptions,
   nodes: readonly Member[],
   method: Parameters<typeof requestMembershipChange>[1],
   { node, force }: { readonly node: NodeId; readonly force: boolean },

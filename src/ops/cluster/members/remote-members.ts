@@ -9,13 +9,13 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
 import { formatHostAndPort, machineOf } from '../files/machine-address.ts';
-import { type ConnectionConfig, readClusterConnectionConfig } from '../files/operator-folder.ts';
+import { type ConnectionConfig, readConnectionConfig } from '../files/operator-folder.ts';
 import { readLiveAccess } from './live-access.ts';
 import { requestMembershipChange } from './request-change.ts';
 
 const ASK_MS = 15_000;
 
-export interface RemoteMemberChangeDependencies {
+export interface RemoteChangeOptions {
   readonly admin: ClusterClient;
   /** The operator's folder, in which folders for new members are created; null if only the URLs of the nodes are known. */
   readonly operatorDir: string | null;
@@ -27,7 +27,7 @@ type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipCha
 type Members = ConnectionConfig['members'];
 
 export async function changeRemoteClusterMembers(
-  control: RemoteMemberChangeDependencies,
+  control: RemoteChangeOptions,
   action: MembershipChangeAction,
 ): Promise<ClusterActionResult> {
   const dir = ('out' in action ? action.out : null) ?? control.operatorDir;
@@ -36,10 +36,7 @@ export async function changeRemoteClusterMembers(
 }
 
 /** Resolves with what was done, followed by any notes. */
-async function carryOut(
-  control: RemoteMemberChangeDependencies,
-  action: MembershipChangeAction,
-): Promise<string | readonly string[]> {
+async function carryOut(control: RemoteChangeOptions, action: MembershipChangeAction): Promise<string | readonly string[]> {
   switch (action.type) {
     case 'add-member':
       return add(control, action);
@@ -53,7 +50,7 @@ async function carryOut(
   }
 }
 
-async function add(control: RemoteMemberChangeDependencies, action: Change<'add-member'>): Promise<string | readonly string[]> {
+async function add(control: RemoteChangeOptions, action: Change<'add-member'>): Promise<string | readonly string[]> {
   const { address, force, node: id, staysLearner } = action;
   if (id === null || address === null) throw new ClusterError('Name the node and where it will run: member add n4=host4:7000');
   const url = urlOf(control, address);
@@ -77,8 +74,8 @@ async function add(control: RemoteMemberChangeDependencies, action: Change<'add-
   ];
 }
 
-async function remove(control: RemoteMemberChangeDependencies, { node: id, force }: Change<'remove-member'>): Promise<string> {
-  const listed = control.operatorDir === null ? [] : (await readClusterConnectionConfig(control.operatorDir)).members;
+async function remove(control: RemoteChangeOptions, { node: id, force }: Change<'remove-member'>): Promise<string> {
+  const listed = control.operatorDir === null ? [] : (await readConnectionConfig(control.operatorDir)).members;
   await change(control, null, (present) => {
     const members = present.filter((member) => member.id !== id);
     if (members.length < present.length) return { members, send: () => request(control, 'cluster.removeMember', { id, force }) };
@@ -88,7 +85,7 @@ async function remove(control: RemoteMemberChangeDependencies, { node: id, force
   return `${id} is not a member: stop it on its machine, and delete its data there when you like`;
 }
 
-async function move(control: RemoteMemberChangeDependencies, action: Change<'update-member'>): Promise<string> {
+async function move(control: RemoteChangeOptions, action: Change<'update-member'>): Promise<string> {
   const { address, force, node: id } = action;
   if (address === null) throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
   const url = urlOf(control, address);
@@ -115,7 +112,7 @@ async function move(control: RemoteMemberChangeDependencies, action: Change<'upd
  * if an interrupted command has changed the cluster already.
  */
 async function change(
-  control: RemoteMemberChangeDependencies,
+  control: RemoteChangeOptions,
   target: string | null,
   plan: (present: Members) => { readonly members: Members; readonly send: (() => Promise<void>) | null },
 ): Promise<{ readonly members: Members; readonly notes: readonly string[] }> {
@@ -135,14 +132,14 @@ async function change(
 }
 
 /** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */
-async function findContact({ admin, nodes }: RemoteMemberChangeDependencies, dir: string): Promise<Members[number]> {
+async function findContact({ admin, nodes }: RemoteChangeOptions, dir: string): Promise<Members[number]> {
   const answered = new AbortController();
   const ask = async ({ id, url }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string }> => ({
     ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: ASK_MS, signal: answered.signal })),
     id,
     url,
   });
-  const access = await readClusterConnectionConfig(dir);
+  const access = await readConnectionConfig(dir);
   const {
     id,
     url,
@@ -167,7 +164,7 @@ function assertFree(members: Members, id: string, url: string): void {
 }
 
 function request(
-  { admin, nodes }: RemoteMemberChangeDependencies,
+  { admin, nodes }: RemoteChangeOptions,
   method: Parameters<typeof requestMembershipChange>[1],
   params: Parameters<typeof requestMembershipChange>[2],
 ): Promise<void> {
@@ -175,7 +172,7 @@ function request(
 }
 
 /** Builds the URL of a new or moved member. It uses TLS if the other members do. */
-function urlOf({ nodes }: RemoteMemberChangeDependencies, address: NonNullable<NewMemberAddress>): string {
+function urlOf({ nodes }: RemoteChangeOptions, address: NonNullable<NewMemberAddress>): string {
   const isPlain = nodes().some(({ url }) => url.startsWith('ws:'));
   return `${isPlain ? 'ws' : 'wss'}://${formatHostAndPort(address)}/`;
 }

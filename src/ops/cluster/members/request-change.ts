@@ -21,7 +21,7 @@ const ATTEMPT_MS = 3_000;
 const RETRY_MS = 50;
 const ASK_MS = 1_000;
 
-export interface MembershipRequestDependencies {
+export interface ChangeRequestOptions {
   readonly admin: Pick<ClusterClient, 'admin' | 'status'>;
   /** Returns the ids of all known members, among which the leader for the membership change is searched. */
   readonly nodes: () => readonly NodeId[];
@@ -45,7 +45,7 @@ const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalR
  * leader's RpcError, or with a ClusterError if there is no leader.
  */
 export async function requestMembershipChange(
-  { admin, nodes, patienceMs = PATIENCE_MS }: MembershipRequestDependencies,
+  { admin, nodes, patienceMs = PATIENCE_MS }: ChangeRequestOptions,
   method: MembershipRpcMethod,
   params: { readonly id: string; readonly url?: string; readonly learner?: boolean; readonly force: boolean },
 ): Promise<void> {
@@ -95,7 +95,7 @@ function isChangeDone(method: MembershipRpcMethod, id: string, { configuration }
   return names.includes(id) === (method !== 'cluster.removeMember');
 }
 
-async function findLeader(admin: MembershipRequestDependencies['admin'], nodes: readonly NodeId[]): Promise<MemberStatus | null> {
+async function findLeader(admin: ChangeRequestOptions['admin'], nodes: readonly NodeId[]): Promise<MemberStatus | null> {
   const answers = await Promise.all(
     nodes.map((node) => admin.status(node, { deadlineMs: ASK_MS, retry: false }).catch(() => null)),
   );

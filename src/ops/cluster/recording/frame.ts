@@ -15,13 +15,13 @@ import type {
   NodeProcessState,
   ObservedNode,
 } from '../driver.ts';
-import type { RecordedSafetyCheckResults } from './recorded-checks.ts';
+import type { RecordedChecks } from './recorded-checks.ts';
 
 /**
  * A frame of a recording, with the fields of the cluster status that changed. A key frame holds all fields, so reading can start
  * there.
  */
-export interface ClusterRecordingFrame {
+export interface RecordingFrame {
   /** When this frame of the recording was written, in wall-clock milliseconds since 1970. */
   readonly time: number;
   readonly key?: true | undefined;
@@ -38,7 +38,7 @@ export interface ClusterRecordingFrame {
   readonly nodes?: readonly RecordedNodeChange[] | undefined;
   readonly faults?: readonly ActiveFault[] | undefined;
   readonly events?: readonly ClusterEvent[] | undefined;
-  readonly checks?: RecordedSafetyCheckResults | undefined;
+  readonly checks?: RecordedChecks | undefined;
   /** A part of the message trace. These frames come last and hold nothing else. */
   readonly trace?: { readonly records: readonly TraceRecord[]; readonly omitted: number } | undefined;
 }
@@ -69,7 +69,7 @@ export interface RecordedNodeChange {
 }
 
 /** Creates frames of a recording. Remembers the last recorded values, so that a frame holds only changes. */
-export class ClusterRecordingDeltaEncoder {
+export class FrameEncoder {
   #last: ClusterStatus | null = null;
   /** The last recorded status fields of each node, by name; lists and objects as JSON text. */
   readonly #fields = new Map<NodeId, Map<string, unknown>>();
@@ -78,13 +78,7 @@ export class ClusterRecordingDeltaEncoder {
    * Returns the changes of the cluster status since the last call; null if nothing has changed and there are no events. `now` and
    * `wall` are the monotonic and the wall-clock time of the same moment. With `key`, all fields are written.
    */
-  write(
-    status: ClusterStatus,
-    events: readonly ClusterEvent[],
-    now: number,
-    wall: number,
-    key: boolean,
-  ): ClusterRecordingFrame | null {
+  write(status: ClusterStatus, events: readonly ClusterEvent[], now: number, wall: number, key: boolean): RecordingFrame | null {
     const last = key ? null : this.#last;
     if (key) this.#fields.clear();
     this.#last = status;
@@ -147,7 +141,7 @@ export class ClusterRecordingDeltaEncoder {
 const isSameValue = (one: object | undefined, other: object | undefined): boolean =>
   one === other || JSON.stringify(one) === JSON.stringify(other);
 
-function clusterOf({ name, dir, leader, term, nodes, databases }: ClusterStatus): NonNullable<ClusterRecordingFrame['cluster']> {
+function clusterOf({ name, dir, leader, term, nodes, databases }: ClusterStatus): NonNullable<RecordingFrame['cluster']> {
   return { name, dir, leader, term, order: nodes.map(({ id }) => id), ...(databases !== undefined && { databases }) };
 }
 

@@ -8,8 +8,8 @@ import { nodeIdSchema, nonNegativeIntSchema, raftTermSchema, shortTextSchema } f
 import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
-import type { ClusterRecordingFrame, RecordedNodeChange } from './frame.ts';
-import { recordedSafetyCheckResultsSchema } from './recorded-checks.ts';
+import type { RecordedNodeChange, RecordingFrame } from './frame.ts';
+import { recordedChecksSchema } from './recorded-checks.ts';
 
 const time = z.number();
 const words = z.string().max(16_384);
@@ -99,13 +99,13 @@ const frame = lazyValue(
       nodes: z.array(nodeChange()).max(64).optional(),
       faults: z.array(activeFault()).max(1_024).optional(),
       events: z.array(event()).max(LIMITS.eventRing).optional(),
-      checks: recordedSafetyCheckResultsSchema().optional(),
+      checks: recordedChecksSchema().optional(),
       trace: z.object({ records: traceRecordsSchema(), omitted: nonNegativeIntSchema }).optional(),
-    }) satisfies z.ZodType<ClusterRecordingFrame>,
+    }) satisfies z.ZodType<RecordingFrame>,
 );
 
 /** Parses one frame of a recording. Throws a SyntaxError or a ZodError if the line is not a frame. */
-export function parseClusterRecordingFrame(line: string): ClusterRecordingFrame {
+export function parseRecordingFrame(line: string): RecordingFrame {
   return frame().parse(JSON.parse(line));
 }
 
@@ -113,9 +113,9 @@ export function parseClusterRecordingFrame(line: string): ClusterRecordingFrame 
  * Returns the cluster status after a frame of a recording. `before` is the status before it, or null for a key frame. `seenAt` of
  * the result is wall-clock time, in milliseconds since 1970. Throws a ZodError if a node's status is incomplete.
  */
-export function applyClusterRecordingFrame(
+export function applyRecordingFrame(
   before: ClusterStatus | null,
-  { cluster, nodes = [], faults }: ClusterRecordingFrame,
+  { cluster, nodes = [], faults }: RecordingFrame,
 ): ClusterStatus {
   const known = new Map<string, ObservedNode>((before?.nodes ?? []).map((node) => [node.id, node]));
   for (const change of nodes) known.set(change.id, changed(known.get(change.id) ?? null, change));

@@ -13,7 +13,7 @@ const MAX_DRAWN = 200;
 const MAX_DETAIL = 4_000;
 
 /** Schema of the results of the cluster's checks in a recording. Invariants that only newer versions know are ignored. */
-export const recordedSafetyCheckResultsSchema = lazyValue(() => {
+export const recordedChecksSchema = lazyValue(() => {
   const detail = z.string().max(MAX_DETAIL).nullable();
   const time = z.number().nullable();
   return z.object({
@@ -46,13 +46,13 @@ export const recordedSafetyCheckResultsSchema = lazyValue(() => {
     }),
   });
 });
-export type RecordedSafetyCheckResults = z.infer<ReturnType<typeof recordedSafetyCheckResultsSchema>>;
+export type RecordedChecks = z.infer<ReturnType<typeof recordedChecksSchema>>;
 
 /**
  * Decides which frames of a recording contain check results: all key frames, frames with a changed verdict, and about once a
  * second a frame that is written anyway.
  */
-export class SafetyCheckResultsRecorder {
+export class ChecksRecorder {
   #verdicts = '';
   #writtenAt = Number.NEGATIVE_INFINITY;
 
@@ -60,11 +60,7 @@ export class SafetyCheckResultsRecorder {
    * Returns the check results to record; null if this frame needs none. `key`: this is a key frame, which needs them. `rides`:
    * the frame is written anyway.
    */
-  write(
-    checks: SafetyChecks | null,
-    wall: number,
-    { key, rides }: { key: boolean; rides: boolean },
-  ): RecordedSafetyCheckResults | null {
+  write(checks: SafetyChecks | null, wall: number, { key, rides }: { key: boolean; rides: boolean }): RecordedChecks | null {
     if (checks === null) return null;
     const verdicts = verdictsOf(checks);
     const due = rides && wall - this.#writtenAt >= EVERY_MS;
@@ -80,7 +76,7 @@ function verdictsOf({ promises, traffic }: SafetyChecks): string {
   return JSON.stringify([promises.map(({ state, detail: broken }) => [state, broken]), verdict, checked, unknown, contradiction]);
 }
 
-function recorded({ promises, coverage, traffic: { culprit, drawn, ...traffic } }: SafetyChecks): RecordedSafetyCheckResults {
+function recorded({ promises, coverage, traffic: { culprit, drawn, ...traffic } }: SafetyChecks): RecordedChecks {
   const lines = drawn ?? (culprit === null ? [] : renderTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
   const cut = (text: string | null): string | null => text?.slice(0, MAX_DETAIL) ?? null;
   return {
@@ -100,7 +96,7 @@ function recorded({ promises, coverage, traffic: { culprit, drawn, ...traffic } 
   };
 }
 
-export function decodeRecordedSafetyCheckResults({ promises, coverage, traffic }: RecordedSafetyCheckResults): SafetyChecks {
+export function decodeRecordedChecks({ promises, coverage, traffic }: RecordedChecks): SafetyChecks {
   const known = promises.flatMap(({ id, ...check }): readonly InvariantCheckResult[] => {
     const text = CLUSTER_INVARIANTS.find((promise) => promise.id === id);
     return text === undefined ? [] : [{ ...text, ...check }];

@@ -3,9 +3,9 @@
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../driver.ts';
 import { EMPTY_MESSAGE_TRACE, MessageLog, type MessageTrace, recordsOf } from '../trace/message-log.ts';
-import { ClusterRecordingDeltaEncoder, type ClusterRecordingFrame } from './frame.ts';
-import { applyClusterRecordingFrame, parseClusterRecordingFrame } from './read-frame.ts';
-import { decodeRecordedSafetyCheckResults, SafetyCheckResultsRecorder } from './recorded-checks.ts';
+import { FrameEncoder, type RecordingFrame } from './frame.ts';
+import { applyRecordingFrame, parseRecordingFrame } from './read-frame.ts';
+import { ChecksRecorder, decodeRecordedChecks } from './recorded-checks.ts';
 
 /** Number of frames from one key frame of a recording to the next: at most this many frames are read to restore a moment. */
 const KEY_EVERY = 64;
@@ -30,8 +30,8 @@ export interface RecordedClusterEvent {
 
 export class ClusterRecording {
   readonly #limitBytes: number;
-  readonly #writer = new ClusterRecordingDeltaEncoder();
-  readonly #checks = new SafetyCheckResultsRecorder();
+  readonly #writer = new FrameEncoder();
+  readonly #checks = new ChecksRecorder();
   #kept: Kept[] = [];
   /** Number of the oldest frame that the recording still holds. Older ones were discarded to limit its size. */
   #first = 0;
@@ -74,7 +74,7 @@ export class ClusterRecording {
     const checks = this.#checks.write(checked, wall, { key, rides: changes !== null });
     if (changes === null && checks === null) return;
     this.#sinceKey = key ? 1 : this.#sinceKey + 1;
-    const frame: ClusterRecordingFrame = { time: wall, ...changes, ...(checks === null ? {} : { checks }) };
+    const frame: RecordingFrame = { time: wall, ...changes, ...(checks === null ? {} : { checks }) };
     this.#keep({ time: wall, line: JSON.stringify(frame), key, events, checks: checks !== null });
   }
 
@@ -83,11 +83,11 @@ export class ClusterRecording {
    * or does not fit the previous ones.
    */
   read(line: string): ClusterStatus {
-    const frame = parseClusterRecordingFrame(line);
+    const frame = parseRecordingFrame(line);
     const last = this.#kept.at(-1);
     if (last === undefined && frame.key !== true) throw new SyntaxError('a recording begins with a key frame');
     const before = frame.key === true || last === undefined ? null : this.statusAt(this.#first + this.#kept.length - 1);
-    const status = applyClusterRecordingFrame(before, frame);
+    const status = applyRecordingFrame(before, frame);
     const { time, key = false, events = [], checks, trace } = frame;
     if (trace !== undefined) {
       for (const record of trace.records) this.#loaded.add(record);
@@ -140,7 +140,7 @@ export class ClusterRecording {
     const reuse = this.#decoded !== null && known >= key && known <= at;
     let status = reuse ? (this.#decoded?.status ?? null) : null;
     for (const { line } of this.#kept.slice(reuse ? known + 1 : key, at + 1))
-      status = applyClusterRecordingFrame(status, parseClusterRecordingFrame(line));
+      status = applyRecordingFrame(status, parseRecordingFrame(line));
     if (status === null) throw new RangeError('the recording is empty');
     this.#decoded = { frame: this.#first + at, status };
     return status;
@@ -151,8 +151,8 @@ export class ClusterRecording {
     const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
     const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
     const told = this.#kept.findLast((kept, i) => kept.checks && i <= at && i >= key);
-    const checks = told === undefined ? undefined : parseClusterRecordingFrame(told.line).checks;
-    return checks === undefined ? null : decodeRecordedSafetyCheckResults(checks);
+    const checks = told === undefined ? undefined : parseRecordingFrame(told.line).checks;
+    return checks === undefined ? null : decodeRecordedChecks(checks);
   }
 
   lines(): readonly string[] {

@@ -10,7 +10,7 @@ import { editedText } from '../../../base/text/edited-text.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
 import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
-import { clearActiveFaultLedger } from '../faults/ledger.ts';
+import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths, fsyncClusterDir, writeClusterConfig, writeNodeConfigs } from '../files/directory.ts';
 import { type ClusterConfig, parseJsonFileOrThrow } from '../files/file-schemas.ts';
@@ -26,7 +26,7 @@ import {
   writeJournal,
 } from './replace-data.ts';
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
-import { type ClusterRecoveryPlan, planClusterRecoveryFromSurvivor, replayLogWithUncommittedEntries } from './survivors.ts';
+import { type ClusterRecoveryPlan, planRecovery, replayWholeLog } from './survivors.ts';
 
 /** What a recovery has decided. It is stored until the recovery is complete. */
 interface Journal extends Pick<ClusterRecoveryPlan, 'losesNothing' | 'nodes'> {
@@ -72,7 +72,7 @@ export function recoverCluster(dir: string, file: ClusterConfig, confirm: Confir
       await writeClusterConfig(dir, renewed);
       await writeNodeConfigs(dir, renewed, ids);
       await Promise.all(ids.map((id) => rm(clusterFilePaths.operations(dir, id), { force: true })));
-      await clearActiveFaultLedger(dir);
+      await clearLedger(dir);
       await fsyncClusterDir(dir, ids);
       return [];
     },
@@ -147,7 +147,7 @@ export async function recoverNode(
 async function recover(confirm: Confirm, target: Target): Promise<RecoveryResult | null> {
   const interrupted = await readJournal([...target.dataDirs.values()]);
   if (interrupted !== null) return target.whileLocked(() => finish(target, JSON.parse(interrupted)));
-  const plan = await planClusterRecoveryFromSurvivor(target.dataDirs, target.oldMembers);
+  const plan = await planRecovery(target.dataDirs, target.oldMembers);
   if (!(await confirm(plan))) return null;
   return target.whileLocked(async () => finish(target, await writeDrafts(target, plan)));
 }
@@ -155,7 +155,7 @@ async function recover(confirm: Confirm, target: Target): Promise<RecoveryResult
 /** Creates the initial state of the recovered cluster. Its term is above all terms that the survivors know. */
 function seedFrom({ best, lastTime, nodes }: ClusterRecoveryPlan): RestoredClusterInitialData {
   const term = Math.max(...nodes.map((node) => node.term), best.last.term);
-  return createSeed({ machine: replayLogWithUncommittedEntries(best), index: best.last.index, time: lastTime, term }, Date.now());
+  return createSeed({ machine: replayWholeLog(best), index: best.last.index, time: lastTime, term }, Date.now());
 }
 
 async function writeDrafts({ dataDirs }: Target, plan: ClusterRecoveryPlan): Promise<Journal> {

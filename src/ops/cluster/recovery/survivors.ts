@@ -40,10 +40,7 @@ export interface ClusterRecoveryPlan {
  * Chooses the most complete surviving disk, from which a new cluster starts. `members` are the original members. Throws
  * a ClusterError if a node is running, if no disk survived, or if a majority survived: that cluster needs no recovery.
  */
-export async function planClusterRecoveryFromSurvivor(
-  dirs: ReadonlyMap<string, string>,
-  members: readonly string[],
-): Promise<ClusterRecoveryPlan> {
+export async function planRecovery(dirs: ReadonlyMap<string, string>, members: readonly string[]): Promise<ClusterRecoveryPlan> {
   const nodes: SurvivingNodeData[] = [];
   let best: DataDirectoryInspection | null = null;
   for (const [id, dir] of dirs) {
@@ -119,7 +116,7 @@ function lastTimeOf({ entries, snapshot }: DataDirectoryInspection): WallClockTi
 }
 
 /** Returns the state after applying all entries of a log, including entries that may not be committed. */
-export function replayLogWithUncommittedEntries({ entries, snapshot }: DataDirectoryInspection): KvStateMachine {
+export function replayWholeLog({ entries, snapshot }: DataDirectoryInspection): KvStateMachine {
   const machine = snapshot?.machine ?? new KvStateMachine();
   const from = snapshot?.snapshot.last.index ?? 0;
   for (const { index, kind, data, time } of entries) if (index > from && kind === 'command') machine.apply(index, data, time);

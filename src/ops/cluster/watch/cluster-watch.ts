@@ -8,14 +8,14 @@ import type { RaftEvent } from '../../../store/raft/messages.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/divergence.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
-import { convertLedgerEntryToActiveFault, readActiveFaultLedger } from '../faults/ledger.ts';
+import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import { findCrashReasonLine, findNodeExitError, readLastLogFileLines } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 import { RaftEventFormatter } from './event-formatter.ts';
 import { ClusterFolderWatcher } from './folder-watch.ts';
 import type { LiveClusterChecks } from './live-checks.ts';
-import type { ClusterMemberListTracker } from './member-follower.ts';
-import { ClientNodeEventSubscription } from './node-watch.ts';
+import type { MemberTracker } from './member-follower.ts';
+import { NodeWatch } from './node-watch.ts';
 import { describeSilence, judgeSilentNode, NO_ANSWER } from './silent-nodes.ts';
 import type { ClusterStatusStore } from './status-store.ts';
 
@@ -44,7 +44,7 @@ const REMEMBERED_EVENTS = 512;
 export interface ClusterMonitorDependencies {
   readonly client: ClusterClient;
   readonly keeper: ClusterStatusStore;
-  readonly members: Pick<ClusterMemberListTracker, 'poll' | 'hear'>;
+  readonly members: Pick<MemberTracker, 'poll' | 'hear'>;
   /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
   readonly dir: string | null;
   /** Receives the statuses and events of the nodes, to check Raft's invariants. */
@@ -57,7 +57,7 @@ export class ClusterMonitor {
   readonly #options: ClusterMonitorDependencies;
   readonly #words = new RaftEventFormatter();
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
-  readonly #nodes = new Map<NodeId, ClientNodeEventSubscription>();
+  readonly #nodes = new Map<NodeId, NodeWatch>();
   #folder: ClusterFolderWatcher | null = null;
   #timer: NodeJS.Timeout | null = null;
   #polling: Promise<void> | null = null;
@@ -101,10 +101,7 @@ export class ClusterMonitor {
       const onEvent = (event: NodeEvent): void => this.#received(event);
       const onFailure = (error: unknown): void => this.noteFailure(id, error);
       const onLate = (): void => this.#noteSilence(id, NO_ANSWER);
-      this.#nodes.set(
-        id,
-        new ClientNodeEventSubscription({ client, node: id, onEvent, onConnected, onFailure, onLate, onOtherCluster }),
-      );
+      this.#nodes.set(id, new NodeWatch({ client, node: id, onEvent, onConnected, onFailure, onLate, onOtherCluster }));
     }
     this.#folder?.stop();
     if (dir !== null) this.#folder = new ClusterFolderWatcher(dir, ids, () => void this.#lookAnew());
@@ -214,13 +211,13 @@ export class ClusterMonitor {
     if (await this.#options.members.poll()) this.#followNodes();
     const first = !this.#lookedOnce;
     const [{ faults }, ...found] = await Promise.all([
-      readActiveFaultLedger(dir),
+      readLedger(dir),
       ...keeper.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
     this.#lookedOnce = true;
     if (!first) this.#tellFaults(keeper.status.faults, faults);
     // The cluster status is updated with faults before processes: faults tell why a process has ended.
-    keeper.updateFaults(faults.map(convertLedgerEntryToActiveFault));
+    keeper.updateFaults(faults.map(toActiveFault));
     for (const { id, state, pid, isStopped = false } of found) {
       const old = keeper.node(id);
       if (old === null) continue;

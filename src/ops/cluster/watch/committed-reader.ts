@@ -18,7 +18,7 @@ const LOOK_BACK = 512;
 /** Maximum number of entries by which reading a node's log may lag behind its commit index. Beyond that, entries are skipped. */
 const MAX_BEHIND = 4_096;
 
-export interface RemoteCommittedLogReaderOptions {
+export interface CommittedReaderOptions {
   readonly read: (from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
   /**
    * Called with each page of the node's log. `previous` is the term of the entry before the first row; null if that entry was not
@@ -48,8 +48,8 @@ export class LogPageReadScheduler {
   }
 }
 
-export class RemoteCommittedLogReader {
-  readonly #options: RemoteCommittedLogReaderOptions;
+export class CommittedReader {
+  readonly #options: CommittedReaderOptions;
   #status: MemberStatus | null = null;
   /** Log index up to which entries of the node were read or skipped; null before its first status. */
   #upTo: number | null = null;
@@ -62,7 +62,7 @@ export class RemoteCommittedLogReader {
   #readAt = Number.NEGATIVE_INFINITY;
   #stopped = false;
 
-  constructor(options: RemoteCommittedLogReaderOptions) {
+  constructor(options: CommittedReaderOptions) {
     this.#options = options;
   }
 

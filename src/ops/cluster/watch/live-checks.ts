@@ -8,7 +8,7 @@ import type { SafetyChecks } from '../driver.ts';
 import { CheckWorker } from './check-worker.ts';
 import { LiveInvariantMonitor } from './live-invariants.ts';
 import { recordCalls } from './record-calls.ts';
-import { LiveLinearizabilityMonitor } from './traffic.ts';
+import { LinearizabilityMonitor } from './traffic.ts';
 
 export interface LiveClusterChecksOptions {
   readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
@@ -19,7 +19,7 @@ export interface LiveClusterChecksOptions {
 export class LiveClusterChecks {
   readonly #invariants: LiveInvariantMonitor;
   readonly #checker = new CheckWorker();
-  readonly #traffic: LiveLinearizabilityMonitor;
+  readonly #traffic: LinearizabilityMonitor;
   readonly #onBreach: (text: string) => void;
   readonly #listeners = new Set<() => void>();
   #toldTraffic = false;
@@ -33,7 +33,7 @@ export class LiveClusterChecks {
         this.#announce();
       },
     });
-    this.#traffic = new LiveLinearizabilityMonitor({
+    this.#traffic = new LinearizabilityMonitor({
       judge: (operations) => this.#checker.checkWindows(operations).catch(() => null),
       onVerdict: () => this.#verdict(),
     });

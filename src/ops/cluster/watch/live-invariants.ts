@@ -16,9 +16,9 @@ import type { KnownLogRange, LogEntryForInvariantCheck } from '../../../store/ra
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
-import type { InvariantCheckResult, LogRangeComparedBetweenNodes } from '../driver.ts';
-import { LogPageReadScheduler, RemoteCommittedLogReader } from './committed-reader.ts';
-import { DistinctWritesInLogRangeCounter } from './write-count.ts';
+import type { ComparedLogRange, InvariantCheckResult } from '../driver.ts';
+import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
+import { WriteCounter } from './write-count.ts';
 
 /**
  * Number of log indexes below the newest commit index for which entries, state hashes and acknowledgements are kept, to compare
@@ -28,7 +28,7 @@ const KEPT_ENTRIES = 8_192;
 const FORGET_STEP = 1_024;
 const KEPT_TERMS = 1_024;
 
-export interface LiveInvariantMonitorCallbacks {
+export interface InvariantCallbacks {
   readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
   /** Called when a Raft invariant is violated for the first time. */
   readonly onBroken: (broken: InvariantCheckResult) => void;
@@ -46,9 +46,9 @@ interface Verdict {
 }
 
 export class LiveInvariantMonitor {
-  readonly #options: LiveInvariantMonitorCallbacks;
+  readonly #options: InvariantCallbacks;
   readonly #checker = new ClusterInvariantChecker((broken) => this.#broken(broken));
-  readonly #writes = new DistinctWritesInLogRangeCounter(({ from, to, writes }) => {
+  readonly #writes = new WriteCounter(({ from, to, writes }) => {
     const grown = to.revision - from.revision;
     const holds = grown >= 0 && grown <= writes;
     this.#checker.noted('exactly-once', holds, 'the revision grows by one for each write, not for its retries', () => ({
@@ -60,7 +60,7 @@ export class LiveInvariantMonitor {
   readonly #verdicts = new Map<ClusterInvariantId, Verdict>(
     CLUSTER_INVARIANTS.map(({ id }) => [id, { checked: 0, lastAt: null, detail: null }] as const),
   );
-  readonly #readers = new Map<NodeId, RemoteCommittedLogReader>();
+  readonly #readers = new Map<NodeId, CommittedReader>();
   readonly #turns = new LogPageReadScheduler();
   /** Newest vote of each node, as reported by candidates. A node must still have it after a restart. */
   readonly #votes = new Map<NodeId, Vote>();
@@ -71,7 +71,7 @@ export class LiveInvariantMonitor {
   #newestTerm = 0;
   #readFrom: number | null = null;
 
-  constructor(options: LiveInvariantMonitorCallbacks) {
+  constructor(options: InvariantCallbacks) {
     this.#options = options;
   }
 
@@ -82,7 +82,7 @@ export class LiveInvariantMonitor {
     });
   }
 
-  coverage(): LogRangeComparedBetweenNodes {
+  coverage(): ComparedLogRange {
     const readers = [...this.#readers.values()];
     return {
       from: this.#readFrom ?? 0,
@@ -166,10 +166,10 @@ export class LiveInvariantMonitor {
     this.#checker.noted('one-vote', kept, 'a vote that was told is kept', () => ({ id, term, candidate, now, votedFor }));
   }
 
-  #reader(id: NodeId): RemoteCommittedLogReader {
+  #reader(id: NodeId): CommittedReader {
     const known = this.#readers.get(id);
     if (known !== undefined) return known;
-    const reader = new RemoteCommittedLogReader({
+    const reader = new CommittedReader({
       read: (from, limit) => this.#options.logRows(id, from, limit),
       onRows: (status, previous, rows) => this.#read(status, previous, rows),
       turn: () => this.#turns.take(performance.now()),

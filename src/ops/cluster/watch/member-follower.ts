@@ -7,7 +7,7 @@ import { readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import type { ClusterStatusStore } from './status-store.ts';
 
-export interface ClusterMemberListTrackerDependencies {
+export interface MemberTrackerOptions {
   readonly clients: readonly ClusterClient[];
   readonly keeper: ClusterStatusStore;
   /** Folder and configuration of a local cluster; null for a cluster that is known only by its URLs. */
@@ -16,8 +16,8 @@ export interface ClusterMemberListTrackerDependencies {
 
 const ASK_MS = 1_000;
 
-export class ClusterMemberListTracker {
-  readonly #options: ClusterMemberListTrackerDependencies;
+export class MemberTracker {
+  readonly #options: MemberTrackerOptions;
   /**
    * The last read content of `cluster.json`, the configuration of a local cluster; null for a cluster that is known only by its
    * URLs.
@@ -25,7 +25,7 @@ export class ClusterMemberListTracker {
   #file: ClusterConfig | null;
   #asking = false;
 
-  constructor(options: ClusterMemberListTrackerDependencies) {
+  constructor(options: MemberTrackerOptions) {
     this.#options = options;
     this.#file = options.local?.file ?? null;
   }

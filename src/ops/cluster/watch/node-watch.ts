@@ -11,7 +11,7 @@ const SUBSCRIBE_MS = 2_000;
 /** Nodes send their status every second. */
 const LATE_MS = 2_500;
 
-export interface ClientNodeEventSubscriptionOptions {
+export interface NodeWatchOptions {
   readonly client: ClusterClient;
   readonly node: NodeId;
   readonly onEvent: (event: NodeEvent) => void;
@@ -24,8 +24,8 @@ export interface ClientNodeEventSubscriptionOptions {
   readonly onOtherCluster: () => void;
 }
 
-export class ClientNodeEventSubscription {
-  readonly #options: ClientNodeEventSubscriptionOptions;
+export class NodeWatch {
+  readonly #options: NodeWatchOptions;
   #timer: NodeJS.Timeout | null = null;
   #lateTimer: NodeJS.Timeout | null = null;
   #heardAt = 0;
@@ -40,7 +40,7 @@ export class ClientNodeEventSubscription {
    */
   #newest = { time: 0, seq: 0 };
 
-  constructor(options: ClientNodeEventSubscriptionOptions) {
+  constructor(options: NodeWatchOptions) {
     this.#options = options;
     void this.#connect();
   }

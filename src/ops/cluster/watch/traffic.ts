@@ -7,7 +7,7 @@ import { describeOperation } from '../../../check/operation-description.ts';
 import { OperationRecorder, type RecordedOperationRequest, type RecordedOperationResponse } from '../../../check/recorder.ts';
 import type { WindowedVerdict } from '../../../check/windows.ts';
 import { StateHasher } from '../../../store/kv/state-hash.ts';
-import type { LiveLinearizabilityCheckResult } from '../driver.ts';
+import type { LinearizabilityStatus } from '../driver.ts';
 
 /** Number of waiting operations at which their linearizability check starts at once, instead of after a pause in the calls. */
 const SLICE = 1_024;
@@ -26,7 +26,7 @@ const SHORT_VALUE = 48;
 /** Maximum number of rows of a range response that are recorded for the linearizability check. Further rows are left out. */
 const MAX_ROWS = 64;
 
-export interface LiveLinearizabilityMonitorCallbacks {
+export interface LinearizabilityCallbacks {
   /** Checks operations for linearizability. Resolves with null if no verdict was possible. */
   readonly judge: (operations: readonly RecordedOperation[]) => Promise<WindowedVerdict | null>;
   readonly onVerdict: () => void;
@@ -40,8 +40,8 @@ export interface InFlightKvOperation {
   readonly floor: number;
 }
 
-export class LiveLinearizabilityMonitor {
-  readonly #options: LiveLinearizabilityMonitorCallbacks;
+export class LinearizabilityMonitor {
+  readonly #options: LinearizabilityCallbacks;
   readonly #recorder = new OperationRecorder((operation) => this.#add(operation));
   readonly #freeSlots: number[] = [];
   #slots = 0;
@@ -51,7 +51,7 @@ export class LiveLinearizabilityMonitor {
   #waitingSince = 0;
   #floor = 0;
   #newest: RecordedOperation | null = null;
-  #status: LiveLinearizabilityCheckResult = {
+  #status: LinearizabilityStatus = {
     verdict: 'none',
     checked: 0,
     waiting: 0,
@@ -62,11 +62,11 @@ export class LiveLinearizabilityMonitor {
     culprit: null,
   };
 
-  constructor(options: LiveLinearizabilityMonitorCallbacks) {
+  constructor(options: LinearizabilityCallbacks) {
     this.#options = options;
   }
 
-  status(): LiveLinearizabilityCheckResult {
+  status(): LinearizabilityStatus {
     return { ...this.#status, waiting: this.#waiting.length };
   }
 
@@ -154,7 +154,7 @@ export class LiveLinearizabilityMonitor {
   }
 
   /** Records a linearizability violation. Only the first one is kept. */
-  #breach(detail: string, culprit: LiveLinearizabilityCheckResult['culprit']): void {
+  #breach(detail: string, culprit: LinearizabilityStatus['culprit']): void {
     if (this.#status.verdict === 'not-linearizable') return;
     this.#status = { ...this.#status, verdict: 'not-linearizable', lastAt: Date.now(), detail, culprit };
   }

@@ -14,7 +14,7 @@ interface Point {
   readonly revision: number;
 }
 
-export interface DistinctWritesInLogRange {
+export interface WriteCount {
   readonly from: Point;
   readonly to: Point;
   /**
@@ -24,8 +24,8 @@ export interface DistinctWritesInLogRange {
   readonly writes: number;
 }
 
-export class DistinctWritesInLogRangeCounter {
-  readonly #judge: (count: DistinctWritesInLogRange) => void;
+export class WriteCounter {
+  readonly #judge: (count: WriteCount) => void;
   /**
    * Sequence numbers of the counted writes, by client session, to recognise retries. When this map is full, it replaces
    * `#olderNames`, whose content is dropped.
@@ -42,7 +42,7 @@ export class DistinctWritesInLogRangeCounter {
   #reference: Point | null = null;
   #waiting: Point[] = [];
 
-  constructor(judge: (count: DistinctWritesInLogRange) => void) {
+  constructor(judge: (count: WriteCount) => void) {
     this.#judge = judge;
   }
 

@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import {
-  type ActiveFaultLedgerEntry,
   addFaultToLedger,
   addOrReplaceLinkFault,
-  clearActiveFaultLedger,
+  clearLedger,
   combineActiveFaultRules,
-  EMPTY_ACTIVE_FAULT_LEDGER,
+  EMPTY_LEDGER,
   type FaultLedger,
-  readActiveFaultLedger,
-  removeNodesFromActiveFaultLedger,
+  type LedgerEntry,
+  readLedger,
+  removeNodesFromLedger,
   restorePreviousLinkFault,
-  writeActiveFaultLedger,
+  writeLedger,
 } from '../../../../src/ops/cluster/faults/ledger.ts';
 import { clusterFilePaths } from '../../../../src/ops/cluster/files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../../../../src/ops/cluster/files/private-files.ts';
@@ -32,30 +32,30 @@ beforeEach(async () => {
 });
 afterEach(() => rm(dir, { recursive: true, force: true }));
 
-function fault(kind: ActiveFaultLedgerEntry['kind'], nodes: readonly never[]): Omit<ActiveFaultLedgerEntry, 'id'> {
+function fault(kind: LedgerEntry['kind'], nodes: readonly never[]): Omit<LedgerEntry, 'id'> {
   return { kind, command: `${kind} ${nodes.join(',')}`, nodes, ...NO_ACTIVE_FAULT_RULES, since: 1, until: null, owner: 'cli' };
 }
 
-function ledgerOf(...faults: Omit<ActiveFaultLedgerEntry, 'id'>[]): FaultLedger {
-  return faults.reduce<FaultLedger>((ledger, each) => addFaultToLedger(ledger, each).ledger, EMPTY_ACTIVE_FAULT_LEDGER);
+function ledgerOf(...faults: Omit<LedgerEntry, 'id'>[]): FaultLedger {
+  return faults.reduce<FaultLedger>((ledger, each) => addFaultToLedger(ledger, each).ledger, EMPTY_LEDGER);
 }
 
 describe('the ledger', () => {
   it('is empty before anything happened, and comes back as it was written', async () => {
-    expect(await readActiveFaultLedger(dir)).toEqual(EMPTY_ACTIVE_FAULT_LEDGER);
+    expect(await readLedger(dir)).toEqual(EMPTY_LEDGER);
     const ledger = ledgerOf({
       ...fault('isolate', [n2]),
       links: buildFaultRules({ type: 'isolate', nodes: [n2], forMs: null }, ALL, 77).links,
       until: 77,
     });
-    await writeActiveFaultLedger(dir, ledger);
-    expect(await readActiveFaultLedger(dir)).toEqual(ledger);
+    await writeLedger(dir, ledger);
+    expect(await readLedger(dir)).toEqual(ledger);
   });
 
   it('puts the plan beside it that nodes read when they start, in the form that the wire takes', async () => {
     const links = buildFaultRules({ type: 'partition', groups: [[n1], [n2, n3]], forMs: null }, ALL, null).links;
     const ledger = ledgerOf({ ...fault('partition', ALL), links });
-    await writeActiveFaultLedger(dir, ledger);
+    await writeLedger(dir, ledger);
     const plan: unknown = JSON.parse(await readFile(clusterFilePaths.plan(dir), 'utf8'));
     expect(plan).toEqual(combineActiveFaultRules(ledger));
     expect(RPC_METHODS['fault.set'].params.safeParse({ plan }).success).toBe(true);
@@ -75,27 +75,27 @@ describe('the ledger', () => {
       [1, 'link n2 n1 --delay 5ms'],
       [3, 'link n1 n2 --delay 20ms'],
     ]);
-    await writeActiveFaultLedger(dir, ledger);
-    expect(await readActiveFaultLedger(dir)).toEqual(ledger);
+    await writeLedger(dir, ledger);
+    expect(await readLedger(dir)).toEqual(ledger);
     const [, changed] = ledger.faults;
-    const back = restorePreviousLinkFault(ledger, changed as ActiveFaultLedgerEntry, 98)?.ledger.faults.at(-1);
+    const back = restorePreviousLinkFault(ledger, changed as LedgerEntry, 98)?.ledger.faults.at(-1);
     expect(back).toMatchObject({ id: 4, command: 'link n1 n2 --delay 10ms', until: 99, since: 98, replaced: [] });
-    expect(restorePreviousLinkFault(ledger, changed as ActiveFaultLedgerEntry, 99), 'what it was would be over').toBeNull();
+    expect(restorePreviousLinkFault(ledger, changed as LedgerEntry, 99), 'what it was would be over').toBeNull();
     for (let ms = 30; ms < 1_000; ms += 10) ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, ms)));
     expect(ledger.faults.at(-1)?.replaced).toHaveLength(32);
-    await writeActiveFaultLedger(dir, ledger);
-    expect(await readActiveFaultLedger(dir)).toEqual(ledger);
+    await writeLedger(dir, ledger);
+    expect(await readLedger(dir)).toEqual(ledger);
   });
 
   it('never gives a number twice', () => {
-    const first = addFaultToLedger(EMPTY_ACTIVE_FAULT_LEDGER, fault('kill', [n1]));
-    const second = addFaultToLedger(removeNodesFromActiveFaultLedger(first.ledger, [n1], ['kill']), fault('kill', [n1]));
+    const first = addFaultToLedger(EMPTY_LEDGER, fault('kill', [n1]));
+    const second = addFaultToLedger(removeNodesFromLedger(first.ledger, [n1], ['kill']), fault('kill', [n1]));
     expect([first.id, second.id]).toEqual([1, 2]);
   });
 
   it('takes single nodes out of a fault', () => {
     const ledger = ledgerOf(fault('kill', [n1, n2]), fault('pause', [n2]), fault('isolate', [n2]));
-    const left = removeNodesFromActiveFaultLedger(ledger, [n2], ['kill', 'pause']);
+    const left = removeNodesFromLedger(ledger, [n2], ['kill', 'pause']);
     expect(left.faults.map(({ command, nodes }) => [command, nodes])).toEqual([
       ['kill n1', ['n1']],
       ['isolate n2', ['n2']],
@@ -112,14 +112,14 @@ describe('the ledger', () => {
     };
     for (const text of [JSON.stringify(hostile), '{"nextId":', '']) {
       await replacePrivateFile(clusterFilePaths.faults(dir), text, { durable: false });
-      expect(await readActiveFaultLedger(dir)).toEqual(EMPTY_ACTIVE_FAULT_LEDGER);
+      expect(await readLedger(dir)).toEqual(EMPTY_LEDGER);
     }
   });
 
   it('takes its plan with it when it was lost: no node starts with faults that nobody can heal', async () => {
-    await writeActiveFaultLedger(dir, ledgerOf(fault('isolate', [n1])));
+    await writeLedger(dir, ledgerOf(fault('isolate', [n1])));
     await replacePrivateFile(clusterFilePaths.faults(dir), '', { durable: false });
-    await clearActiveFaultLedger(dir);
+    await clearLedger(dir);
     expect(await readPrivateFile(clusterFilePaths.plan(dir), 1_000)).toBeNull();
   });
 });

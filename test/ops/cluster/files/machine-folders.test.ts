@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseMachineAddresses } from '../../../../src/ops/cluster/files/machine-address.ts';
-import { createNodeDeploymentFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
+import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
 
 let parent = '';
@@ -17,9 +17,9 @@ const machines = parseMachineAddresses(['n1=host1:7000', 'n2=10.0.0.2:7000', 'n3
 const certificateOf = (...path: readonly string[]): X509Certificate =>
   new X509Certificate(readFileSync(join(parent, 'prod', ...path)));
 
-describe('createNodeDeploymentFolders', () => {
+describe('createMachineFolders', () => {
   it('writes a folder for each machine that its node starts from', async () => {
-    const { clusterName, members } = await createNodeDeploymentFolders({ out: join(parent, 'prod'), machines });
+    const { clusterName, members } = await createMachineFolders({ out: join(parent, 'prod'), machines });
     expect(clusterName).toBe('prod');
     for (const { id } of machines) {
       const { config, dataDir, tls, warnings } = await loadNodeConfig(join(parent, 'prod', id, 'node.json'));
@@ -33,7 +33,7 @@ describe('createNodeDeploymentFolders', () => {
   });
 
   it('signs certificates that name the node and its address', async () => {
-    await createNodeDeploymentFolders({ out: join(parent, 'prod'), machines });
+    await createMachineFolders({ out: join(parent, 'prod'), machines });
     const authority = certificateOf('ca.crt');
     expect(authority.ca).toBe(true);
     const [first, second, third] = machines.map(({ id }) => certificateOf(id, 'node.crt'));
@@ -50,7 +50,7 @@ describe('createNodeDeploymentFolders', () => {
   });
 
   it('lets nobody else read anything', async () => {
-    await createNodeDeploymentFolders({ out: join(parent, 'prod'), machines });
+    await createMachineFolders({ out: join(parent, 'prod'), machines });
     const names = ['', ...readdirSync(join(parent, 'prod'), { recursive: true, encoding: 'utf8' })];
     expect(names.filter((name) => (statSync(join(parent, 'prod', name)).mode & 0o077) !== 0)).toEqual([]);
   });
@@ -58,12 +58,12 @@ describe('createNodeDeploymentFolders', () => {
   it('overwrites nothing, and takes a folder that is empty', async () => {
     const out = join(parent, 'prod');
     mkdirSync(out);
-    await createNodeDeploymentFolders({ out, machines });
+    await createMachineFolders({ out, machines });
     const before = readFileSync(join(out, 'ca.key'), 'utf8');
-    await expect(createNodeDeploymentFolders({ out, machines })).rejects.toThrow(`${out} has files already`);
+    await expect(createMachineFolders({ out, machines })).rejects.toThrow(`${out} has files already`);
     expect(readFileSync(join(out, 'ca.key'), 'utf8')).toBe(before);
     writeFileSync(join(parent, 'file'), 'text');
-    await expect(createNodeDeploymentFolders({ out: join(parent, 'file'), machines })).rejects.toThrow('is a file');
+    await expect(createMachineFolders({ out: join(parent, 'file'), machines })).rejects.toThrow('is a file');
   });
 
   it('fills the data folders before the folder is there, and leaves nothing when that fails', async () => {
@@ -75,10 +75,10 @@ describe('createNodeDeploymentFolders', () => {
       filled.push(id);
       if (filled.length === 5) throw new Error('no space is left');
     };
-    await createNodeDeploymentFolders({ out, machines, fillDataDir });
+    await createMachineFolders({ out, machines, fillDataDir });
     expect(machines.map(({ id }) => readFileSync(join(out, id, 'data', 'snapshot'), 'utf8'))).toEqual(['n1', 'n2', 'n3']);
     rmSync(out, { recursive: true });
-    await expect(createNodeDeploymentFolders({ out, machines, fillDataDir })).rejects.toThrow('no space is left');
+    await expect(createMachineFolders({ out, machines, fillDataDir })).rejects.toThrow('no space is left');
     expect(readdirSync(parent)).toEqual([]);
   });
 });

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import {
-  computeStartupProgressFingerprint,
   describeApplyBacklog,
   findBestElectionCandidate,
   isServingLeader,
   ProgressDeadline,
+  progressFingerprint,
 } from '../../../../src/ops/cluster/launch/wait-for-leader.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
@@ -54,13 +54,13 @@ describe('the progress of a node', () => {
     { appliedIndex: asLogIndex(6) },
     { links: [{ peer: n2, connected: true, rttMs: 1, queuedBytes: 0 }] },
   ])('is seen by %j', (change) => {
-    expect(computeStartupProgressFingerprint({ ...now, ...change })).not.toBe(computeStartupProgressFingerprint(now));
+    expect(progressFingerprint({ ...now, ...change })).not.toBe(progressFingerprint(now));
   });
 
   it.each([{ term: asTerm(2) }, { role: 'pre-candidate' as const }, { uptimeMs: asMillis(9_000) }, { election: null }])(
     'is not seen by %j',
     (change) => {
-      expect(computeStartupProgressFingerprint({ ...now, ...change })).toBe(computeStartupProgressFingerprint(now));
+      expect(progressFingerprint({ ...now, ...change })).toBe(progressFingerprint(now));
     },
   );
 });

@@ -1,10 +1,7 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
-import {
-  type MembershipRequestDependencies,
-  requestMembershipChange,
-} from '../../../../src/ops/cluster/members/request-change.ts';
+import { type ChangeRequestOptions, requestMembershipChange } from '../../../../src/ops/cluster/members/request-change.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 
 const N3 = asNodeId('n3');
@@ -25,7 +22,7 @@ function cluster(...answers: (RpcError | null)[]) {
       const answer = answers.shift();
       if (answer !== null && answer !== undefined) throw answer;
     },
-  } as unknown as MembershipRequestDependencies['admin'];
+  } as unknown as ChangeRequestOptions['admin'];
   const requester = { admin, nodes: () => nodes.map(({ id }) => id), patienceMs: 300 };
   const change = (method: Parameters<typeof requestMembershipChange>[1], id: string) =>
     requestMembershipChange(requester, method, { id, force: false });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parseMachineAddresses } from '../../../../src/ops/cluster/files/machine-address.ts';
-import { createNodeDeploymentFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
+import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { readNodeConfigFromFolder, recoverNode } from '../../../../src/ops/cluster/recovery/recover-cluster.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { openNodeStorage } from '../../../../src/store/node/data/open-disk.ts';
@@ -17,7 +17,7 @@ const recover = async (confirm = async () => true) => recoverNode(await readNode
 beforeEach(async () => {
   root = fs.mkdtempSync(join(tmpdir(), 'raftkv-recover-'));
   const machines = parseMachineAddresses(['n1=127.0.0.1:1', 'n2=127.0.0.1:2', 'n3=127.0.0.1:3']);
-  await createNodeDeploymentFolders({ out: join(root, 'prod'), machines });
+  await createMachineFolders({ out: join(root, 'prod'), machines });
   await writeNode(at('data'), 'n1', [1, 1, 2]);
 });
 afterEach(() => fs.rmSync(root, { recursive: true }));

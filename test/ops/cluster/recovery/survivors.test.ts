@@ -4,10 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
-import {
-  planClusterRecoveryFromSurvivor,
-  replayLogWithUncommittedEntries,
-} from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { planRecovery, replayWholeLog } from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
 import { writeNode } from './written-node.ts';
 
@@ -20,13 +17,10 @@ afterEach(() => rmSync(home, { recursive: true }));
 const dirsOf = (count: number): ReadonlyMap<string, string> =>
   new Map(Array.from({ length: count }, (_, i) => [`n${i + 1}`, join(home, `n${i + 1}`)]));
 
-async function plan(
-  count: number,
-  logs: Readonly<Record<string, readonly number[]>>,
-): ReturnType<typeof planClusterRecoveryFromSurvivor> {
+async function plan(count: number, logs: Readonly<Record<string, readonly number[]>>): ReturnType<typeof planRecovery> {
   const dirs = dirsOf(count);
   for (const [id, terms] of Object.entries(logs)) await writeNode(dirs.get(id) ?? '', id, terms);
-  return planClusterRecoveryFromSurvivor(dirs, [...dirs.keys()]);
+  return planRecovery(dirs, [...dirs.keys()]);
 }
 
 function damage(file: string, at: number): void {
@@ -41,7 +35,7 @@ describe('the plan of a recovery', () => {
     expect(best.owner.nodeId).toBe('n4');
     expect([best.last, lastTime, losesNothing]).toEqual([{ index: 3, term: 3 }, 3_000, false]);
     expect(nodes.map(({ state }) => state)).toEqual(['lost', 'whole', 'lost', 'whole', 'lost']);
-    const state = replayLogWithUncommittedEntries(best);
+    const state = replayWholeLog(best);
     expect([state.size, state.revision, state.get('k3')?.value]).toEqual([3, 3, 'of term 3']);
   });
 
@@ -59,12 +53,10 @@ describe('the plan of a recovery', () => {
     await expect(plan(3, { n1: [1], n2: [1] })).rejects.toThrow(/n1, n2 are whole, and a majority/);
     rmSync(join(home, 'n2'), { recursive: true });
     const lock = await acquireDirectoryLock(join(home, 'n1'), 'node');
-    await expect(planClusterRecoveryFromSurvivor(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(
-      /A node runs on .*n1 \(process \d+\)/,
-    );
+    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/A node runs on .*n1 \(process \d+\)/);
     await lock.release();
     rmSync(join(home, 'n1'), { recursive: true });
-    await expect(planClusterRecoveryFromSurvivor(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Only a backup helps/);
+    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Only a backup helps/);
   });
 
   it('counts a node with a damaged log as damaged, and uses what is before the damage', async () => {
@@ -73,7 +65,7 @@ describe('the plan of a recovery', () => {
     const file = join(home, 'n1', 'wal', segment);
     const whole = readFileSync(file);
     damage(file, whole.indexOf('k3'));
-    const { best, nodes, losesNothing } = await planClusterRecoveryFromSurvivor(dirsOf(3), ['n1', 'n2', 'n3']);
+    const { best, nodes, losesNothing } = await planRecovery(dirsOf(3), ['n1', 'n2', 'n3']);
     expect([nodes[0]?.state, best.last.index, losesNothing]).toEqual(['damaged', 2, false]);
   });
 });

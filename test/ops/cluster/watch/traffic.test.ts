@@ -6,7 +6,7 @@ import { checkInWindows } from '../../../../src/check/windows.ts';
 import { dispatch } from '../../../../src/client/call.ts';
 import type { KvClient, Written } from '../../../../src/client/kv-client.ts';
 import { recordCalls } from '../../../../src/ops/cluster/watch/record-calls.ts';
-import { LiveLinearizabilityMonitor } from '../../../../src/ops/cluster/watch/traffic.ts';
+import { LinearizabilityMonitor } from '../../../../src/ops/cluster/watch/traffic.ts';
 import { FakeKv } from '../../../support/fake-kv.ts';
 
 beforeEach(() => {
@@ -21,7 +21,7 @@ function watched(kv: KvClient = new FakeKv()) {
   const acknowledged: Written[] = [];
   const hold: { release: (() => void) | null } = { release: null };
   let isHeld = false;
-  const traffic = new LiveLinearizabilityMonitor({
+  const traffic = new LinearizabilityMonitor({
     judge: async (operations) => {
       judged.push(operations);
       if (isHeld) await new Promise<void>((resolve) => (hold.release = resolve));
