@@ -11,7 +11,7 @@ import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recov
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
 import { nodeSettings } from '../commands/program-commands.ts';
-import { describeNodeDeploymentFolders } from '../manage/init.ts';
+import { describeMachineFolders } from '../manage/init.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -65,7 +65,7 @@ async function restoreForMachines(
     settings: restored.settings,
     fillDataDir: (dataDir, { id, clusterId }) => writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
   });
-  const lines = [...describe(restored, created.clusterName), ...describeNodeDeploymentFolders(created, machines)];
+  const lines = [...describe(restored, created.clusterName), ...describeMachineFolders(created, machines)];
   await printLinesOrJson(io, globals, lines, { ...created, ...jsonOf(restored) });
   return 0;
 }

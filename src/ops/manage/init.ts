@@ -31,12 +31,12 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
     const fewer = machines.length - 1;
     io.err.write(`${machines.length} nodes survive no more failures than ${fewer}: an odd number is better\n`);
   }
-  await printLinesOrJson(io, globals, describeNodeDeploymentFolders(created, machines), created);
+  await printLinesOrJson(io, globals, describeMachineFolders(created, machines), created);
   return 0;
 }
 
 /** The output of `init`: the created folders, and the commands that copy them to their machines and start the nodes. */
-export function describeNodeDeploymentFolders(created: MachineFolders, machines: readonly MachineAddress[]): readonly string[] {
+export function describeMachineFolders(created: MachineFolders, machines: readonly MachineAddress[]): readonly string[] {
   const dir = relative(process.cwd(), created.dir) || '.';
   const shown = quoteWordIfNeeded(dir.startsWith('..') ? created.dir : dir);
   return [

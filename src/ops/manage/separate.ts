@@ -4,7 +4,7 @@ import { printLinesOrJson } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { clusterSelectionFromOptions } from './stop.ts';
 
-export async function runSeparateCopiedClusterCommand(invocation: CliCommandInvocation): Promise<number> {
+export async function runSeparateCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals } = invocation;
   const { dir, file } = await assignNewClusterIdentity(clusterSelectionFromOptions(globals));
   const lines = [
