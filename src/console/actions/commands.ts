@@ -3,7 +3,7 @@
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import type { ClusterAction, ClusterEvent } from '../../ops/cluster/driver.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
-import { extractLastFailedConsoleCommand } from '../../ops/commands/failure.ts';
+import { toLastFailure } from '../../ops/commands/failure.ts';
 import { predictActionConsequence } from '../../ops/explain/consequence.ts';
 import { keyFor } from '../input/keymap.ts';
 import { addOwnEvent } from '../state/events.ts';
@@ -109,7 +109,7 @@ function showResult(state: State, message: Message & { type: 'finished' }): Stat
   const lines = cut ? [...result.lines.slice(0, MAX_LINES), `(${result.lines.length - MAX_LINES} more lines)`] : result.lines;
   const prose = result.prose === true;
   const shown = changeEntry(state, message.id, { result: { lines, trailer: result.trailer ?? '', exit: result.exit, prose } });
-  const next = { ...shown, lastFailure: extractLastFailedConsoleCommand(line, result, state.wall) ?? state.lastFailure };
+  const next = { ...shown, lastFailure: toLastFailure(line, result, state.wall) ?? state.lastFailure };
   if (where === 'shell') return next;
   const soFar = shown.transcript.find(({ id }) => id === message.id)?.soFar ?? [];
   const all = [...soFar, ...lines];

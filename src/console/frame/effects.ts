@@ -8,7 +8,7 @@ import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterAction, ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
-import type { CommandContext, CommandResult, ConsoleFunctionsForCommands } from '../../ops/commands/command.ts';
+import type { CommandContext, CommandResult, ConsoleControls } from '../../ops/commands/command.ts';
 import { runTypedLine } from '../../ops/commands/debug-commands.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { runAction } from '../../ops/commands/gate.ts';
@@ -47,7 +47,7 @@ export interface EffectContext {
   lesson(input: LessonUserInput | null): void;
   openLesson(name: string | null): Promise<string>;
   playScenario(name: string | null): Promise<string>;
-  readonly previewPlay?: ConsoleFunctionsForCommands['previewPlay'];
+  readonly previewPlay?: ConsoleControls['previewPlay'];
   saveRecording(file: string | null): Promise<string>;
 }
 
@@ -56,7 +56,7 @@ const MAX_SHOWN = 200;
 export class EffectRunner {
   readonly traffic: TrafficGenerator;
   readonly #world: EffectContext;
-  readonly #controls: ConsoleFunctionsForCommands = {
+  readonly #controls: ConsoleControls = {
     saveRecording: (file) => this.#world.saveRecording(file),
     setTheme: (theme) => this.#world.dispatch({ type: 'theme', theme }),
     setWritable: (on) => {

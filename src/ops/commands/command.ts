@@ -73,7 +73,7 @@ export interface CommandContext {
   /** The reason why commands may not change the cluster; absent if they may. */
   readonly readOnly?: string;
   /** Functions of the full-screen console that the command can call; absent elsewhere. */
-  readonly console?: ConsoleFunctionsForCommands;
+  readonly console?: ConsoleControls;
   /** The output format of command results, chosen for the session. Absent: `simple`. */
   readonly output?: OutputFormatSetting;
   /**
@@ -116,7 +116,7 @@ export function isThemeName(name: string): name is ThemeName {
 }
 
 /** Functions of the full-screen console that commands can call. */
-export interface ConsoleFunctionsForCommands {
+export interface ConsoleControls {
   /**
    * Saves the console's recording of the cluster and resolves with the path of the new file. `file` null: in the current folder,
    * with a generated name.

@@ -5,7 +5,7 @@ import {
   type CommandArgs,
   type CommandContext,
   type CommandSpec,
-  type ConsoleFunctionsForCommands,
+  type ConsoleControls,
   defineCommand,
   type Effect,
   isThemeName,
@@ -124,7 +124,7 @@ const scenario = defineCommand({
   },
 });
 
-function controlsOf({ console: controls }: CommandContext): ConsoleFunctionsForCommands {
+function controlsOf({ console: controls }: CommandContext): ConsoleControls {
   if (controls === undefined) throw new UsageError('this works in the console only', { next: 'open it: raftkv-tui attach' });
   return controls;
 }

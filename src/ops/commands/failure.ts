@@ -108,11 +108,7 @@ function failure(
 }
 
 /** Extracts the failed command that `why refused` explains; null if the command did not fail with an error of the cluster. */
-export function extractLastFailedConsoleCommand(
-  line: string,
-  result: CommandResult,
-  time: number,
-): LastFailedConsoleCommand | null {
+export function toLastFailure(line: string, result: CommandResult, time: number): LastFailedConsoleCommand | null {
   const { json } = result;
   if (typeof json !== 'object' || json === null || !('error' in json)) return null;
   const { error } = json;

@@ -54,7 +54,7 @@ function asText({ trailer, ...result }: CommandResult, lines: readonly string[])
 }
 
 /** Wraps `emit`, which prints partial results of a running command, so that it prints them in the output format. */
-export function createFormattedResultEmitter(emit: CommandContext['emit'], form: OutputFormat): CommandContext['emit'] {
+export function createResultEmitter(emit: CommandContext['emit'], form: OutputFormat): CommandContext['emit'] {
   if (emit === undefined || form !== 'json') return emit;
   return (part) => {
     const lines = part.json === null ? [] : [stringifyTerminalSafeJson(part.json)];

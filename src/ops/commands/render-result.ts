@@ -3,17 +3,17 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import type { CommandResult } from './command.ts';
 
 /** Formats a command's result for a terminal or a transcript, with control, bidi and invisible characters escaped. */
-export function formatCommandResultForTerminal(result: CommandResult): readonly string[] {
+export function formatForTerminal(result: CommandResult): readonly string[] {
   return result.lines.map((line) => escapeForTerminal(line));
 }
 
 /** Formats a command's result for a pipe: exactly the value, or plain lines. */
-export function formatCommandResultForPipe(result: CommandResult): string {
+export function formatForPipe(result: CommandResult): string {
   return result.raw ?? result.lines.map((line) => `${line}\n`).join('');
 }
 
 /** Formats a command's result as one line of JSON. Unsafe characters are escaped, so it is safe to print on a terminal. */
-export function formatCommandResultAsJson(result: CommandResult): string {
+export function formatAsJson(result: CommandResult): string {
   return `${stringifyTerminalSafeJson(result.json)}\n`;
 }
 

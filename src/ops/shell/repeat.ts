@@ -5,7 +5,7 @@ import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandContext, CommandResult, CommandSpec } from '../commands/command.ts';
 import { isFailedCommandResult } from '../commands/failure.ts';
-import { formatCommandResultForPipe } from '../commands/render-result.ts';
+import { formatForPipe } from '../commands/render-result.ts';
 
 /**
  * Maximum number of times that a repeat count runs a command; a higher count is an error. `bench` generates and measures larger
@@ -69,7 +69,7 @@ export async function runCommandRepeatedly(
 }
 
 function partOf({ lines, json, ...result }: CommandResult): { lines: readonly string[]; json: unknown; raw: string } {
-  return { lines, json, raw: formatCommandResultForPipe({ lines, json, ...result }) };
+  return { lines, json, raw: formatForPipe({ lines, json, ...result }) };
 }
 
 /**
@@ -84,6 +84,6 @@ function numbered({ trailer, ...result }: CommandResult, number: number, of: num
     others.length === 0
       ? [`${label}${first}${remark}`]
       : [`${label}${first}`, ...others.map((line) => ' '.repeat(label.length) + line), ...(remark === '' ? [] : [remark])];
-  const raw = result.raw ?? formatCommandResultForPipe(result);
+  const raw = result.raw ?? formatForPipe(result);
   return { ...result, lines, raw: raw === '' || raw.endsWith('\n') ? raw : `${raw}\n` };
 }

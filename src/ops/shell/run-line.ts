@@ -6,7 +6,7 @@ import { cliCommandForCluster } from '../cluster/files/home.ts';
 import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
-import { applyOutputFormat, asJsonLine, createFormattedResultEmitter, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
+import { applyOutputFormat, asJsonLine, createResultEmitter, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
 import {
@@ -63,7 +63,7 @@ function prepareWords(
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, among), among);
   const spec = findCommand(name.text, among);
   if (spec === null) throw missing([name, ...rest], surface, given);
-  const emit = createFormattedResultEmitter(given.emit, form);
+  const emit = createResultEmitter(given.emit, form);
   const context = { ...given, ...(emit === undefined ? {} : { emit }) };
   const once = prepareCommand(spec, parseCommandArguments(spec, rest), { ...context, commands: COMMAND_REGISTRY });
   if (repeated !== null) assertCommandRepeatable(spec, repeated.count);

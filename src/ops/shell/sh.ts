@@ -2,7 +2,7 @@
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
-import { extractLastFailedConsoleCommand } from '../commands/failure.ts';
+import { toLastFailure } from '../commands/failure.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -71,7 +71,7 @@ async function runScript(
         lastFailure,
         emit: (part) => printPartialResult(io, globals, part),
       });
-      lastFailure = extractLastFailedConsoleCommand(line, result, Date.now()) ?? lastFailure;
+      lastFailure = toLastFailure(line, result, Date.now()) ?? lastFailure;
       if (result.lines.length === 0 && result.json === null) continue;
       // Adds a newline to a value that the shell prints as text, so that the next output begins on its own line. Binary values
       // are not changed.

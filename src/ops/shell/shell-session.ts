@@ -5,9 +5,9 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapWithHangingIndent } from '../../base/text/cell-width.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
 import type { CommandContext, CommandResult, OutputFormatSetting, PartialCommandResult } from '../commands/command.ts';
-import { extractLastFailedConsoleCommand } from '../commands/failure.ts';
+import { toLastFailure } from '../commands/failure.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
-import { formatCommandResultForTerminal } from '../commands/render-result.ts';
+import { formatForTerminal } from '../commands/render-result.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
@@ -241,7 +241,7 @@ export class InteractiveShell {
       if (action !== null && isMembershipChangeAction(action) && question === null && consequence !== null)
         this.#write(`${escapeForTerminal(consequence.text)}\n`);
       const result = await run();
-      this.#lastFailure = extractLastFailedConsoleCommand(text, result, Date.now()) ?? this.#lastFailure;
+      this.#lastFailure = toLastFailure(text, result, Date.now()) ?? this.#lastFailure;
       this.#show(result);
     } finally {
       this.#running = null;
@@ -289,9 +289,7 @@ export class InteractiveShell {
     // the word can be copied whole.
     const breaks = (line: string): boolean =>
       result.prose === true && line.split(' ').every((word) => stringWidth(word) <= cells);
-    const lines = formatCommandResultForTerminal(result).flatMap((line) =>
-      breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
-    );
+    const lines = formatForTerminal(result).flatMap((line) => (breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line]));
     for (const line of lines) this.#write(`${line}\n`);
     if (result.trailer !== undefined) this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
   }

@@ -6,7 +6,7 @@ import { smallestKeyAfter } from '../../store/kv/key-order.ts';
 import type { CommandResult, CommandSpec } from '../commands/command.ts';
 import { listFlags } from '../commands/flag.ts';
 import { isKeyGlobPattern, prefixFromGlobPattern } from '../commands/keys/key-pattern.ts';
-import { ETCDCTL_LEASE_ACTION_ALIASES } from '../commands/keys/lease-command.ts';
+import { LEASE_ACTION_ALIASES } from '../commands/keys/lease-command.ts';
 import { RANGE_COMMAND } from '../commands/keys/range-commands.ts';
 import { findCommand } from '../commands/registry.ts';
 import { respellEtcdctlFlags } from './etcdctl-flags.ts';
@@ -224,8 +224,8 @@ function putOfSetex(
 /** Translates etcdctl's lease commands, such as `lease timetolive 17` and `lease list`. */
 function leaseOf([action, ...rest]: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
   const name = action?.text ?? '';
-  if (action === undefined || !Object.hasOwn(ETCDCTL_LEASE_ACTION_ALIASES, name)) return null;
-  return [first, like(action, ETCDCTL_LEASE_ACTION_ALIASES[name] ?? name), ...rest];
+  if (action === undefined || !Object.hasOwn(LEASE_ACTION_ALIASES, name)) return null;
+  return [first, like(action, LEASE_ACTION_ALIASES[name] ?? name), ...rest];
 }
 
 /** Translates etcdctl's `elect NAME VALUE`, an election among programs; here `elect NODE` starts a Raft election. */

@@ -3,12 +3,7 @@ import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { CommandResult, PartialCommandResult } from '../commands/command.ts';
 import { commandResultFromError, isFailedCommandResult } from '../commands/failure.ts';
-import {
-  formatCommandResultAsJson,
-  formatCommandResultForPipe,
-  formatCommandResultForTerminal,
-  stringifyTerminalSafeJson,
-} from '../commands/render-result.ts';
+import { formatAsJson, formatForPipe, formatForTerminal, stringifyTerminalSafeJson } from '../commands/render-result.ts';
 import { type CliIo, type GlobalCliOptions, writeWithBackpressure } from './io.ts';
 
 type Style = Pick<GlobalCliOptions, 'json' | 'color'>;
@@ -16,12 +11,12 @@ type Style = Pick<GlobalCliOptions, 'json' | 'color'>;
 export async function printCommandResult(io: CliIo, style: Style, result: CommandResult): Promise<number> {
   // An empty result means that the command printed its lines while it ran.
   if (result.json === null && result.lines.length === 0 && result.exit === 0) return result.programExit ?? 0;
-  if (style.json) await writeWithBackpressure(io.out, formatCommandResultAsJson(result));
+  if (style.json) await writeWithBackpressure(io.out, formatAsJson(result));
   else if (isFailedCommandResult(result)) printFailure(io, result);
   else if (io.out.isTTY === true) await writeWithBackpressure(io.out, terminalText(result, style.color));
   else {
-    await writeWithBackpressure(io.out, toOutputBytes(formatCommandResultForPipe(result)));
-    if (result.raw === '' && result.exit !== 0) io.err.write(`${formatCommandResultForTerminal(result).join('\n')}\n`);
+    await writeWithBackpressure(io.out, toOutputBytes(formatForPipe(result)));
+    if (result.raw === '' && result.exit !== 0) io.err.write(`${formatForTerminal(result).join('\n')}\n`);
     if (result.notice !== undefined) io.err.write(`raftkv-tui: ${escapeForTerminal(result.notice)}\n`);
   }
   return result.exit;
@@ -62,14 +57,14 @@ export async function printCommandError(io: CliIo, style: Style, error: unknown,
 
 /** Prints the error of a failed command in one line, and the next step for the user below it. */
 function printFailure(io: CliIo, result: CommandResult): void {
-  const [first = '', ...others] = formatCommandResultForTerminal(result);
+  const [first = '', ...others] = formatForTerminal(result);
   io.err.write(`raftkv-tui: ${first.replace(/^\(error\) /, '')}\n${others.map((line) => `${line}\n`).join('')}`);
 }
 
 function terminalText(result: CommandResult, color: boolean): string {
   const trailer = result.trailer === undefined ? '' : styleDimText(`${escapeForTerminal(result.trailer)}\n`, color);
   return (
-    formatCommandResultForTerminal(result)
+    formatForTerminal(result)
       .map((line) => `${line}\n`)
       .join('') + trailer
   );

@@ -6,18 +6,18 @@ import {
   DISK_AND_CLOCK_FAULTS,
   type DiskOrClockFaultEffect,
   type DiskOrClockFaultKind,
-  type DiskOrClockFaultOption,
   type FaultedNodes,
   type NodeFaultDescriptor,
+  type NodeFaultOption,
 } from './node-faults.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
-const optionsOf = (kind: DiskOrClockFaultKind): readonly (readonly [name: string, option: DiskOrClockFaultOption])[] =>
-  Object.entries<DiskOrClockFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+const optionsOf = (kind: DiskOrClockFaultKind): readonly (readonly [name: string, option: NodeFaultOption])[] =>
+  Object.entries<NodeFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
 
 /** The value with which a node fault's option has no effect. */
-function neutralValue({ type }: DiskOrClockFaultOption): unknown {
+function neutralValue({ type }: NodeFaultOption): unknown {
   if (type === 'delay') return [0, 0];
   if (type === 'switch') return false;
   if (type === 'choice') return null;
@@ -49,7 +49,7 @@ export function parseDiskOrClockFaultFlags<Kind extends DiskOrClockFaultKind>(
 }
 
 /** Parses the value of a node fault's option; null if the value has no effect, such as a delay of 0. */
-function parseValue(option: DiskOrClockFaultOption, text: string): unknown {
+function parseValue(option: NodeFaultOption, text: string): unknown {
   const refuse = (next: string): never => {
     throw new UsageError(`--${option.flag} cannot be "${text}"`, { next });
   };
@@ -78,7 +78,7 @@ function parseValue(option: DiskOrClockFaultOption, text: string): unknown {
 function activeOptions(
   kind: DiskOrClockFaultKind,
   effect: Values,
-): readonly (readonly [option: DiskOrClockFaultOption, value: unknown])[] {
+): readonly (readonly [option: NodeFaultOption, value: unknown])[] {
   return optionsOf(kind).flatMap(([name, option]) => {
     const value = effect[name];
     return String(value) === String(neutralValue(option)) ? [] : [[option, value] as const];
@@ -93,7 +93,7 @@ export function formatDiskOrClockFaultFlags(kind: DiskOrClockFaultKind, effect: 
   });
 }
 
-function formatValue(type: DiskOrClockFaultOption['type'], value: unknown): string {
+function formatValue(type: NodeFaultOption['type'], value: unknown): string {
   if (type === 'delay') {
     const [least, most] = value as readonly [number, number];
     return least === most ? `${most}ms` : `${least}ms..${most}ms`;
@@ -125,7 +125,7 @@ export function operationsBlockedByFaultCommand(kind: string, command: string): 
   return strongest(optionsOf(kind).flatMap(([, option]) => (words.includes(`--${option.flag}`) ? [option] : [])));
 }
 
-function strongest(options: readonly DiskOrClockFaultOption[]): 'writes' | 'process' | null {
+function strongest(options: readonly NodeFaultOption[]): 'writes' | 'process' | null {
   if (options.some(({ stops }) => stops === 'process')) return 'process';
   return options.some(({ stops }) => stops === 'writes') ? 'writes' : null;
 }

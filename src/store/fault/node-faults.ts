@@ -26,7 +26,7 @@ interface FaultOptionBase<Value> {
 }
 
 /** One option of a fault inside nodes, such as a disk's delay. Its type determines the valid values and their syntax. */
-export type DiskOrClockFaultOption =
+export type NodeFaultOption =
   /**
    * An option that delays operations, with a range such as `20ms..80ms`: for each operation, a delay in this range is drawn at
    * random.
@@ -46,7 +46,7 @@ export interface NodeFaultDescriptor {
   readonly question: string;
   readonly advice: string;
   /** The options of this node fault, by their field names in the fault plan. */
-  readonly options: Readonly<Record<string, DiskOrClockFaultOption>>;
+  readonly options: Readonly<Record<string, NodeFaultOption>>;
   /** Variants of this node fault for torture runs, by name. Each returns random values for the fault's options. */
   readonly torture: Readonly<Record<string, (random: RandomSource) => Readonly<Record<string, unknown>>>>;
 }

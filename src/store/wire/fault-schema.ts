@@ -6,7 +6,7 @@ import {
   DISK_AND_CLOCK_FAULTS,
   type DiskOrClockFaultEffect,
   type DiskOrClockFaultKind,
-  type DiskOrClockFaultOption,
+  type NodeFaultOption,
 } from '../fault/node-faults.ts';
 import { MAX_DISK_OR_CLOCK_FAULT_RULES, MAX_LINK_FAULT_RULES } from '../fault/plan.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
@@ -33,7 +33,7 @@ export const linkFaultSchema = lazyValue(() =>
 );
 
 /** Creates the schema for the value of one option of an injected node fault. */
-function valueSchema(option: DiskOrClockFaultOption): z.ZodType {
+function valueSchema(option: NodeFaultOption): z.ZodType {
   switch (option.type) {
     case 'delay':
       return span();
@@ -53,7 +53,7 @@ type EffectShape<Kind extends DiskOrClockFaultKind> = {
 };
 
 function nodeFaultSchema<Kind extends DiskOrClockFaultKind>(kind: Kind) {
-  const options = Object.entries<DiskOrClockFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+  const options = Object.entries<NodeFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
   const shape = Object.fromEntries(options.map(([name, option]) => [name, valueSchema(option)])) as EffectShape<Kind>;
   return z.strictObject({ node: nodeOrAll, ...shape, until });
 }
@@ -69,7 +69,7 @@ export const eventLoopStallMsSchema = z.int().min(LIMITS.minStallMs).max(LIMITS.
  * meanings.
  */
 function describeRules(kind: DiskOrClockFaultKind): string {
-  const options = Object.entries<DiskOrClockFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+  const options = Object.entries<NodeFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
   const names = ['node', ...options.map(([name]) => name), 'until'];
   return `{${names.join(', ')}}: ${options.map(([, { inPlan }]) => inPlan).join('; ')}`;
 }

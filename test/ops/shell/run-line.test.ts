@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
-import {
-  formatCommandResultForPipe,
-  formatCommandResultForTerminal,
-  stringifyTerminalSafeJson,
-} from '../../../src/ops/commands/render-result.ts';
+import { formatForPipe, formatForTerminal, stringifyTerminalSafeJson } from '../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../src/ops/shell/run-line.ts';
 import { clusterStatusOf, contextOf, fakeCluster, faultOf } from '../commands/fake-cluster.ts';
 
@@ -204,7 +200,7 @@ describe('rendering', () => {
     ]) {
       const result = await runShellLine(line, context);
       expect(result.exit, line).toBe(0);
-      expect(formatCommandResultForTerminal(result).join('')).not.toMatch(unsafe);
+      expect(formatForTerminal(result).join('')).not.toMatch(unsafe);
       expect(stringifyTerminalSafeJson(result.json)).not.toMatch(unsafe);
       expect(JSON.parse(stringifyTerminalSafeJson(result.json))).toEqual(JSON.parse(JSON.stringify(result.json)));
     }
@@ -214,15 +210,15 @@ describe('rendering', () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('STORAGE_FULL', { detail: HOSTILE });
     const result = await runShellLine('put k v', contextOf(cluster));
-    expect(formatCommandResultForTerminal(result).join('')).not.toMatch(/[\p{Cc}\p{Cf}]/u);
-    expect(formatCommandResultForTerminal(result)[0]).toContain('a\\x1b]52');
+    expect(formatForTerminal(result).join('')).not.toMatch(/[\p{Cc}\p{Cf}]/u);
+    expect(formatForTerminal(result)[0]).toContain('a\\x1b]52');
   });
 
   it('gives a pipe the value byte for byte', async () => {
     const context = contextOf(fakeCluster());
     await context.driver.kv.put('k', HOSTILE);
-    expect(formatCommandResultForPipe(await runShellLine('get k', context))).toBe(HOSTILE);
-    expect(formatCommandResultForPipe(await runShellLine('put a b', context))).toBe('OK\n');
-    expect(formatCommandResultForPipe(await runShellLine('range a b', context))).toBe('a\tb\n');
+    expect(formatForPipe(await runShellLine('get k', context))).toBe(HOSTILE);
+    expect(formatForPipe(await runShellLine('put a b', context))).toBe('OK\n');
+    expect(formatForPipe(await runShellLine('range a b', context))).toBe('a\tb\n');
   });
 });

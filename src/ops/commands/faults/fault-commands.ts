@@ -10,8 +10,8 @@ import { parseDiskOrClockFaultFlags } from '../../../store/fault/node-fault-effe
 import {
   DISK_AND_CLOCK_FAULT_KINDS,
   DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultOption,
   type NodeFaultDescriptor,
+  type NodeFaultOption,
 } from '../../../store/fault/node-faults.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
@@ -155,7 +155,7 @@ const cut = defineFault(
 );
 
 /** Value kind of each option type of a node fault, for completion and `--help`; null for a switch. */
-const VALUE_KINDS: Readonly<Record<DiskOrClockFaultOption['type'], ValueKind | null>> = {
+const VALUE_KINDS: Readonly<Record<NodeFaultOption['type'], ValueKind | null>> = {
   delay: 'duration',
   switch: null,
   choice: 'choice',
@@ -164,7 +164,7 @@ const VALUE_KINDS: Readonly<Record<DiskOrClockFaultOption['type'], ValueKind | n
 };
 
 /** The value stays text: the fault's descriptor parses it. */
-function toFlag(option: DiskOrClockFaultOption): Flag<string | null> {
+function toFlag(option: NodeFaultOption): Flag<string | null> {
   const { summary, type } = option;
   return type === 'choice' ? flag.choice(summary, option.choices) : flag.custom({ kind: VALUE_KINDS[type], summary }, String);
 }

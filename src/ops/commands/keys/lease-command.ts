@@ -20,7 +20,7 @@ import { parseLeaseId, parseTimeToLive, requireTransactionalStore } from './tran
 const LEASE_ACTIONS = ['grant', 'revoke', 'keep-alive', 'ttl', 'ls'] as const;
 type LeaseAction = (typeof LEASE_ACTIONS)[number];
 /** Subcommands of `lease` as etcdctl spells them, with the equivalent names of this program. */
-export const ETCDCTL_LEASE_ACTION_ALIASES: Readonly<Record<string, LeaseAction>> = {
+export const LEASE_ACTION_ALIASES: Readonly<Record<string, LeaseAction>> = {
   list: 'ls',
   timetolive: 'ttl',
   keepalive: 'keep-alive',
@@ -96,7 +96,7 @@ export const LEASE_COMMAND = defineCommand({
 
 function leaseActionOf(args: Args): LeaseAction {
   const typed = args.values.get('action') ?? 'ls';
-  const own = Object.hasOwn(ETCDCTL_LEASE_ACTION_ALIASES, typed) ? ETCDCTL_LEASE_ACTION_ALIASES[typed] : typed;
+  const own = Object.hasOwn(LEASE_ACTION_ALIASES, typed) ? LEASE_ACTION_ALIASES[typed] : typed;
   const action = LEASE_ACTIONS.find((known) => known === own);
   if (action === undefined)
     throw new UsageError(`lease cannot "${typed}"`, { next: didYouMean(typed, LEASE_ACTIONS) ?? LEASE_ACTIONS.join(', ') });

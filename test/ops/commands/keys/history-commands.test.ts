@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
 import type { KvClient, WatchEvent } from '../../../../src/client/kv-client.ts';
 import type { PartialCommandResult } from '../../../../src/ops/commands/command.ts';
-import { formatCommandResultForTerminal, stringifyTerminalSafeJson } from '../../../../src/ops/commands/render-result.ts';
+import { formatForTerminal, stringifyTerminalSafeJson } from '../../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import type { KeyVersion } from '../../../../src/store/kv/history.ts';
 import { withMethods } from '../../../support/fake-kv.ts';
@@ -155,7 +155,7 @@ describe('watch', () => {
     await runShellLine('watch --prefix ""', context);
     expect(parts).toHaveLength(1);
     for (const { lines, json } of parts) {
-      expect(formatCommandResultForTerminal({ lines, json, exit: 0 }).join('')).not.toMatch(UNSAFE);
+      expect(formatForTerminal({ lines, json, exit: 0 }).join('')).not.toMatch(UNSAFE);
       expect(stringifyTerminalSafeJson(json)).not.toMatch(UNSAFE);
     }
   });
