@@ -13,7 +13,7 @@ import { runTypedLine } from '../../ops/commands/debug-commands.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { runAction } from '../../ops/commands/gate.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
-import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
+import type { LastFailure } from '../../ops/explain/last-failure.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
 import type { ShellCommandHistory } from '../../ops/shell/line-history.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
@@ -274,7 +274,7 @@ export class EffectRunner {
 }
 
 /** Returns the last failed command, which the command `why` explains, unless it failed after the displayed past moment. */
-function refusedBy(wall: number, failure: LastFailedConsoleCommand | null): LastFailedConsoleCommand | null {
+function refusedBy(wall: number, failure: LastFailure | null): LastFailure | null {
   return failure !== null && failure.time <= wall ? failure : null;
 }
 

@@ -6,7 +6,7 @@ import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type { ClusterEvent, ClusterStatus, DriverCapability, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
-import type { LastFailedConsoleCommand } from '../../ops/explain/last-failure.ts';
+import type { LastFailure } from '../../ops/explain/last-failure.ts';
 import type { Size } from '../drawing/layout.ts';
 import { type Keymap, keyFor } from '../input/keymap.ts';
 import type { MetricsHistory } from './metrics.ts';
@@ -96,7 +96,7 @@ export interface State {
   readonly history: readonly string[];
   readonly transcript: readonly TranscriptEntry[];
   readonly nextId: number;
-  readonly lastFailure: LastFailedConsoleCommand | null;
+  readonly lastFailure: LastFailure | null;
   readonly flash: { readonly text: string; readonly severity: Severity; readonly until: number } | null;
   /** Until this time a second Ctrl-C quits. */
   readonly quitArmedUntil: number | null;

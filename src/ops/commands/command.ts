@@ -3,7 +3,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
-import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/last-failure.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';
 
 /** `argv` is the command line. The console and scenarios also accept all commands of the shell. */
@@ -64,7 +64,7 @@ export interface CommandContext {
   readonly clusterFlags?: readonly string[];
   /** All commands, from which remedies are spelled. */
   readonly commands?: readonly CommandSpec[];
-  readonly lastFailure?: LastFailedConsoleCommand | null;
+  readonly lastFailure?: LastFailure | null;
   /**
    * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver` then returns that state.
    * In a simulated cluster, its virtual time. Absent for the present.

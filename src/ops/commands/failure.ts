@@ -3,7 +3,7 @@
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/last-failure.ts';
 import type { CommandResult } from './command.ts';
 
 /** The JSON object that a failed command prints on stdout with `--json`. */
@@ -108,7 +108,7 @@ function failure(
 }
 
 /** Extracts the failed command that `why refused` explains; null if the command did not fail with an error of the cluster. */
-export function toLastFailure(line: string, result: CommandResult, time: number): LastFailedConsoleCommand | null {
+export function toLastFailure(line: string, result: CommandResult, time: number): LastFailure | null {
   const { json } = result;
   if (typeof json !== 'object' || json === null || !('error' in json)) return null;
   const { error } = json;

@@ -72,7 +72,7 @@ function freshConnectivity(status: ClusterStatus): ClusterConnectivity {
 }
 
 /** Predicts which nodes could exchange messages after an action, if nothing else changes meanwhile. */
-export function predictConnectivityAfterAction(
+export function connectivityAfterAction(
   before: ClusterConnectivity,
   status: ClusterStatus,
   action: ClusterAction,
@@ -117,7 +117,7 @@ export function predictConnectivityAfterAction(
 }
 
 /** Predicts which nodes could exchange messages after an additional fault, if nothing else changes meanwhile. */
-export function predictConnectivityAfterFault(before: ClusterConnectivity, fault: ActiveFault): ClusterConnectivity {
+export function connectivityAfterFault(before: ClusterConnectivity, fault: ActiveFault): ClusterConnectivity {
   const gone = stopsProcesses(fault.kind) ? fault.nodes : crippledBy([fault]);
   return {
     ...before,
@@ -200,10 +200,7 @@ const CLOSE_ENTRIES = 4_096;
  * Removes running nodes that cannot replace a failed node yet: they are starting, repairing, catching up, or stopped for diverged
  * data.
  */
-export function excludeUnreadyFromConnectivity(
-  state: ClusterConnectivity,
-  { leader, nodes }: ClusterStatus,
-): ClusterConnectivity {
+export function withoutUnready(state: ClusterConnectivity, { leader, nodes }: ClusterStatus): ClusterConnectivity {
   const progress = nodes.find(({ id }) => id === leader)?.status;
   const isReady = ({ id, status }: ObservedNode): boolean => {
     if (status === null || status.repairing || status.divergence?.stopped === true) return false;

@@ -8,16 +8,16 @@ import type { ClusterAction, ClusterStatus, MembershipChangeAction } from '../cl
 import {
   type ClusterConnectivity,
   computeConnectivity,
+  connectivityAfterAction,
   countReachableVotes,
   listVoters,
   maxVotersReachableByLeader,
   mutuallyReachableNodes,
   newestActiveFault,
-  predictConnectivityAfterAction,
 } from './connectivity.ts';
 import { predictEtcdDatabaseAction } from './database-consequence.ts';
 import { withObservedTroubles } from './diagnosis/margin.ts';
-import { forecastConnectivityChangeImpact, formatElectionForecast, type LeaderLossDetectionCause } from './forecast.ts';
+import { forecastImpact, formatElectionForecast, type LeaderLossDetectionCause } from './forecast.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault } from './link-rule.ts';
 import { predictMemberChange } from './member-consequence.ts';
 import { describeNodeStallEffect } from './node-consequence.ts';
@@ -107,9 +107,9 @@ function ofLosing(
 ): ActionConsequence {
   const before = computeConnectivity(status);
   if (nodes.every((id) => !before.running.has(id))) return { level: 0, text: describeIdleNodes(status, before, nodes) };
-  const after = predictConnectivityAfterAction(before, status, action);
+  const after = connectivityAfterAction(before, status, action);
   const { text, stops } = compare(status, before, after);
-  const forecast = forecastConnectivityChangeImpact(status, after, noticeOf(action));
+  const forecast = forecastImpact(status, after, noticeOf(action));
   const leads = forecast.election === true ? `${formatElectionForecast(forecast)}; ` : '';
   return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${lasting(action.forMs)}` };
 }
@@ -132,7 +132,7 @@ function describeIdleNodes(status: ClusterStatus, links: ClusterConnectivity, no
 
 function ofRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill' }): ActionConsequence {
   const before = computeConnectivity(status);
-  const { text } = compare(status, before, predictConnectivityAfterAction(before, status, action));
+  const { text } = compare(status, before, connectivityAfterAction(before, status, action));
   const { node } = action;
   return { level: 1, text: `${node} stops, its data are moved aside and copied again from the leader; meanwhile ${text}` };
 }
@@ -183,7 +183,7 @@ function compare(
 
 function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {
   const before = computeConnectivity(status);
-  const after = predictConnectivityAfterAction(before, status, action);
+  const after = connectivityAfterAction(before, status, action);
   const quorum = majority(listVoters(status).length);
   if (new Set(action.groups.flat()).size < action.groups.flat().length) return ofOverlap(status, action, before, after);
   const working = action.groups.find((group) => group.some((id) => countReachableVotes(id, after) >= quorum));
@@ -193,7 +193,7 @@ function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'par
   }
   const leaderOutside = status.leader !== null && !working.includes(status.leader);
   const election = leaderOutside
-    ? `; ${status.leader} leads on the other side: ${formatElectionForecast(forecastConnectivityChangeImpact(status, after, 'silence'))}`
+    ? `; ${status.leader} leads on the other side: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`
     : '';
   return {
     level: 0,
@@ -225,7 +225,7 @@ function ofOverlap(
   if (!able.includes(leader))
     return {
       level: 0,
-      text: `${reach}; ${leader} does not: ${formatElectionForecast(forecastConnectivityChangeImpact(status, after, 'silence'))}${lasts}`,
+      text: `${reach}; ${leader} does not: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}${lasts}`,
     };
   const apart = after.all.filter((id) => after.running.has(id) && !mutuallyReachableNodes(leader, after).includes(id));
   const cutOff = apart.length === 0 ? '' : `; ${leader} does not reach ${list(apart)}`;
@@ -240,7 +240,7 @@ function withoutFormer(status: ClusterStatus, { from, to }: ClusterAction & { ty
 
 function ofLink(status: ClusterStatus, action: ClusterAction & { type: 'link' }): ActionConsequence {
   const before = computeConnectivity(status);
-  const after = predictConnectivityAfterAction(before, status, action);
+  const after = connectivityAfterAction(before, status, action);
   const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}${action.only === undefined ? '' : ` (${action.only} only)`}`;
   const effects = [
     action.drop >= 1 ? 'every message is lost' : action.drop > 0 ? `${percent(action.drop)} of messages are lost` : '',
@@ -255,7 +255,7 @@ function ofLink(status: ClusterStatus, action: ClusterAction & { type: 'link' })
   const end = stops
     ? '; no quorum: writes stop'
     : losesLeader
-      ? `; ${leader} loses its quorum: ${formatElectionForecast(forecastConnectivityChangeImpact(status, after, 'silence'))}`
+      ? `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`
       : '';
   return { level: stops ? 1 : 0, text: `${path}: ${effects.join(', ')}${end}${lasting(action.forMs)}` };
 }
@@ -269,7 +269,7 @@ function ofReturning(status: ClusterStatus, action: ClusterAction & { nodes: rea
   }
   return {
     level: 0,
-    text: `${list(idle)} ${idle.length === 1 ? 'comes' : 'come'} back; ${returned(status, before, predictConnectivityAfterAction(before, status, action))}`,
+    text: `${list(idle)} ${idle.length === 1 ? 'comes' : 'come'} back; ${returned(status, before, connectivityAfterAction(before, status, action))}`,
   };
 }
 
@@ -303,7 +303,7 @@ function ofHealing(status: ClusterStatus, action: ClusterAction & { type: 'heal'
   const back = action.type === 'undo' && first !== undefined ? describeLinkFaultAfterUndo(first) : null;
   const ends = chosen.length === 1 ? `${first?.command ?? ''} ends` : `${chosen.length} faults end`;
   const what = back === null ? ends : `${first?.command ?? ''} goes back to ${back}`;
-  return { level: 0, text: `${what}; ${returned(status, before, predictConnectivityAfterAction(before, status, action))}` };
+  return { level: 0, text: `${what}; ${returned(status, before, connectivityAfterAction(before, status, action))}` };
 }
 
 function ofTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {

@@ -11,7 +11,7 @@ type DatabaseAction = Extract<ClusterAction, { readonly type: 'compact' | 'defra
 /**
  * Predicted effect of compacting, defragmenting or disarming etcd. Level 0 runs at once; level 1 must be confirmed by the user.
  */
-export interface EtcdDatabaseActionConsequence {
+export interface DatabaseConsequence {
   readonly level: 0 | 1;
   readonly text: string;
   readonly harm?: string;
@@ -23,7 +23,7 @@ export interface EtcdDatabaseActionConsequence {
  */
 const DEFRAGMENT_BYTES_PER_SECOND = 4e9 / 15;
 
-export function predictEtcdDatabaseAction(status: ClusterStatus, action: DatabaseAction): EtcdDatabaseActionConsequence {
+export function predictEtcdDatabaseAction(status: ClusterStatus, action: DatabaseAction): DatabaseConsequence {
   switch (action.type) {
     case 'compact':
       return ofCompaction(status, action.revision);
@@ -35,7 +35,7 @@ export function predictEtcdDatabaseAction(status: ClusterStatus, action: Databas
 }
 
 /** Predicts the effect of compacting etcd's old revisions. It cannot be undone, so the user must confirm it. */
-function ofCompaction({ nodes }: ClusterStatus, revision: number | null): EtcdDatabaseActionConsequence {
+function ofCompaction({ nodes }: ClusterStatus, revision: number | null): DatabaseConsequence {
   const newest = Math.max(0, ...nodes.map(({ status }) => status?.revision ?? 0));
   const below = revision === null ? `${newest} (the newest)` : String(revision);
   const harm = 'cannot be read any longer, and watches that still need them are cancelled';
@@ -45,7 +45,7 @@ function ofCompaction({ nodes }: ClusterStatus, revision: number | null): EtcdDa
 function ofDefragmentation(
   status: ClusterStatus,
   { nodes }: DatabaseAction & { readonly type: 'defragment' },
-): EtcdDatabaseActionConsequence {
+): DatabaseConsequence {
   const chosen = status.nodes.filter(({ id, state }) => nodes.includes(id) && state === 'up');
   if (chosen.length === 0) return { level: 0, text: `${nodes.join(', ')}: no answer, so nothing can be defragmented` };
   const freed = chosen.reduce(
@@ -69,7 +69,7 @@ function ofDefragmentation(
 const secondsOf = ({ database }: ObservedNode): number => (database?.allocatedBytes ?? 0) / DEFRAGMENT_BYTES_PER_SECOND;
 
 /** Predicts the effect of disarming etcd's alarms. A database that is still full raises its alarm again at the next write. */
-function ofDisarming({ databases, nodes }: ClusterStatus): EtcdDatabaseActionConsequence {
+function ofDisarming({ databases, nodes }: ClusterStatus): DatabaseConsequence {
   const armed = nodes.filter(({ alarms = [] }) => alarms.length > 0);
   if (armed.length + (databases?.formerAlarms?.length ?? 0) === 0) return { level: 0, text: 'no alarm is known' };
   const full = armed.filter(({ database }) => database?.quotaBytes != null && database.allocatedBytes >= database.quotaBytes);

@@ -4,7 +4,7 @@ import { formatAge } from '../../base/text/duration.ts';
 import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import type { LastFailedConsoleCommand } from './last-failure.ts';
+import type { LastFailure } from './last-failure.ts';
 
 export interface ExplanationContext {
   readonly status: ClusterStatus;
@@ -12,7 +12,7 @@ export interface ExplanationContext {
   readonly events: readonly ClusterEvent[];
   /** The moment to explain to the user, in wall-clock milliseconds since 1970. */
   readonly wall: number;
-  readonly failure: LastFailedConsoleCommand | null;
+  readonly failure: LastFailure | null;
 }
 
 /** A cluster event whose `raft` field is known to be a `RaftEvent` of this type. */

@@ -12,10 +12,10 @@ import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,
+  connectivityAfterFault,
   countReachableVotes,
   listVoters,
   maxVotersReachableByLeader,
-  predictConnectivityAfterFault,
 } from './connectivity.ts';
 import { parseLinkImpairmentOfFault } from './link-rule.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from './log-cells.ts';
@@ -63,15 +63,15 @@ export const canForecastWith = (faults: readonly ActiveFault[]): boolean =>
 
 /** Predicts the outcome of an active fault from the cluster status just before it was injected. */
 export function forecastFault(before: ClusterStatus, fault: ActiveFault): FaultForecast {
-  return forecastConnectivityChangeImpact(
+  return forecastImpact(
     before,
-    predictConnectivityAfterFault(computeConnectivity(before), fault),
+    connectivityAfterFault(computeConnectivity(before), fault),
     noticeOf(fault),
     isUnsure(before, fault),
   );
 }
 
-export function forecastConnectivityChangeImpact(
+export function forecastImpact(
   status: ClusterStatus,
   after: ClusterConnectivity,
   notice: LeaderLossDetectionCause,

@@ -1,7 +1,7 @@
 import type { ErrorKind } from '../../base/errors.ts';
 
 /** The last command that failed in this console, which `why refused` explains. */
-export interface LastFailedConsoleCommand {
+export interface LastFailure {
   readonly line: string;
   /** When the command failed, in wall-clock milliseconds since 1970. */
   readonly time: number;

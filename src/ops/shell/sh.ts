@@ -4,7 +4,7 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { toLastFailure } from '../commands/failure.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
-import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/last-failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
@@ -55,7 +55,7 @@ async function runScript(
 ): Promise<number> {
   const interrupt = installInterruptHandler();
   const output = createOutputFormatSetting(globals);
-  let lastFailure: LastFailedConsoleCommand | null = null;
+  let lastFailure: LastFailure | null = null;
   let exit = 0;
   try {
     for await (const line of given.length === 0 ? readLines(io.input, interrupt.signal) : given) {

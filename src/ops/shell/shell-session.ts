@@ -9,7 +9,7 @@ import { toLastFailure } from '../commands/failure.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import { formatForTerminal } from '../commands/render-result.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
-import type { LastFailedConsoleCommand } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/last-failure.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
 import {
@@ -58,7 +58,7 @@ export class InteractiveShell {
   readonly #ended = Promise.withResolvers<number>();
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
   #running: AbortController | null = null;
-  #lastFailure: LastFailedConsoleCommand | null = null;
+  #lastFailure: LastFailure | null = null;
   readonly #output: OutputFormatSetting;
   #answer: ((key: LineEditorInputEvent) => void) | null = null;
   #shownPrompt = '';

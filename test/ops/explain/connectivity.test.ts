@@ -1,10 +1,6 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId } from '../../../src/base/brand.ts';
-import {
-  computeConnectivity,
-  excludeUnreadyFromConnectivity,
-  maxVotersReachableByLeader,
-} from '../../../src/ops/explain/connectivity.ts';
+import { computeConnectivity, maxVotersReachableByLeader, withoutUnready } from '../../../src/ops/explain/connectivity.ts';
 import type { PeerReplicationStatus } from '../../../src/store/raft/messages.ts';
 import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
 
@@ -28,7 +24,7 @@ it('leaves out nodes that run and could not replace another yet', () => {
   const led = (...peers: readonly PeerReplicationStatus[]) =>
     withNode(fakeClusterStatus(3), 'n1', {}, { role: 'leader', lastIndex: asLogIndex(100_000), peers });
   const ready = (status: ReturnType<typeof fakeClusterStatus>): number =>
-    maxVotersReachableByLeader(excludeUnreadyFromConnectivity(computeConnectivity(status), status));
+    maxVotersReachableByLeader(withoutUnready(computeConnectivity(status), status));
   const whole = led(peer('n2'), peer('n3'));
   expect(ready(whole)).toBe(3);
   expect(ready(withoutStatus(whole, 'n3'))).toBe(2);

@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterAction } from '../../../src/ops/cluster/driver.ts';
-import { computeConnectivity, listVoters, predictConnectivityAfterAction } from '../../../src/ops/explain/connectivity.ts';
+import { computeConnectivity, connectivityAfterAction, listVoters } from '../../../src/ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
-import { forecastConnectivityChangeImpact } from '../../../src/ops/explain/forecast.ts';
+import { forecastImpact } from '../../../src/ops/explain/forecast.ts';
 import { explainLogEntry } from '../../../src/ops/explain/why-entry.ts';
 import { explainLeadership } from '../../../src/ops/explain/why-leader.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeLog, withNode } from '../../support/fake-picture.ts';
@@ -30,12 +30,12 @@ describe('a learner', () => {
   });
 
   it('is not expected to win an election', () => {
-    const after = predictConnectivityAfterAction(computeConnectivity(status), status, {
+    const after = connectivityAfterAction(computeConnectivity(status), status, {
       type: 'kill',
       nodes: [n1],
       forMs: null,
     });
-    expect(forecastConnectivityChangeImpact(status, after, 'closed').winners).toEqual([n2, n3]);
+    expect(forecastImpact(status, after, 'closed').winners).toEqual([n2, n3]);
     expect(preview({ type: 'transfer', to: n4 })).toBe('n4 is a learner: it cannot become leader');
     expect(preview({ type: 'campaign', node: n4 })).toBe('n4 is a learner: it cannot start an election');
   });

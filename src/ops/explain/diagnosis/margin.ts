@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { type ClusterConnectivity, excludeUnreadyFromConnectivity, mutuallyReachableNodes } from '../connectivity.ts';
+import { type ClusterConnectivity, mutuallyReachableNodes, withoutUnready } from '../connectivity.ts';
 import { isEtcd } from './remedies.ts';
 import { isDiskStalled, isReporting, observeConnectivity } from './reports.ts';
 
@@ -15,7 +15,7 @@ export const hasBlockedDisk = (node: ObservedNode): boolean =>
   isReporting(node) && (node.status.fullDisk !== undefined || isDiskStalled(node));
 
 export function observeMargin(cluster: ClusterStatus): Margin {
-  const links = excludeUnreadyFromConnectivity(observeConnectivity(cluster), cluster);
+  const links = withoutUnready(observeConnectivity(cluster), cluster);
   const outgoing = cluster.nodes.find(({ id }) => id === cluster.leader)?.status?.configuration.outgoing ?? [];
   // A member of etcd reports no links, so only its leader shows that it is connected.
   const isAlone = ({ status }: ObservedNode): boolean => isEtcd(cluster) && cluster.leader !== null && status?.leader === null;
