@@ -19,7 +19,7 @@ export interface EtcdCallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export const DEFAULT_ETCD_CALL_DEADLINE_MS = 5_000;
+export const ETCD_DEADLINE_MS = 5_000;
 const RETRY_DELAY_MS = 100;
 const MIN_ATTEMPT_MS = 400;
 
@@ -60,7 +60,7 @@ export class EtcdCaller {
 
   /** Throws an RpcError that tells whether the outcome is known. */
   async call<M extends MethodName>(method: M, request: Request<M>, options: EtcdCallOptions = {}): Promise<ResponseOf<M>> {
-    const { changes = false, deadlineMs = DEFAULT_ETCD_CALL_DEADLINE_MS, needsLeader, node, signal } = options;
+    const { changes = false, deadlineMs = ETCD_DEADLINE_MS, needsLeader, node, signal } = options;
     const deadline = new ClientCallDeadline(deadlineMs, signal);
     let last = new RpcError('NO_QUORUM', { detail: 'the call ended before it was sent' });
     do {

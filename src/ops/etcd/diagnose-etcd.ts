@@ -10,7 +10,7 @@ import {
 } from '../cluster/connection-steps.ts';
 import { deriveEtcdClusterName } from './open-etcd.ts';
 import { classifyEtcdFailure, needsLogin, nullIfRefused } from './transport/call-error.ts';
-import { describeEtcdConnectionFailure } from './transport/http-client.ts';
+import { describeConnectionFailure } from './transport/http-client.ts';
 import { type EtcdCredentials, EtcdTransport, toHex } from './transport/transport.ts';
 
 export interface DiagnosedEtcdTarget {
@@ -36,7 +36,7 @@ export async function diagnoseEtcdConnection(target: DiagnosedEtcdTarget): Promi
   ];
   try {
     return await runConnectionChecks(checks, (error) => {
-      if (error instanceof Error && 'code' in error) return describeEtcdConnectionFailure(url, error);
+      if (error instanceof Error && 'code' in error) return describeConnectionFailure(url, error);
       const text = classifyEtcdFailure(error, false).error.message.replace(`${url}: `, '');
       return needsLogin(text) ? `${text}: this cluster wants a user, --user NAME --password-file FILE` : text;
     });

@@ -36,7 +36,7 @@ const MAX_SLOWDOWN = 8;
 const LONGEST_PAUSE_MS = 4_000;
 const TIMEOUT_MS = 1_500;
 
-export interface EtcdMemberMonitorDependencies {
+export interface MemberMonitorOptions {
   readonly timers: EtcdMonitorTimers;
   /** Sends one status request to the etcd member. Rejects if the member does not respond within `timeoutMs`. */
   readonly ask: (question: EtcdMemberPollKind, timeoutMs: number) => Promise<void>;
@@ -44,13 +44,13 @@ export interface EtcdMemberMonitorDependencies {
 }
 
 export class EtcdMemberMonitor {
-  readonly #options: EtcdMemberMonitorDependencies;
+  readonly #options: MemberMonitorOptions;
   readonly #dueAt: Record<EtcdMemberPollKind, number> = { raft: 0, status: 0, metrics: 0 };
   #slowdown = 1;
   #cancel: (() => void) | null = null;
   #isStopped = false;
 
-  constructor(options: EtcdMemberMonitorDependencies) {
+  constructor(options: MemberMonitorOptions) {
     this.#options = options;
   }
 

@@ -4,7 +4,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
 import type { WatchEvent, WatchOptions, WatchQuery } from '../../../client/kv-client.ts';
 import type { Event, WatchResponse } from '../../../store/etcd-proto/generated/messages.ts';
-import { DEFAULT_ETCD_CALL_DEADLINE_MS, type EtcdCaller } from '../caller.ts';
+import { ETCD_DEADLINE_MS, type EtcdCaller } from '../caller.ts';
 import { classifyEtcdFailure, EtcdCallError, GRPC_CODES } from '../transport/call-error.ts';
 import { decodeKeyValue, encodeRange, revisionOf } from './key-codec.ts';
 
@@ -17,7 +17,7 @@ export async function* watchEtcdKeys(
   query: WatchQuery,
   options: WatchOptions & { readonly needsLeader?: boolean },
 ): AsyncGenerator<WatchEvent> {
-  const { deadlineMs = DEFAULT_ETCD_CALL_DEADLINE_MS, maxOutageMs = Number.POSITIVE_INFINITY, needsLeader = true } = options;
+  const { deadlineMs = ETCD_DEADLINE_MS, maxOutageMs = Number.POSITIVE_INFINITY, needsLeader = true } = options;
   const { signal } = options;
   const isAborted = (): boolean => signal?.aborted === true;
   const { transport } = caller;

@@ -68,7 +68,7 @@ function responseTo(request: ClientRequest, body: string | undefined, url: strin
       const wasSent = isConnected && body !== undefined;
       const problem = /CERT|SELF_SIGNED|UNABLE_TO|ERR_SSL|ERR_TLS/.test(systemErrorCodeOf(cause) ?? '') ? 'final' : null;
       if (isLate) reject(timeoutError(url, timing.timeoutMs, wasSent));
-      else reject(new EtcdCallError(`${url}: ${describeEtcdConnectionFailure(url, cause)}`, { wasSent, problem }));
+      else reject(new EtcdCallError(`${url}: ${describeConnectionFailure(url, cause)}`, { wasSent, problem }));
     });
     request.once(
       'close',
@@ -79,7 +79,7 @@ function responseTo(request: ClientRequest, body: string | undefined, url: strin
 }
 
 /** Explains why a connection to an `http://` or `https://` URL of etcd failed. */
-export function describeEtcdConnectionFailure(url: string, error: unknown): string {
+export function describeConnectionFailure(url: string, error: unknown): string {
   const code = systemErrorCodeOf(error) ?? '';
   if (/ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/.test(code))
     return 'the server wants a client certificate of its own authority: --cert FILE --key FILE';
