@@ -12,7 +12,7 @@ import { applyOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { COMMAND_REGISTRY } from '../ops/commands/registry.ts';
 import type { ActionConsequence } from '../ops/explain/consequence.ts';
-import { appendNoticeToCommandResult, redisEtcdctlDifferenceNotice } from '../ops/shell/spellings.ts';
+import { differenceNotice, withNotice } from '../ops/shell/spellings.ts';
 import { canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
@@ -68,10 +68,7 @@ export async function runOneShot(
     }
     if (prepared.action !== null && isMembershipChangeAction(prepared.action) && !globals.quiet)
       io.err.write(`${escapeForTerminal(prepared.consequence?.text ?? '')}\n`);
-    const answer = appendNoticeToCommandResult(
-      await prepared.run(),
-      redisEtcdctlDifferenceNotice(commandLineWordsFromArgv([word, ...invocation.args])),
-    );
+    const answer = withNotice(await prepared.run(), differenceNotice(commandLineWordsFromArgv([word, ...invocation.args])));
     const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
     if (interrupt.signal.aborted && !globals.json) io.err.write('interrupted\n');
     return await printCommandResult(io, globals, result);

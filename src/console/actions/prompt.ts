@@ -1,5 +1,5 @@
 /** Typing a command, with completion and a preview: in the shell and on the command line. */
-import { type CompletionCandidate, suggestLineFromCommandHistory } from '../../ops/shell/completion.ts';
+import { type CompletionCandidate, suggestFromHistory } from '../../ops/shell/completion.ts';
 import {
   applyLineEditorInput,
   EMPTY_LINE_EDITOR_STATE,
@@ -55,7 +55,7 @@ function edited(state: State, { line }: Prompt, key: LineEditorInputEvent): Line
   const name = keyName(key);
   const atEnd = line.search === null && line.cursor === line.text.length;
   if (atEnd && (name === 'right' || name === 'ctrl-e' || name === 'end')) {
-    const ghost = suggestLineFromCommandHistory(line.text, state.history);
+    const ghost = suggestFromHistory(line.text, state.history);
     if (ghost !== '') return { state: replaceEditorText(line, line.text + ghost), effect: null };
   }
   return applyLineEditorInput(line, key, state.history);

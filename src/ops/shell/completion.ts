@@ -10,7 +10,7 @@ import { NODE_SELECTOR_KEYWORDS, PARTITION_LAYOUT_KEYWORDS } from '../commands/n
 import { flagValuePlaceholder } from '../commands/parse-arguments.ts';
 import { listAvailableCommands } from '../commands/registry.ts';
 import { parseRepeatCount } from './repeat.ts';
-import { findCommandOrRedisEtcdctlEquivalent, REDIS_ETCD_COMMAND_NAMES } from './spellings.ts';
+import { findCommandOrEquivalent, REDIS_ETCD_COMMAND_NAMES } from './spellings.ts';
 
 export interface CompletionCandidate {
   /** The text that is inserted into the command line if this completion candidate is chosen. */
@@ -73,7 +73,7 @@ export function commonCompletionPrefix(completion: CommandLineCompletion, line: 
 /**
  * Suggests how to continue a typed command line: the rest of the newest history line that begins with it; empty if there is none.
  */
-export function suggestLineFromCommandHistory(line: string, history: readonly string[]): string {
+export function suggestFromHistory(line: string, history: readonly string[]): string {
   if (line.trim() === '') return '';
   for (let i = history.length - 1; i >= 0; i -= 1) {
     const past = history[i];
@@ -123,7 +123,7 @@ function placeOf(before: string, among: readonly CommandSpec[], behind = false):
   const name = verb[0];
   const base = { repeated, words: verb, typed, from, flag: null, position: 0, flagsEnded: false };
   if (name === undefined) return { ...base, spec: null };
-  const spec = findCommandOrRedisEtcdctlEquivalent(name.text, among);
+  const spec = findCommandOrEquivalent(name.text, among);
   return spec === null ? null : { ...base, spec, ...progress(spec, verb.slice(1)) };
 }
 

@@ -2,22 +2,22 @@
 import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-export const MAX_SHELL_COMMAND_HISTORY_LINES = 5_000;
+export const MAX_HISTORY_LINES = 5_000;
 
 /**
  * Whether a command line is saved in the history. It is not if it begins with a space, as in Unix shells, or has the flag
  * `--secret`.
  */
-export function isSavedInShellCommandHistory(line: string): boolean {
+export function isSavedInHistory(line: string): boolean {
   return line.trim() !== '' && !line.startsWith(' ') && !/(^|\s)--secret(\s|=|$)/.test(line);
 }
 
 /** Parses the text of a command history file, and returns its newest lines, oldest first. */
-export function parseShellCommandHistory(text: string): readonly string[] {
+export function parseShellHistory(text: string): readonly string[] {
   return text
     .split('\n')
     .filter((line) => line !== '')
-    .slice(-MAX_SHELL_COMMAND_HISTORY_LINES);
+    .slice(-MAX_HISTORY_LINES);
 }
 
 export class ShellCommandHistory {
@@ -43,8 +43,8 @@ export class ShellCommandHistory {
    */
   add(line: string): void {
     const flat = line.replace(/\p{Cc}/gu, ' ');
-    if (!isSavedInShellCommandHistory(flat) || this.#lines.at(-1) === flat) return;
-    this.#lines = [...this.#lines.slice(-(MAX_SHELL_COMMAND_HISTORY_LINES - 1)), flat];
+    if (!isSavedInHistory(flat) || this.#lines.at(-1) === flat) return;
+    this.#lines = [...this.#lines.slice(-(MAX_HISTORY_LINES - 1)), flat];
     if (this.#file === null) return;
     try {
       mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
@@ -63,8 +63,8 @@ function load(file: string): string[] {
   } catch {
     return [];
   }
-  const lines = parseShellCommandHistory(text);
-  if (text.split('\n').length > MAX_SHELL_COMMAND_HISTORY_LINES + 1_000) rewrite(file, lines);
+  const lines = parseShellHistory(text);
+  if (text.split('\n').length > MAX_HISTORY_LINES + 1_000) rewrite(file, lines);
   return [...lines];
 }
 

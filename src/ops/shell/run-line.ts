@@ -19,12 +19,7 @@ import {
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { extractOutputFormatFlag } from './output-flag.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
-import {
-  appendNoticeToCommandResult,
-  REDIS_ETCD_COMMAND_NAMES,
-  redisEtcdctlDifferenceNotice,
-  translateRedisEtcdSyntax,
-} from './spellings.ts';
+import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
 
 export type CommandPreparationResult =
   | { readonly ok: true; readonly line: PreparedCommand }
@@ -71,10 +66,7 @@ function prepareWords(
   return {
     ...once,
     run: async () =>
-      applyOutputFormat(
-        appendNoticeToCommandResult(await whole(), redisEtcdctlDifferenceNotice(typed)),
-        spec === OUTPUT_FORMAT_COMMAND ? 'simple' : form,
-      ),
+      applyOutputFormat(withNotice(await whole(), differenceNotice(typed)), spec === OUTPUT_FORMAT_COMMAND ? 'simple' : form),
   };
 }
 

@@ -12,12 +12,7 @@ import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/last-failure.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
-import {
-  commonCompletionPrefix,
-  completeCommandLine,
-  remainingArgumentsHint,
-  suggestLineFromCommandHistory,
-} from './completion.ts';
+import { commonCompletionPrefix, completeCommandLine, remainingArgumentsHint, suggestFromHistory } from './completion.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from './job-control.ts';
 import {
   applyLineEditorInput,
@@ -179,7 +174,7 @@ export class InteractiveShell {
     const { text, cursor, search } = this.#line;
     const takes = key.type === 'key' && ['right', 'ctrl-f', 'end', 'ctrl-e'].includes(key.name);
     if (!takes || this.#spoken || search !== null || cursor !== text.length) return null;
-    return replaceEditorText(this.#line, text + suggestLineFromCommandHistory(text, this.#history.lines));
+    return replaceEditorText(this.#line, text + suggestFromHistory(text, this.#history.lines));
   }
 
   #cancel(): void {
@@ -341,7 +336,7 @@ export class InteractiveShell {
     const left = cells - stringWidth(shown);
     const offers = !this.#spoken && search === null && cursor === text.length;
     const grey = offers
-      ? formatInlineSuggestion(text, suggestLineFromCommandHistory(text, this.#history.lines), remainingArgumentsHint(text), left)
+      ? formatInlineSuggestion(text, suggestFromHistory(text, this.#history.lines), remainingArgumentsHint(text), left)
       : '';
     const ghost = fitLineAroundCursor(grey, 0, left).shown;
     this.#write(`\r\x1b[K${this.#shownPrompt}${shown}${styleDimText(ghost, this.#color)}\r\x1b[${promptCells + cursorCell}C`);

@@ -104,7 +104,7 @@ const SHAPED_LIKE: Readonly<Record<string, string>> = { setnx: 'put', exists: 'g
  * Finds a command by its name. For a name from redis-cli or etcdctl, returns a command with the same parameters; null
  * if the name is unknown.
  */
-export function findCommandOrRedisEtcdctlEquivalent(name: string, among: readonly CommandSpec[]): CommandSpec | null {
+export function findCommandOrEquivalent(name: string, among: readonly CommandSpec[]): CommandSpec | null {
   const like = name.toLowerCase();
   return findCommand(name, among) ?? (Object.hasOwn(SHAPED_LIKE, like) ? findCommand(SHAPED_LIKE[like] ?? '', among) : null);
 }
@@ -292,7 +292,7 @@ const isCursor = (word: CommandLineWord | undefined): boolean => /^\d+$/.test(wo
 
 /**
  * Translates redis' `scan 0 match user:* count 10` to `keys`. The cursor is dropped, since the result is always complete. With
- * only a number after `scan`, the number is a key: see `redisEtcdctlDifferenceNotice`.
+ * only a number after `scan`, the number is a key: see `differenceNotice`.
  */
 function scanOf([cursor, ...rest]: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
   if (!isCursor(cursor) || rest.length === 0 || rest.length % 2 > 0) return null;
@@ -311,7 +311,7 @@ function scanOf([cursor, ...rest]: readonly CommandLineWord[], first: CommandLin
  * Returns a notice for a command line that redis-cli or etcdctl would interpret differently, to show with its result; null if
  * there is none.
  */
-export function redisEtcdctlDifferenceNotice(words: readonly CommandLineWord[]): string | null {
+export function differenceNotice(words: readonly CommandLineWord[]): string | null {
   const [first, cursor, ...more] = words;
   if (first?.text.toLowerCase() !== 'scan' || !isCursor(cursor) || more.length > 0) return null;
   return `scan ${cursor?.text} lists the keys from "${cursor?.text}" on; for all keys, as in redis-cli, write: scan 0 match *`;
@@ -321,7 +321,7 @@ export function redisEtcdctlDifferenceNotice(words: readonly CommandLineWord[]):
  * Adds a notice for people to a command's result: after the result on a terminal, or on standard error if the output goes to a
  * pipe.
  */
-export function appendNoticeToCommandResult(result: CommandResult, notice: string | null): CommandResult {
+export function withNotice(result: CommandResult, notice: string | null): CommandResult {
   if (notice === null) return result;
   const join = (text: string | undefined, between: string): string =>
     text === undefined ? notice : `${text}${between}${notice}`;

@@ -4,7 +4,7 @@ import {
   commonCompletionPrefix,
   completeCommandLine,
   remainingArgumentsHint,
-  suggestLineFromCommandHistory,
+  suggestFromHistory,
 } from '../../../src/ops/shell/completion.ts';
 import { clusterStatusOf, fakeCluster } from '../commands/fake-cluster.ts';
 
@@ -96,9 +96,9 @@ describe('complete', () => {
 
 describe('hints', () => {
   it('shows the newest line that begins like this one', () => {
-    expect(suggestLineFromCommandHistory('put', ['put a 1', 'get a', 'put b 2'])).toBe(' b 2');
-    expect(suggestLineFromCommandHistory('', ['put a 1'])).toBe('');
-    expect(suggestLineFromCommandHistory('put b 2', ['put b 2'])).toBe('');
+    expect(suggestFromHistory('put', ['put a 1', 'get a', 'put b 2'])).toBe(' b 2');
+    expect(suggestFromHistory('', ['put a 1'])).toBe('');
+    expect(suggestFromHistory('put b 2', ['put b 2'])).toBe('');
   });
 
   it('names what is still missing', () => {

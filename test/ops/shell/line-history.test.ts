@@ -2,11 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import {
-  isSavedInShellCommandHistory,
-  MAX_SHELL_COMMAND_HISTORY_LINES,
-  ShellCommandHistory,
-} from '../../../src/ops/shell/line-history.ts';
+import { isSavedInHistory, MAX_HISTORY_LINES, ShellCommandHistory } from '../../../src/ops/shell/line-history.ts';
 
 let dir = '';
 beforeEach(() => {
@@ -32,19 +28,19 @@ describe('History', () => {
     const history = new ShellCommandHistory(file);
     for (const line of [' put a 1', 'put a hunter2 --secret', 'get a', 'put b\nput c']) history.add(line);
     expect(readFileSync(file, 'utf8')).toBe('get a\nput b put c\n');
-    expect(isSavedInShellCommandHistory(' put a 1')).toBe(false);
-    expect(isSavedInShellCommandHistory('put a hunter2 --secret')).toBe(false);
-    expect(isSavedInShellCommandHistory('')).toBe(false);
-    expect(isSavedInShellCommandHistory('put --secrets a')).toBe(true);
+    expect(isSavedInHistory(' put a 1')).toBe(false);
+    expect(isSavedInHistory('put a hunter2 --secret')).toBe(false);
+    expect(isSavedInHistory('')).toBe(false);
+    expect(isSavedInHistory('put --secrets a')).toBe(true);
   });
 
   it('keeps the newest lines only', () => {
     const file = join(dir, 'history');
     writeFileSync(file, Array.from({ length: 7_000 }, (_, i) => `get ${i}\n`).join(''));
     const history = new ShellCommandHistory(file);
-    expect(history.lines).toHaveLength(MAX_SHELL_COMMAND_HISTORY_LINES);
+    expect(history.lines).toHaveLength(MAX_HISTORY_LINES);
     expect(history.lines.at(-1)).toBe('get 6999');
-    expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(MAX_SHELL_COMMAND_HISTORY_LINES + 1);
+    expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(MAX_HISTORY_LINES + 1);
   });
 
   it('works without a file that can be written', () => {

@@ -1,7 +1,7 @@
 /** The command line: every command of the shell, from every view. */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { suggestLineFromCommandHistory } from '../../../ops/shell/completion.ts';
+import { suggestFromHistory } from '../../../ops/shell/completion.ts';
 import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import { openCommandLine, promptText } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
@@ -59,7 +59,7 @@ export const commandLine: Overlay<CommandLine> = {
       line,
       width,
       glyphs,
-      suggestLineFromCommandHistory(line.text, state.history),
+      suggestFromHistory(line.text, state.history),
     ),
   footer: ({ prompt }) => prompt.preview,
   hints: () => [['Enter', 'run'], ['Tab', 'complete'], ...HISTORY_HINTS, ['Esc', 'close']],

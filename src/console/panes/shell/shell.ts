@@ -2,7 +2,7 @@
 
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { truncateTextToWidth } from '../../../base/text/cell-width.ts';
-import { suggestLineFromCommandHistory } from '../../../ops/shell/completion.ts';
+import { suggestFromHistory } from '../../../ops/shell/completion.ts';
 import { clearEditorLine } from '../../../ops/shell/line-editor.ts';
 import { promptText } from '../../actions/commands.ts';
 import { bindingOfKey, LAST_VIEW } from '../../actions/keys.ts';
@@ -99,7 +99,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
     prompt.line,
     width,
     glyphs,
-    suggestLineFromCommandHistory(prompt.line.text, state.history),
+    suggestFromHistory(prompt.line.text, state.history),
   );
   const rows = [title, ...shown, row, ...note, ...menu];
   return { rows, cursor: { x, y: 1 + shown.length } };
