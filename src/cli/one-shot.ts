@@ -17,7 +17,7 @@ import { canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
-import { readTransactionFromStandardInput, readValueFromStandardInput } from '../ops/terminal/standard-input.ts';
+import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-input.ts';
 import { runExternalProgram } from './run-program.ts';
 
 const REFRESH_MS = 1_000;
@@ -113,9 +113,8 @@ function refuseStopped(driver: ClusterDriver): void {
 /** Reads the last value if it is `-`, and the statements of a `txn` that has none. */
 async function withStandardInput(spec: CommandSpec, args: CommandArgs, io: CliIo): Promise<CommandArgs> {
   const { values, rest } = args;
-  if (spec.name === 'txn' && (rest.length === 0 || rest.join() === '-'))
-    return { ...args, rest: await readTransactionFromStandardInput(io) };
+  if (spec.name === 'txn' && (rest.length === 0 || rest.join() === '-')) return { ...args, rest: await readStdinTransaction(io) };
   const last = spec.params[values.size - 1];
   if (last?.kind !== 'value' || values.get(last.name) !== '-') return args;
-  return { ...args, values: new Map(values).set(last.name, await readValueFromStandardInput(io.input)) };
+  return { ...args, values: new Map(values).set(last.name, await readStdinValue(io.input)) };
 }

@@ -6,7 +6,7 @@ import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.t
 import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { readUserSettings, shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { readUserSettings, shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import { importConsoleModule } from '../terminal/load-console.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
@@ -120,7 +120,7 @@ export async function runFullScreenConsole(
     noColor: !globals.color,
     mouse: settings.mouse ?? true,
     keys: buildKeymap(settings.keys),
-    historyFile: shellCommandHistoryPath(io.env),
+    historyFile: shellHistoryPath(io.env),
     ...more,
   });
   if (reason !== '') io.err.write(`${reason}\n`);

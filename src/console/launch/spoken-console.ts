@@ -5,7 +5,7 @@ import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { listFindings } from '../../ops/explain/findings.ts';
 import { InteractiveShell } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { shellCommandHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { healthOf } from '../state/diagnosis.ts';
 import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
@@ -18,7 +18,7 @@ export async function runScreenReaderConsole(
   writable: boolean,
 ): Promise<number> {
   const readOnly = writable ? {} : { readOnly: 'Read-only. To allow changes: attach --write' };
-  const session = new InteractiveShell(io, { ...globals, color: false }, driver, shellCommandHistoryPath(io.env), {
+  const session = new InteractiveShell(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
     ...readOnly,
     spoken: true,
   });

@@ -22,7 +22,7 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
 import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
-import { assertClusterNotReadOnly, createWriteProtectedCliDriver } from '../../ops/terminal/write-access.ts';
+import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/write-access.ts';
 
 const INTERRUPTED = 130;
 const ANSWER_PATIENCE_MS = 3_000;
@@ -57,12 +57,10 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   if (detach) return summarise(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
-  const [
-    { openLocalClusterOfAnyEngine: openCluster },
-    { waitForInitialClusterStatus: firstPoll, showClusterUntilExit: watchCluster },
-  ] = await looking();
+  const [{ openAnyLocalCluster: openCluster }, { waitForInitialClusterStatus: firstPoll, showClusterUntilExit: watchCluster }] =
+    await looking();
   const opened = await openCluster(started.file.name, { ...home(globals), ...started.hold });
-  const driver = createWriteProtectedCliDriver(opened, { env: io.env, isOpen: true });
+  const driver = protectWrites(opened, { env: io.env, isOpen: true });
   await firstPoll(driver);
   return watchCluster(invocation, driver, { startsTraffic: flags.traffic });
 }

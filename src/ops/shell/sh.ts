@@ -9,7 +9,7 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
-import { shellCommandHistoryPath } from '../terminal/settings-file.ts';
+import { shellHistoryPath } from '../terminal/settings-file.ts';
 import { readLines } from '../terminal/standard-input.ts';
 import { runShellLine } from './run-line.ts';
 
@@ -22,7 +22,7 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
     await driver.refresh(1_000);
     if (interactive) {
       const { InteractiveShell } = await import('./shell-session.ts');
-      return await new InteractiveShell(io, globals, driver, shellCommandHistoryPath(io.env)).run();
+      return await new InteractiveShell(io, globals, driver, shellHistoryPath(io.env)).run();
     }
     const before = new Set(driver.status().faults.map(({ id }) => id));
     const exit = await runScript(invocation, driver, lines);

@@ -79,10 +79,10 @@ export function createProcessIo(): CliIo {
 
 /** Opens the cluster that a command acts on, behind a write gate, which refuses changes to read-only clusters. */
 async function openTarget(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
-  const { createWriteProtectedCliDriver, findPinnedLocalName } = await import('./write-access.ts');
+  const { protectWrites, findPinnedLocalName } = await import('./write-access.ts');
   const name = target.urls.some(isEtcdUrl) ? await findPinnedLocalName(process.env, target.home, target.urls) : undefined;
   const driver = await openUnprotected(target, options);
-  return createWriteProtectedCliDriver(driver, { env: process.env, isOpen: options.isReadOnly !== true, name });
+  return protectWrites(driver, { env: process.env, isOpen: options.isReadOnly !== true, name });
 }
 
 async function openUnprotected(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
@@ -97,8 +97,8 @@ async function openUnprotected(target: ClusterTarget, options: CliDriverOptions)
   }
   if (isPath(target.cluster)) return connectByFolder(target.cluster, { watch: options.watch, mayBeSilent: options.mayBeSilent });
   const home = target.home === null ? {} : { home: target.home };
-  const { openLocalClusterOfAnyEngine } = await import('./open-local.ts');
-  return openLocalClusterOfAnyEngine(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });
+  const { openAnyLocalCluster } = await import('./open-local.ts');
+  return openAnyLocalCluster(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });
 }
 
 async function openEtcdUrls({ caFile, etcd, urls }: ClusterTarget, { watch }: CliDriverOptions): Promise<ClusterDriver> {

@@ -57,7 +57,7 @@ export function userStateDir(env: Environment): string {
   return join(xdg !== undefined && isAbsolute(xdg) ? xdg : join(homedir(), '.local', 'state'), 'raftkv-tui');
 }
 
-export const shellCommandHistoryPath = (env: Environment): string => join(userStateDir(env), 'history');
+export const shellHistoryPath = (env: Environment): string => join(userStateDir(env), 'history');
 
 export const userSettingsPath = (env: Environment): string => join(userConfigDir(env), `${CLI_CONFIG_FILE_BASENAME}.json`);
 

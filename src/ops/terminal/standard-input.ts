@@ -6,7 +6,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { CliIo } from './io.ts';
 
 /** Reads all of standard input as the value of one key. The value may have any bytes. */
-export async function readValueFromStandardInput(input: AsyncIterable<unknown>): Promise<string> {
+export async function readStdinValue(input: AsyncIterable<unknown>): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of input) {
@@ -77,7 +77,7 @@ const TRANSACTION_PARTS = [
  * Reads the statements of a transaction from standard input, in the same form as `txn` arguments. On a terminal it prompts for
  * each part.
  */
-export async function readTransactionFromStandardInput({ err, input }: Pick<CliIo, 'err' | 'input'>): Promise<readonly string[]> {
+export async function readStdinTransaction({ err, input }: Pick<CliIo, 'err' | 'input'>): Promise<readonly string[]> {
   const parts: string[][] = [[]];
   const prompt = (): void => {
     if (input.isTTY === true) err.write(`${TRANSACTION_PARTS[parts.length - 1]}\n`);

@@ -29,7 +29,7 @@ export async function findPinnedLocalName(
   return clusters.find(({ name, nodes }) => readOnly(name) && nodes.some(({ url }) => origins.includes(url)))?.name;
 }
 
-export function createWriteProtectedCliDriver(
+export function protectWrites(
   driver: ClusterDriver,
   {
     env,

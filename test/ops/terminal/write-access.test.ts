@@ -5,11 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createClusterFolder } from '../../../src/ops/cluster/launch/lifecycle.ts';
 import { createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
 import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../../src/ops/etcd/local-etcd.ts';
-import {
-  assertClusterNotReadOnly,
-  createWriteProtectedCliDriver,
-  findPinnedLocalName,
-} from '../../../src/ops/terminal/write-access.ts';
+import { assertClusterNotReadOnly, findPinnedLocalName, protectWrites } from '../../../src/ops/terminal/write-access.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeCluster } from '../commands/fake-cluster.ts';
@@ -30,7 +26,7 @@ function environmentWith(settings: string): { readonly XDG_CONFIG_HOME: string }
 describe('config read-only', () => {
   it('closes the clusters that it names, for all commands, and no others', async () => {
     const env = environmentWith('{ "read-only": "prod,demo" }');
-    const driver = createWriteProtectedCliDriver(new FakeDriver(), { env, isOpen: true });
+    const driver = protectWrites(new FakeDriver(), { env, isOpen: true });
     await expect(driver.kv.put('k', 'v')).rejects.toThrow(/demo is read-only by configuration/);
     expect(() => assertClusterNotReadOnly(env, 'prod')).toThrow(/prod is read-only/);
     expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
