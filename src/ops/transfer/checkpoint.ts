@@ -14,14 +14,14 @@ export interface ImportPosition {
 /**
  * A key that the import has written, with its revision. A resumed import checks the key to detect that the cluster was replaced.
  */
-export interface ImportResumeVerificationKey {
+export interface VerificationKey {
   readonly key: string;
   readonly revision: number;
 }
 
 export interface ImportCheckpoint extends ImportPosition {
   /** A key written by the import, by which a resumed import recognizes its cluster; null in checkpoints of the first release. */
-  readonly witness: ImportResumeVerificationKey | null;
+  readonly witness: VerificationKey | null;
   /**
    * The parse settings of the import (format, columns, separator), which must be equal to resume it. Null for line formats
    * without settings.
@@ -32,7 +32,7 @@ export interface ImportCheckpoint extends ImportPosition {
 export const IMPORT_START_POSITION: ImportPosition = { offset: 0, line: 0, records: 0 };
 
 /** Path of the checkpoint of an import. It depends on the import file's size and time: a changed file is imported anew. */
-export function resolveImportCheckpointPath(folder: string, path: string, stats: Stats, clusterName: string): string {
+export function checkpointPath(folder: string, path: string, stats: Stats, clusterName: string): string {
   const identity = [realpathSync(path), stats.dev, stats.ino, stats.size, stats.mtimeMs, clusterName].join('\0');
   return join(folder, `import-${createHash('sha256').update(identity).digest('hex').slice(0, 16)}.json`);
 }
@@ -59,7 +59,7 @@ export function readImportCheckpoint(file: string): ImportCheckpoint | null {
   }
 }
 
-function isWitness(value: unknown): value is ImportResumeVerificationKey {
+function isWitness(value: unknown): value is VerificationKey {
   if (typeof value !== 'object' || value === null || !('key' in value) || !('revision' in value)) return false;
   return typeof value.key === 'string' && value.key !== '' && Number.isSafeInteger(value.revision);
 }

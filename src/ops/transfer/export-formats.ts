@@ -92,7 +92,7 @@ const PROTECTED_CSV: ExportFileSyntax = {
 
 /**
  * Selects the layout of an export. `isSpecial`: at least one key or value needs the protected layout
- * (`needsEscapingInExportFormat`).
+ * (`needsEscaping`).
  */
 export function selectExportLayout(format: ExportFormat, isSpecial: boolean): ExportFileSyntax {
   if (!isSpecial) return SHAPES[format];
@@ -104,7 +104,7 @@ export function needsAllKeysBeforeExport(format: ExportFormat): boolean {
   return format === 'csv' || format === 'json';
 }
 
-export function needsEscapingInExportFormat(format: ExportFormat, { key, value }: KeyValue): boolean {
+export function needsEscaping(format: ExportFormat, { key, value }: KeyValue): boolean {
   if (format === 'csv') return againstFormulas(key) !== 'none' || againstFormulas(value) !== 'none';
   return format === 'json' && (isNonUtf8ByteText(value) || isNonUtf8ByteText(key));
 }

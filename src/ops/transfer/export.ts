@@ -13,12 +13,7 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress.ts';
-import {
-  type ExportFormat,
-  needsAllKeysBeforeExport,
-  needsEscapingInExportFormat,
-  selectExportLayout,
-} from './export-formats.ts';
+import { type ExportFormat, needsAllKeysBeforeExport, needsEscaping, selectExportLayout } from './export-formats.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from './revision-reader.ts';
@@ -151,6 +146,6 @@ async function writePages({ format, target }: Export, pages: Pages, isPinned: bo
 }
 
 async function hasSpecialKey(format: ExportFormat, pages: Pages): Promise<boolean> {
-  for await (const { kvs } of pages()) if (kvs.some((kv) => needsEscapingInExportFormat(format, kv))) return true;
+  for await (const { kvs } of pages()) if (kvs.some((kv) => needsEscaping(format, kv))) return true;
   return false;
 }

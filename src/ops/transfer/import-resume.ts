@@ -9,14 +9,14 @@ import {
   IMPORT_START_POSITION,
   type ImportCheckpoint,
   type ImportPosition,
-  type ImportResumeVerificationKey,
   readImportCheckpoint,
+  type VerificationKey,
 } from './checkpoint.ts';
 import type { ImportReader } from './import-reader.ts';
 
 export interface ImportResumeState {
   readonly start: ImportPosition;
-  readonly witness: ImportResumeVerificationKey | null;
+  readonly witness: VerificationKey | null;
   /** A message for the user about the position at which the import resumes; null for an ordinary start. */
   readonly remark: string | null;
 }

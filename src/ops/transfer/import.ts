@@ -7,7 +7,7 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { ProgressBar } from '../terminal/progress.ts';
 import { userStateDir } from '../terminal/settings-file.ts';
-import { removeImportCheckpoint, resolveImportCheckpointPath, writeImportCheckpoint } from './checkpoint.ts';
+import { checkpointPath, removeImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { dryRun } from './dry-run.ts';
 import type { Item } from './formats/items.ts';
 import { type ImportReader, openReader, readOptions } from './import-reader.ts';
@@ -59,12 +59,7 @@ function checkpointOf(
 ): string | null {
   if (file === null) return null;
   const { dir, name } = driver.status();
-  return resolveImportCheckpointPath(
-    dir ?? join(userStateDir(io.env), 'imports'),
-    file.path,
-    file.stats,
-    globals.urls.join(' ') || name,
-  );
+  return checkpointPath(dir ?? join(userStateDir(io.env), 'imports'), file.path, file.stats, globals.urls.join(' ') || name);
 }
 
 interface Work {

@@ -1,7 +1,7 @@
 /** Writes imported records with many puts in flight, and tracks up to which position of the file all of them are acknowledged. */
 import { RpcError } from '../../base/errors.ts';
 import type { GrantedLease, KvClient, Written } from '../../client/kv-client.ts';
-import { IMPORT_START_POSITION, type ImportPosition, type ImportResumeVerificationKey } from './checkpoint.ts';
+import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
 import type { ImportRecord, Place } from './formats/items.ts';
 
 export interface KeyValueImportOptions {
@@ -10,13 +10,13 @@ export interface KeyValueImportOptions {
   readonly signal: AbortSignal;
   readonly start: ImportPosition;
   /** A key written by the interrupted import that is being resumed. It shows that the cluster is still the same. */
-  readonly witness?: ImportResumeVerificationKey | null;
+  readonly witness?: VerificationKey | null;
 }
 
 interface Slot {
   readonly position: Omit<ImportPosition, 'records'>;
   done: boolean;
-  written?: ImportResumeVerificationKey;
+  written?: VerificationKey;
 }
 
 export class KeyValueImporter {
@@ -35,7 +35,7 @@ export class KeyValueImporter {
   #waiting: (() => void) | null = null;
   #inFlight = 0;
   #position: ImportPosition;
-  #witness: ImportResumeVerificationKey | null;
+  #witness: VerificationKey | null;
   #imported = 0;
   #failure: unknown = null;
   #failedRecord: (ImportRecord & Place) | null = null;
@@ -53,7 +53,7 @@ export class KeyValueImporter {
   }
 
   /** The import's newest write up to `position`, saved in the checkpoint to identify the cluster; null before the first write. */
-  get witness(): ImportResumeVerificationKey | null {
+  get witness(): VerificationKey | null {
     return this.#witness;
   }
 
