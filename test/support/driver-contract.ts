@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { ClusterAction, ClusterDriver, ClusterEvent, DriverCapability } from '../../src/ops/cluster/driver.ts';
-import { fillDiskOrClockFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
+import { withNodeFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
 
 /** An open cluster of three nodes, and how its time passes. */
 export interface DriverUnderTest {
@@ -34,7 +34,7 @@ const ACTIONS: readonly (readonly [DriverCapability, (node: NodeId) => ClusterAc
   ['link-faults', (node) => ({ type: 'isolate', nodes: [node], forMs: null })],
   [
     'node-faults',
-    (node) => ({ type: 'disk', nodes: [node], effect: fillDiskOrClockFaultDefaults('disk', { hang: true }), forMs: null }),
+    (node) => ({ type: 'disk', nodes: [node], effect: withNodeFaultDefaults('disk', { hang: true }), forMs: null }),
   ],
   ['power-loss', (node) => ({ type: 'power-loss', nodes: [node], seed: 1, forMs: null })],
   ['transfer-leadership', (node) => ({ type: 'transfer', to: node })],

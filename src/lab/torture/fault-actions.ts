@@ -5,8 +5,8 @@ import { createSeededRandom } from '../../base/random.ts';
 import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { pickTortureFaultTarget, type TortureFaultTargets } from '../../store/fault/descriptor.ts';
-import { fillDiskOrClockFaultDefaults } from '../../store/fault/node-fault-effect.ts';
-import { DISK_AND_CLOCK_FAULT_KINDS, DISK_AND_CLOCK_FAULTS, type NodeFaultDescriptor } from '../../store/fault/node-faults.ts';
+import { withNodeFaultDefaults } from '../../store/fault/node-fault-effect.ts';
+import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../store/fault/node-faults.ts';
 import { type PlannedTortureFault, shuffleItems } from './schedule.ts';
 
 type TortureDraws = Readonly<Record<string, (targets: TortureFaultTargets) => ClusterAction | null>>;
@@ -59,11 +59,11 @@ function byOperator({ kind }: PlannedTortureFault, targets: TortureFaultTargets)
 
 function onNodes({ kind }: PlannedTortureFault, targets: TortureFaultTargets): ClusterAction | null {
   const nodes = [pickTortureFaultTarget(targets)];
-  for (const type of DISK_AND_CLOCK_FAULT_KINDS) {
-    const draws: NodeFaultDescriptor['torture'] = DISK_AND_CLOCK_FAULTS[type].torture;
+  for (const type of NODE_FAULT_KINDS) {
+    const draws: NodeFaultDescriptor['torture'] = NODE_FAULTS[type].torture;
     const options = draws[kind]?.(targets.random);
     if (options !== undefined)
-      return { type, nodes, effect: fillDiskOrClockFaultDefaults(type, options), forMs: null } as NodeFaultAction;
+      return { type, nodes, effect: withNodeFaultDefaults(type, options), forMs: null } as NodeFaultAction;
   }
   return null;
 }

@@ -1,8 +1,8 @@
 /** The kinds of faults that a torture run draws from, and the names of their groups. */
 import { PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
-import { DISK_AND_CLOCK_FAULTS } from '../../store/fault/node-faults.ts';
+import { NODE_FAULTS } from '../../store/fault/node-faults.ts';
 
-const FAULTS = { ...PROCESS_AND_LINK_FAULTS, ...DISK_AND_CLOCK_FAULTS };
+const FAULTS = { ...PROCESS_AND_LINK_FAULTS, ...NODE_FAULTS };
 
 /** The variants of a fault that a torture test can inject, as defined by the fault's descriptor. */
 type DescribedKind<Kind extends keyof typeof FAULTS> = Extract<keyof (typeof FAULTS)[Kind]['torture'], string>;

@@ -3,13 +3,13 @@ import type { NodeId } from '../../base/brand.ts';
 import {
   type ClusterFaultKind,
   findFaultDescriptor,
-  isDiskOrClockFaultAction,
   isLastingFaultAction,
+  isNodeFaultAction,
   listLinksCutByCommand,
   listLinksCutByFault,
   listNodesAffectedByFault,
 } from '../../store/fault/cluster-faults.ts';
-import { operationsBlockedByDiskOrClockFault, operationsBlockedByFaultCommand } from '../../store/fault/node-fault-effect.ts';
+import { operationsBlockedBy, operationsBlockedByCommand } from '../../store/fault/node-fault-effect.ts';
 import { isFork } from '../../store/replica/divergence.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
@@ -79,8 +79,8 @@ export function connectivityAfterAction(
 ): ClusterConnectivity {
   if (isLastingFaultAction(action)) {
     // Predicts a disk fault: a node that cannot write to its disk counts for no majority. A slow disk only delays it.
-    const stops = isDiskOrClockFaultAction(action)
-      ? operationsBlockedByDiskOrClockFault(action.type, action.effect) !== null
+    const stops = isNodeFaultAction(action)
+      ? operationsBlockedBy(action.type, action.effect) !== null
       : stopsProcesses(action.type);
     const running = stops ? without(before.running, listNodesAffectedByFault(action)) : before.running;
     return { ...before, running, cuts: union(before.cuts, listLinksCutByFault(action, before.all)) };
@@ -136,9 +136,7 @@ export function newestActiveFault({ faults }: ClusterStatus): readonly ActiveFau
 
 /** Returns the nodes whose disk does not work because of a fault. */
 function crippledBy(faults: readonly ActiveFault[]): readonly NodeId[] {
-  return faults
-    .filter(({ kind, command }) => operationsBlockedByFaultCommand(kind, command) !== null)
-    .flatMap(({ nodes }) => nodes);
+  return faults.filter(({ kind, command }) => operationsBlockedByCommand(kind, command) !== null).flatMap(({ nodes }) => nodes);
 }
 
 function without(running: ReadonlySet<NodeId>, nodes: readonly NodeId[]): ReadonlySet<NodeId> {

@@ -2,8 +2,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
-import { findFaultDescriptor, isDiskOrClockFaultAction, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
-import { describeDiskOrClockFaultEffect, operationsBlockedByDiskOrClockFault } from '../../store/fault/node-fault-effect.ts';
+import { findFaultDescriptor, isNodeFaultAction, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
+import { describeNodeFault, operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import type { ClusterAction, ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
 import {
   type ClusterConnectivity,
@@ -138,16 +138,14 @@ function ofRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill
 }
 
 function noticeOf(action: ClusterAction): LeaderLossDetectionCause {
-  if (isDiskOrClockFaultAction(action))
-    return operationsBlockedByDiskOrClockFault(action.type, action.effect) === 'process' ? 'closed' : 'disk';
+  if (isNodeFaultAction(action)) return operationsBlockedBy(action.type, action.effect) === 'process' ? 'closed' : 'disk';
   return action.type === 'kill' || action.type === 'power-loss' ? 'closed' : 'silence';
 }
 
 function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionConsequence {
   const { leader } = status;
-  const words = describeDiskOrClockFaultEffect(action.type, action.effect, { nodes: action.nodes, leader });
-  if (operationsBlockedByDiskOrClockFault(action.type, action.effect) !== null)
-    return withWords(words, ofLosing(status, action, action.nodes));
+  const words = describeNodeFault(action.type, action.effect, { nodes: action.nodes, leader });
+  if (operationsBlockedBy(action.type, action.effect) !== null) return withWords(words, ofLosing(status, action, action.nodes));
   const leads = leader !== null && action.nodes.includes(leader) && !words.includes(`${leader} leads`) ? `${leader} leads: ` : '';
   return { level: 0, text: `${leads}${words}${lasting(action.forMs)}` };
 }

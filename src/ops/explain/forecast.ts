@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import { isDiskOrClockFaultKind, operationsBlockedByFaultCommand } from '../../store/fault/node-fault-effect.ts';
+import { isNodeFaultKind, operationsBlockedByCommand } from '../../store/fault/node-fault-effect.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import {
   type ClusterConnectivity,
@@ -104,7 +104,7 @@ function isCurrent(status: ClusterStatus, id: NodeId): boolean {
 
 function noticeOf({ kind, command }: ActiveFault): LeaderLossDetectionCause {
   if (kind === 'kill' || kind === 'power-loss') return 'closed';
-  if (isDiskOrClockFaultKind(kind)) return operationsBlockedByFaultCommand(kind, command) === 'process' ? 'closed' : 'disk';
+  if (isNodeFaultKind(kind)) return operationsBlockedByCommand(kind, command) === 'process' ? 'closed' : 'disk';
   return 'silence';
 }
 

@@ -2,13 +2,8 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { FaultCommandDescriptor } from './descriptor.ts';
 import { LINK_FAULTS, type LinkFaultAction } from './link-faults.ts';
-import { formatDiskOrClockFaultFlags } from './node-fault-effect.ts';
-import {
-  DISK_AND_CLOCK_FAULT_KINDS,
-  DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultEffect,
-  type DiskOrClockFaultKind,
-} from './node-faults.ts';
+import { formatNodeFaultFlags } from './node-fault-effect.ts';
+import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind } from './node-faults.ts';
 import { type ActiveFaultRules, cutsLink, NO_ACTIVE_FAULT_RULES } from './plan.ts';
 import {
   type EventLoopStallFaultAction,
@@ -20,13 +15,13 @@ import {
 
 /** A fault inside of nodes, such as a slow disk or a wrong clock, with the values of its options. */
 export type NodeFaultAction = {
-  readonly [Kind in DiskOrClockFaultKind]: {
+  readonly [Kind in NodeFaultKind]: {
     readonly type: Kind;
     readonly nodes: readonly NodeId[];
-    readonly effect: DiskOrClockFaultEffect<Kind>;
+    readonly effect: NodeFaultEffect<Kind>;
     readonly forMs: number | null;
   };
-}[DiskOrClockFaultKind];
+}[NodeFaultKind];
 
 /** Faults that are active until they are healed or expire. */
 export type LastingFaultAction = ProcessFaultAction | PowerLossFaultAction | LinkFaultAction | NodeFaultAction;
@@ -42,7 +37,7 @@ export const CLUSTER_FAULT_KINDS: readonly ClusterFaultKind[] = [
   ...(Object.keys(PROCESS_AND_LINK_FAULTS) as DescribedFaultAction['type'][]).filter(
     (kind): kind is Exclude<typeof kind, 'stall' | 'rot'> => !MOMENTARY.includes(kind),
   ),
-  ...DISK_AND_CLOCK_FAULT_KINDS,
+  ...NODE_FAULT_KINDS,
 ];
 
 interface AnyAction {
@@ -53,8 +48,8 @@ export function isLastingFaultAction<Action extends AnyAction>(action: Action): 
   return CLUSTER_FAULT_KINDS.some((kind) => kind === action.type);
 }
 
-export function isDiskOrClockFaultAction<Action extends AnyAction>(action: Action): action is Action & NodeFaultAction {
-  return Object.hasOwn(DISK_AND_CLOCK_FAULTS, action.type);
+export function isNodeFaultAction<Action extends AnyAction>(action: Action): action is Action & NodeFaultAction {
+  return Object.hasOwn(NODE_FAULTS, action.type);
 }
 
 function isLinkFaultKind(kind: string): kind is LinkFaultAction['type'] {
@@ -79,12 +74,12 @@ export function findFaultDescriptor(kind: ClusterFaultKind): FaultSummary | null
 
 /** Formats a fault action as the command that a user would type for it. */
 export function formatFaultCommand(action: FaultAction): string {
-  if (!isDiskOrClockFaultAction(action)) return descriptorOf(action).formatCommand(action);
-  return [action.type, action.nodes.join(','), ...formatDiskOrClockFaultFlags(action.type, action.effect)].join(' ');
+  if (!isNodeFaultAction(action)) return descriptorOf(action).formatCommand(action);
+  return [action.type, action.nodes.join(','), ...formatNodeFaultFlags(action.type, action.effect)].join(' ');
 }
 
 export function listNodesAffectedByFault(action: FaultAction): readonly NodeId[] {
-  return isDiskOrClockFaultAction(action) ? action.nodes : descriptorOf(action).affectedNodes(action);
+  return isNodeFaultAction(action) ? action.nodes : descriptorOf(action).affectedNodes(action);
 }
 
 /**
@@ -92,7 +87,7 @@ export function listNodesAffectedByFault(action: FaultAction): readonly NodeId[]
  * expire.
  */
 export function buildFaultRules(action: FaultAction, all: readonly NodeId[], until: number | null): ActiveFaultRules {
-  if (!isDiskOrClockFaultAction(action))
+  if (!isNodeFaultAction(action))
     return { ...NO_ACTIVE_FAULT_RULES, links: descriptorOf(action).linkRules?.(action, all, until) ?? [] };
   const each = <T extends object>(effect: T): readonly (T & { readonly node: NodeId; readonly until: number | null })[] =>
     action.nodes.map((node) => ({ node, ...effect, until }));

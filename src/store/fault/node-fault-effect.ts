@@ -3,18 +3,18 @@
 import { parseDuration, parseDurationRange } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import {
-  DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultEffect,
-  type DiskOrClockFaultKind,
   type FaultedNodes,
+  NODE_FAULTS,
   type NodeFaultDescriptor,
+  type NodeFaultEffect,
+  type NodeFaultKind,
   type NodeFaultOption,
 } from './node-faults.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
-const optionsOf = (kind: DiskOrClockFaultKind): readonly (readonly [name: string, option: NodeFaultOption])[] =>
-  Object.entries<NodeFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+const optionsOf = (kind: NodeFaultKind): readonly (readonly [name: string, option: NodeFaultOption])[] =>
+  Object.entries<NodeFaultOption>(NODE_FAULTS[kind].options);
 
 /** The value with which a node fault's option has no effect. */
 function neutralValue({ type }: NodeFaultOption): unknown {
@@ -25,27 +25,27 @@ function neutralValue({ type }: NodeFaultOption): unknown {
 }
 
 /** Creates a complete node fault effect from some options. The options that are not given have no effect. */
-export function fillDiskOrClockFaultDefaults<Kind extends DiskOrClockFaultKind>(
+export function withNodeFaultDefaults<Kind extends NodeFaultKind>(
   kind: Kind,
-  options: Partial<DiskOrClockFaultEffect<Kind>> | Values,
-): DiskOrClockFaultEffect<Kind> {
+  options: Partial<NodeFaultEffect<Kind>> | Values,
+): NodeFaultEffect<Kind> {
   const neutral = Object.fromEntries(optionsOf(kind).map(([name, option]) => [name, neutralValue(option)]));
-  return { ...neutral, ...options } as DiskOrClockFaultEffect<Kind>;
+  return { ...neutral, ...options } as NodeFaultEffect<Kind>;
 }
 
 /** Parses the flags of a command that injects a node fault. Throws a UsageError, also if none of the fault's options is given. */
-export function parseDiskOrClockFaultFlags<Kind extends DiskOrClockFaultKind>(
+export function parseNodeFaultFlags<Kind extends NodeFaultKind>(
   kind: Kind,
   flags: ReadonlyMap<string, string | true>,
-): DiskOrClockFaultEffect<Kind> {
-  const { advice, question }: NodeFaultDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+): NodeFaultEffect<Kind> {
+  const { advice, question }: NodeFaultDescriptor = NODE_FAULTS[kind];
   const given = optionsOf(kind).flatMap(([name, option]) => {
     const text = flags.get(option.flag);
     const value = text === undefined ? null : parseValue(option, String(text));
     return value === null ? [] : [[name, value] as const];
   });
   if (given.length === 0) throw new UsageError(question, { next: advice });
-  return fillDiskOrClockFaultDefaults(kind, Object.fromEntries(given));
+  return withNodeFaultDefaults(kind, Object.fromEntries(given));
 }
 
 /** Parses the value of a node fault's option; null if the value has no effect, such as a delay of 0. */
@@ -75,10 +75,7 @@ function parseValue(option: NodeFaultOption, text: string): unknown {
 }
 
 /** Returns the options of a node fault that have an effect, with their values. */
-function activeOptions(
-  kind: DiskOrClockFaultKind,
-  effect: Values,
-): readonly (readonly [option: NodeFaultOption, value: unknown])[] {
+function activeOptions(kind: NodeFaultKind, effect: Values): readonly (readonly [option: NodeFaultOption, value: unknown])[] {
   return optionsOf(kind).flatMap(([name, option]) => {
     const value = effect[name];
     return String(value) === String(neutralValue(option)) ? [] : [[option, value] as const];
@@ -86,7 +83,7 @@ function activeOptions(
 }
 
 /** Formats a node fault's effect as command flags: `--slow 20ms..80ms`, `--hang`. */
-export function formatDiskOrClockFaultFlags(kind: DiskOrClockFaultKind, effect: Values): readonly string[] {
+export function formatNodeFaultFlags(kind: NodeFaultKind, effect: Values): readonly string[] {
   return activeOptions(kind, effect).map(([{ flag, type }, value]) => {
     if (type === 'switch') return `--${flag}`;
     return `--${flag} ${formatValue(type, value)}`;
@@ -104,14 +101,14 @@ function formatValue(type: NodeFaultOption['type'], value: unknown): string {
 }
 
 /** Describes in words what a fault does to the nodes that it hits. */
-export function describeDiskOrClockFaultEffect(kind: DiskOrClockFaultKind, effect: Values, hit: FaultedNodes): string {
+export function describeNodeFault(kind: NodeFaultKind, effect: Values, hit: FaultedNodes): string {
   return activeOptions(kind, effect)
     .map(([option, value]) => (option.describe as (value: unknown, hit: FaultedNodes) => string)(value, hit))
     .join(', ');
 }
 
 /** Returns what nodes cannot do during a node fault with this effect: write, or run at all. Null if they continue. */
-export function operationsBlockedByDiskOrClockFault(kind: DiskOrClockFaultKind, effect: Values): 'writes' | 'process' | null {
+export function operationsBlockedBy(kind: NodeFaultKind, effect: Values): 'writes' | 'process' | null {
   return strongest(activeOptions(kind, effect).map(([option]) => option));
 }
 
@@ -119,8 +116,8 @@ export function operationsBlockedByDiskOrClockFault(kind: DiskOrClockFaultKind, 
  * Returns what an active node fault stops, derived from its command, such as `disk n2 --hang`: writes, or the whole process. Null
  * if neither.
  */
-export function operationsBlockedByFaultCommand(kind: string, command: string): 'writes' | 'process' | null {
-  if (!isDiskOrClockFaultKind(kind)) return null;
+export function operationsBlockedByCommand(kind: string, command: string): 'writes' | 'process' | null {
+  if (!isNodeFaultKind(kind)) return null;
   const words = command.split(/\s+/);
   return strongest(optionsOf(kind).flatMap(([, option]) => (words.includes(`--${option.flag}`) ? [option] : [])));
 }
@@ -130,6 +127,6 @@ function strongest(options: readonly NodeFaultOption[]): 'writes' | 'process' | 
   return options.some(({ stops }) => stops === 'writes') ? 'writes' : null;
 }
 
-export function isDiskOrClockFaultKind(kind: string): kind is DiskOrClockFaultKind {
-  return Object.hasOwn(DISK_AND_CLOCK_FAULTS, kind);
+export function isNodeFaultKind(kind: string): kind is NodeFaultKind {
+  return Object.hasOwn(NODE_FAULTS, kind);
 }

@@ -56,7 +56,7 @@ const HOUR_MS = 3_600_000;
 
 const joined = (nodes: readonly NodeId[]): string => nodes.join(', ');
 
-export const DISK_AND_CLOCK_FAULTS = {
+export const NODE_FAULTS = {
   disk: {
     summary: 'Make the disks of nodes slow or full, or make them hang or fail.',
     examples: ['disk leader --slow 20..80', 'disk n2 --hang --for 5s', 'disk n3 --full', 'disk n4 --fail sync'],
@@ -136,8 +136,8 @@ export const DISK_AND_CLOCK_FAULTS = {
   },
 } as const satisfies Readonly<Record<string, NodeFaultDescriptor>>;
 
-export type DiskOrClockFaultKind = keyof typeof DISK_AND_CLOCK_FAULTS;
-export const DISK_AND_CLOCK_FAULT_KINDS: readonly DiskOrClockFaultKind[] = ['disk', 'clock'];
+export type NodeFaultKind = keyof typeof NODE_FAULTS;
+export const NODE_FAULT_KINDS: readonly NodeFaultKind[] = ['disk', 'clock'];
 
 type OptionValue<Option> = Option extends { readonly type: 'delay' }
   ? readonly [number, number]
@@ -148,10 +148,8 @@ type OptionValue<Option> = Option extends { readonly type: 'delay' }
       : number;
 
 /** The effect of a fault inside nodes: a value for each of the fault's options. */
-export type DiskOrClockFaultEffect<Kind extends DiskOrClockFaultKind> = {
-  readonly [Name in keyof (typeof DISK_AND_CLOCK_FAULTS)[Kind]['options']]: OptionValue<
-    (typeof DISK_AND_CLOCK_FAULTS)[Kind]['options'][Name]
-  >;
+export type NodeFaultEffect<Kind extends NodeFaultKind> = {
+  readonly [Name in keyof (typeof NODE_FAULTS)[Kind]['options']]: OptionValue<(typeof NODE_FAULTS)[Kind]['options'][Name]>;
 };
 
 function describeClockRate(rate: number, { leader, nodes }: FaultedNodes): string {

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { MessageKind } from '../replica/trace.ts';
-import type { DiskOrClockFaultEffect } from './node-faults.ts';
+import type { NodeFaultEffect } from './node-faults.ts';
 
 /**
  * A fault rule for messages from one node to another, applied by the sender. If several rules match, a message must survive each
@@ -28,22 +28,22 @@ export interface LinkFault {
 export const cutsLink = ({ drop, only }: Pick<LinkFault, 'drop' | 'only'>): boolean => drop >= 1 && only === undefined;
 
 /** Effect of a disk fault on a node. If several disk faults hit one node, their effects add up. */
-export type DiskFaultEffect = DiskOrClockFaultEffect<'disk'>;
+export type DiskFaultEffect = NodeFaultEffect<'disk'>;
 /** Effect of a clock fault on a node. If several clock faults hit one node, their rates multiply and their offsets add up. */
-export type ClockFaultEffect = DiskOrClockFaultEffect<'clock'>;
+export type ClockFaultEffect = NodeFaultEffect<'clock'>;
 
 /** The node that a fault hits, and when it ends. `until` is compared with the real clock, which no clock fault changes. */
-export interface DiskOrClockFaultTargetAndExpiry {
+export interface NodeFaultScope {
   readonly node: NodeId | '*';
   readonly until: number | null;
 }
 
-export type DiskFault = DiskFaultEffect & DiskOrClockFaultTargetAndExpiry;
-export type ClockFault = ClockFaultEffect & DiskOrClockFaultTargetAndExpiry;
+export type DiskFault = DiskFaultEffect & NodeFaultScope;
+export type ClockFault = ClockFaultEffect & NodeFaultScope;
 
 /** Maximum number of link fault rules in a fault plan, since nodes check them for every message. More are refused. */
 export const MAX_LINK_FAULT_RULES = 256;
-export const MAX_DISK_OR_CLOCK_FAULT_RULES = 64;
+export const MAX_NODE_FAULT_RULES = 64;
 
 /** The complete set of fault rules that nodes receive. The console, the command line and the admin RPC all set it. */
 export interface ActiveFaultRules {

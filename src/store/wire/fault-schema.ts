@@ -2,13 +2,8 @@
 import { z } from 'zod';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
-import {
-  DISK_AND_CLOCK_FAULTS,
-  type DiskOrClockFaultEffect,
-  type DiskOrClockFaultKind,
-  type NodeFaultOption,
-} from '../fault/node-faults.ts';
-import { MAX_DISK_OR_CLOCK_FAULT_RULES, MAX_LINK_FAULT_RULES } from '../fault/plan.ts';
+import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOption } from '../fault/node-faults.ts';
+import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../fault/plan.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
 import { nodeIdSchema, nonNegativeIntSchema } from './fields.ts';
 
@@ -48,12 +43,12 @@ function valueSchema(option: NodeFaultOption): z.ZodType {
   }
 }
 
-type EffectShape<Kind extends DiskOrClockFaultKind> = {
-  readonly [Name in keyof DiskOrClockFaultEffect<Kind>]: z.ZodType<DiskOrClockFaultEffect<Kind>[Name]>;
+type EffectShape<Kind extends NodeFaultKind> = {
+  readonly [Name in keyof NodeFaultEffect<Kind>]: z.ZodType<NodeFaultEffect<Kind>[Name]>;
 };
 
-function nodeFaultSchema<Kind extends DiskOrClockFaultKind>(kind: Kind) {
-  const options = Object.entries<NodeFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+function nodeFaultSchema<Kind extends NodeFaultKind>(kind: Kind) {
+  const options = Object.entries<NodeFaultOption>(NODE_FAULTS[kind].options);
   const shape = Object.fromEntries(options.map(([name, option]) => [name, valueSchema(option)])) as EffectShape<Kind>;
   return z.strictObject({ node: nodeOrAll, ...shape, until });
 }
@@ -68,8 +63,8 @@ export const eventLoopStallMsSchema = z.int().min(LIMITS.minStallMs).max(LIMITS.
  * Describes the fields of an injected node fault for the protocol reference: `{node, slowMs, hang, until}`, followed by their
  * meanings.
  */
-function describeRules(kind: DiskOrClockFaultKind): string {
-  const options = Object.entries<NodeFaultOption>(DISK_AND_CLOCK_FAULTS[kind].options);
+function describeRules(kind: NodeFaultKind): string {
+  const options = Object.entries<NodeFaultOption>(NODE_FAULTS[kind].options);
   const names = ['node', ...options.map(([name]) => name), 'until'];
   return `{${names.join(', ')}}: ${options.map(([, { inPlan }]) => inPlan).join('; ')}`;
 }
@@ -78,8 +73,8 @@ export const activeFaultRulesSchema = lazyValue(() =>
   z
     .strictObject({
       links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES).default([]),
-      disks: z.array(diskFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES).default([]),
-      clocks: z.array(clockFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES).default([]),
+      disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
+      clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
     })
     .describe(
       '`links` holds {from, to, drop, delayMs, duplicate, only?, until}: node ids or "*"; probabilities; [least, most] ms; a kind of message; ms since 1970 or null. ' +

@@ -2,41 +2,35 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import {
-  describeDiskOrClockFaultEffect,
-  fillDiskOrClockFaultDefaults,
-  formatDiskOrClockFaultFlags,
-  operationsBlockedByDiskOrClockFault,
-  operationsBlockedByFaultCommand,
-  parseDiskOrClockFaultFlags,
+  describeNodeFault,
+  formatNodeFaultFlags,
+  operationsBlockedBy,
+  operationsBlockedByCommand,
+  parseNodeFaultFlags,
+  withNodeFaultDefaults,
 } from '../../../src/store/fault/node-fault-effect.ts';
-import {
-  DISK_AND_CLOCK_FAULT_KINDS,
-  DISK_AND_CLOCK_FAULTS,
-  type NodeFaultDescriptor,
-} from '../../../src/store/fault/node-faults.ts';
+import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../../src/store/fault/node-faults.ts';
 import { activeFaultRulesSchema } from '../../../src/store/wire/fault-schema.ts';
 
 const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
 
 /** Every effect that a torture run can draw. */
-const drawn = DISK_AND_CLOCK_FAULT_KINDS.flatMap((kind) => {
-  const { torture }: NodeFaultDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+const drawn = NODE_FAULT_KINDS.flatMap((kind) => {
+  const { torture }: NodeFaultDescriptor = NODE_FAULTS[kind];
   return Object.entries(torture).map(([name, draw]) => ({ kind, name, draw }));
 });
 
 describe('a fault inside of nodes', () => {
   it.each(drawn)('$name reads back from its flags, fits the plan, and has words', ({ kind, draw }) => {
     for (let seed = 1; seed <= 50; seed += 1) {
-      const effect = fillDiskOrClockFaultDefaults(kind, draw(createSeededRandom(seed)));
-      const flags = formatDiskOrClockFaultFlags(kind, effect);
+      const effect = withNodeFaultDefaults(kind, draw(createSeededRandom(seed)));
+      const flags = formatNodeFaultFlags(kind, effect);
       const words = flags.map((flag) => flag.slice(2).split(' '));
       const given = new Map(words.map(([name = '', value]) => [name, value ?? (true as const)]));
-      expect(parseDiskOrClockFaultFlags(kind, given)).toEqual(effect);
+      expect(parseNodeFaultFlags(kind, given)).toEqual(effect);
       expect(activeFaultRulesSchema().parse({ [`${kind}s`]: [{ node: 'n1', until: null, ...effect }] })).toBeDefined();
-      expect(describeDiskOrClockFaultEffect(kind, effect, { nodes: [n1], leader: n2 })).toContain('n1');
-      expect(operationsBlockedByFaultCommand(kind, `${kind} n1 ${flags.join(' ')}`)).toBe(
-        operationsBlockedByDiskOrClockFault(kind, effect),
-      );
+      expect(describeNodeFault(kind, effect, { nodes: [n1], leader: n2 })).toContain('n1');
+      expect(operationsBlockedByCommand(kind, `${kind} n1 ${flags.join(' ')}`)).toBe(operationsBlockedBy(kind, effect));
     }
   });
 
@@ -49,14 +43,14 @@ describe('a fault inside of nodes', () => {
     ['clock', { rate: '3' }, '--rate cannot be "3"'],
     ['clock', { rate: 'fast' }, '--rate cannot be "fast"'],
   ] as const)('%s refuses %o', (kind, flags, message) => {
-    expect(() => parseDiskOrClockFaultFlags(kind, new Map(Object.entries(flags)))).toThrow(message);
+    expect(() => parseNodeFaultFlags(kind, new Map(Object.entries(flags)))).toThrow(message);
   });
 
   it('stops what its strongest option stops', () => {
-    const effect = fillDiskOrClockFaultDefaults('disk', { slowMs: [5, 9], hang: true });
-    expect(operationsBlockedByDiskOrClockFault('disk', effect)).toBe('writes');
-    expect(operationsBlockedByDiskOrClockFault('disk', { ...effect, fail: 'sync' })).toBe('process');
-    expect(operationsBlockedByDiskOrClockFault('disk', fillDiskOrClockFaultDefaults('disk', { slowMs: [5, 9] }))).toBeNull();
-    expect(operationsBlockedByFaultCommand('kill', 'kill n1')).toBeNull();
+    const effect = withNodeFaultDefaults('disk', { slowMs: [5, 9], hang: true });
+    expect(operationsBlockedBy('disk', effect)).toBe('writes');
+    expect(operationsBlockedBy('disk', { ...effect, fail: 'sync' })).toBe('process');
+    expect(operationsBlockedBy('disk', withNodeFaultDefaults('disk', { slowMs: [5, 9] }))).toBeNull();
+    expect(operationsBlockedByCommand('kill', 'kill n1')).toBeNull();
   });
 });

@@ -6,7 +6,7 @@ import { parsePartitionGroups } from '../../../ops/commands/node-set.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
 import { formatFaultCommand, type NodeFaultAction } from '../../../store/fault/cluster-faults.ts';
-import { parseDiskOrClockFaultFlags } from '../../../store/fault/node-fault-effect.ts';
+import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
 import type { State } from '../../state/state.ts';
 
 export interface FaultMenuItem {
@@ -91,7 +91,7 @@ function processChoices({ status, capabilities }: MenuState, nodes: readonly Nod
 
 function nodeFaultChoices(nodes: readonly NodeId[]): readonly Choice[] {
   return NODE_FAULTS.map(([key, label, type, flag, value]) => {
-    const effect = parseDiskOrClockFaultFlags(type, new Map([[flag, value]]));
+    const effect = parseNodeFaultFlags(type, new Map([[flag, value]]));
     const action = { type, nodes, effect, forMs: null } as NodeFaultAction;
     return runs(key, label, formatFaultCommand(action), action);
   });

@@ -14,8 +14,8 @@ import {
 } from '../../../store/fault/cluster-faults.ts';
 import {
   type ActiveFaultRules,
-  MAX_DISK_OR_CLOCK_FAULT_RULES,
   MAX_LINK_FAULT_RULES,
+  MAX_NODE_FAULT_RULES,
   NO_ACTIVE_FAULT_RULES,
 } from '../../../store/fault/plan.ts';
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
@@ -317,14 +317,10 @@ function refuseMajority(rotten: readonly NodeId[], count: number, force: boolean
 }
 
 function refuseTooMany({ links, disks, clocks }: ActiveFaultRules): void {
-  if (
-    links.length <= MAX_LINK_FAULT_RULES &&
-    disks.length <= MAX_DISK_OR_CLOCK_FAULT_RULES &&
-    clocks.length <= MAX_DISK_OR_CLOCK_FAULT_RULES
-  )
+  if (links.length <= MAX_LINK_FAULT_RULES && disks.length <= MAX_NODE_FAULT_RULES && clocks.length <= MAX_NODE_FAULT_RULES)
     return;
   throw new ClusterError(
-    `All faults together may have ${MAX_LINK_FAULT_RULES} rules for links and ${MAX_DISK_OR_CLOCK_FAULT_RULES} each for disks and clocks: heal some first.`,
+    `All faults together may have ${MAX_LINK_FAULT_RULES} rules for links and ${MAX_NODE_FAULT_RULES} each for disks and clocks: heal some first.`,
   );
 }
 

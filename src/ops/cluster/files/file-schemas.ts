@@ -9,7 +9,7 @@ import { findJsonSyntaxProblem } from '../../../base/json-problem.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
-import { MAX_DISK_OR_CLOCK_FAULT_RULES, MAX_LINK_FAULT_RULES } from '../../../store/fault/plan.ts';
+import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan.ts';
 import { clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/wire/fault-schema.ts';
 import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/ledger-limits.ts';
 import { isClusterName } from './home.ts';
@@ -89,8 +89,8 @@ export const activeFaultLedgerSchema = lazyValue(() =>
           command: z.string().max(512),
           nodes: z.array(nodeName).max(64),
           links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES),
-          disks: z.array(diskFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES),
-          clocks: z.array(clockFaultSchema()).max(MAX_DISK_OR_CLOCK_FAULT_RULES),
+          disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES),
+          clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES),
           since: z.int().min(0),
           until: z.int().min(0).nullable(),
           owner: z.string().max(128),

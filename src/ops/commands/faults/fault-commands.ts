@@ -6,10 +6,10 @@ import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime, parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
-import { parseDiskOrClockFaultFlags } from '../../../store/fault/node-fault-effect.ts';
+import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
 import {
-  DISK_AND_CLOCK_FAULT_KINDS,
-  DISK_AND_CLOCK_FAULTS,
+  NODE_FAULT_KINDS,
+  NODE_FAULTS,
   type NodeFaultDescriptor,
   type NodeFaultOption,
 } from '../../../store/fault/node-faults.ts';
@@ -170,15 +170,15 @@ function toFlag(option: NodeFaultOption): Flag<string | null> {
 }
 
 /** Commands of the node faults, such as `disk` and `clock`, created from the faults' descriptors. */
-const DESCRIBED_COMMANDS = DISK_AND_CLOCK_FAULT_KINDS.map((kind) => {
-  const { examples, options, summary }: NodeFaultDescriptor = DISK_AND_CLOCK_FAULTS[kind];
+const DESCRIBED_COMMANDS = NODE_FAULT_KINDS.map((kind) => {
+  const { examples, options, summary }: NodeFaultDescriptor = NODE_FAULTS[kind];
   const flags = { ...Object.fromEntries(Object.values(options).map((option) => [option.flag, toFlag(option)])), ...FAULT_FLAGS };
   return defineFault(
     { name: kind, summary, params: [NODES_PARAM], flags, examples, needs: 'node-faults' },
     (context, args) =>
       ({
         type: kind,
-        effect: parseDiskOrClockFaultFlags(
+        effect: parseNodeFaultFlags(
           kind,
           new Map(Object.entries(args.flags).flatMap(([name, text]) => (text === null ? [] : [[name, String(text)]]))),
         ),

@@ -9,7 +9,7 @@ import type { State } from '../../../../src/console/state/state.ts';
 import type { ClusterStatus, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
 import { parseShellLineToCommand } from '../../../../src/ops/shell/run-line.ts';
 import { PROCESS_AND_LINK_FAULTS } from '../../../../src/store/fault/cluster-faults.ts';
-import { DISK_AND_CLOCK_FAULTS } from '../../../../src/store/fault/node-faults.ts';
+import { NODE_FAULTS } from '../../../../src/store/fault/node-faults.ts';
 import { UNUSUAL_CLUSTERS } from '../../../support/any-members.ts';
 import { consoleState, press, screenText, send } from '../../../support/console-state.ts';
 import { EVERY_CAPABILITY, FakeDriver } from '../../../support/fake-driver.ts';
@@ -66,9 +66,7 @@ describe('the fault menu', () => {
   it('has every fault, and every option of disks and clocks, on one screen of 80x24', () => {
     const state = opened(fakeClusterStatus(5), ['j']);
     const items = buildFaultMenu(state, selectedNodes(state));
-    const flags = Object.values(DISK_AND_CLOCK_FAULTS).flatMap(({ options }) =>
-      Object.values(options).map(({ flag }) => `--${flag}`),
-    );
+    const flags = Object.values(NODE_FAULTS).flatMap(({ options }) => Object.values(options).map(({ flag }) => `--${flag}`));
     const words = items.flatMap(({ line }) => line.split(' '));
     expect(words).toEqual(expect.arrayContaining([...Object.keys(PROCESS_AND_LINK_FAULTS), ...flags]));
     const screen = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
