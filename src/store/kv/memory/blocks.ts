@@ -46,7 +46,7 @@ export function offHeapBlockSizeClass(bytes: number): number {
 }
 
 /** Returns the size in bytes of the off-heap memory blocks in the row with index `row`. */
-export function offHeapBlockBytesOfSizeClass(row: number): number {
+export function blockBytesOf(row: number): number {
   if (row <= FINE_SIZES) return row * STEP_BYTES;
   const doubling = Math.floor((row - 1) / 32) - 1;
   return (row - 32 * doubling) * 2 ** (doubling + 3);
@@ -120,7 +120,7 @@ export class OffHeapBlockAllocator {
 }
 
 function emptyRow(row: number): Row {
-  const blockBytes = offHeapBlockBytesOfSizeClass(row);
+  const blockBytes = blockBytesOf(row);
   const shift = Math.max(0, 31 - Math.clz32(PAGE_BYTES / blockBytes));
   return { blockBytes, shift, pages: [], count: 0 };
 }

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
+  blockBytesOf,
   MEMORY_BLOCK_OWNER_ID_BYTES,
   OffHeapBlockAllocator,
-  offHeapBlockBytesOfSizeClass,
   offHeapBlockSizeClass,
 } from '../../../../src/store/kv/memory/blocks.ts';
 
@@ -12,7 +12,7 @@ describe('the rows of blocks', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 4_000_000 }), (bytes) => {
         const row = offHeapBlockSizeClass(bytes);
-        const size = offHeapBlockBytesOfSizeClass(row);
+        const size = blockBytesOf(row);
         expect(size).toBeGreaterThanOrEqual(bytes);
         expect(size - bytes).toBeLessThanOrEqual(Math.max(7, bytes / 32));
         expect([offHeapBlockSizeClass(size), offHeapBlockSizeClass(size + 1)]).toEqual([row, row + 1]);
@@ -47,9 +47,7 @@ describe('blocks', () => {
             const row = offHeapBlockSizeClass(each.bytes);
             const place = blocks.add(row, owner);
             const at = blocks.offset(row, place);
-            blocks
-              .page(row, place)
-              .bytes.fill(owner & 0xff, at + MEMORY_BLOCK_OWNER_ID_BYTES, at + offHeapBlockBytesOfSizeClass(row));
+            blocks.page(row, place).bytes.fill(owner & 0xff, at + MEMORY_BLOCK_OWNER_ID_BYTES, at + blockBytesOf(row));
             places.set(owner, { row, place, fill: owner & 0xff });
           } else if (places.size > 0) {
             const gone = [...places.keys()][each.which % places.size] ?? 0;
@@ -60,7 +58,7 @@ describe('blocks', () => {
         }
         for (const [id, { row, place, fill }] of places) {
           const at = blocks.offset(row, place);
-          const block = blocks.page(row, place).bytes.subarray(at, at + offHeapBlockBytesOfSizeClass(row));
+          const block = blocks.page(row, place).bytes.subarray(at, at + blockBytesOf(row));
           expect(block.readUInt32LE(0)).toBe(id);
           expect(block.subarray(MEMORY_BLOCK_OWNER_ID_BYTES).every((byte) => byte === fill)).toBe(true);
         }
@@ -78,7 +76,7 @@ describe('blocks', () => {
     const row = offHeapBlockSizeClass(300);
     for (let i = 0; i < 10_000; i += 1) blocks.add(row, i);
     const full = blocks.pageBytes;
-    expect(full).toBeLessThan(10_000 * offHeapBlockBytesOfSizeClass(row) + 128 * 1_024);
+    expect(full).toBeLessThan(10_000 * blockBytesOf(row) + 128 * 1_024);
     for (let i = 9_999; i >= 1_000; i -= 1) blocks.remove(row, 0);
     expect(blocks.pageBytes).toBeLessThan(full / 5);
     for (let i = 999; i >= 0; i -= 1) blocks.remove(row, i);
